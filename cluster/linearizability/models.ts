@@ -54,7 +54,7 @@ export const registerModel: Model = {
   },
 }
 
-/** Where a message may take a change (docs/approval-model.md). What is closed stays as it is. */
+/** Where a message may take a change (docs/protocol.md#approval-model). What is closed stays as it is. */
 const following: Readonly<Record<string, readonly string[]>> = {
   null: ['"OPEN"', '"APPROVED"', '"ACTIVE"'],
   '"OPEN"': ['"APPROVED"', '"ACTIVE"', '"REJECTED"', '"WITHDRAWN"'],

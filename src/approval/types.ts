@@ -108,7 +108,7 @@ export interface ProposeBody extends Head {
   }
 }
 
-/** The same took effect in another cluster, which a detached part proves (docs/federation.md). */
+/** The same took effect in another cluster, which a detached part proves (docs/operating.md#federation). */
 export interface Origin {
   /** Names the document `/sys/federation/<from>`, which the proposal asserts. */
   readonly from: Id
@@ -253,7 +253,7 @@ export interface StampBody {
 
 export type Tier = 'low' | 'medium' | 'high'
 
-/** Proves who reads, for a short while; see docs/read-access.md. */
+/** Proves who reads, for a short while; see docs/security.md#read-access. */
 export interface ReadTokenBody extends Head {
   /** The servers at which it is good. */
   readonly audience: string

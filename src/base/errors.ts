@@ -255,7 +255,7 @@ export const errorTable = {
     exit: 5,
     retryable: false,
     sentence:
-      'Only named people and services may read this, and nobody said who asks. Name yourself with `--as`, or send a token (docs/read-access.md).',
+      'Only named people and services may read this, and nobody said who asks. Name yourself with `--as`, or send a token (docs/security.md#read-access).',
   },
   TOKEN_REFUSED: {
     grpc: 'UNAUTHENTICATED',
@@ -472,7 +472,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'The cluster was restored since, and this is of the time before (docs/disaster.md). Look at what stands now, and do it again.',
+      'The cluster was restored since, and this is of the time before (docs/operating.md#backup-and-restore). Look at what stands now, and do it again.',
   },
   OLD_CLUSTER_ANSWERS: {
     grpc: 'FAILED_PRECONDITION',
@@ -480,7 +480,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'A node of the cluster that is to be restored still answers, and two clusters would answer for one. Switch it off first (docs/disaster.md).',
+      'A node of the cluster that is to be restored still answers, and two clusters would answer for one. Switch it off first (docs/operating.md#backup-and-restore).',
   },
   SEAL_MISFIT: {
     grpc: 'INVALID_ARGUMENT',

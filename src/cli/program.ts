@@ -150,7 +150,7 @@ First steps:
   countersign init --example && countersign up
   countersign propose --as alice --set /prod/timeout_ms=2500 --title "Timeout"
   countersign approve --as bob <change>     (then once more --as carol)
-A cluster for people with keys of their own: docs/founding.md`
+A cluster for people with keys of their own: docs/operating.md#found-a-cluster`
 
 function exampleText(lines: readonly string[]): string {
   const title = lines.length === 1 ? 'Example' : 'Examples'

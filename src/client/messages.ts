@@ -107,7 +107,7 @@ export interface ProposeInput extends Signatory {
   readonly rollback?: ProposeBody['rollback']
   /** The whole reason; travels as a detached part. */
   readonly rationale?: string
-  /** Another cluster proves the change (docs/federation.md); from feature level 8 on. */
+  /** Another cluster proves the change (docs/operating.md#federation); from feature level 8 on. */
   readonly origin?: Omit<Origin, 'proofDigest'> & { readonly proof: Json }
   readonly sponsor?: Id
   readonly provenance?: ProposeBody['provenance']

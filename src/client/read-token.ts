@@ -1,4 +1,4 @@
-/** Proves to a server who reads (docs/read-access.md), with the reader's own key. */
+/** Proves to a server who reads (docs/security.md#read-access), with the reader's own key. */
 import { lengthInWords, type Hex32, type Id } from '../approval/index.js'
 import { CountersignError } from '../base/errors.js'
 import {

@@ -61,7 +61,7 @@ export interface ConnectOptions {
    * last stage.
    */
   readonly reader?: Reader
-  /** Proves who reads, for paths that are closed to others (docs/read-access.md). */
+  /** Proves who reads, for paths that are closed to others (docs/security.md#read-access). */
   readonly readAs?: ReadAs
   /** Is told of each call; without it a call only has an id. */
   readonly tracing?: ClientTracing
@@ -319,7 +319,7 @@ export interface CountersignClient {
   /** The view of one node: of `address`, else of the first that answers. Needs no leader. */
   status(address?: string, options?: CallOptions): Promise<StatusView>
   /**
-   * What one node has collected of the signals (docs/response.md); each has its own view. `name`: of this
+   * What one node has collected of the signals (docs/rollback.md); each has its own view. `name`: of this
    * signal only, and then up to `samples` of the latest of each source.
    */
   signals(

@@ -152,7 +152,7 @@ function certificateOf(pem: Uint8Array | string | null, nowMs: number): EdgeStat
   return { endsAtMs, problem }
 }
 
-/** What an edge says of itself in the Prometheus text format; docs/edge.md has the list. */
+/** What an edge says of itself in the Prometheus text format; docs/reading-configuration.md#edge-replicas has the list. */
 const gauges: readonly (readonly [string, string, (status: EdgeStatus) => number])[] = [
   [
     'view_age_seconds',

@@ -268,7 +268,7 @@ interface Occasion {
 /**
  * What a node may do about a change that it blames: people have allowed some of it beforehand. Null: people are
  * notified, and nothing more. What a node has learned by itself takes a change back only once this
- * cluster has seen it to be right: docs/response.md.
+ * cluster has seen it to be right: docs/rollback.md.
  */
 export function chooseAction(occasion: Occasion): 'rollback' | 'freeze' | null {
   const { isBlamed, isRuleOfPeople, record, isConflict, mayFreeze } = occasion

@@ -1,4 +1,4 @@
-/** The container of a private key under a passphrase, taken apart; docs/signing.md has the bytes. */
+/** The container of a private key under a passphrase, taken apart; docs/protocol.md#signing has the bytes. */
 
 export const sealedLabel = 'COUNTERSIGN SEALED KEY'
 

@@ -1,7 +1,7 @@
 /**
  * A private key under a passphrase: our own container, because the encrypted PKCS#8 that Node
  * writes has PBKDF2 with 2,048 rounds, which a graphics card tries millions of times a second. Here
- * each try costs 128 MiB of memory. docs/signing.md has the bytes.
+ * each try costs 128 MiB of memory. docs/protocol.md#signing has the bytes.
  */
 import { createCipheriv, createDecipheriv, randomBytes, scrypt } from 'node:crypto'
 import {

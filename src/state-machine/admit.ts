@@ -1,5 +1,5 @@
 /**
- * Checks 1 to 6 of every signed message (docs/approval-model.md): what can be said without believing
+ * Checks 1 to 6 of every signed message (docs/protocol.md#approval-model): what can be said without believing
  * the sender. A failure here is noise: it is counted, it changes nothing, and in the log it accuses
  * the leader.
  */
@@ -108,7 +108,7 @@ type Read = { readonly kind: 'ok'; readonly reading: Reading } | Refused
 
 /**
  * What a signed message says, before anything is asked of the state: checks 1 to 3 of
- * docs/approval-model.md, its detached parts, its digest, and whether a key signed it. All of it
+ * docs/protocol.md#approval-model, its detached parts, its digest, and whether a key signed it. All of it
  * follows from the bytes and the feature level alone.
  */
 class Reading {

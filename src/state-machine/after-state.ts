@@ -1,5 +1,5 @@
 /**
- * Checks 14 and 15 (docs/approval-model.md): the documents of the system, what they follow, and the
+ * Checks 14 and 15 (docs/protocol.md#approval-model): the documents of the system, what they follow, and the
  * state that they would lead to. Judged when a change is proposed and again when it would become
  * active.
  */

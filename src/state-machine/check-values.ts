@@ -1,5 +1,5 @@
 /**
- * Check 14 for values (docs/approval-model.md): whatever stands at a path passes every schema over it. So a
+ * Check 14 for values (docs/protocol.md#approval-model): whatever stands at a path passes every schema over it. So a
  * value is judged before it is written, and what stands already before a schema is in force.
  */
 import {
@@ -130,7 +130,7 @@ function literalStartOf(glob: Glob): string {
 }
 
 /**
- * Check 14 (docs/approval-model.md) for values that are sealed for services. They are judged once, when they are
+ * Check 14 (docs/protocol.md#approval-model) for values that are sealed for services. They are judged once, when they are
  * proposed: a service whose recipient changes later has more to be sealed again than this. What takes a change
  * back writes what stood there before, whoever could read it.
  */

@@ -66,7 +66,7 @@ export function whyDecisionFails(
     : whyRejectFails(context, change, row)
 }
 
-/** Checks 10 to 12 of an approval (docs/approval-model.md). */
+/** Checks 10 to 12 of an approval (docs/protocol.md#approval-model). */
 export function evaluateApprover(
   context: ReadContext,
   change: ChangeRow,
@@ -196,7 +196,7 @@ function countingApprovals(
   return counting
 }
 
-/** When an approval counts (docs/approval-model.md), but for being the person's latest decision. */
+/** When an approval counts (docs/protocol.md#approval-model), but for being the person's latest decision. */
 export function whyApprovalFails(
   context: ReadContext,
   change: ChangeRow,

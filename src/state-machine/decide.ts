@@ -1,5 +1,5 @@
 /**
- * Approve, reject and revoke; withdraw and activate. Checks 9 to 12 (docs/approval-model.md), then the
+ * Approve, reject and revoke; withdraw and activate. Checks 9 to 12 (docs/protocol.md#approval-model), then the
  * effect.
  */
 import type { Refusal } from '../base/errors.js'

@@ -1,6 +1,6 @@
 /**
  * From which feature level on the state machine does more. Every entry is checked by the level that is committed at
- * its index, by every later build (docs/approval-model.md lists them). Which message, kind, field or path needs
+ * its index, by every later build (docs/protocol.md#approval-model lists them). Which message, kind, field or path needs
  * which level stands with the decoders, in approval/bodies/features.ts.
  */
 

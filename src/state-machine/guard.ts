@@ -1,6 +1,6 @@
 /**
  * The activation guard, evaluated whole at one index: the effect happens at that same index. Apply
- * stops at the first obstacle, `show` lists them all, in the order of docs/approval-model.md.
+ * stops at the first obstacle, `show` lists them all, in the order of docs/protocol.md#approval-model.
  */
 import type { Refusal } from '../base/errors.js'
 import { refusal } from '../base/errors.js'

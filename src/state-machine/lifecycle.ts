@@ -1,5 +1,5 @@
 /**
- * The moves of a change between its states (life cycle: docs/approval-model.md); whoever calls has
+ * The moves of a change between its states (life cycle: docs/protocol.md#approval-model); whoever calls has
  * checked that the move is due.
  */
 import type { Refusal } from '../base/errors.js'

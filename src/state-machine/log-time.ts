@@ -1,5 +1,5 @@
 /**
- * Log time (docs/approval-model.md): the time that a majority of the voters attests. The new time is the smallest of
+ * Log time (docs/protocol.md#approval-model): the time that a majority of the voters attests. The new time is the smallest of
  * exactly a majority of signed stamps, so that f lying nodes of 2f+1 cannot push it past an honest
  * clock; stamps name the log they were made after, so they cannot be hoarded.
  */

@@ -1,6 +1,6 @@
 /**
  * A proposal: revision 1 opens a change, a later one supersedes the revision before it. The numbers
- * of checks are those of docs/approval-model.md.
+ * of checks are those of docs/protocol.md#approval-model.
  */
 import type { Refusal } from '../base/errors.js'
 import { refusal } from '../base/errors.js'

@@ -1,5 +1,5 @@
 /**
- * Checks 7 and later of a signed message (docs/approval-model.md), in order; the first failure is the
+ * Checks 7 and later of a signed message (docs/protocol.md#approval-model), in order; the first failure is the
  * result. A refusal here is an authenticated attempt: it is recorded, and the same bytes get the same
  * answer.
  */

@@ -1,4 +1,4 @@
-/** The example of docs/schemas.md, from the file to the refusal. */
+/** The example of docs/policies.md#schemas, from the file to the refusal. */
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
@@ -6,7 +6,7 @@ import { readRepositoryFile } from '../house/repository.js'
 import { loneMachine } from './lone-machine.js'
 import { run, type Ran } from './terminal.js'
 
-const [, example = ''] = /```yaml\n([^]*?)```/.exec(readRepositoryFile('docs/schemas.md')) ?? []
+const [, example = ''] = /```yaml\n([^]*?)```/.exec(readRepositoryFile('docs/policies.md')) ?? []
 const workingDirectory = t.testdir({
   'limits.yaml': example,
   'good.json': '{"timeout_ms": 5, "timeout": 5}',

@@ -123,8 +123,8 @@ await t.test('post: one message for every node', async (t) => {
   t.equal(await json('signal post errors=1'), 'UNKNOWN_SIGNAL', 'there is no document to look into')
 })
 
-await t.test('the documents of docs/response.md are good', (t) => {
-  const page = readRepositoryFile('docs/response.md')
+await t.test('the documents of docs/rollback.md are good', (t) => {
+  const page = readRepositoryFile('docs/rollback.md')
   const documents = [...page.matchAll(/```yaml\n(.*?)```/gs)].map(([, text = '']) => {
     const parsed = parseYaml(text)
     return parsed.kind === 'ok' ? parsed.value : null

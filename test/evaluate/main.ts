@@ -1,6 +1,6 @@
 /**
  * `npm run evaluate -- [--data DIR] [--json]`: what the analyses of a change are worth on public data that is
- * not part of this repository (docs/risk.md and docs/response.md say where to get it). Each folder of DIR is
+ * not part of this repository (docs/risk.md and docs/rollback.md say where to get it). Each folder of DIR is
  * judged by its protocol, which is printed beside the figures; what is absent is skipped. Without DIR only
  * what needs no data is judged.
  */

@@ -1,6 +1,6 @@
 // Raft with approvals, at the step size of src/raft: one action is one event of the core and one
 // drain of what it made. Sources: D. Ongaro, "Consensus: Bridging Theory and Practice" (2014).
-// What is covered and what is not: docs/formal.md. Traces are replayed against the core (replay.ts).
+// What is covered and what is not: docs/testing.md#formal-model. Traces are replayed against the core (replay.ts).
 
 module countersign {
   // ---- vocabulary --------------------------------------------------------------------------

@@ -1,5 +1,5 @@
 /**
- * Certificates on three running nodes: the CA is replaced by the steps of docs/founding.md while changes are
+ * Certificates on three running nodes: the CA is replaced by the steps of docs/operating.md#found-a-cluster while changes are
  * made and read without a break; and a node whose certificate has ended is mended without a restart.
  */
 import { readFile, writeFile } from 'node:fs/promises'

@@ -159,8 +159,8 @@ const stampBody = object<StampBody>({
 })
 
 /**
- * From an envelope to a typed body: checks 1 to 3 of docs/approval-model.md (version known, canonical,
- * type and form). Signature, key and everything about state come after. Fields: docs/signing.md.
+ * From an envelope to a typed body: checks 1 to 3 of docs/protocol.md#approval-model (version known, canonical,
+ * type and form). Signature, key and everything about state come after. Fields: docs/protocol.md#signing.
  */
 export type SignedBody =
   | { readonly word: 'propose'; readonly body: ProposeBody }

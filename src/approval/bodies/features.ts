@@ -3,7 +3,7 @@
  * it can say FEATURE_LEVEL and not "unknown field"; judging by the level committed at the entry's
  * index keeps every log valid under every later build.
  *
- * What each level brings: docs/approval-model.md.
+ * What each level brings: docs/protocol.md#approval-model.
  */
 import { refusal, type Refusal } from '../../base/errors.js'
 import type { Json, JsonObject, PayloadWord } from '../../signing/index.js'

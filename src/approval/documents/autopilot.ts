@@ -1,6 +1,6 @@
 /**
  * What people allow the nodes to do about a sick one among them, `/sys/cluster/autopilot`, and which nodes stand
- * apart now, `/sys/cluster/isolated` (docs/response.md).
+ * apart now, `/sys/cluster/isolated` (docs/rollback.md).
  */
 import type { Refusal } from '../../base/errors.js'
 import { levelOfHealing } from '../bodies/features.js'

@@ -1,6 +1,6 @@
 /**
  * The document of another cluster at `/sys/federation/<name>`: what this one believes of it, and which of its
- * changes may be proposed here with proof (docs/federation.md). It gives nothing away by itself: what a proof is
+ * changes may be proposed here with proof (docs/operating.md#federation). It gives nothing away by itself: what a proof is
  * worth, the rules say.
  */
 import type { Refusal } from '../../base/errors.js'

@@ -1,4 +1,4 @@
-/** Who may read some paths, at `/sys/readers/<name>` (docs/read-access.md). */
+/** Who may read some paths, at `/sys/readers/<name>` (docs/security.md#read-access). */
 import { levelOfReaders } from '../bodies/features.js'
 import { glob, globCovers, parsedGlobs } from '../forms/path.js'
 import { id, itself, object, required, uniqueListOf } from '../forms/shape.js'

@@ -1,4 +1,4 @@
-/** What the values below some paths must be like, at `/sys/schemas/<name>` (docs/schemas.md). */
+/** What the values below some paths must be like, at `/sys/schemas/<name>` (docs/policies.md#schemas). */
 import { schemaDocument } from '../schemas/check-schema.js'
 import type { SchemaDocument } from './types.js'
 import { followsAny, neverWeakens, type DocumentKind } from './document-kind.js'

@@ -1,7 +1,7 @@
 /**
  * The document of a signal at `/sys/signals/<name>`: what a name in a policy's `bake.watch` means, and who
  * may say its value. Where a source is found, and the credentials for it, are each node's own configuration
- * (docs/response.md).
+ * (docs/rollback.md).
  */
 import type { Refusal } from '../../base/errors.js'
 import { canonicalText, compareCodeUnits, type Json } from '../../signing/index.js'

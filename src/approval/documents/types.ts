@@ -102,7 +102,7 @@ export interface SchemaDocument {
 
 export type JsonType = 'array' | 'boolean' | 'integer' | 'null' | 'number' | 'object' | 'string'
 
-/** The part of JSON Schema that every node judges in the same way (docs/schemas.md). */
+/** The part of JSON Schema that every node judges in the same way (docs/policies.md#schemas). */
 export type ValueSchema =
   | boolean
   | {

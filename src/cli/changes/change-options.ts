@@ -233,7 +233,7 @@ function split(text: string, option: string): [string, string] {
   return [text.slice(0, at), text.slice(at + 1)]
 }
 
-/** The value of `--set`, by the rule of docs/files.md. */
+/** The value of `--set`, by the rule of docs/cli.md#files-and-values. */
 export function jsonOrString(text: string): Json {
   return valueAt('', typed(text))
 }

@@ -18,7 +18,10 @@ interface Options extends ReaderOptions {
 
 export function define(command: Command, open: OpenSession): void {
   addReaderOptions(command)
-    .argument('<file>', 'which files the service reads, and how it is told (docs/file-agent.md)')
+    .argument(
+      '<file>',
+      'which files the service reads, and how it is told (docs/reading-configuration.md#file-agent)',
+    )
     .option('--once', 'bring the files up to date, and end')
     .option('--no-reload', 'write only: the service does not run yet')
     .addHelpText('after', remarks)

@@ -18,7 +18,7 @@ export function define(command: Command, open: OpenSession): void {
       )
       if (healing.autopilot !== undefined) return
       output.note(
-        'People have set no autopilot: nodes neither isolate nor replace a sick one. To propose one (docs/response.md):',
+        'People have set no autopilot: nodes neither isolate nor replace a sick one. To propose one (docs/rollback.md):',
         '  countersign propose --as alice --set-file /sys/cluster/autopilot=autopilot.yaml',
       )
     })

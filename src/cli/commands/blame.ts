@@ -27,7 +27,7 @@ export function define(command: Command, open: OpenSession): void {
     .argument('<service>', 'the one that is sick, by its document at /sys/services/')
     .option('--at <moment>', 'when the alert was raised; else now')
     .option('--within <time>', 'how long before that a change may have taken effect', '1d')
-    .option('--samples <file>', 'what was measured: docs/response.md shows the form')
+    .option('--samples <file>', 'what was measured: docs/rollback.md shows the form')
     .option('--local', 'answer from whichever node is asked; may be old')
     .action(async (service: string, options: Options) => {
       const { output, client: connect, resolve, environment } = open()

@@ -53,7 +53,7 @@ export function define(command: Command, open: OpenSession): void {
 const remarks = `
 What is left out of --join, --genesis and --ca comes from the cluster material (--dir).
 It goes on serving when nobody above it answers, and stops on SIGTERM or SIGINT. Read it with
-\`curl http://127.0.0.1:7500/config/prod/payments/timeout_ms\`, or see docs/edge.md.`
+\`curl http://127.0.0.1:7500/config/prod/payments/timeout_ms\`, or see docs/reading-configuration.md#edge-replicas.`
 
 async function runEdge(session: Session, options: Options): Promise<void> {
   const { output, environment } = session

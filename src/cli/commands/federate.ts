@@ -60,7 +60,7 @@ const remarks = `
 It runs beside this cluster and asks the others; they never reach into it. The directory of another cluster
 needs cluster.json, genesis.json and ca.pem of it, and no keys. Nothing is kept between two runs: it may be ended
 and started at any time, and several may run. A service may sign for it: a key with the use propose proposes what
-is proven, and can do nothing else (docs/federation.md).
+is proven, and can do nothing else (docs/operating.md#federation).
 With --json each event is one line; result.event is one of brought, refused, unreachable.`
 
 /** What may come. Later changes are signed without another question, each on the document as it is then. */

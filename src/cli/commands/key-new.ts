@@ -53,7 +53,7 @@ export function define(command: Command, open: OpenSession): void {
 
 const remarks = `
 Works without a cluster and without a network. The request holds no secret: give it to whoever
-proposes you. What happens then: docs/people.md.`
+proposes you. What happens then: docs/operating.md#people-and-keys.`
 
 function alreadyThere(file: string, person: string): CountersignError {
   return new CountersignError('KEY_FILE', `${file} is there already, and is left as it is.`, {

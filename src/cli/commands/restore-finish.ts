@@ -72,7 +72,7 @@ export function define(command: Command, open: OpenSession): void {
       ])
       output.note(
         'Next: move each folder to its machine and start `countersign node --config <folder>/node.json`.',
-        'Then follow docs/disaster.md: tell the witnesses, take a new backup, look for what is lost.',
+        'Then follow docs/operating.md#backup-and-restore: tell the witnesses, take a new backup, look for what is lost.',
       )
     })
 }

@@ -36,7 +36,7 @@ interface Finding {
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('<file>', 'a schema document in YAML or JSON (docs/schemas.md)')
+    .argument('<file>', 'a schema document in YAML or JSON (docs/policies.md#schemas)')
     .option('--value <file>', 'judge the value in this file too', gather)
     .option('--offline', 'ask no cluster: judge the form, and the files of --value')
     .action(async (file: string, options: Options) => {
@@ -135,6 +135,9 @@ export async function readSchema(at: string, file: string): Promise<SchemaDocume
   )
   const faults = (all.length === 0 ? [first] : all).map(({ message }) => message)
   throw new CountersignError('BODY_INVALID', `${file}: ${faults.join('; ')}`, {
-    details: { findings: faults, next: 'Correct it; docs/schemas.md lists what a schema may say.' },
+    details: {
+      findings: faults,
+      next: 'Correct it; docs/policies.md#schemas lists what a schema may say.',
+    },
   })
 }

@@ -36,6 +36,9 @@ function textOf(bytes: Uint8Array): string {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)
   } catch {
-    throw badInput('The secret is no text.', 'Open it with age: docs/sealed-values.md has the way.')
+    throw badInput(
+      'The secret is no text.',
+      'Open it with age: docs/security.md#sealed-values has the way.',
+    )
   }
 }

@@ -1,6 +1,6 @@
 /**
  * What a file says, before it is decided what an unquoted text is. One rule for options, imports and change
- * files (docs/files.md): it is a number only where the number is written in just these characters.
+ * files (docs/cli.md#files-and-values): it is a number only where the number is written in just these characters.
  */
 import type { Json } from '../../signing/index.js'
 import { escapeLine } from '../terminal-text.js'

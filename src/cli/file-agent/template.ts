@@ -1,5 +1,5 @@
 /**
- * Templates of files, a small language (docs/file-agent.md has it for people). What a template names is known
+ * Templates of files, a small language (docs/reading-configuration.md#file-agent has it for people). What a template names is known
  * once it is parsed, so that nothing else has to be read. Pure.
  */
 import { isPath } from '../../approval/index.js'

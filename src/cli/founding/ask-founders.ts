@@ -224,7 +224,7 @@ const group = 'operators'
 
 export function genesisFileText(answers: Answers): string {
   const text = stringify(genesisDocument(answers), { version: '1.2', schema: 'core' })
-  return `# What the cluster begins with: countersign init --genesis-file <this file> --node ID=HOST ...\n# Each field is described in docs/founding.md.\n${text}`
+  return `# What the cluster begins with: countersign init --genesis-file <this file> --node ID=HOST ...\n# Each field is described in docs/operating.md#found-a-cluster.\n${text}`
 }
 
 /** The request of a person who is to approve. `file` is where it stands, `typed` what people called it. */

@@ -64,7 +64,7 @@ export async function choose(
   if (!isAsked && given.founders === undefined) {
     throw usage(
       'Say what the cluster starts from: --person for each founder, or --example or --genesis-file.',
-      'Try `countersign init --example`; docs/founding.md describes a real cluster.',
+      'Try `countersign init --example`; docs/operating.md#found-a-cluster describes a real cluster.',
     )
   }
   const chosen: Asked = isAsked
@@ -199,7 +199,7 @@ export function nextSteps(
     ]
   }
   return [
-    'Next, as docs/founding.md has it:',
+    'Next, as docs/operating.md#found-a-cluster has it:',
     '  Bring the folder of each node to its machine, and run `countersign node --config <folder>/node.json` there:',
     ...nodes.map(({ id, folder: at }) => `    ${id}  ${at}`),
     '  Give everybody what a client needs, and compare the short code (`countersign genesis`):',

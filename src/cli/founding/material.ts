@@ -145,7 +145,7 @@ export async function foundCluster(request: FoundingRequest): Promise<Founded> {
 
 function invalidGenesis({ code, message, details }: Refusal): CountersignError {
   const next =
-    'Correct what the message names. docs/founding.md has a complete genesis file, with the policy for /sys/** that every cluster needs.'
+    'Correct what the message names. docs/operating.md#found-a-cluster has a complete genesis file, with the policy for /sys/** that every cluster needs.'
   return new CountersignError(code, message, { details: { ...details, next } })
 }
 

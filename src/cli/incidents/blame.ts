@@ -102,6 +102,6 @@ function parse(text: string, file: string): Json {
   try {
     return JSON.parse(text) as Json
   } catch {
-    throw badInput(`${file} is not JSON.`, 'docs/response.md shows such a file.')
+    throw badInput(`${file} is not JSON.`, 'docs/rollback.md shows such a file.')
   }
 }

@@ -114,7 +114,7 @@ export function refuseKnownKey({ governed }: Governance, { keyId, person }: KeyR
 
 const prefix = '/sys/readers/'
 
-/** Names of the lists of readers that name this person (docs/read-access.md), which are policies of their own. */
+/** Names of the lists of readers that name this person (docs/security.md#read-access), which are policies of their own. */
 export async function closedPathsFor(
   client: CountersignClient,
   person: string,

@@ -73,7 +73,7 @@ export function restoreLines(body: RecoverBody, signed: JointEnvelope): readonly
   ]
 }
 
-/** It is signed with the rest: an old node believes it (docs/disaster.md). */
+/** It is signed with the rest: an old node believes it (docs/operating.md#backup-and-restore). */
 const oldNodesText: Readonly<Record<OldCluster, string>> = {
   gone: 'GONE, it is said: whichever still runs ENDS when it hears of this',
   silent: 'none answered; one that comes back ENDS when it hears of this',

@@ -40,7 +40,7 @@ export interface ConfigOptions {
   readonly reader?: Reader
   /** A folder of this service, where it keeps the last values: it starts with them while nobody answers. */
   readonly cacheDir?: string
-  /** The text of its identity file (docs/sealed-values.md), for `secret`. */
+  /** The text of its identity file (docs/security.md#sealed-values), for `secret`. */
   readonly identity?: string
   /** How long the cluster may take to answer at the start. Default 5 000 ms. */
   readonly startWithinMs?: number

@@ -94,7 +94,7 @@ function sharesOf(rules: readonly Rule[], fitting: readonly Rule[]): Share[] {
 }
 
 /**
- * The same for the same reader, in every process and for ever (docs/services.md has the rule for other languages).
+ * The same for the same reader, in every process and for ever (docs/reading-configuration.md#library has the rule for other languages).
  * Shares grow from the two ends of a line of all readers, so that neither of two takes readers from the other while
  * there is room. The next two variants divide those who are left, along a line of their own.
  */

@@ -56,7 +56,7 @@ const weights: Readonly<Record<Vote['kind'], number>> = {
 /** So much more often must units that have a change be sick than those that lack it. */
 const liftMin = 1.5
 
-/** From here on a change is called the culprit (docs/response.md says how often that is right). */
+/** From here on a change is called the culprit (docs/rollback.md says how often that is right). */
 const scoreMin = 450_000
 const leadMin = 100_000
 

@@ -146,7 +146,7 @@ interface Question {
 
 /**
  * While a change goes out in stages: holds the units that have it against those that have not, by every signal that
- * may take it back and tells its units apart (docs/response.md).
+ * may take it back and tells its units apart (docs/rollback.md).
  */
 export class CanaryWatch {
   readonly #signals: Pick<SignalsPort, 'roundsOf' | 'readerOf'>

@@ -1,6 +1,6 @@
 /**
  * Collects samples of every signal that the configuration of the cluster describes. Each node does it by
- * itself: what several nodes see is evidence only because none has it from another (docs/response.md).
+ * itself: what several nodes see is evidence only because none has it from another (docs/rollback.md).
  */
 import type { Logger } from 'pino'
 import {

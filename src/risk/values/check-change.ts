@@ -193,7 +193,7 @@ function breaks(settings: readonly Setting[], [less, more]: readonly [string, st
 
 const schemasFolder = '/sys/schemas/'
 
-/** Names that a schema calls deprecated, where this change sets or alters one (docs/schemas.md). */
+/** Names that a schema calls deprecated, where this change sets or alters one (docs/policies.md#schemas). */
 export function findDeprecatedNames({
   edits,
   configuration,

@@ -71,7 +71,7 @@ export class RateLimit {
   }
 }
 
-/** Refused by checks 1 to 6 of docs/approval-model.md, or before: nobody is known to have said it. */
+/** Refused by checks 1 to 6 of docs/protocol.md#approval-model, or before: nobody is known to have said it. */
 const noiseCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'NON_CANONICAL',
   'BAD_TYPE',

@@ -227,7 +227,7 @@ function filled<Item, Place>(
 }
 
 /**
- * What a reader may see (docs/read-access.md), by the documents as they stand at this very moment: a path is
+ * What a reader may see (docs/security.md#read-access), by the documents as they stand at this very moment: a path is
  * closed once a document at `/sys/readers/` covers it, and then each that does has to name the reader.
  * `/sys/` is never closed: whoever judges a change, or a token, has to know by what.
  */

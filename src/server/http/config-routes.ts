@@ -1,6 +1,6 @@
 /**
  * The configuration over HTTP, for services without a library of ours: a value, a list, a request that waits
- * for a change, and a stream of changes (docs/edge.md). Nodes and edges serve the same.
+ * for a change, and a stream of changes (docs/reading-configuration.md#edge-replicas). Nodes and edges serve the same.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { configFor, type Callers } from '../access/index.js'

@@ -1,7 +1,7 @@
 /**
  * Whether another cluster proves what a proposal says of it. A majority of its nodes certifies that the change
  * took effect and where it stands now; its people have signed it with keys that are known here. So neither its
- * nodes nor whoever brings the proof can make anything up (docs/federation.md).
+ * nodes nor whoever brings the proof can make anything up (docs/operating.md#federation).
  *
  * This runs at apply: what it says of given bytes is part of feature level 8 and never changes. It goes by
  * formats that are fixed, and not by the check of receipts, which learns with each build.

@@ -196,7 +196,7 @@ export interface Explanation {
   readonly next?: { readonly at: Ms; readonly what: 'opens' | 'expires' | 'activates' | 'advances' }
 }
 
-/** Whether people stand behind an emergency (docs/approval-model.md). */
+/** Whether people stand behind an emergency (docs/protocol.md#approval-model). */
 export interface ReviewSummary {
   /** `overdue`: nobody ratified it in time, and it could not be undone. */
   readonly state: 'open' | 'overdue' | 'ratified'
@@ -257,7 +257,7 @@ export interface RollbackStep {
   readonly does: 'restores' | 'deletes' | 'writes'
 }
 
-/** How a change can be rolled back without new approvals (docs/approval-model.md). */
+/** How a change can be rolled back without new approvals (docs/protocol.md#approval-model). */
 export interface RollbackView {
   /** `planned`: once the change is active. `open`: now. `closed`: not any more. */
   readonly state: 'none' | 'planned' | 'open' | 'closed'

@@ -51,7 +51,7 @@ export interface StatusView {
   readonly watchers: number
   /** Authenticated attempts that were refused and recorded. */
   readonly refusals: number
-  /** Entries of the log that are noise (docs/approval-model.md). */
+  /** Entries of the log that are noise (docs/protocol.md#approval-model). */
   readonly noise: number
   /** Index of the newest snapshot; 0 before the first. */
   readonly snapshotIndex: number

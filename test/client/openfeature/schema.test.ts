@@ -1,4 +1,4 @@
-/** The schema of flags that docs/services.md shows lets through what the provider can read. */
+/** The schema of flags that docs/reading-configuration.md#library shows lets through what the provider can read. */
 import t from 'tap'
 import { parse } from 'yaml'
 import {
@@ -11,7 +11,7 @@ import { evaluateFlag } from '../../../src/client/openfeature/evaluate-flag.js'
 import type { Json } from '../../../src/signing/index.js'
 import { readRepositoryFile } from '../../house/repository.js'
 
-const page = readRepositoryFile('docs/services.md')
+const page = readRepositoryFile('docs/reading-configuration.md')
 const document = parse(/```yaml\n(.*?)```/s.exec(page)?.[1] ?? '') as {
   readonly schema: ValueSchema
 }
