@@ -1,7 +1,10 @@
-/** Text in columns of a terminal. Apart from terminal-text.ts, which every command loads, also for its help. */
+/** Text in columns. Kept apart from terminal-text.ts, which every command loads, because string-width is slow to load. */
 import stringWidth from 'string-width'
 
-/** Columns that line up. Cells are already escaped; colour codes in them take no room. */
+/**
+ * Columns that line up. Cells are already escaped; colour codes in them take no room. Write the headings in capitals:
+ * that is how layout/fit-table.ts finds a table that is too wide for the terminal.
+ */
 export function table(
   head: readonly string[],
   rows: readonly (readonly string[])[],
@@ -9,7 +12,7 @@ export function table(
 ): string[] {
   if (rows.length === 0) return []
   const all = head.length === 0 ? rows : [head, ...rows]
-  // The last cell of a row needs no room: nothing stands behind it.
+  // The last cell of a row needs no room: nothing follows it.
   const columns = Math.max(...all.map((row) => row.length)) - 1
   const widths = Array.from({ length: columns }, (_, column) =>
     Math.max(...all.map((row) => stringWidth(row[column] ?? ''))),

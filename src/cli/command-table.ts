@@ -9,6 +9,8 @@ export interface CommandRow {
   readonly examples?: readonly string[]
   /** For programs; the help does not list it. */
   readonly isHidden?: true
+  /** Its result is data: a value, a file, a script or a stream of values. It is never wrapped. */
+  readonly printsData?: true
   readonly load?: () => Promise<CommandModule>
   readonly commands?: CommandRows
 }
@@ -109,6 +111,7 @@ const setUp: CommandRows = {
   top: {
     summary: 'watch the cluster live: nodes, rates, open changes, stages, incidents',
     examples: ['top', 'top --once', 'top --json --every 5s'],
+    printsData: true,
     load: () => import('./commands/top.js'),
   },
   transfer: {
@@ -178,6 +181,7 @@ const setUp: CommandRows = {
   witness: {
     summary: 'run a witness: cosign the checkpoints of logs that only grow',
     examples: ['witness --config witness/witness.yaml'],
+    printsData: true,
     load: () => import('./commands/witness.js'),
     commands: {
       init: {
@@ -333,6 +337,7 @@ const reading: CommandRows = {
       'get /prod/payments/timeout_ms --proven',
       'get /prod/payments/pool --unit payments-7 --label region=eu',
     ],
+    printsData: true,
     load: () => import('./commands/get.js'),
   },
   list: {
@@ -346,11 +351,13 @@ const reading: CommandRows = {
       'watch /prod/payments/ --proven --initial',
       'watch /prod/payments/ --unit payments-7 --label region=eu',
     ],
+    printsData: true,
     load: () => import('./commands/watch.js'),
   },
   history: {
     summary: 'who changed a path, when, approved by whom',
     examples: ['history /prod/payments/timeout_ms'],
+    printsData: true,
     load: () => import('./commands/history.js'),
   },
   blame: {
@@ -406,6 +413,7 @@ const reading: CommandRows = {
         examples: [
           'federation describe --carry /prod/payments/ --after 24h --dir ../eu/.countersign > eu.json',
         ],
+        printsData: true,
         load: () => import('./commands/federation-describe.js'),
       },
       status: {
@@ -448,6 +456,7 @@ const reading: CommandRows = {
   receipt: {
     summary: 'get the file that proves to others that a change took effect, and who agreed',
     examples: ['receipt b634 --out receipt.json'],
+    printsData: true,
     load: () => import('./commands/receipt.js'),
   },
   audit: {
@@ -461,16 +470,19 @@ const reading: CommandRows = {
       policy: {
         summary: 'print the trust policy of a cluster, for those who judge its log',
         examples: ['audit policy --genesis genesis.json > policy'],
+        printsData: true,
         load: () => import('./commands/audit-policy.js'),
       },
       verifier: {
         summary: 'print a program of one file that checks receipts with Node alone',
         examples: ['audit verifier > verify.mjs'],
+        printsData: true,
         load: () => import('./commands/audit-verifier.js'),
       },
       proof: {
         summary: 'prove out of a mirror that an entry stands in a log, or that the log grew',
         examples: ['audit proof mirror --index 2 --out entry-2.tlog-proof'],
+        printsData: true,
         load: () => import('./commands/audit-proof.js'),
       },
       monitor: {
@@ -607,6 +619,7 @@ const governing: CommandRows = {
       show: {
         summary: 'the policies in force, as YAML',
         examples: ['policy show prod'],
+        printsData: true,
         load: () => import('./commands/policy-show.js'),
       },
       check: {
@@ -624,6 +637,7 @@ const governing: CommandRows = {
   token: {
     summary: 'print a token that proves who reads, for `curl` and programs without our library',
     examples: ['token --as alice'],
+    printsData: true,
     load: () => import('./commands/token.js'),
   },
   sealed: {
@@ -669,12 +683,14 @@ const more: CommandRows = {
       'completion zsh > ~/.zfunc/_countersign',
       'completion fish > ~/.config/fish/completions/countersign.fish',
     ],
+    printsData: true,
     load: () => import('./commands/completion.js'),
   },
   complete: {
     isHidden: true,
     summary: 'what may stand at the end of a command line; shells ask it',
     examples: ['complete -- approve 3f'],
+    printsData: true,
     load: () => import('./commands/complete.js'),
   },
   version: {

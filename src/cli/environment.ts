@@ -4,6 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { version } from '../base/version.js'
 import type { ConnectOptions, CountersignClient } from '../client/index.js'
 import type { Tracing } from '../node/ports/index.js'
+import { fitLines } from './layout/fit-lines.js'
 import type { Screen, ScreenEvents } from './top/screen.js'
 
 export interface TextSink {
@@ -58,7 +59,10 @@ export function processEnvironment(): ProcessEnvironment {
     stdin: process.stdin,
     async ask(question, options) {
       const { askOnTerminal } = await import('./ask.js')
-      return askOnTerminal(question, options?.hidden ?? false)
+      const { isTerminal, columns } = sinkOf(process.stderr)
+      // A few columns stay free for the answer.
+      const lines = isTerminal ? fitLines([question.trimEnd()], columns - 4) : [question.trimEnd()]
+      return askOnTerminal(`${lines.join('\n')} `, options?.hidden ?? false)
     },
     async openScreen(events) {
       const { openScreen } = await import('./top/screen.js')
@@ -97,7 +101,10 @@ function sinkOf(stream: NodeJS.WriteStream): TextSink {
       stream.write(text)
     },
     isTerminal: stream.isTTY,
-    columns: stream.isTTY ? stream.columns : 80,
+    // Read each time, since a window can be resized. A terminal without a size says 0.
+    get columns() {
+      return stream.isTTY && stream.columns > 0 ? stream.columns : 80
+    },
   }
 }
 

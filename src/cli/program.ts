@@ -4,11 +4,18 @@ import { CountersignError } from '../base/errors.js'
 import { commandGroups, type CommandRow, type CommandRows } from './command-table.js'
 import { defineCommand, defineLater } from './command-module.js'
 import { toExitCode, usage } from './failures.js'
+import { helpLayout } from './layout/fit-help.js'
 import { createOutput } from './output.js'
 import { createSession, type Session } from './session.js'
 import { addSharedOptions } from './shared-options.js'
 import { version } from '../base/version.js'
 import type { CliEnvironment } from './environment.js'
+
+/** What is known of the command, for the report of its failure. */
+interface Running {
+  command: string
+  canReadLocally: boolean
+}
 
 /** Runs one command line to its end. Returns the process's exit code. */
 export async function runCommandLine(
@@ -17,7 +24,7 @@ export async function runCommandLine(
 ): Promise<number> {
   // Until the options are parsed (or when they cannot be), a plain look decides about the form.
   const json = argv.includes('--json')
-  const running = { command: wordsOf(argv) }
+  const running: Running = { command: wordsOf(argv), canReadLocally: false }
   const sessions: Session[] = []
   const program = createProgram(environment, running, sessions)
   try {
@@ -26,7 +33,8 @@ export async function runCommandLine(
   } catch (thrown) {
     if (thrown instanceof CommanderError && thrown.exitCode === 0) return 0
     const error = asFailure(thrown, running.command)
-    createOutput(environment, { json, command: () => running.command }).failure(error)
+    const { command, canReadLocally } = running
+    createOutput(environment, { json, command: () => command, canReadLocally }).failure(error)
     return toExitCode(error)
   } finally {
     for (const session of sessions) session.close()
@@ -35,24 +43,22 @@ export async function runCommandLine(
 
 function createProgram(
   environment: CliEnvironment,
-  running: { command: string },
+  running: Running,
   sessions: Session[],
 ): Command {
   const program = new Command('countersign')
+  const layout = helpLayout(environment.stdout)
   program
     .description('A Raft-consensus change-approval cluster: nobody pushes to production alone.')
     .version(version(), '-V, --version', 'print the version')
     .helpCommand('help [command]', 'help on a command')
     .addHelpText('after', helpTail)
     .exitOverride()
-    .configureHelp({ showGlobalOptions: true })
+    .configureHelp({ ...layout.help, showGlobalOptions: true })
     .configureOutput({
-      writeOut: (text) => {
-        environment.stdout.write(text)
-      },
+      ...layout.output,
       // A refused command line is reported once, by runCommandLine.
       writeErr: () => undefined,
-      getOutHelpWidth: () => Math.min(environment.stdout.columns, 110),
       getOutHasColors: () => false,
     })
   addSharedOptions(program)
@@ -77,14 +83,16 @@ function createProgram(
     parent.hook('preSubcommand', async (_, command) => {
       running.command = nameOf(command)
       await defineCommand(command)
+      running.canReadLocally = command.options.some(({ long }) => long === '--local')
     })
   }
 
-  async function define(command: Command, { load, examples = [] }: CommandRow): Promise<void> {
+  async function define(command: Command, row: CommandRow): Promise<void> {
+    const { load, examples = [], printsData = false } = row
     if (load === undefined) return
     const module = await load()
     module.define(command, () => {
-      const session = createSession(environment, command)
+      const session = createSession(environment, command, { printsData })
       sessions.push(session)
       return session
     })

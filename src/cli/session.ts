@@ -64,10 +64,18 @@ export interface ClientNeeds {
   readonly asNobody?: boolean
 }
 
-export function createSession(environment: CliEnvironment, command: Command): Session {
+export function createSession(
+  environment: CliEnvironment,
+  command: Command,
+  { printsData = false } = {},
+): Session {
   const options = command.optsWithGlobals<SharedOptions>()
   const name = commandName(command)
-  const output = createOutput(environment, { json: options.json === true, command: () => name })
+  const output = createOutput(environment, {
+    json: options.json === true,
+    command: () => name,
+    printsData,
+  })
   const resolve = (file: string): string => path.resolve(environment.workingDirectory, file)
   const directory = resolve(
     options.dir ?? environment.variables['COUNTERSIGN_DIR'] ?? '.countersign',

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { CountersignError, errorCodes, errorTable } from '../../src/base/errors.js'
+import { CountersignError, errorCodes, errorTable, type ErrorCode } from '../../src/base/errors.js'
 import { commandGroups, type CommandRows } from '../../src/cli/command-table.js'
 import { createOutput } from '../../src/cli/output.js'
 import { toExitCode } from '../../src/cli/failures.js'
@@ -153,6 +153,45 @@ await t.test(
     )
   },
 )
+
+await t.test('at a terminal the message comes first, and the code last', async (t) => {
+  const { stderr } = await run(['get', '/a', '--bogus'], {
+    ...here,
+    isTerminal: true,
+    environment: { NO_COLOR: '1' },
+  })
+  t.same(stderr.split('\n'), [
+    "error: Unknown option '--bogus'.",
+    '  next: See `countersign get --help`.',
+    '  code: USAGE',
+    '',
+  ])
+})
+
+await t.test('without a leader the next step is one that a person can take', async (t) => {
+  await run(['init', '--example', '--dir', 'leaderless'], here)
+  const failing = async (code: ErrorCode, line: string) => {
+    const details = { tried: { 'a:1': 'silent', 'b:1': 'no leader' }, deadlineMs: 100 }
+    const fail = () => Promise.reject(new CountersignError(code, 'For programs.', { details }))
+    const client = {
+      get: fail,
+      getChange: fail,
+      listChanges: fail,
+      close: () => undefined,
+    } as never
+    return (await run([...line.split(' '), '--dir', 'leaderless'], { ...here, client })).stderr
+  }
+  for (const code of ['NO_QUORUM', 'NOT_LEADER'] as const) {
+    const [first, next] = (await failing(code, 'get /a')).split('\n')
+    t.equal(first, `error ${code}: No leader answers (tried a:1, b:1).`)
+    t.match(next, 'next: Start the missing nodes, or add --local')
+    t.match(await failing(code, 'approve b634 --as bob'), 'Start the missing nodes, then try again')
+  }
+  t.match(
+    await failing('UNKNOWN_OUTCOME', 'approve b634 --as bob'),
+    /may or may not be committed\.\n {2}next: Check with `countersign changes`/,
+  )
+})
 
 await t.test('colours only at a terminal that wants them', async (t) => {
   const colour = '\u001b['

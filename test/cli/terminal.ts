@@ -20,6 +20,8 @@ export interface TerminalOptions {
   readonly reader?: (text: string) => void
   /** Colours and progress are for terminals. */
   readonly isTerminal?: boolean
+  /** The width of the terminal; 80 if not given. */
+  readonly columns?: number
   /** What `top` draws on. */
   readonly screen?: (events: ScreenEvents) => Screen
   /** Ctrl-C is pressed as soon as the command listens for it. */
@@ -63,14 +65,14 @@ export async function run(argv: readonly string[], options: TerminalOptions): Pr
         options.reader?.(text)
       },
       isTerminal,
-      columns: 80,
+      columns: options.columns ?? 80,
     },
     stderr: {
       write: (text) => {
         stderr += text
       },
       isTerminal,
-      columns: 80,
+      columns: options.columns ?? 80,
     },
     stdinIsTerminal: options.answers !== undefined,
     stdin: options.input ?? Readable.from([]),

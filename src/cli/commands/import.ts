@@ -5,7 +5,7 @@ import { CountersignError, type ErrorCode } from '../../base/errors.js'
 import { shortCode } from '../../signing/index.js'
 import type { OpenSession } from '../command-module.js'
 import { usage } from '../failures.js'
-import { nextStep } from '../output.js'
+import { explain } from '../failure-text.js'
 import { countOption } from '../shared-options.js'
 import { diffLines } from '../present/diff.js'
 import { plainJson } from '../present/plain-json.js'
@@ -250,7 +250,7 @@ async function proposeAll(
   function stopped(thrown: unknown): never {
     const error = CountersignError.from(thrown)
     const sent = `${String(changes.length - before)} of ${String(prepared.length)} changes are proposed`
-    const next = `${nextStep(error)} Then call it again: it goes on where it ended.`
+    const next = `${explain(error).next} Then call it again: it goes on where it ended.`
     const details = { ...error.details, next }
     throw new CountersignError(error.code, `${error.message} (${sent})`, { details, cause: error })
   }

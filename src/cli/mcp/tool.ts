@@ -3,7 +3,7 @@ import { Ajv, type ErrorObject } from 'ajv'
 import { CountersignError, errorTable } from '../../base/errors.js'
 import type { Json, JsonObject } from '../../signing/index.js'
 import { badInput } from '../failures.js'
-import { nextStep } from '../output.js'
+import { explain } from '../failure-text.js'
 
 export interface ToolDescription {
   readonly name: string
@@ -79,5 +79,7 @@ function sentenceOf(error: ErrorObject | undefined): string {
 
 function failureOf(error: CountersignError): JsonObject {
   const { code, message } = error
-  return { error: { code, message, next: nextStep(error), retryable: errorTable[code].retryable } }
+  return {
+    error: { code, message, next: explain(error).next, retryable: errorTable[code].retryable },
+  }
 }

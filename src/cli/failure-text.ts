@@ -1,0 +1,163 @@
+/** An error in words for the person who typed the command: what happened, the facts, and what to do next. */
+import { errorTable, type CountersignError } from '../base/errors.js'
+import { plainWords } from '../client/review/index.js'
+import { escapeLine, escapeLines, type Style } from './terminal-text.js'
+
+export interface FailureContext {
+  /** The command has `--local`, so it can answer without a leader. */
+  readonly canReadLocally?: boolean
+}
+
+/**
+ * A person reads the message first, so at a terminal the code comes last. Scripts read the first line of stderr,
+ * which is `error CODE: message` everywhere else.
+ */
+export function failureLines(
+  error: CountersignError,
+  options: FailureContext & { readonly isTerminal: boolean; readonly style: Style },
+): string[] {
+  const { style, isTerminal } = options
+  const { code, details } = error
+  const { message, next, showsDetails } = explain(error, options)
+  const text = escapeLines(message)
+  // Saying no is not an error.
+  if (code === 'CANCELLED') return [text]
+  const { requestId } = details
+  const facts = showsDetails ? detailLines(error) : []
+  const request = typeof requestId === 'string' ? [`  request: ${escapeLine(requestId)}`] : []
+  const nextLine = `  ${style.cyan('next')}: ${escapeLine(next)}`
+  if (!isTerminal) return [`error ${code}: ${text}`, ...facts, ...request, nextLine]
+  return [
+    `${style.red('error')}: ${text}`,
+    ...facts,
+    nextLine,
+    ...[...request, `  code: ${code}`].map(style.dim),
+  ]
+}
+
+interface Explanation {
+  readonly message: string
+  readonly next: string
+  readonly showsDetails: boolean
+}
+
+/** Not escaped yet. */
+export function explain(error: CountersignError, context: FailureContext = {}): Explanation {
+  const own = noAnswerText(error, context) ?? refusalText(error)
+  const message = own?.message ?? plainWords(error.message).trim()
+  return {
+    message: message === '' ? firstSentence(errorTable[error.code].sentence) : message,
+    next: own?.next ?? givenNextStep(error),
+    showsDetails: own === undefined,
+  }
+}
+
+/** The next step that came with the error, or else what the error table says after its first sentence. */
+function givenNextStep(error: CountersignError): string {
+  const own = error.details['next']
+  if (typeof own === 'string') return own
+  const { sentence } = errorTable[error.code]
+  const rest = sentence.slice(firstSentence(sentence).length).trim()
+  return rest === '' ? sentence : rest
+}
+
+function firstSentence(sentence: string): string {
+  const end = sentence.search(/\. |: [a-z]/)
+  return end < 0 ? sentence : sentence.slice(0, end + 1)
+}
+
+/** Shown elsewhere, or of no use to a person; `--json` has them all. */
+const hiddenDetails: ReadonlySet<string> = new Set([
+  ...['next', 'requestId', 'logIndex', 'repeated', 'revision'],
+  ...['verdict', 'findings', 'cosignatures', 'level', 'change', 'promised'],
+  // The message says who can approve, and when the others can.
+  ...['floor', 'canApprove', 'keysCountFrom'],
+  // The message names the addresses.
+  ...['tried', 'deadlineMs'],
+  // The message says how far the two clocks are apart.
+  'serverTimeMs',
+  // What `check` compared with, and what `drift` found to be the same.
+  ...['settings', 'knownGood', 'compared', 'same', 'differences'],
+  // For several decisions, the message names those that failed.
+  'changes',
+])
+
+/** Facts that help a person and are not in the message: a short list of scalars and paths. */
+function detailLines({ details, message }: CountersignError): string[] {
+  const lines: string[] = []
+  for (const [name, value] of Object.entries(details)) {
+    if (value === null || hiddenDetails.has(name)) continue
+    const text = typeof value === 'string' ? value : JSON.stringify(value)
+    if (typeof text !== 'string' || text.length > 500) continue
+    if (!message.includes(Array.isArray(value) ? value.join(',') : text)) {
+      lines.push(`  ${escapeLine(name)}: ${escapeLine(text)}`)
+    }
+  }
+  return lines.slice(0, 8)
+}
+
+interface OwnText {
+  readonly message: string
+  readonly next?: string
+}
+
+/**
+ * The client has given up after trying every node. Its own advice is for programs, which can send the same signed
+ * bytes again. A person cannot: running the command again signs a new message.
+ */
+function noAnswerText(
+  { code, details }: CountersignError,
+  { canReadLocally = false }: FailureContext,
+): OwnText | undefined {
+  const { tried, next } = details
+  if (typeof tried !== 'object' || tried === null || next !== undefined) return undefined
+  const where = `(tried ${Object.keys(tried).join(', ')})`
+  switch (code) {
+    // A write that may have reached a leader ends as UNKNOWN_OUTCOME instead.
+    case 'NO_QUORUM':
+    case 'NOT_LEADER':
+      return {
+        message: `No leader answers ${where}.`,
+        next: canReadLocally
+          ? 'Start the missing nodes, or add --local for the last known state. `countersign status` shows which nodes are down.'
+          : 'Start the missing nodes, then try again. `countersign status` shows which nodes are down.',
+      }
+    case 'UNKNOWN_OUTCOME':
+      return {
+        message: `No answer came in time ${where}. The command may or may not be committed.`,
+        next: 'Check with `countersign changes` or `countersign show CHANGE` before you run it again.',
+      }
+    default:
+      return undefined
+  }
+}
+
+/** Refusals for which the command line knows a better sentence or next step than `plainWords` and the error table. */
+function refusalText({ code, message, details }: CountersignError): OwnText | undefined {
+  const { path, rule, person } = details
+  switch (code) {
+    case 'AUTHOR_NOT_ALLOWED':
+      if (typeof path !== 'string' || rule !== undefined) return undefined
+      return {
+        message: `No policy covers ${escapeLine(path)}.`,
+        next: 'Check the path for a typo: `countersign policy show` lists the paths that have a policy. For a new path, add a rule to one first.',
+      }
+    case 'UNKNOWN_KEY': {
+      const keyId = /^No person owns the key ([0-9a-f]{64})\.$/.exec(message)?.[1]
+      if (keyId === undefined) return undefined
+      return {
+        message: `The key ${keyId.slice(0, 8)} is not registered in this cluster.`,
+        next: 'Run `countersign key request`: it says what a colleague has to do with your key. If that is done, its change still waits for approval.',
+      }
+    }
+    case 'SELF_APPROVAL':
+      if (typeof person !== 'string') return undefined
+      return {
+        message: `${escapeLine(person)} cannot approve this: it is their own change, or their agent's.`,
+      }
+    case 'NOT_APPROVED':
+      return { message: plainWords(message) }
+    default:
+      return undefined
+  }
+}

@@ -1,0 +1,36 @@
+/**
+ * Makes what a command prints fit its terminal. Commands lay their lines out for a pipe, which has no width; here
+ * tables, values and prose are told apart by their form. So a command needs to know nothing about the terminal.
+ */
+import { fitTable, tableAt } from './fit-table.js'
+import { widthOf, withoutColours } from './width.js'
+import { wrap } from './wrap.js'
+
+export function fitLines(texts: readonly string[], columns: number): readonly string[] {
+  const lines = texts.flatMap((text) => text.split('\n'))
+  if (lines.every((line) => widthOf(line) <= columns)) return lines
+  const parts: (readonly string[])[] = []
+  let isUnderPath = false
+  for (let at = 0; at < lines.length; at += 1) {
+    const line = lines[at] ?? ''
+    const plain = withoutColours(line)
+    const isValue: boolean = isUnderPath && plain.startsWith('    ')
+    isUnderPath = isValue || pathHeading.test(plain)
+    if (isValue || pathWithValue.test(plain)) {
+      parts.push([line])
+      continue
+    }
+    const table = tableAt(lines, at)
+    parts.push(table === undefined ? wrap(line, columns) : fitTable(table, columns))
+    at += table?.rows.length ?? 0
+  }
+  return parts.flat()
+}
+
+// People sign what they read, so no blank of a value may turn into a line break. See present/diff.ts for the forms.
+
+/** `~ /prod/a  (revision 7)`, `/prod/a` or `  /prod/a:`. The value or its diff follows, indented by four. */
+const pathHeading = /^(?:[-+~] \/|\/\S*$| +\/\S*:$)/
+
+/** `/prod/a = 1`, `/prod/a: 1 -> 2` or `/prod/a: 1 (added)`. */
+const pathWithValue = /^ *\/\S*(?: = |: .*(?: -> | \(added\)$))/
