@@ -8,7 +8,7 @@ COPY tsconfig.json ./
 COPY proto proto
 COPY cluster cluster
 COPY src src
-# The maps are for developers.
+# Source maps are only for developers.
 RUN node cluster/build.js && find dist -name '*.map' -delete
 
 FROM node:20-bookworm-slim

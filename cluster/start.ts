@@ -18,7 +18,7 @@ Nobody can change this configuration alone. In another terminal, in this folder:
   ${naming}
   countersign propose --as alice --set /prod/payments/timeout_ms=2500 --reason "Raise the payment timeout"
   countersign changes
-  countersign approve CHANGE --as bob      (then once more --as carol)
+  countersign approve CHANGE --as bob      (then again --as carol)
   countersign get /prod/payments/timeout_ms
 
 Ctrl-C stops the nodes; \`npm start\` continues with the same data.`
@@ -29,7 +29,7 @@ async function start(): Promise<number> {
   }
   const directory = process.env['COUNTERSIGN_DIR'] ?? '.countersign'
   if ((await readClusterFile(path.resolve(directory))) === undefined) {
-    print(`Making an example cluster in ${directory} ...`)
+    print(`Creating an example cluster in ${directory} ...`)
     const made = await runProgram(['init', '--example', '--dir', directory])
     if (made.code !== 0) {
       console.error(made.stderr)

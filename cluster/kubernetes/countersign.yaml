@@ -1,4 +1,4 @@
-# Three nodes on Kubernetes. How to found the cluster: docs/operating.md#on-kubernetes.
+# Three nodes on Kubernetes. How to found the cluster: docs/operating.md#kubernetes.
 #
 #   kubectl create namespace countersign
 #   kubectl apply -n countersign -f cluster/kubernetes/countersign.yaml
@@ -35,7 +35,7 @@ kind: PodDisruptionBudget
 metadata:
   name: countersign
 spec:
-  # Two of three have to run, or nothing can be decided.
+  # A majority, two of three, must keep running.
   maxUnavailable: 1
   selector:
     matchLabels: { app.kubernetes.io/name: countersign }
@@ -49,7 +49,7 @@ spec:
     matchLabels: { app.kubernetes.io/name: countersign }
   policyTypes: [Ingress]
   ingress:
-    # Nodes speak with nodes only, beside asking for a certificate of the cluster's CA.
+    # Only nodes may reach the peer port. It also requires a certificate from the cluster's CA.
     - from:
         - podSelector:
             matchLabels: { app.kubernetes.io/name: countersign }
@@ -73,7 +73,7 @@ spec:
       labels: { app.kubernetes.io/name: countersign }
     spec:
       automountServiceAccountToken: false
-      # Services of the namespace would become variables such as COUNTERSIGN_PORT, beside those of the node's settings.
+      # Services of the namespace would become variables such as COUNTERSIGN_PORT, which look like node settings.
       enableServiceLinks: false
       # A clean stop hands leadership over and syncs the stores.
       terminationGracePeriodSeconds: 20
@@ -91,8 +91,8 @@ spec:
           labelSelector:
             matchLabels: { app.kubernetes.io/name: countersign }
       initContainers:
-        # A node that made itself an identity on an empty disk could vote twice. So this waits until somebody
-        # brings the folder that `countersign init` made, and also when the disk was lost.
+        # A node that created its own identity on an empty disk could vote twice. So the pod waits until you
+        # copy in the folder from `countersign init`. It also waits after the disk was lost.
         - name: place
           image: countersign
           command: [sh, -c, 'until [ -e /node/current/node.json ]; do sleep 1; done']

@@ -46,12 +46,12 @@ await t.test('renew: the certificate of an edge stays one', async (t) => {
 
 await t.test('renew: what cannot be done is said', async (t) => {
   const cases = [
-    ['certificate renew node-9', /no node of this cluster/],
-    ['certificate renew none.pem', /is no certificate/],
+    ['certificate renew node-9', /is not a node id/],
+    ['certificate renew none.pem', /is not a certificate/],
     ['certificate renew node-1 --days soon', /not a number of days/],
-    ['certificate renew --ca-key none.pem', /is not here/],
+    ['certificate renew --ca-key none.pem', /private key was not found/],
     ['certificate renew --ca-key edge.key.pem', /is not the key of a CA/],
-    ['certificate drop-ca', /one CA only/],
+    ['certificate drop-ca', /only one CA/],
   ] as const
   for (const [line, sentence] of cases) t.match((await cs(line)).stderr, sentence, line)
 })
@@ -62,13 +62,16 @@ await t.test('another CA, step by step', async (t) => {
   const both = await authorities()
   t.equal(both.length, 2)
   t.equal((await authorities(at('nodes/node-3/ca.pem'))).length, 2)
-  t.match((await cs('certificate new-ca')).stderr, /there already/)
+  t.match((await cs('certificate new-ca')).stderr, /already exists/)
   const oldKey = 'certificate renew --ca-key .countersign/ca.key.pem'
   t.match((await cs(oldKey)).stderr, /key of the old CA/)
   t.equal((await cs('certificate renew')).exit, 0)
   const coming = both[1]?.publicKey
   t.ok(coming && (await certificate(at('nodes/node-1/certificate.pem'))).verify(coming))
-  t.match((await cs('certificate drop-ca')).stderr, /may still have a certificate of the old CA/)
+  t.match(
+    (await cs('certificate drop-ca')).stderr,
+    /certificate from the old CA may still be in use/,
+  )
   t.equal((await cs('certificate drop-ca --without-silent')).exit, 0)
   const left = await authorities()
   t.same([left.length, left[0]?.fingerprint], [1, both[1]?.fingerprint])

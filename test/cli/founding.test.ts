@@ -47,37 +47,37 @@ await t.test('it asks for what it needs, and checks each answer at once', async 
     [/^Machines, .*three nodes on this machine/, '10.0.0.11 10.0.0.11'],
     [/^Machines/, '10.0.0.11 bad_host'],
     [/^Machines/, '10.0.0.11, 10.0.0.12, db3:1:2:3'],
-    [/^Take them\? \[Y\/n\]/, 'perhaps'],
-    [/^Take them\?/, ''],
-    [/^Key request of another person/, 'nothing-there.json'],
-    [/^Key request of another person/, 'alice.key-request.json'],
-    [/^Key request of another person/, 'alice.key.pem'],
-    [/^Key request of another person/, ''],
+    [/^Add these people\? \[Y\/n\]/, 'perhaps'],
+    [/^Add these people\?/, ''],
+    [/^Key request file of another person/, 'nothing-there.json'],
+    [/^Key request file of another person/, 'alice.key-request.json'],
+    [/^Key request file of another person/, 'alice.key.pem'],
+    [/^Key request file of another person/, ''],
     [/^Paths .*\[\/prod\/\*\*\]/, '/sys/**'],
     [/^Paths/, '/prod/** /staging/**'],
     [/^Approvals .*\[2\]/, '4'],
     [/^Approvals/, '1'],
     [/^Approvals/, '3'],
-    [/^How long .*\[24h\]/, 'a day'],
-    [/^How long/, '12h'],
-    [/^Make it\? \[Y\/n\]/, 'y'],
+    [/^Cool-off: how long .*\[24h\]/, 'a day'],
+    [/^Cool-off: how long/, '12h'],
+    [/^Create the cluster\? \[Y\/n\]/, 'y'],
   ]
   const ran = await init(answers.map(([, answer]) => answer))
   t.equal(ran.exit, 0, ran.stderr)
   t.equal(ran.asked.length, answers.length)
   for (const [at, [question]] of answers.entries()) t.match(ran.asked[at], question)
   for (const said of [
-    /"Pay ments" is no name for a cluster/,
-    /Two nodes want the address 10\.0\.0\.11:7100/,
-    /"bad_host" is no host name or IP address/,
+    /"Pay ments" is not a valid cluster name/,
+    /Two nodes have the same address: 10\.0\.0\.11:7100/,
+    /"bad_host" is not a host name or an IP address/,
     /Answer y or n/,
     /nothing-there\.json cannot be read/,
     /alice is named twice/,
     /alice\.key\.pem is a private key/,
-    /\/sys\/\*\* has a policy of its own/,
-    /4 people cannot change anything: a change needs its author and 4 others/,
-    /"1" is not a number of approvals/,
-    /"a day" is not a time/,
+    /\/sys\/\*\* gets its own policy/,
+    /a change needs its author and 4 others, and you named 4 people/,
+    /"1" is not a valid number of approvals/,
+    /"a day" is not a duration/,
   ]) {
     t.match(ran.stderr, said)
   }
@@ -118,13 +118,13 @@ await t.test('Enter takes what is usual, and the shown command says the same', a
   t.same(decided(await genesisIn(made)), decided(await genesisIn(path.join(folder, 'again'))))
 })
 
-await t.test('whoever stops at any question has made nothing', async (t) => {
+await t.test('cancelling at any question creates nothing', async (t) => {
   const { folder, init } = await scene(t)
   const before = await readdir(folder)
   for (let answered = 0; answered < 8; answered++) {
     const ran = await init(Array.from({ length: answered }, () => ''))
     t.equal(ran.exit, 130, String(answered))
-    t.match(ran.stderr, /Nothing was made/)
+    t.match(ran.stderr, /Nothing was created/)
   }
   t.equal((await init([...Array.from({ length: 7 }, () => ''), 'n'])).exit, 130)
   t.same(await readdir(folder), before)
@@ -154,9 +154,9 @@ await t.test('mistakes in options are named before anything is made', async (t) 
   const { folder, init } = await scene(t)
   const [one, two, three] = ['alice', 'bob', 'carol'].map((id) => `${id}.key-request.json`)
   const cases: readonly (readonly [options: string, message: RegExp])[] = [
-    [`--person ${String(one)} --person ${String(two)}`, /2 people cannot change anything/],
+    [`--person ${String(one)} --person ${String(two)}`, /Too few people: .* you named 2 people/],
     [`--person ${String(one)} --person ${String(one)}`, /alice is named twice/],
-    [`--person ${String(three)} --approvals 0`, /not a number of approvals/],
+    [`--person ${String(three)} --approvals 0`, /not a valid number of approvals/],
     ['--person bob.key.pem', /private key.*\n.*bob\.key-request\.json/],
     ['--name x', /--person for each founder/],
   ]
@@ -199,8 +199,10 @@ await t.test('three people with keys of their own change something', async (t) =
 await t.test(
   'docs/operating.md#found-a-cluster founds a cluster, and its first change goes through',
   async (t) => {
-    const page = readRepositoryFile('docs/operating.md').replaceAll(' \\\n', '')
+    const manual = readRepositoryFile('docs/operating.md').replaceAll(' \\\n', '')
+    const [page = ''] = /^## Found a cluster\n.*?^## /ms.exec(manual) ?? []
     const { folder } = await scene(t)
+    await handIn(folder, 'dave')
     const [, file = ''] = /```yaml\n(.*?)```/s.exec(page) ?? []
     await writeFile(path.join(folder, 'founding.yaml'), file)
     const wordsOf = (line: string) =>
@@ -221,6 +223,7 @@ await t.test(
       const ran = await run([...words, '--dir', dir], { workingDirectory: folder })
       t.equal(ran.exit, 0, ran.stderr)
       t.notMatch(ran.stderr, /no policy covers/)
+      t.notMatch(ran.stderr, /warning/, 'four people survive a lost key')
       t.match(await genesisIn(dir), { nodes: [{}, { address: '10.0.0.12:7100' }, {}] })
 
       const client = await loneMachine(dir)

@@ -46,9 +46,9 @@ await t.test('the answer names the cluster and its nodes', async (t) => {
     },
   })
   const warnings = (made.json.result['warnings'] as string[]).join('\n')
-  t.match(warnings, /toy/)
-  t.match(warnings, /coolOff is 0s: .* at once/)
-  t.match(warnings, /3 people .* 4 are needed to spare one/)
+  t.match(warnings, /example cluster: all private keys are in one folder/)
+  t.match(warnings, /coolOff is 0s: .* immediately/)
+  t.match(warnings, /3 people .* you need 4 to survive a lost key/)
 })
 
 await t.test('genesis is the example, and passes its own judgement', async (t) => {
@@ -276,7 +276,7 @@ await t.test('an interrupted founding leaves nothing', async (t) => {
   await mkdir(killed)
   const longAgo = new Date(Date.now() - 3_600_000)
   await utimes(killed, longAgo, longAgo)
-  for (const step of ['making node-1', 'making node-3', 'putting everything in place']) {
+  for (const step of ['creating node-1', 'creating node-3', 'moving the files into place']) {
     await t.rejects(interruptedAt(step), { message: 'stopped' }, step)
     t.same(
       (await readdir(folder, { recursive: true })).filter((name) => name !== 'elsewhere'),
@@ -382,7 +382,7 @@ await t.test('refusals before anything is written', async (t) => {
     t.equal(ran.exit, 2, argv.join(' '))
     return ran.json.error
   }
-  t.match(await refused(), { code: 'USAGE', message: /--example or --genesis-file/ })
+  t.match(await refused(), { code: 'USAGE', message: /--genesis-file, or --example/ })
   t.match(await refused('--example', '--node', 'a=h', '--node', 'a=i'), { message: /twice/ })
   t.match(await refused('--example', '--place', 'z=/x'), { message: /no node z/ })
   t.match(await refused('--example', '--base-port', '99'), { message: /1024/ })

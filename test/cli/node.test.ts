@@ -70,7 +70,7 @@ await t.test('called again it goes on where it was', async (t) => {
   const first = await json('node add node-4 --peer 127.0.0.1:7104 --as alice')
   t.match(first.result, { state: 'OPEN', repeated: true, node: 'node-4' })
   const other = await json('node add node-4 --peer 127.0.0.1:9104 --as alice')
-  t.match(other.error, { code: 'INPUT_INVALID', message: /made by an earlier run/ })
+  t.match(other.error, { code: 'INPUT_INVALID', message: /An earlier run created/ })
   await json(`withdraw ${String(first.result['changeId'])} --as alice`)
   const second = await json('node add node-4 --peer 127.0.0.1:7104 --as alice')
   t.match(second.result, { state: 'OPEN', repeated: false })
@@ -154,13 +154,22 @@ await t.test('node move looks at the certificate there, and proposes the address
   const move = `node move node-2 --as alice --yes --to`
   const ran = await cs(`${move} ${host}:${port}`)
   t.equal(ran.exit, 0, ran.stderr)
-  t.match(ran.stderr, `does not name ${host}`)
+  t.match(ran.stderr, `is not valid for ${host}`)
   t.match(ran.stderr, `countersign certificate renew node-2 --also-name ${host}`)
   const again = await json(`${move.replace(' --yes', '')} ${host}:${port}`)
   t.match(again, { result: { repeated: true, certificateNamesIt: false } })
   const { changeId } = again['result'] as { readonly changeId: string }
   const other = await json(`${move.replace(' --yes', '')} ${host}:1`)
-  t.match(other, { error: { code: 'INPUT_INVALID', message: changeId } }, 'not taken for the same')
+  t.match(
+    other,
+    {
+      error: {
+        code: 'INPUT_INVALID',
+        message: `Change ${changeId.slice(0, 8)} for node-2 is still open`,
+      },
+    },
+    'not taken for the same',
+  )
   await approved(changeId)
   t.match(
     client.machine.membership().nodes.find(({ id }) => id === 'node-2'),

@@ -54,19 +54,22 @@ await t.test(
     const there = (...argv: string[]): Promise<Ran> => run(argv, { workingDirectory: elsewhere })
     const made = await there('key', 'new', 'dave')
     t.equal(made.exit, 0, made.stderr)
-    t.match(made.stderr, /to found a cluster: give the request to whoever runs `countersign init`/)
+    t.match(
+      made.stderr,
+      /To found a cluster: send the request to the person who runs `countersign init`/,
+    )
     const before = await readFile(path.join(elsewhere, 'dave.key.pem'), 'utf8')
     const again = await there('key', 'new', 'dave', '--json')
     t.match(again.json.error, {
       code: 'KEY_FILE',
-      message: /is there already, and is left as it is/,
+      message: /already exists\. It was not changed/,
     })
     t.equal(await readFile(path.join(elsewhere, 'dave.key.pem'), 'utf8'), before)
 
     const file = path.join('elsewhere', 'dave.key-request.json')
     const early = await json('person add dave --as alice --group operators --key-file', file)
     t.match(early.error, {
-      message: /made without a cluster/,
+      message: /created without a cluster/,
       details: { next: /key request --as dave --cluster-id/ },
     })
     const asked = await json('key request dave --key', path.join('elsewhere', 'dave.key.pem'))
@@ -92,9 +95,22 @@ await t.test('a passphrase is asked for at a terminal, and may be left out', asy
   t.equal(open.exit, 0, open.stderr)
   t.notMatch(open.stdout, /passphrase/)
   const sealed = await ask('sealed', 'one two', 'one two')
-  t.match(sealed.stdout, /under a passphrase/)
-  t.match((await ask('typo', 'one', 'two')).stderr, /The two passphrases differ; no key was made/)
+  t.match(sealed.stdout, /protected by a passphrase/)
+  t.match(
+    (await ask('typo', 'one', 'two')).stderr,
+    /The two passphrases differ\. No key was created/,
+  )
   t.match((await ask('gone')).stderr, /No passphrase was given/)
+})
+
+await t.test('person add shows the short code that key new showed', async (t) => {
+  const [, code = 'none'] = /short code +(\S+)/.exec((await cs('key new fred')).stdout) ?? []
+  const asked = await run('person add fred --as alice --group operators --dir c'.split(' '), {
+    workingDirectory,
+    client,
+    answers: ['n'],
+  })
+  t.match(asked.stderr, `Ask fred whether \`key new\` showed the short code ${code}.`)
 })
 
 await t.test('--key names the file of a new key, too', async (t) => {
@@ -122,7 +138,7 @@ await t.test('a second key, and a new one in the place of the old', async (t) =>
   t.match(added, { person: 'bob', revokedKeys: [] })
   t.match(await json('key ack --as bob --key bob-laptop.key.pem'), { ok: true })
   t.match((await json('key add bob --as alice --key-file bob-laptop.key-request.json')).error, {
-    message: /is registered already/,
+    message: /is already registered/,
   })
   await cs('key new bob --out bob-3.key.pem')
   const unclear = await json('key replace bob --as alice --key-file bob-3.key-request.json')
@@ -138,13 +154,13 @@ await t.test('a second key, and a new one in the place of the old', async (t) =>
   await t.test('a revoked key does not come back, and a key is of one person', async (t) => {
     const back = await json('key add bob --as alice --key-file c/people/bob.key.pem')
     t.match(back.error, {
-      message: /was revoked, and revoked is final/,
+      message: /was revoked and cannot be used again/,
       details: { next: /key new --as bob/ },
     })
     const stolen = await json('key add carol --as alice --key-file c/people/alice.key.pem')
-    t.match(stolen.error, { message: /belongs to alice already/ })
+    t.match(stolen.error, { message: /already belongs to alice/ })
     const others = await json('key add carol --as alice --key-file bob-3.key-request.json')
-    t.match(others.error, { message: /is a request of bob, not of carol/ })
+    t.match(others.error, { message: /is the key request of bob, not of carol/ })
   })
 })
 
@@ -152,7 +168,7 @@ await t.test('a lost key is revoked by others, the last one with a warning', asy
   await json('key ack --as bob --key bob-3.key.pem')
   const [lost] = (await personCalled('dave')).keys
   const sheet = await cs('key revoke dave --as alice --yes')
-  t.match(sheet.stderr, /It is the last key of dave, who can sign nothing afterwards/)
+  t.match(sheet.stderr, /This is the last key of dave\. Without a new key, dave cannot sign/)
   t.match((await json('key revoke 00000000 --as alice')).error, {
     message: /There is no key 00000000/,
   })
@@ -186,12 +202,12 @@ await t.test('names and groups', async (t) => {
   await approve((await json('person resume dave --as alice')).result)
   t.match(await personCalled('dave'), { status: 'active' })
   for (const [line, message] of [
-    ['person groups dave --as alice', /Say which group/],
+    ['person groups dave --as alice', /The group is missing/],
     ['person groups dave --as alice --join operator', /There is no group operator/],
     ['person groups dave --as alice --leave operators', /is not in operators/],
-    ['person groups bob --as alice --join operators', /is in operators already/],
+    ['person groups bob --as alice --join operators', /is already in operators/],
     ['person groups bobb --as alice --join operators', /There is no person bobb/],
-    ['person sponsor bob carol --as alice', /bob is no agent/],
+    ['person sponsor bob carol --as alice', /bob is a human\. Only an agent has a sponsor/],
     ['person suspend bob --as alice', /Too few people would be left to approve/],
   ] as const) {
     t.match((await json(line)).error, { message }, line)
@@ -205,7 +221,7 @@ await t.test('somebody leaves: one change, and open changes are named', async (t
   t.match(stuck.error, {
     code: 'WOULD_STRAND_QUORUM',
     message:
-      'Too few people would be left to approve: governance/governance needs one more of operators when alice proposes.',
+      'Too few people would be left to approve: governance/governance needs one more person from operators when alice proposes.',
   })
   await cs('key new erin')
   const bob = ['--key', 'bob-3.key.pem']
@@ -245,8 +261,8 @@ await t.test('somebody leaves: one change, and open changes are named', async (t
   })
   t.match((await client.getChange(own)).value.state, 'VOIDED')
   t.match((await client.getChange(waiting)).value, { state: 'OPEN', approvals: 0 })
-  t.match((await json('person remove carol --as alice')).error, { message: /has left already/ })
+  t.match((await json('person remove carol --as alice')).error, { message: /was already removed/ })
   t.match((await json('person add carol --as alice --key-file c/people/carol.key.pem')).error, {
-    message: /who has left/,
+    message: /was removed, and an id cannot be used again/,
   })
 })

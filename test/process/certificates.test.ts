@@ -55,14 +55,14 @@ await t.test('the CA is replaced, and nobody notices', async (t) => {
 
   await writes()
   const early = await stage.countersign('certificate', 'drop-ca')
-  t.match(early, { ok: false, error: { code: 'INPUT_INVALID', message: /one CA only/ } })
+  t.match(early, { ok: false, error: { code: 'INPUT_INVALID', message: /only one CA/ } })
 
   const made = resultOf(await stage.countersign('certificate', 'new-ca'))
   t.match(made['nodes'], [{ state: 'done' }, { state: 'done' }, { state: 'done' }])
   await writes()
   t.match(
     await stage.countersign('certificate', 'drop-ca'),
-    { ok: false, error: { code: 'INPUT_INVALID', message: /certificate of the old CA/ } },
+    { ok: false, error: { code: 'INPUT_INVALID', message: /certificate from the old CA/ } },
     'not before all are renewed',
   )
 

@@ -41,9 +41,9 @@ export async function spreadCa(
   }
   // Last: what names the CAs of the cluster to everybody changes when its nodes can know them.
   await replaceFile(file, trusted)
-  session.output.progress('waiting for the nodes to take it up ...')
+  session.output.progress('waiting for the nodes to load ca.pem ...')
   // Nodes on other machines wait for somebody to copy it.
-  const endAtMs = performance.now() + (places.size === 0 ? 0 : takenUpWithinMs)
+  const endAtMs = performance.now() + (places.size === 0 ? 0 : loadedWithinMs)
   for (;;) {
     const answers = await askNodes(session)
     const states = nodes.map(({ id }) => {
@@ -62,14 +62,14 @@ export async function spreadCa(
 
 function lineFor({ id, state }: Spread['nodes'][number], file: string): readonly string[] {
   if (state === 'done') return []
-  const why = state === 'behind' ? 'has not taken it up' : 'does not answer'
+  const why = state === 'behind' ? 'has not loaded the new ca.pem' : 'does not answer'
   return [
-    `  ${escapeLine(id)} ${why}: if it runs on another machine, copy ${escapeLine(file)} into its folder there.`,
+    `  ${escapeLine(id)} ${why}. If it runs on another machine, copy ${escapeLine(file)} into its folder there.`,
   ]
 }
 
 /** A node looks at its files every few seconds. */
-const takenUpWithinMs = 10_000
+const loadedWithinMs = 10_000
 const askEveryMs = 500
 
 type Answer = Pick<StatusView, 'nodeId' | 'certificates'>
@@ -127,7 +127,7 @@ export type Use = 'in use' | 'not yet' | 'no answer'
 
 /** Waits a moment for the node to take up the certificate with this fingerprint. */
 export async function useOf(node: ClusterNode, fingerprint: string, eachMs: number): Promise<Use> {
-  const endAtMs = performance.now() + takenUpWithinMs
+  const endAtMs = performance.now() + loadedWithinMs
   for (;;) {
     const shown = await shownBy(node, eachMs)
     if (shown === 'nobody') return 'no answer'

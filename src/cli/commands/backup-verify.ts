@@ -7,7 +7,7 @@ import { distanceText, timeText } from '../time.js'
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('<folder>', 'a backup that `countersign backup` made')
+    .argument('<folder>', 'a folder written by `countersign backup`')
     .addHelpText('after', remarks)
     .action(async (folder: string) => {
       const session = open()
@@ -25,7 +25,7 @@ export function define(command: Command, open: OpenSession): void {
         ...{ revision: appliedIndex, logTime, changesByState, nodes, epoch },
       }
       output.result(result, () => [
-        `${output.style.green('valid')}  ${folder}: all ${result.size} leaves judged`,
+        `${output.style.green('valid')}  ${folder}: all ${result.size} audit log entries verified`,
         `  cluster   ${cluster.name} ${cluster.clusterId}`,
         `  up to     revision ${String(appliedIndex)}, ${timeText(logTime)} (${distanceText(logTime, environment.wallMs())})`,
         `  changes   ${String(changesByState.ACTIVE)} active, ${String(undecided)} open`,
@@ -33,13 +33,13 @@ export function define(command: Command, open: OpenSession): void {
       ])
       if (epoch?.signers === null) {
         output.warn(
-          'the cluster was restored before, by people whom genesis does not know: ask them whether this is it',
+          'this cluster was restored earlier. The signers of that restore cannot be verified from genesis: ask them to confirm it',
         )
       }
     })
 }
 
 const remarks = `
-Nothing is asked of any network. The whole log is told to a state machine of its own, which checks every
-hash, signature and decision from the first one on; a restore does the same. The genesis in the folder is
-believed: compare the cluster id with that of your own genesis.json.`
+Works offline. It replays the whole audit log and checks every hash, signature
+and decision, as a restore does. It trusts the genesis.json in the backup, so
+compare the cluster id with the one that \`countersign genesis\` shows.`

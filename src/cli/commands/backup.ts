@@ -21,9 +21,9 @@ interface Options {
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('<folder>', 'where the backup is; the same one again fetches only what is new')
-    .option('--from <url>', 'http://<node>/tlog, or a mirror; else the nodes in turn')
-    .option('--policy <file>', 'whom to trust, where no node can prove who the nodes are')
+    .argument('<folder>', 'the backup folder; an existing backup gets only what is new')
+    .option('--from <url>', 'http://<node>/tlog or a mirror (default: the first node that answers)')
+    .option('--policy <file>', 'trust policy, for when no node can prove the current membership')
     .addHelpText('after', remarks)
     .action(async (folder: string, options: Options) => {
       const session = open()
@@ -49,7 +49,7 @@ export function define(command: Command, open: OpenSession): void {
         await report(session, { backup, mirror, round, url })
       } catch (thrown) {
         if (!stop.signal.aborted) throw thrown
-        throw cancelled('Interrupted. What is there stays; the same command goes on with it.')
+        throw cancelled('Interrupted. Run the same command again to continue.')
       } finally {
         done()
         await mirror.close()
@@ -58,10 +58,11 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-It copies the audit log, out of which everything can be made again, and checks while it copies that a
-majority of the nodes has cosigned exactly this. Interrupted, it goes on where it was. The cluster is only
-read, as by any reader of its log.
-Private keys are not in it. A restore needs the key of the CA (ca.key.pem): keep that apart, offline.`
+Copies the audit log, from which the whole state can be rebuilt, and verifies
+that a majority of the nodes has cosigned it. It only reads from the cluster.
+If it is interrupted, run it again to continue.
+A backup contains no private keys. A restore needs the CA's key (ca.key.pem):
+keep that separately, offline.`
 
 async function logOfPolicy(file: string): Promise<TrustedLog> {
   const policy = await readTrustPolicy(file)
@@ -119,7 +120,7 @@ async function report(
       ...{ root: toHex(root), revision: upTo?.revision ?? null, logTime: upTo?.logTime ?? null },
     },
     () => [
-      `${output.style.green('backed up')}  ${backup}: ${String(size)} leaves, ${String(size - from)} of them new`,
+      `${output.style.green('backed up')}  ${backup}: ${String(size)} audit log entries, ${String(size - from)} of them new`,
       ...(upTo === null
         ? []
         : [

@@ -15,7 +15,7 @@ interface Options {
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .option('--without-silent', 'although a node does not answer, and may be locked out')
+    .option('--without-silent', 'continue even if a node does not answer; it may be locked out')
     .addHelpText('after', remarks)
     .action(async (options: Options) => {
       const session = open()
@@ -25,7 +25,7 @@ export function define(command: Command, open: OpenSession): void {
       const kept = authorities.at(-1)
       if (kept === undefined || authorities.length < 2) {
         throw badInput(
-          'There is one CA only.',
+          'There is only one CA, so there is no old one to drop.',
           'To replace it, begin with `countersign certificate new-ca`.',
         )
       }
@@ -35,18 +35,18 @@ export function define(command: Command, open: OpenSession): void {
       if (old.length > 0) {
         const ids = old.map(({ nodeId }) => nodeId).join(' ')
         throw badInput(
-          `The others would refuse ${ids.replaceAll(' ', ', ')}: a certificate of the old CA is in use there.`,
+          `A certificate from the old CA is still in use on ${ids.replaceAll(' ', ', ')}. The other nodes would refuse it.`,
           `Renew it first: \`countersign certificate renew ${ids}\`.`,
         )
       }
       const silent = cluster.nodes.filter(({ id }) => !answers.has(id)).map(({ id }) => id)
       if (silent.length > 0 && options.withoutSilent !== true) {
         throw badInput(
-          `${silent.join(', ')} does not answer, and may still have a certificate of the old CA.`,
-          'Start it and try again; or, when it has a new one or is gone for good, add --without-silent.',
+          `No answer from ${silent.join(', ')}. A certificate from the old CA may still be in use there.`,
+          'Start the node and try again. If it has a new certificate or will never return, add --without-silent.',
         )
       }
-      // Before the wait for the nodes: whoever ends this there has the key of the CA that is left in its place.
+      // Before the wait for the nodes: an interruption there must leave the key of the remaining CA in place.
       const coming = path.join(directory, comingKeyName)
       const usual = path.join(directory, 'ca.key.pem')
       if (await exists(coming)) {
@@ -62,16 +62,17 @@ export function define(command: Command, open: OpenSession): void {
       const ca = path.join(directory, 'ca.pem')
       const endsAt = new Date(endsAtMs).toISOString()
       output.result({ ca, fingerprint, endsAt, nodes: spread.nodes }, () => [
-        `one CA is trusted, valid until ${endsAt.slice(0, 10)}: ${escapeLine(ca)}`,
+        `only the new CA is trusted now, valid until ${endsAt.slice(0, 10)}: ${escapeLine(ca)}`,
         ...spread.lines,
       ])
       output.note(
-        'Give ca.pem to people, services and edges once more.',
-        'Destroy the private key of the old CA, wherever it is kept.',
+        'Send the new ca.pem to people, services and edges.',
+        'Destroy every copy of the private key of the old CA.',
       )
     })
 }
 
 const remarks = `
-The last step of replacing a CA. It refuses while a node uses a certificate of the old one. Renew those of
-edges before: their clients refuse them afterwards.`
+The last step of replacing a CA. It refuses while a node uses a certificate from
+the old CA. Renew the certificates of edges first, or their clients will refuse
+them.`

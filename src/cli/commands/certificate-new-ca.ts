@@ -15,15 +15,15 @@ interface Options {
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .option('--out <file>', `its private key; else <dir>/${comingKeyName}`)
+    .option('--out <file>', `file for its private key (default: <dir>/${comingKeyName})`)
     .addHelpText('after', remarks)
     .action(async ({ out }: Options) => {
       const session = open()
       const cluster = await session.cluster()
       if (certificatesIn(cluster.ca).length > 1) {
         throw badInput(
-          'A new CA is there already, beside the old one.',
-          'Go on with `countersign certificate renew`, then `countersign certificate drop-ca`.',
+          'A new CA already exists next to the old one.',
+          'Continue with `countersign certificate renew`, then `countersign certificate drop-ca`.',
         )
       }
       const usual = path.join(session.directory, comingKeyName)
@@ -46,20 +46,23 @@ export function define(command: Command, open: OpenSession): void {
       const endsAt = authority.validity.notAfter.toISOString()
       const result = { ca, caKey: keyFile, fingerprint, endsAt, nodes: spread.nodes }
       session.output.result(result, () => [
-        `new CA, valid until ${endsAt.slice(0, 10)}, trusted beside the old one: ${escapeLine(ca)}`,
+        `new CA, valid until ${endsAt.slice(0, 10)}, trusted together with the old one: ${escapeLine(ca)}`,
         ...spread.lines,
       ])
       const keyAgain = out === undefined ? '' : ` --ca-key ${shellWord(out)}`
       const again = `${keyAgain}${session.dirAgain}`
       session.output.note(
         'Next:',
-        '  1. Give ca.pem to people, services and edges: it has both CAs.',
-        `  2. countersign certificate renew${again}    then edges: countersign certificate renew edge.pem${again}`,
-        `  3. countersign certificate drop-ca${session.dirAgain}    and give out ca.pem once more`,
-        `Keep ${escapeLine(keyFile)} offline: it lets nodes into the cluster.`,
+        '  1. Send ca.pem to people, services and edges. It contains both CAs.',
+        `  2. countersign certificate renew${again}`,
+        `     For each edge: countersign certificate renew edge.pem${again}`,
+        `  3. countersign certificate drop-ca${session.dirAgain}`,
+        '     Then send out ca.pem again.',
+        `Keep ${escapeLine(keyFile)} offline. It can issue node certificates.`,
       )
     })
 }
 
 const remarks = `
-Nobody is disconnected: certificates of both CAs are good until \`certificate drop-ca\`.`
+No connection is interrupted. Certificates from both CAs are accepted until you
+run \`certificate drop-ca\`.`

@@ -43,11 +43,15 @@ export function define(command: Command, open: OpenSession): void {
   command
     .argument(
       '[what...]',
-      'nodes by id or folder, or the certificate file of an edge; else all nodes',
+      'node ids, node folders, or certificate files of edges (default: all nodes)',
     )
-    .option('--ca-key <file>', 'private key of the CA; else <dir>/ca.key.pem')
-    .option('--also-name <name>', 'another name or address that clients dial; repeatable', gather)
-    .option('--days <n>', 'how long they are valid; else as long as the CA')
+    .option('--ca-key <file>', "the CA's private key (default: <dir>/ca.key.pem)")
+    .option(
+      '--also-name <name>',
+      'another name or address that clients connect to; repeatable',
+      gather,
+    )
+    .option('--days <n>', 'how many days they are valid (default: as long as the CA)')
     .addHelpText('after', remarks)
     .action(async (what: readonly string[], options: Options) => {
       const session = open()
@@ -68,7 +72,7 @@ export function define(command: Command, open: OpenSession): void {
         await put(place, pair, cluster.ca)
         made.push({ place, ends: validity.notAfter, ...fingerprintOf(pair) })
       }
-      output.progress('waiting for the nodes to take them up ...')
+      output.progress('waiting for the nodes to load the certificates ...')
       const renewed = await Promise.all(
         made.map(async ({ place, ends, fingerprint }) => {
           const node = cluster.nodes.find(({ id }) => id === place.node)
@@ -97,23 +101,26 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-Names and addresses stay as they are. A running node takes new files up by itself within seconds; nobody is
-disconnected. What was there is kept beside as *.old. It works as well when the old certificates have ended.`
+The certificates keep their names and addresses. A running node loads the new
+files within seconds, and no connection is interrupted. The old files are kept
+as *.old. This also works after the old certificates have expired.`
 
 function stepsFor(place: CertificatePlace, use: Use | null): readonly string[] {
   if (place.copyTo !== undefined) {
     const from = shellWord(path.dirname(place.certificate))
     const to = shellWord(place.node ?? '')
     return [
-      `  tar -C ${from} -cz ca.pem certificate.pem certificate.key.pem | ssh ${shellWord(place.copyTo)} 'tar -C ${to} -xz'    into the folder of the node; then remove ${from}`,
+      '  Copy the files into the folder of the node:',
+      `    tar -C ${from} -cz ca.pem certificate.pem certificate.key.pem | ssh ${shellWord(place.copyTo)} 'tar -C ${to} -xz'`,
+      `  Then delete ${from}.`,
     ]
   }
   if (use === null || use === 'in use') return []
   const files = [place.certificate, place.key, place.ca ?? ''].map(escapeLine).join(' ')
   return [
     use === 'no answer'
-      ? '  It does not answer: it uses them when it starts. If it runs on another machine, copy them into its folder there:'
-      : '  It still uses another one. Copy these into its folder on its machine, where it takes them up by itself:',
+      ? '  The node does not answer. It loads the files when it starts. If it runs on another machine, copy them into its folder there:'
+      : '  The node still uses another certificate. Copy these files into its folder on its machine. It loads them automatically:',
     `    ${files}`,
   ]
 }
@@ -122,7 +129,7 @@ function validityOf(authority: Authority, days: string | undefined, nowMs: numbe
   const { notAfter } = authority.validity
   if (notAfter.getTime() <= nowMs) {
     throw badInput(
-      `This CA ended on ${notAfter.toISOString().slice(0, 10)}: nothing that it signs is taken.`,
+      `This CA expired on ${notAfter.toISOString().slice(0, 10)}. Its certificates are no longer accepted.`,
       'Replace it: `countersign certificate new-ca`.',
     )
   }
@@ -154,8 +161,8 @@ async function placesOf(
       const node = cluster.nodes.find(({ id }) => id === name)
       if (node === undefined) {
         throw badInput(
-          `"${name}" is no node of this cluster, no folder of one, and no certificate file.`,
-          `Its nodes: ${cluster.nodes.map(({ id }) => id).join(', ')}.`,
+          `"${name}" is not a node id, a node folder or a certificate file.`,
+          `Nodes: ${cluster.nodes.map(({ id }) => id).join(', ')}.`,
         )
       }
       const folder = path.join(directory, 'renewed', name)
@@ -180,8 +187,8 @@ async function namesFor(
   const node = nodes.find((each) => each.id === id)
   if (node === undefined) {
     throw badInput(
-      `${certificate} is no certificate.`,
-      'A new one for an edge: `countersign edge certificate`.',
+      `${certificate} is not a certificate.`,
+      'To create one for an edge: `countersign edge certificate`.',
     )
   }
   const shown = await shownBy(node, waitMs)
@@ -227,7 +234,7 @@ function fingerprintOf({ certificate }: PemPair): { readonly fingerprint: string
 
 /**
  * While two CAs are there, certificates of the old one would have to be renewed again, and a node that does not know
- * the new one would refuse whoever has its certificate.
+ * the new one would refuse peers with its certificates.
  */
 async function refuseOtherCa(
   session: Session,
@@ -243,7 +250,7 @@ async function refuseOtherCa(
   if (fingerprint !== summaryOf(coming).fingerprint) {
     throw badInput(
       `${keyFile} is the key of the old CA, which is being replaced.`,
-      'Name that of the new one: --ca-key <file>.',
+      'Use the key of the new CA: --ca-key <file>.',
     )
   }
   const behind = [...(await askNodes(session)).values()].filter(
@@ -251,7 +258,7 @@ async function refuseOtherCa(
   )
   if (behind.length === 0) return
   throw badInput(
-    `${behind.map(({ nodeId }) => nodeId).join(', ')} would refuse the new certificates: the CA is not in the ca.pem there.`,
-    `Copy ${path.join(session.directory, 'ca.pem')} into the folder of each, then run this again.`,
+    `${behind.map(({ nodeId }) => nodeId).join(', ')} would refuse the new certificates, because ca.pem there does not have the new CA.`,
+    `Copy ${path.join(session.directory, 'ca.pem')} into the folder of each of these nodes, then run this again.`,
   )
 }

@@ -1,6 +1,7 @@
 import type { Command } from 'commander'
 import { pause } from '../../base/backoff.js'
 import { CountersignError, errorTable } from '../../base/errors.js'
+import { plainWords } from '../../client/review/index.js'
 import type { ChangeSummary } from '../../state-machine/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
@@ -20,8 +21,11 @@ import type { Session } from '../session.js'
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('<cluster...>', 'name=directory: its document here, and its public material')
-    .option('--once', 'look once, and end')
+    .argument(
+      '<cluster...>',
+      'NAME=FOLDER: its name under /sys/federation/, and the folder with its public files',
+    )
+    .option('--once', 'check for changes once, then exit')
     .addHelpText('after', remarks)
     .action(async (texts: readonly string[], { once }: { readonly once?: true }) => {
       const session = open()
@@ -31,7 +35,7 @@ export function define(command: Command, open: OpenSession): void {
         for (const route of routes)
           session.output.note(...carriedLines(route.name, await readFollowed(route)))
       }
-      await session.confirm(`Propose as ${person} every change that these clusters prove?`)
+      await session.confirm(`Propose every verified change from these clusters as ${person}?`)
       if (once !== true) session.environment.outliveOutput()
       const stop = new AbortController()
       const done = session.environment.onInterrupt(() => {
@@ -57,11 +61,13 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-It runs beside this cluster and asks the others; they never reach into it. The directory of another cluster
-needs cluster.json, genesis.json and ca.pem of it, and no keys. Nothing is kept between two runs: it may be ended
-and started at any time, and several may run. A service may sign for it: a key with the use propose proposes what
-is proven, and can do nothing else (docs/operating.md#federation).
-With --json each event is one line; result.event is one of brought, refused, unreachable.`
+Run it next to this cluster. It polls the other clusters; they never connect to
+this one. The folder of another cluster needs its cluster.json, genesis.json and
+ca.pem, and no keys. It keeps no state: you can restart it or run several.
+It can sign as a service whose key has the use "propose". Such a key can propose
+only verified changes (docs/operating.md#federation).
+With --json each event is one line. result.event is brought, refused or
+unreachable.`
 
 /** What may come. Later changes are signed without another question, each on the document as it is then. */
 function carriedLines(name: string, { cluster }: Followed): readonly string[] {
@@ -96,7 +102,7 @@ async function bringAll(
       } catch (thrown) {
         const error = CountersignError.from(thrown)
         if (errorTable[error.code].retryable) resting.delete(step)
-        // Nodes at rest say only now and then that it still stands.
+        // Nodes at rest cosign their state only every two minutes.
         if (error.code === 'ORIGIN_TOO_EARLY') resting.set(step, nowMs + soonMs)
         else report.refused(route.name, there, error)
       }
@@ -127,7 +133,7 @@ class ProgressReport {
   refused(cluster: string, there: ChangeSummary, error: CountersignError): void {
     if (!this.#isNew(`${cluster} ${there.changeId} ${error.code}`)) return
     this.#output.warn(
-      `${cluster} ${there.changeId.slice(0, 8)}: ${error.code}: ${escapeLine(error.message)}`,
+      `${cluster} ${there.changeId.slice(0, 8)}: ${escapeLine(plainWords(error.message))} (${error.code})`,
     )
     if (!this.#output.json) return
     const result = { event: 'refused', cluster, there: there.changeId, error: failureJson(error) }
@@ -136,13 +142,13 @@ class ProgressReport {
 
   unreachable(cluster: string, error: CountersignError): void {
     if (!this.#isNew(cluster)) return
-    this.#output.warn(`${cluster}: ${error.code}: ${escapeLine(error.message)}; trying on`)
+    this.#output.warn(`${cluster}: ${escapeLine(error.message)} Will try again. (${error.code})`)
     if (!this.#output.json) return
     this.#output.result({ event: 'unreachable', cluster, error: failureJson(error) }, () => [])
   }
 
   reached(cluster: string): void {
-    if (this.#said.delete(cluster)) this.#output.note(`${cluster} answers again`)
+    if (this.#said.delete(cluster)) this.#output.note(`${cluster} is reachable again`)
   }
 
   #isNew(text: string): boolean {

@@ -19,19 +19,24 @@ interface Options {
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .requiredOption('--carry <prefix[=prefix]>', 'what may come, and where it lands', gather)
-    .option('--after <duration>', 'how long a change has to have stood here', '0s')
-    .option('--need <count>', 'how many people of this cluster have to have approved', '2')
+    .requiredOption(
+      '--carry <prefix[=prefix]>',
+      'paths whose changes the other cluster imports, as FROM or FROM=TO; repeatable',
+      gather,
+    )
+    .option('--after <duration>', 'how long a change must be active here first', '0s')
+    .option('--need <count>', 'how many people of this cluster must have approved a change', '2')
     .addHelpText('after', remarks)
     .action(async ({ carry, after, need }: Options) => {
       const session = open()
       const { clusterId, name } = await session.cluster()
-      // Whoever puts this into another cluster trusts what stands in it.
+      // The other cluster will trust this document, so every value in it is verified.
       const client = await session.client({ proven: true })
       const { value: nodes } = await client.list('/sys/nodes/')
       const { revision } = await client.listChanges({ limit: 1 })
       const count = Number(need)
-      if (!Number.isSafeInteger(count)) throw usage('--need is a number.', 'Write --need 2.')
+      if (!Number.isSafeInteger(count))
+        throw usage('--need must be a whole number.', 'Write --need 2.')
       const document: FederatedCluster = {
         ...{ name, clusterId, ...(await epochOf(client)) },
         nodes: (documentsIn(nodes) as readonly GenesisNode[])
@@ -49,8 +54,9 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-Run it where this cluster is known, and give the output to the people of the other one. They look at it and
-propose it there as /sys/federation/<name>. It names nodes and people of now: make it anew when they change.`
+Run it with the folder of the cluster to follow. The people of the other cluster
+review the output and propose it there as /sys/federation/<name>. It lists the
+current nodes and people: create it again when they change.`
 
 /** Its log has another name since it was restored. */
 async function epochOf(client: CountersignClient): Promise<Pick<FederatedCluster, 'epoch'>> {
@@ -84,5 +90,8 @@ function documentsIn(entries: Entries): readonly unknown[] {
 function prefixesIn(text: string): FederatedCluster['carry'][number] {
   const [from = '', to = from, ...more] = text.split('=')
   if (from.endsWith('/') && to.endsWith('/') && more.length === 0) return { from, to }
-  throw badInput(`"${text}" is no prefix.`, 'Write it like /prod/payments/=/prod/payments/.')
+  throw badInput(
+    `"${text}" is not a path prefix that ends with "/".`,
+    'Write it like /prod/payments/=/prod/payments/.',
+  )
 }

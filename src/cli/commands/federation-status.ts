@@ -21,7 +21,10 @@ type Answer =
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('<cluster...>', 'name=directory: its document here, and its public material')
+    .argument(
+      '<cluster...>',
+      'NAME=FOLDER: its name under /sys/federation/, and the folder with its public files',
+    )
     .action(async (texts: readonly string[]) => {
       const session = open()
       const { output } = session
@@ -30,7 +33,7 @@ export function define(command: Command, open: OpenSession): void {
       for (const { there } of routes) there.close()
       output.result({ clusters: answers.map(answerJson) }, () =>
         table(
-          ['CLUSTER', 'CHANGE', 'THERE', 'HERE', 'AS', 'TAKEN BACK BY', 'TITLE'],
+          ['CLUSTER', 'CHANGE', 'THERE', 'HERE', 'PROPOSAL', 'ROLLBACK', 'TITLE'],
           answers.flatMap((answer) =>
             'error' in answer
               ? []
@@ -49,7 +52,7 @@ export function define(command: Command, open: OpenSession): void {
       for (const answer of answers) {
         if (!('error' in answer)) continue
         const { name, error } = answer
-        output.warn(`${name}: ${error.code}: ${escapeLine(error.message)}`)
+        output.warn(`${name}: ${escapeLine(error.message)} (${error.code})`)
       }
     })
 }

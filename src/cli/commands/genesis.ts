@@ -10,7 +10,7 @@ import { readJsonBytes } from '../documents/read-text.js'
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('[file]', 'a genesis.json; else that of the cluster material')
+    .argument('[file]', 'a genesis.json (default: the one in the cluster folder)')
     .addHelpText('after', remarks)
     .action(async (file: string | undefined) => {
       const { output, cluster, resolve } = open()
@@ -26,16 +26,13 @@ export function define(command: Command, open: OpenSession): void {
         '',
         ...linesOf(genesis),
       ])
-      output.note(
-        '',
-        'Everybody who sees this short code has the same file, down to the last byte.',
-      )
+      output.note('', 'Compare the short code with the others. The same code means the same file.')
     })
 }
 
 const remarks = `
-It needs no network. Compare the short code with the others by telephone or in person, before you trust
-the cluster: people, keys and rules are only as good as this file.`
+Works offline. Before you trust the cluster, compare the short code with the
+others, by phone or in person. All people, keys and rules derive from this file.`
 
 function linesOf(genesis: Genesis): string[] {
   const { people, keys, groups, policies, nodes, floor, coolOff } = genesis
@@ -67,7 +64,7 @@ function linesOf(genesis: Genesis): string[] {
       nodes.map(({ id, address }) => [id, address]),
     ),
     '',
-    `At least ${String(floor.config)} approvals for configuration and ${String(floor.sys)} under /sys, whatever the policies say.`,
+    `Minimum approvals under any policy: ${String(floor.config)} for configuration, ${String(floor.sys)} under /sys/.`,
     `A key that is added later can approve after ${escapeLine(coolOff)}.`,
   ]
 }

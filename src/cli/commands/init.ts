@@ -35,23 +35,39 @@ interface Options extends Choices {
 
 export function define(command: Command, open: OpenSession): void {
   addChoices(command)
-    .option('--example', 'a toy cluster: alice, bob, carol and an agent, all keys in one folder')
-    .option('--genesis-file <file>', 'people, public keys, groups, policies, floor (docs/cli.md)')
+    .option(
+      '--example',
+      'an example cluster: alice, bob, carol and an agent, with all keys in one folder',
+    )
+    .option(
+      '--genesis-file <file>',
+      'read people, keys, groups and policies from this file (docs/operating.md#found-a-cluster)',
+    )
     .option(
       '--node <id=host[:peer:client:status]>',
-      'a node; repeatable; else three on loopback',
+      'a node; repeatable (default: three nodes on this machine)',
       gather,
     )
-    .option('--base-port <port>', 'loopback ports from here: base+1, base+101, base+201 for node 1')
-    .option('--listen <address>', 'bind to this address instead of the host: 0.0.0.0 in containers')
-    .option('--also-name <name>', 'another name or address that clients dial; repeatable', gather)
+    .option(
+      '--base-port <port>',
+      'for nodes on this machine: node 1 uses base+1, base+101 and base+201',
+    )
+    .option(
+      '--listen <address>',
+      'listen on this address instead of the host, e.g. 0.0.0.0 in containers',
+    )
+    .option(
+      '--also-name <name>',
+      'another name or address that clients connect to; repeatable',
+      gather,
+    )
     .option('--place <id=folder>', "write a node's folder here, e.g. a volume; repeatable", gather)
     .option(
       '--feature-level <n>',
-      'a lower one than this build knows, for a cluster with nodes of an older build',
+      'start at a lower feature level, so that nodes with an older version can take part',
       levelOption,
     )
-    .option('--if-missing', 'succeed without doing anything when the cluster was founded already')
+    .option('--if-missing', 'do nothing and succeed if the cluster already exists')
     .action(async (options: Options) => {
       const session = open()
       const { output, directory, environment } = session
@@ -61,7 +77,7 @@ export function define(command: Command, open: OpenSession): void {
       if (lost !== null) {
         const warnings = lost.map(lossOf)
         const result = { directory, created: false, ...(lost.length > 0 && { lost, warnings }) }
-        output.result(result, () => [`The cluster of ${directory} is there already.`])
+        output.result(result, () => [`The cluster in ${directory} already exists.`])
         for (const warning of warnings) output.warn(warning)
         return
       }
@@ -87,7 +103,7 @@ export function define(command: Command, open: OpenSession): void {
           peopleKeys,
           wallMs: environment.wallMs(),
           progress(what) {
-            if (stop.signal.aborted) throw cancelled('Interrupted; nothing was made.')
+            if (stop.signal.aborted) throw cancelled('Interrupted. Nothing was created.')
             output.progress(what)
           },
         })
@@ -117,7 +133,7 @@ export function define(command: Command, open: OpenSession): void {
           warnings,
         },
         () => [
-          `Made cluster "${founded.genesis.name}" in ${directory}`,
+          `Created cluster "${founded.genesis.name}" in ${directory}`,
           `  short code  ${shortCode(founded.clusterId)}`,
           `  cluster id  ${founded.clusterId}`,
           `  nodes       ${places.map(({ id }) => id).join(', ')}`,
@@ -135,13 +151,15 @@ export function define(command: Command, open: OpenSession): void {
 function levelOption(text: string): number {
   const level = countOption(text)
   if (level <= featureLevelMax) return level
-  throw usage(`Feature level ${text} is not known to this build, which knows ${featureLevelMax}.`)
+  throw usage(
+    `This version does not support feature level ${text}. Its highest level is ${featureLevelMax}.`,
+  )
 }
 
 /** Undefined when nobody has said anything about nodes. */
 function placesOf(options: Options): NodePlace[] | undefined {
   if (options.node !== undefined && options.basePort !== undefined) {
-    throw usage('--base-port is for loopback nodes; --node names its own ports.')
+    throw usage('Use --base-port or --node, not both. --node sets its own ports.')
   }
   if (options.basePort !== undefined) return loopbackPlaces(parseBasePort(options.basePort))
   if (options.node === undefined) return undefined
@@ -189,11 +207,11 @@ const clusterFile = 'cluster.json'
 
 function lossOf(what: string): string {
   if (what === clusterFile) {
-    return 'cluster.json and the keys beside it are gone. The nodes can run without them; put a copy of the folder back.'
+    return 'cluster.json and the keys in its folder are missing. The nodes can run without them. Restore the folder from a copy.'
   }
   return (
-    `the folder of ${what} is gone. The other nodes can run. ${what} must not come back, since it forgot its votes: ` +
-    `\`countersign node replace ${what} --with NEW-ID --peer HOST:PORT\` puts a new node in its place.`
+    `the folder of ${what} is missing. The other nodes can run. Do not start ${what} again: it has lost its votes and could vote twice. ` +
+    `Replace it: \`countersign node replace ${what} --with NEW-ID --peer HOST:PORT\`.`
   )
 }
 
@@ -211,7 +229,7 @@ async function foundingOf(
 ): Promise<Begun | null> {
   const { example = false, genesisFile } = options
   if (example && genesisFile !== undefined) {
-    throw usage('Either --example or --genesis-file: both say what the cluster starts from.')
+    throw usage('Use --example or --genesis-file, not both.')
   }
   if (!example && genesisFile === undefined) {
     const chosen = await choose(session, options, given)

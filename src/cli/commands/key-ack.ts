@@ -6,7 +6,7 @@ export function define(command: Command, open: OpenSession): void {
   command
     .addHelpText(
       'after',
-      '\nA newly registered key can do nothing until it has acknowledged the log that it joins.',
+      '\nA new key cannot sign anything else until its owner has run this command.',
     )
     .action(async () => {
       const session = open()
@@ -24,7 +24,7 @@ export function define(command: Command, open: OpenSession): void {
           repeated: result.repeated,
         },
         () => [
-          `key ${signer.keyId.slice(0, 16)}... of ${author.person} is in use from index ${String(result.index)}`,
+          `key ${signer.keyId.slice(0, 8)} of ${author.person} is ready to use (index ${String(result.index)})`,
         ],
       )
     })

@@ -11,8 +11,8 @@ interface Options extends TextOptions {
 export function define(command: Command, open: OpenSession): void {
   addTextOptions(
     command
-      .argument('<person>', 'whose key it is: id, or the whole name')
-      .option('--key-file <file>', 'the request that `key new` made; else that of <dir>/people'),
+      .argument('<person>', 'owner of the key: id or full name')
+      .option('--key-file <file>', 'key request from `key new` (default: the one in <dir>/people)'),
   ).action(async (text: string, options: Options) => {
     const session = open()
     await proposeIdentity(

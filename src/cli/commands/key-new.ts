@@ -6,7 +6,7 @@ import { generateSigner, writeKeyFile } from '../../signing/key-file.js'
 import type { OpenSession } from '../command-module.js'
 import { cancelled, usage } from '../failures.js'
 import { exists } from '../founding/draft.js'
-import { clusterFor, defaultUses, handOnKey, ownerOf, usesOf } from '../people/key-request.js'
+import { clusterFor, defaultUses, writeKeyRequest, ownerOf, usesOf } from '../people/key-request.js'
 import { readPassphrase } from '../read-material.js'
 import type { Session } from '../session.js'
 
@@ -19,14 +19,21 @@ interface Options {
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('[person]', 'whose key it is; else --as')
-    .option('--uses <list>', 'propose, approve, detect, analyse', defaultUses)
+    .argument('[person]', 'owner of the key (default: --as)')
+    .option(
+      '--uses <list>',
+      'what the key may sign: propose, approve, detect, analyse',
+      defaultUses,
+    )
     .option(
       '--out <file>',
-      'key file; else <dir>/people/<person>.key.pem, and ./<person>.key.pem without a cluster',
+      'key file (default: <dir>/people/<person>.key.pem, or ./<person>.key.pem without a cluster)',
     )
-    .option('--encrypt', 'insist on a passphrase (or give it with --passphrase-file)')
-    .option('--cluster-id <id>', 'the cluster that the key is for; else that of --dir, if any')
+    .option('--encrypt', 'require a passphrase (type it, or use --passphrase-file)')
+    .option(
+      '--cluster-id <id>',
+      'the cluster that the key is for (default: the one in --dir, if any)',
+    )
     .addHelpText('after', remarks)
     .action(async (argument: string | undefined, options: Options) => {
       const session = open()
@@ -47,19 +54,20 @@ export function define(command: Command, open: OpenSession): void {
       await mkdir(path.dirname(keyFile), { recursive: true, mode: 0o700 })
       await writeKeyFile(keyFile, signer, passphrase === undefined ? {} : { passphrase })
       const isProtected = passphrase !== undefined
-      await handOnKey(session, { person, signer, keyFile, uses, isProtected }, cluster)
+      await writeKeyRequest(session, { person, signer, keyFile, uses, isProtected }, cluster)
     })
 }
 
 const remarks = `
-Works without a cluster and without a network. The request holds no secret: give it to whoever
-proposes you. What happens then: docs/operating.md#people-and-keys.`
+Works offline and without a cluster. It writes a private key and a key request.
+The request contains no secret: send it to the person who adds you.
+See docs/operating.md#people-and-keys.`
 
 function alreadyThere(file: string, person: string): CountersignError {
-  return new CountersignError('KEY_FILE', `${file} is there already, and is left as it is.`, {
+  return new CountersignError('KEY_FILE', `${file} already exists. It was not changed.`, {
     details: {
       path: file,
-      next: `For a further key name another file: --out <file>. To hand on the public half of this one again: \`countersign key request --as ${person} --key ${file}\`.`,
+      next: `For another key, add --out <file>. To write a new request for this key: \`countersign key request --as ${person} --key ${file}\`.`,
     },
   })
 }
@@ -73,7 +81,7 @@ async function newPassphrase(session: Session, encrypt: boolean): Promise<string
   const mayAsk = environment.stdinIsTerminal && !output.json && options.yes !== true
   if (!encrypt && !mayAsk) return undefined
   if (!environment.stdinIsTerminal) {
-    throw usage('There is no terminal to ask for a passphrase at.', 'Use --passphrase-file.')
+    throw usage('Cannot ask for a passphrase without a terminal.', 'Use --passphrase-file.')
   }
   const first = await environment.ask(
     encrypt ? 'New passphrase: ' : 'New passphrase for the key file (empty for none): ',
@@ -82,8 +90,8 @@ async function newPassphrase(session: Session, encrypt: boolean): Promise<string
   if (first === '' && !encrypt) return undefined
   const again = first === null ? null : await environment.ask('Again: ', { hidden: true })
   if (first === null || again === null)
-    throw cancelled('No passphrase was given. Nothing was made.')
-  if (first !== again) throw usage('The two passphrases differ; no key was made.')
-  if (first === '') throw usage('An empty passphrase protects nothing; no key was made.')
+    throw cancelled('No passphrase was given. No key was created.')
+  if (first !== again) throw usage('The two passphrases differ. No key was created.')
+  if (first === '') throw usage('The passphrase must not be empty. No key was created.')
   return first
 }

@@ -14,9 +14,9 @@ interface Options extends TextOptions {
 export function define(command: Command, open: OpenSession): void {
   addTextOptions(
     command
-      .argument('<person>', 'whose key it is: id, or the whole name')
-      .option('--key-file <file>', 'the request that `key new` made; else that of <dir>/people')
-      .option('--old <key>', 'the key that goes, where there are several: the beginning of its id'),
+      .argument('<person>', 'owner of the key: id or full name')
+      .option('--key-file <file>', 'key request from `key new` (default: the one in <dir>/people)')
+      .option('--old <key>', 'the key to revoke, if there are several: the first digits of its id'),
   )
     .addHelpText('after', remarks)
     .action(async (text: string, options: Options) => {
@@ -31,7 +31,10 @@ export function define(command: Command, open: OpenSession): void {
                 ? onlyKeyOf(found, person, again)
                 : findKey(found, options.old)
             if (old.person === person.id && old.status === 'active') return [old]
-            throw badInput(`The key ${options.old ?? ''} is no active key of ${person.id}.`, again)
+            throw badInput(
+              `The key ${options.old ?? ''} is not an active key of ${person.id}.`,
+              again,
+            )
           }),
         options,
       )
@@ -39,6 +42,7 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-One change: the new key comes, the old one goes. Approvals of the new key count only in changes that are
-proposed a cool-off later; where that is too long, \`key add\` now and \`key revoke\` then. A key that
-somebody else may have: \`key revoke\` first, which is never delayed.`
+Adds the new key and revokes the old one in one change. The new key can approve
+only changes that are proposed after its cool-off. To avoid that gap, use
+\`key add\` now and \`key revoke\` after the cool-off.
+If the old key may be stolen, use \`key revoke\` first: it is never delayed.`

@@ -2,7 +2,7 @@ import path from 'node:path'
 import type { Command } from 'commander'
 import { needsPassphrase } from '../../signing/key-file.js'
 import type { OpenSession } from '../command-module.js'
-import { clusterFor, defaultUses, handOnKey, ownerOf, usesOf } from '../people/key-request.js'
+import { clusterFor, defaultUses, writeKeyRequest, ownerOf, usesOf } from '../people/key-request.js'
 import { readTextFile } from '../documents/read-text.js'
 import { readSigner } from '../read-material.js'
 
@@ -13,12 +13,19 @@ interface Options {
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('[person]', 'whose key it is; else --as')
-    .option('--uses <list>', 'propose, approve, detect, analyse', defaultUses)
-    .option('--cluster-id <id>', 'the cluster that the key is for; else that of --dir, if any')
+    .argument('[person]', 'owner of the key (default: --as)')
+    .option(
+      '--uses <list>',
+      'what the key may sign: propose, approve, detect, analyse',
+      defaultUses,
+    )
+    .option(
+      '--cluster-id <id>',
+      'the cluster that the key is for (default: the one in --dir, if any)',
+    )
     .addHelpText(
       'after',
-      '\nFor a key that was made before there was a cluster, or for another one. It needs no network.',
+      '\nUse it for a key that was created without a cluster, or for another cluster.\nWorks offline.',
     )
     .action(async (argument: string | undefined, options: Options) => {
       const session = open()
@@ -36,6 +43,6 @@ export function define(command: Command, open: OpenSession): void {
         ...(passphraseFile !== undefined && { passphraseFile: session.resolve(passphraseFile) }),
       })
       const isProtected = needsPassphrase(await readTextFile(keyFile))
-      await handOnKey(session, { person, signer, keyFile, uses, isProtected }, cluster)
+      await writeKeyRequest(session, { person, signer, keyFile, uses, isProtected }, cluster)
     })
 }

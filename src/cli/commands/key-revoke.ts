@@ -7,11 +7,11 @@ import { addTextOptions, type TextOptions } from '../shared-options.js'
 
 export function define(command: Command, open: OpenSession): void {
   addTextOptions(
-    command.argument('<key>', 'the beginning of its id, or its owner, who has no other'),
+    command.argument('<key>', 'the first digits of the key id, or a person who has only one key'),
   )
     .addHelpText(
       'after',
-      '\nFor ever, and never delayed. Anybody who may change people can propose it: a lost key signs nothing.',
+      '\nRevoking is permanent and never delayed. The key itself is not needed: anybody\nwho may change keys can propose it.',
     )
     .action(async (text: string, options: TextOptions) => {
       const session = open()
@@ -21,7 +21,7 @@ export function define(command: Command, open: OpenSession): void {
           const key = findKey(found, text)
           const { person: id } = key
           if (key.status === 'revoked') {
-            throw badInput(`The key ${shortKeyId(key)} of ${id} is revoked already.`)
+            throw badInput(`The key ${shortKeyId(key)} of ${id} is already revoked.`)
           }
           const owner = found.governed.person(id)
           const isLast = owner !== undefined && activeKeysOf(found, owner).length === 1
@@ -30,8 +30,8 @@ export function define(command: Command, open: OpenSession): void {
             title: `Revoke the key ${shortKeyId(key)} of ${id}`,
             remarks: isLast
               ? [
-                  `It is the last key of ${id}, who can sign nothing afterwards.`,
-                  `For a new one: countersign key new --as ${id}, then countersign key add ${id}`,
+                  `This is the last key of ${id}. Without a new key, ${id} cannot sign anything.`,
+                  `To get a new key: countersign key new --as ${id}, then countersign key add ${id}`,
                 ]
               : [],
             ...(isLast && {

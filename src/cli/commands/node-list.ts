@@ -38,7 +38,7 @@ export function define(command: Command, open: OpenSession): void {
       },
       () =>
         table(
-          ['NODE', 'ADDRESS', 'MEMBER AS', 'OWNER', 'IS NOW', 'READY', ''],
+          ['NODE', 'ADDRESS', 'MEMBERSHIP', 'OWNER', 'ROLE', 'READY', ''],
           [
             ...rows.map(({ node, status }) => [
               node.id,
@@ -65,7 +65,7 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 function notPromotedText(lacks: string | null | undefined): string {
-  return typeof lacks === 'string' ? `no voter yet: ${lacks}` : ''
+  return typeof lacks === 'string' ? `not a voter yet: ${lacks}` : ''
 }
 
 /** A node that knows it is removed says so, whatever role its Raft stopped in. */

@@ -22,7 +22,7 @@ export function define(command: Command, open: OpenSession): void {
     .argument('<node>', 'id of the node')
     .requiredOption(
       '--to <host[:peer[:client:status]]>',
-      'where it is now; ports that are left out stay as they are',
+      'its new address; ports that you leave out stay the same',
     )
   addTextOptions(described)
     .addHelpText('after', remarks)
@@ -45,19 +45,19 @@ export function define(command: Command, open: OpenSession): void {
         status: known === undefined ? undefined : portOf(known.status),
       })
       const taken = members.find((one) => one.id !== id && one.address === place.peer)
-      if (taken !== undefined) throw badInput(`${taken.id} is at ${place.peer}.`)
+      if (taken !== undefined) throw badInput(`${taken.id} already has the address ${place.peer}.`)
       const { host } = place
       const shown = await certificateAt({ id, address: place.peer }, cluster.ca, session.eachNodeMs)
       const isNamed =
         shown !== null && shown !== 'expired' && tls.checkServerIdentity(host, shown) === undefined
       if (shown === null) {
         session.output.note(
-          `${id} does not answer at ${place.peer} from here. Start it there first, if you can: then its certificate is looked at too.`,
+          `${id} cannot be reached at ${place.peer} from here, so its certificate was not checked. If you can, start it there first.`,
         )
       } else if (!isNamed) {
         session.output.note(
-          `The certificate of ${id} does not name ${host}: the other nodes do not mind, but clients will refuse it there.`,
-          `Make one that does: countersign certificate renew ${id} --also-name ${host}`,
+          `The certificate of ${id} is not valid for ${host}. The other nodes will accept it, but clients will not.`,
+          `Renew it: countersign certificate renew ${id} --also-name ${host}`,
         )
       }
       const json = {
@@ -66,7 +66,7 @@ export function define(command: Command, open: OpenSession): void {
         certificateNamesIt: shown === null ? null : isNamed,
       }
       if (node.address === place.peer) {
-        reportAsItIs(session, json, `The document of ${id} names ${place.peer} already.`)
+        reportAsItIs(session, json, `${id} already has the address ${place.peer}.`)
       } else {
         await refuseOtherMove(session, client, { id, address: place.peer })
         await proposeNodes(
@@ -83,8 +83,8 @@ export function define(command: Command, open: OpenSession): void {
             ],
             title: `Move the node ${id} to ${place.peer}`,
             next: [
-              `When it is active, the other nodes dial ${id} at ${place.peer}.`,
-              `In its own node.json, \`listen\` and \`advertise.client\` have to fit the new place.`,
+              `When the change is active, the other nodes connect to ${id} at ${place.peer}.`,
+              `Also update \`listen\` and \`advertise.client\` in its node.json.`,
             ],
             json,
           },
@@ -119,8 +119,8 @@ async function refuseOtherMove(
   )
   if (says) return
   throw badInput(
-    `Another change about ${id} is open, which does not move it to ${address}: ${changeId}.`,
-    `Look at it, and withdraw it first: countersign withdraw ${changeId.slice(0, 8)}`,
+    `Change ${changeId.slice(0, 8)} for ${id} is still open, and it does not move the node to ${address}.`,
+    `Review it and withdraw it first: countersign withdraw ${changeId.slice(0, 8)}`,
   )
 }
 
@@ -143,7 +143,7 @@ function placeOf(text: string, before: Ports) {
   // An IPv6 address without brackets is no address with a port.
   if (match === null || !all.every((port) => isAddress(address(port)))) {
     const next = isIP(text) === 6 ? `[${text}]` : '10.0.0.13, or 10.0.0.13:7100:7200:7300'
-    throw usage(`--to ${text} is no host.`, `Write it like ${next}.`)
+    throw usage(`--to ${text} is not a valid address.`, `Write it like ${next}.`)
   }
   if (new Set(all).size !== 3) throw usage('The three ports of a node must differ.')
   const [peer = '', client = '', status = ''] = all.map(address)
@@ -155,5 +155,6 @@ function portOf(address: string): number {
 }
 
 const remarks = `
-For a node that has a new address or name. It keeps its id, its keys and its data. Until the change is active
-the others do not find it, and it counts as down: move one node at a time.`
+For a node that has a new address or host name. It keeps its id, keys and data.
+Until the change is active, the other nodes cannot reach it and it counts as
+down. Move one node at a time.`

@@ -9,7 +9,7 @@ export function define(command: Command, open: OpenSession): void {
   addTextOptions(command.argument('<node>', 'id of the node'))
     .addHelpText(
       'after',
-      '\nCalled again when the change is active, it takes the node out of cluster.json.',
+      '\nWhen the change is active, run it again to remove the node from cluster.json.',
     )
     .action(async (id: string, options: TextOptions) => {
       const session = open()
@@ -18,7 +18,11 @@ export function define(command: Command, open: OpenSession): void {
       const known = members.map((node) => node.id)
       if (!known.includes(id)) {
         if (await dropClusterNode(session.directory, id)) {
-          reportAsItIs(session, { node: id }, `${id} is no member; cluster.json forgets it.`)
+          reportAsItIs(
+            session,
+            { node: id },
+            `${id} is not a member. Removed it from cluster.json.`,
+          )
           return
         }
         throw badInput(`There is no node ${id}.`, `Nodes: ${known.join(', ')}.`)
@@ -31,8 +35,8 @@ export function define(command: Command, open: OpenSession): void {
           ops: [{ action: 'delete', path: nodePath(id) }],
           title: `Remove the node ${id}`,
           next: [
-            'When it is active the node stops taking part; then stop its process for good.',
-            `Its id is not used again. Tidy up: countersign node remove ${id}`,
+            'When the change is active, stop the node. Its id cannot be used again.',
+            `Then update cluster.json: countersign node remove ${id}`,
           ],
           json: { node: id },
         },

@@ -11,19 +11,19 @@ interface Options extends NewNodeOptions {
 export function define(command: Command, open: OpenSession): void {
   addNewNodeOptions(
     command
-      .argument('<node>', 'the node that goes')
-      .requiredOption('--with <id>', 'the id of the new node; ids are used once'),
+      .argument('<node>', 'the node to replace')
+      .requiredOption('--with <id>', 'id of the new node; it must never have been used before'),
   )
     .addHelpText(
       'after',
-      '\nFor a node whose disk is lost or whose machine is gone. The old one need not run.',
+      '\nFor a node that has lost its disk or its machine. The old node can be down.',
     )
     .action(async (old: string, options: Options) => {
       const session = open()
       if (options.with === old) {
         throw usage(
-          'The new node needs an id of its own.',
-          'Ids are used once: choose a fresh one.',
+          'The new node needs a different id.',
+          'Choose an id that was never used before.',
         )
       }
       const members = await readNodes(await session.client())

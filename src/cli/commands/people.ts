@@ -10,7 +10,7 @@ import { timeText } from '../time.js'
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .option('--local', 'answer from whichever node is asked; may be old')
+    .option('--local', 'read from any node, without the leader; may be out of date')
     .action(async (options: { readonly local?: true }) => {
       const session = open()
       const { output } = session
@@ -64,8 +64,8 @@ function keyText(key: PersonKey, standing: KeyStanding | undefined, style: Style
   if (standing?.state === 'pending') return `${text} ${style.yellow('pending')}`
   if (standing?.state !== 'waiting') return text
   const { countsFrom } = standing
-  const until = countsFrom === undefined ? 'its registration is stamped' : timeText(countsFrom)
-  return `${text} ${style.yellow(`waits until ${until}`)}`
+  const when = countsFrom === undefined ? 'after its cool-off' : `from ${timeText(countsFrom)}`
+  return `${text} ${style.yellow(`can approve ${when}`)}`
 }
 
 function remark(person: Person): string {

@@ -10,7 +10,7 @@ import { keyDocument, type KeyRequest } from '../people/key-request.js'
 import { countOption, gather, addTextOptions, type TextOptions } from '../shared-options.js'
 import { groupNamed, putKey, putPerson, withMember } from '../people/propose-identity.js'
 import { nameOf, refuseKnownKey } from '../people/find-person.js'
-import { readKeyRequest } from '../people/new-key.js'
+import { compareCodeText, readKeyRequest } from '../people/new-key.js'
 import { proposeChange } from '../changes/propose-change.js'
 
 interface Options extends TextOptions {
@@ -30,13 +30,21 @@ export function define(command: Command, open: OpenSession): void {
     .argument('<person>', 'id: a-z, 0-9 and "-"')
     .option('--kind <kind>', 'human, agent or service', 'human')
     .option('--group <name>', 'a group to join; repeatable', gather)
-    .option('--display-name <text>', 'how people know them; else the id')
-    .option('--key-file <file>', 'the request that `key new` made (or the private key itself)')
-    .option('--sponsor <person>', 'agents: the human who answers for it')
-    .option('--scope <glob>', 'agents: paths that it may propose on; repeatable', gather)
-    .option('--beside <node>', 'detectors: the node whose samples it judges')
-    .option('--quota-open <count>', 'agents: open changes at one time', countOption)
-    .option('--quota-per-day <count>', 'agents: changes a day', countOption)
+    .option('--display-name <text>', 'name shown to people (default: the id)')
+    .option('--key-file <file>', 'key request from `key new` (or the private key itself)')
+    .option('--sponsor <person>', 'for an agent: the human who is responsible for it')
+    .option(
+      '--scope <glob>',
+      'for an agent: paths that it may propose changes to; repeatable',
+      gather,
+    )
+    .option('--beside <node>', 'for a detector: the node whose samples it checks')
+    .option('--quota-open <count>', 'for an agent: maximum number of open changes', countOption)
+    .option(
+      '--quota-per-day <count>',
+      'for an agent: maximum number of changes per day',
+      countOption,
+    )
   addTextOptions(described).action(async (id: string, options: Options) => {
     const session = open()
     const author = await session.author()
@@ -46,14 +54,15 @@ export function define(command: Command, open: OpenSession): void {
     const client = await session.client()
     if (document.kind === 'human' && options.group === undefined) {
       session.output.warn(
-        `${id} joins no group, and can neither propose nor approve then. Add --group <name>: \`countersign people\` lists the groups.`,
+        `${id} will not be in any group, and so cannot propose or approve. Add --group <name>. \`countersign people\` lists the groups.`,
       )
     }
+    if (!isOfNode(request, options)) session.output.note(compareCodeText(request), '')
     const joined = options.group === undefined ? '' : ` to ${options.group.join(', ')}`
     await proposeChange(session, async () => {
       const found = await readGovernance(client, genesis)
       const known = found.governed.person(id)
-      if (known !== undefined) throw thereAlready(known, request)
+      if (known !== undefined) throw alreadyExists(known, request)
       refuseKnownKey(found, request)
       const ops: ProposedOp[] = [
         putPerson(document),
@@ -74,24 +83,28 @@ export function define(command: Command, open: OpenSession): void {
     })
     session.output.note(
       isOfNode(request, options)
-        ? 'When it is active, the node that holds the key uses it by itself.'
-        : `When it is active: countersign key ack --as ${id}`,
+        ? 'When the change is active, the node starts to use the key automatically.'
+        : `When the change is active, ${id} runs: countersign key ack --as ${id}`,
     )
   })
 }
 
 function personOf(id: string, options: Options): Person {
   const kind = (['human', 'agent', 'service'] as const).find((each) => each === options.kind)
-  if (kind === undefined) throw usage(`"${options.kind}" is not a kind: human, agent, service.`)
+  if (kind === undefined)
+    throw usage(`"${options.kind}" is not a valid kind. Use human, agent or service.`)
   if (kind === 'agent' && options.sponsor === undefined) {
-    throw usage('An agent needs a human who answers for it.', 'Add --sponsor <person>.')
+    throw usage(
+      'An agent needs a sponsor: a human who is responsible for it.',
+      'Add --sponsor <person>.',
+    )
   }
   if (kind !== 'service' && options.beside !== undefined) {
-    throw usage('Only a service runs beside a node.', 'Add --kind service.')
+    throw usage('--beside is only for services.', 'Add --kind service.')
   }
   const { quotaOpen, quotaPerDay } = options
   if ((quotaOpen === undefined) !== (quotaPerDay === undefined)) {
-    throw usage('--quota-open and --quota-per-day belong together.')
+    throw usage('Use --quota-open and --quota-per-day together.')
   }
   return {
     id,
@@ -107,15 +120,17 @@ function personOf(id: string, options: Options): Person {
   }
 }
 
-function thereAlready(person: Person, { keyId }: KeyRequest): CountersignError {
+function alreadyExists(person: Person, { keyId }: KeyRequest): CountersignError {
   const { id, status } = person
-  const who = `There is a person ${nameOf(person)} already`
   if (status === 'removed') {
-    return badInput(`${who}, who has left.`, 'Choose another id; ids are never reused.')
+    return badInput(
+      `${nameOf(person)} was removed, and an id cannot be used again.`,
+      'Choose another id.',
+    )
   }
   return badInput(
-    `${who}.`,
-    `For another key of ${id} (${keyId.slice(0, 8)}): countersign key add ${id} --key-file <file>. For somebody else choose another id.`,
+    `The person ${nameOf(person)} already exists.`,
+    `To give ${id} the key ${keyId.slice(0, 8)}: countersign key add ${id} --key-file <file>. For a different person, choose another id.`,
   )
 }
 

@@ -18,7 +18,7 @@ interface Options extends TextOptions {
 export function define(command: Command, open: OpenSession): void {
   addTextOptions(
     command
-      .argument('<person>', 'id, or the whole name')
+      .argument('<person>', 'id or full name')
       .option('--join <group>', 'a group to join; repeatable', gather)
       .option('--leave <group>', 'a group to leave; repeatable', gather),
   ).action(async (text: string, options: Options) => {
@@ -26,11 +26,12 @@ export function define(command: Command, open: OpenSession): void {
     const join = [...new Set(options.join)]
     const leave = [...new Set(options.leave)]
     const both = join.find((name) => leave.includes(name))
-    if (both !== undefined) throw usage(`Join ${both}, or leave it?`, 'Name it once.')
+    if (both !== undefined)
+      throw usage(`${both} is in both --join and --leave.`, 'Use only one of them.')
     if (join.length + leave.length === 0) {
       throw usage(
-        'Say which group to join or to leave.',
-        'Add --join <group> or --leave <group>; `countersign people` lists them.',
+        'The group is missing.',
+        'Add --join <group> or --leave <group>. `countersign people` lists the groups.',
       )
     }
     await proposeIdentity(
@@ -39,12 +40,15 @@ export function define(command: Command, open: OpenSession): void {
         const person = findPerson(found, text)
         const { id } = person
         if (person.status === 'removed') {
-          throw badInput(`${id} has left.`, 'An id is not used again: add a new person.')
+          throw badInput(
+            `${id} was removed.`,
+            'Add them again with a new id: `countersign person add`.',
+          )
         }
         const joined = join.map((name) => groupNamed(found, name))
         const left = leave.map((name) => groupNamed(found, name))
         const already = joined.find(({ members }) => members.includes(id))
-        if (already !== undefined) throw badInput(`${id} is in ${already.name} already.`)
+        if (already !== undefined) throw badInput(`${id} is already in ${already.name}.`)
         const stranger = left.find(({ members }) => !members.includes(id))
         if (stranger !== undefined) throw badInput(`${id} is not in ${stranger.name}.`)
         const parts = [

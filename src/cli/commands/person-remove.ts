@@ -16,7 +16,7 @@ import { activeKeysOf, closedPathsFor, findPerson, nameOf } from '../people/find
 import { addTextOptions, type TextOptions } from '../shared-options.js'
 
 export function define(command: Command, open: OpenSession): void {
-  addTextOptions(command.argument('<person>', 'who leaves: id, or the whole name'))
+  addTextOptions(command.argument('<person>', 'the person to remove: id or full name'))
     .addHelpText('after', remarks)
     .action(async (text: string, options: TextOptions) => {
       const session = open()
@@ -26,7 +26,7 @@ export function define(command: Command, open: OpenSession): void {
         async (found, genesis) => {
           const person = findPerson(found, text)
           if (person.status === 'removed') {
-            throw badInput(`${nameOf(person)} has left already.`, 'There is nothing to do.')
+            throw badInput(`${nameOf(person)} was already removed.`, 'There is nothing to do.')
           }
           const readers = await closedPathsFor(client, person.id)
           return planOf(found, genesis, person, readers)
@@ -37,8 +37,9 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-One change: the person is removed, every key is revoked, and no group has the person any more.
-An id is not used again. For a while only: \`countersign person suspend\`.`
+Removes the person, revokes their keys and takes them out of their groups, in
+one change. The id cannot be used again. For a temporary absence use
+\`countersign person suspend\`.`
 
 function planOf(
   found: Governance,
@@ -72,14 +73,15 @@ function planOf(
     remarks: [
       ...agents.map(
         (agent) =>
-          `${agent.id} can propose nothing afterwards: ${id} answers for it. Name another: countersign person sponsor ${agent.id} <person>`,
+          `${agent.id} will not be able to propose, because ${id} is its sponsor. Give it a new one: countersign person sponsor ${agent.id} <person>`,
       ),
       ...kept.map(
         ({ name }) =>
-          `${id} stays listed in ${name}, which has a veto: taking anybody out of it would delay all of this. A removed person cannot use it.`,
+          `${id} stays listed in ${name}. That group has a veto, so leaving it would delay this change. A removed person cannot use the veto.`,
       ),
       ...readers.map(
-        (name) => `/sys/readers/${name} names ${id}. Take the name out in a change of its own.`,
+        (name) =>
+          `/sys/readers/${name} still lists ${id}. Remove the name there in a separate change.`,
       ),
     ],
     json: {

@@ -24,7 +24,7 @@ import {
 
 export function define(command: Command, open: OpenSession): void {
   addSourceOptions(command)
-    .argument('[files...]', 'copies of the document that others have signed')
+    .argument('[files...]', 'copies of restore.json that other people have signed')
     .addHelpText('after', remarks)
     .action(async (files: readonly string[], options: SourceOptions) => {
       const session = open()
@@ -34,7 +34,10 @@ export function define(command: Command, open: OpenSession): void {
       for (const copy of files) {
         const other = await readRestoreFile(session.resolve(copy))
         if (Buffer.compare(other.signed.body, first.body) !== 0) {
-          throw badInput(`${copy} is another document than ${file}.`, 'Have the last one signed.')
+          throw badInput(
+            `${copy} describes a different restore than ${file}.`,
+            'Ask for a signature on the latest restore.json.',
+          )
         }
         signed = withSignatures(signed, other.signed.signatures)
       }
@@ -46,19 +49,19 @@ export function define(command: Command, open: OpenSession): void {
       if (living.length > 0 && old !== 'gone' && old !== 'lives') {
         throw new CountersignError(
           'OLD_CLUSTER_ANSWERS',
-          `The old cluster still answers: ${livingText(living)}. Two clusters would answer for one.`,
+          `The old cluster still answers: ${livingText(living)}. A restore would create two clusters with the same id.`,
           {
             details: {
               nodes: living.map(({ id }) => id),
               next:
-                'Switch these nodes off, and call this again. If they are beyond your reach, people have to sign that ' +
+                'Stop these nodes and run this again. If you cannot stop them, people must sign that ' +
                 'the old cluster is gone: `countersign restore prepare --old-cluster-is-gone`.',
             },
           },
         )
       }
       await foundNodes(directory, ended.clusterId, begun, (id) => {
-        output.progress(`founding ${id}`)
+        output.progress(`creating ${id}`)
       })
       const places = body.nodes.map(({ id, address }) => `${id} at ${address}`)
       // After a drill they go on with their cluster.
@@ -71,12 +74,12 @@ export function define(command: Command, open: OpenSession): void {
         ...body.nodes.map(({ id }) => `  ${path.join(directory, 'nodes', id)}`),
       ])
       output.note(
-        'Next: move each folder to its machine and start `countersign node --config <folder>/node.json`.',
-        'Then follow docs/operating.md#backup-and-restore: tell the witnesses, take a new backup, look for what is lost.',
+        'Next: move each folder to its machine and run `countersign node --config <folder>/node.json` there.',
+        'Then follow docs/operating.md#backup-and-restore: update the witnesses, take a new backup and look for lost changes.',
       )
     })
 }
 
 const remarks = `
-Interrupted, it goes on where it was: call it again. The data of survivors is marked as ended, and their
-nodes refuse to start with it.`
+If it is interrupted, run it again to continue. It marks the data of surviving
+nodes as ended, so that they cannot start again (except in a drill).`

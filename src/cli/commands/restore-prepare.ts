@@ -45,29 +45,42 @@ export function define(command: Command, open: OpenSession): void {
   addSourceOptions(command)
     .option(
       '--node <id=host[:peer:client:status]>',
-      'a new node; repeatable. Ids are used once',
+      'a new node, with an id that was never used before; repeatable',
       gather,
     )
-    .option('--reason <text>', 'why; it stands in the audit log for ever')
+    .option('--reason <text>', 'why you restore; recorded permanently in the audit log')
     .option(
       '--old-cluster-is-gone',
-      'say so for good, though old nodes may still answer: they end when they hear of the restore',
+      'continue even if old nodes answer; they shut down when they learn of the restore',
     )
-    .option('--drill', 'only to practise: the old cluster lives on, and is left alone')
-    .option('--listen <address>', 'bind to this address instead of the host: 0.0.0.0 in containers')
-    .option('--also-name <name>', 'another name or address that clients dial; repeatable', gather)
-    .option('--ca-key <file>', "the CA's private key; else <dir>/ca.key.pem")
+    .option('--drill', 'practise a restore; the old cluster keeps running and is not affected')
+    .option(
+      '--listen <address>',
+      'listen on this address instead of the host, e.g. 0.0.0.0 in containers',
+    )
+    .option(
+      '--also-name <name>',
+      'another name or address that clients connect to; repeatable',
+      gather,
+    )
+    .option('--ca-key <file>', "the CA's private key (default: <dir>/ca.key.pem)")
     .addHelpText('after', remarks)
     .action(async (options: Options) => {
       const session = open()
       const { output, directory, environment } = session
       const { node = [], reason, backup } = options
       if (node.length === 0)
-        throw usage('Name the new nodes: --node <id=host>, three of them at best.')
+        throw usage(
+          'The new nodes are missing.',
+          'Add --node <id=host> for each. We recommend three.',
+        )
       if (reason === undefined)
-        throw usage('Say why: --reason "...". People read it before they sign.')
+        throw usage(
+          'Give a reason for the restore.',
+          'Add --reason "...". People read it before they sign.',
+        )
       if (options.oldClusterIsGone && options.drill)
-        throw usage('In a drill the old cluster is not gone: leave one of the two out.')
+        throw usage('Use --drill or --old-cluster-is-gone, not both.')
       const places = node.map(parsePlace)
       checkPlaces(places)
       // The material may be lost with everything else.
@@ -80,25 +93,25 @@ export function define(command: Command, open: OpenSession): void {
       const again = places.find(({ id }) => used.has(`node/${id}`))
       if (again !== undefined) {
         throw usage(
-          `There was a node ${again.id} before.`,
-          'Ids are used once: choose a fresh one.',
+          `The node id ${again.id} was already used in this cluster.`,
+          'Choose an id that was never used before.',
         )
       }
-      output.progress('asking the old nodes whether they still run')
+      output.progress('checking whether the old nodes still run')
       const living = await livingNodes(ended, cluster)
       const old = oldCluster(living, options)
       const said = stateOldCluster(reason, old)
       if (Buffer.byteLength(said) > limits.recoveryReasonBytesMax)
-        throw usage('Say it shorter: --reason.')
+        throw usage('The reason is too long.', 'Shorten --reason.')
       const nodes: GenesisNode[] = []
       for (const place of places) {
-        output.progress(`making ${place.id}`)
+        output.progress(`creating ${place.id}`)
         const folder = path.join(directory, 'nodes', place.id)
         // With another document it would begin with another state than its neighbours.
         if (await exists(path.join(folder, 'data'))) {
           throw badInput(
-            `${folder} was founded by an earlier restore.`,
-            'Choose a fresh id for it.',
+            `${folder} was created by an earlier restore.`,
+            'Choose another id for this node.',
           )
         }
         const document = await addedNode({
@@ -122,7 +135,7 @@ export function define(command: Command, open: OpenSession): void {
       const body = isAhead ? planEpoch(ended, { ...wish, logTime: at }) : goesOn
       if (isAhead) {
         output.warn(
-          `the old cluster's time was ${aheadText(goesOn.logTime, at)} ahead of this machine's clock. The new one begins with ${momentText(at)}: make sure that it is right.`,
+          `the old cluster's time was ${aheadText(goesOn.logTime, at)} ahead of this machine's clock. The new cluster starts at ${momentText(at)}. Check that this time is correct.`,
         )
       }
       const signed = unsigned(body)
@@ -134,9 +147,9 @@ export function define(command: Command, open: OpenSession): void {
         `  document      ${file}`,
       ])
       output.note(
-        `Next: ${String(need)} people who may change the nodes sign it, each on a machine of their own:`,
+        `Next: ${String(need)} people who can approve node changes sign it, each on their own computer:`,
         '  countersign restore sign restore.json --as <person>',
-        'Then, here: `countersign restore finish` with the same --backup or --survivor.',
+        'Then run `countersign restore finish` here, with the same --backup or --survivor.',
       )
     })
 }
@@ -151,19 +164,20 @@ function oldCluster(
   if (living.length === 0) return 'silent'
   throw new CountersignError(
     'OLD_CLUSTER_ANSWERS',
-    `The old cluster still answers: ${livingText(living)}. Two clusters would answer for one.`,
+    `The old cluster still answers: ${livingText(living)}. A restore would create two clusters with the same id.`,
     {
       details: {
         nodes: living.map(({ id }) => id),
         next:
-          'While a majority of it lives, nothing is lost: do not restore. Else switch these nodes off, and call ' +
-          'this again. If they are beyond your reach: --old-cluster-is-gone. Only to practise: --drill.',
+          'If a majority of the old nodes works, nothing is lost: do not restore. Otherwise stop these nodes and run ' +
+          'this again. If you cannot stop them, add --old-cluster-is-gone. To practise, add --drill.',
       },
     },
   )
 }
 
 const remarks = `
-Nothing of the old cluster is touched, and nothing runs yet. It asks the old nodes first, and refuses while one
-answers: two clusters would answer for one. Whether they are gone is part of what people sign.
-While a majority of the old nodes lives, or can be repaired, do not restore: nothing is lost then.`
+Do not restore if a majority of the old nodes works or can be repaired: nothing
+is lost then. This step does not change the old cluster and starts nothing.
+It refuses while an old node answers, because there would be two clusters with
+the same id. The signers also confirm that the old nodes are gone.`

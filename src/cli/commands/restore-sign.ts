@@ -22,8 +22,8 @@ interface Options {
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('[file]', 'the document; else <dir>/restore.json')
-    .option('--backup <folder>', 'judge it first by a backup of your own')
+    .argument('[file]', 'the restore document (default: <dir>/restore.json)')
+    .option('--backup <folder>', 'first verify it against your own backup')
     .addHelpText('after', remarks)
     .option(...codeOption)
     .action(async (given: string | undefined, { backup, code = [] }: Options) => {
@@ -34,26 +34,29 @@ export function define(command: Command, open: OpenSession): void {
       const path = given === undefined ? restoreFileOf(session) : session.resolve(given)
       const { file, signed, body } = await readRestoreFile(path)
       if (body.clusterId !== clusterId) {
-        throw badInput(`${file} is of another cluster.`, 'Say with --dir which one you mean.')
+        throw badInput(
+          `${file} belongs to another cluster.`,
+          'Point --dir to the folder of that cluster.',
+        )
       }
       const digest = messageDigest(signed.type, signed.body)
       if (code.length > 0 && !code.some((each) => isCodeOf(each, digest))) {
         const message = `The short code of ${file} is ${shortCode(digest)}, not ${code.join(' or ')}.`
         throw new CountersignError('CONTENT_MISMATCH', message, {
-          details: { next: 'Ask whoever gave you the code which document they mean.' },
+          details: { next: 'Ask the person who gave you the code which document they mean.' },
         })
       }
       if (backup !== undefined) {
         const ended = await endedCluster(session, { backup })
         if (Buffer.compare(unsigned(planEpoch(ended, body)).body, signed.body) !== 0) {
-          const message = `${backup} does not give the state that this document begins with.`
+          const message = `${backup} does not have the state that this document restores.`
           throw new CountersignError('CONTENT_MISMATCH', message, {
-            details: { next: 'One of the two is older, or wrong: find out which before you sign.' },
+            details: { next: 'One of the two is older or wrong. Find out which before you sign.' },
           })
         }
       }
       output.note(...restoreLines(body, signed), '')
-      await session.confirm(`Sign as ${person} that the cluster begins anew with this?`)
+      await session.confirm(`Sign this restore as ${person}?`)
       const now = await readRestoreFile(path)
       if (Buffer.compare(now.signed.body, signed.body) !== 0) {
         const message = `${file} was replaced by another document while you were reading.`
@@ -64,12 +67,14 @@ export function define(command: Command, open: OpenSession): void {
       // With the signatures that have come meanwhile.
       const next = signJointly(now.signed, signer)
       await writeRestoreFile(file, next)
+      const count = next.signatures.length
       output.result({ file, person, ...restoreJson(body, next) }, () => [
-        `signed by ${person}: ${String(next.signatures.length)} signatures are in ${file}`,
+        `signed by ${person}: ${file} has ${String(count)} ${count === 1 ? 'signature' : 'signatures'}`,
       ])
-      output.note('Next: give the file on, or back to whoever prepared it.')
+      output.note('Next: send the file to the next signer, or back to the person who prepared it.')
     })
 }
 
 const remarks = `
-Compare the short code with whoever asked you, and ask yourself whether the old nodes are really gone.`
+Before you sign, compare the short code with the person who asked you, and make
+sure that the old nodes are really gone.`

@@ -7,8 +7,8 @@ import { usage } from '../failures.js'
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('[nodes...]', 'ids of the nodes to run; else all')
-    .addHelpText('after', '\nEach node is a process of its own; Ctrl-C stops them cleanly.')
+    .argument('[nodes...]', 'ids of the nodes to run (default: all)')
+    .addHelpText('after', '\nEach node runs in its own process. Ctrl-C stops them cleanly.')
     .action(async (nodes: readonly string[]) => {
       const session = open()
       const { output, environment, directory, dirAgain } = session
@@ -28,7 +28,7 @@ export function define(command: Command, open: OpenSession): void {
       )
       if (here.length === 0) {
         throw new CountersignError('INPUT_INVALID', `No node of this cluster is in ${directory}.`, {
-          details: { next: 'Start each on its own machine: `countersign node` in its folder.' },
+          details: { next: 'On each machine, run `countersign node` in the folder of its node.' },
         })
       }
       // Its nodes are stopped in order also when the terminal is gone.
@@ -64,7 +64,7 @@ export function define(command: Command, open: OpenSession): void {
         },
       })
       if (code !== 0) {
-        throw new CountersignError('NODES_ENDED', 'Every node has ended by itself.', {
+        throw new CountersignError('NODES_ENDED', 'All nodes have exited unexpectedly.', {
           details: { logs: `${directory}/logs` },
         })
       }

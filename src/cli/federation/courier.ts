@@ -1,4 +1,4 @@
-/** Brings changes here from another cluster. It decides nothing: nodes judge the proof, people the change. */
+/** Proposes changes from another cluster here. It decides nothing: nodes verify the proof, people approve. */
 import {
   durationText,
   federationPath,
@@ -72,14 +72,14 @@ export async function takeStep(
     title: titleOf({ reason: change.title ?? `${name}: ${there.title}` }) ?? name,
   })
   const signed = sign(message, signer)
-  // What the nodes refuse would stand in the log each time that it is tried.
+  // What the nodes refuse would be recorded in the log at every attempt.
   const { result } = (await here.preview(signed)).value
   if (result.kind === 'refused') throw CountersignError.fromRefusal(result.refusal)
   await here.propose(signed)
   return (await here.getChange(changeId)).value
 }
 
-/** The proof, judged as the nodes here will: what fails need not be sent. */
+/** Verifies the proof as the nodes here will, so that a bad one is never sent. */
 async function showOrigin(
   { name: from, there }: Route,
   cluster: FederatedCluster,
@@ -88,7 +88,7 @@ async function showOrigin(
 ): Promise<Shown> {
   const decoded = decodeReceiptFile(await there.receipt(changeId))
   if (decoded.kind === 'refused' || decoded.value.kind !== 'receipt') {
-    throw new CountersignError('ORIGIN_INVALID', `What ${from} gave is no receipt.`)
+    throw new CountersignError('ORIGIN_INVALID', `${from} did not send a valid receipt.`)
   }
   const { receipt } = decoded.value
   const keys = cluster.people.map(({ publicKey }) => decodePublicKey(publicKey))

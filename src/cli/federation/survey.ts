@@ -1,4 +1,4 @@
-/** Where the changes of another cluster stand there and here. Nothing is kept: both clusters know it. */
+/** The state of another cluster's changes, there and here. Nothing is kept: both clusters know it. */
 import {
   durationMs,
   federationPath,
@@ -18,7 +18,7 @@ import { isOpenState } from '../present/state.js'
 export interface Surveyed {
   readonly there: ChangeSummary
   readonly here: Proposals
-  /** To take it back here. */
+  /** Proposals to roll it back here. */
   readonly back: Proposals
   readonly next: NextStep
   /** Of `propose`: it may come from then on, unless it goes out in stages there. */
@@ -27,7 +27,7 @@ export interface Surveyed {
 
 interface Proposals {
   readonly last?: ChangeSummary
-  /** Id of the next one: whoever brings the same change finds it taken. */
+  /** Id of the next one. A second courier computes the same id, and finds it taken. */
   readonly nextId: Hex16
 }
 
@@ -80,7 +80,7 @@ function stateOf<Name extends string>(
     : ({ [name]: last.state } as { [key in Name]: ChangeSummary['state'] })
 }
 
-/** The ids follow from the change, so that nobody proposes it twice, whatever was forgotten. */
+/** The ids follow from the change, so that it is never proposed twice. `purpose` is hashed: keep its words. */
 async function proposalsOf(
   { here, clusterId }: Route,
   { changeId }: ChangeSummary,
@@ -159,7 +159,11 @@ export async function openRoutes(
   return Promise.all(
     texts.map(async (text) => {
       const at = text.indexOf('=')
-      if (at < 1) throw usage(`"${text}" names no cluster.`, 'Write it like eu=../eu/.countersign.')
+      if (at < 1)
+        throw usage(
+          `"${text}" is not of the form NAME=FOLDER.`,
+          'Write it like eu=../eu/.countersign.',
+        )
       const known = await readClusterDirectory(session.resolve(text.slice(at + 1)))
       const there = await session.environment.connect({
         addresses: known.nodes.map(({ client }) => client),
@@ -177,15 +181,15 @@ export async function readFollowed({ here, name }: Route): Promise<Followed> {
   const content = entries.get(path)?.content
   if (content?.kind !== 'value') {
     throw badInput(
-      `This cluster knows no other one by the name ${name}.`,
-      `Make its document with \`countersign federation describe\`, and propose it at ${path}.`,
+      `This cluster does not follow a cluster named ${name}.`,
+      `Create its document with \`countersign federation describe\`, and propose it at ${path}.`,
     )
   }
   const cluster = content.value as unknown as FederatedCluster
   return { cluster, modRevision: base[0]?.modRevision ?? 0 }
 }
 
-/** Of one prefix, the newest: whoever was away for longer brings the rest by hand. */
+/** Of one prefix, the newest: older ones have to be proposed by hand. */
 const changesMax = 200
 /** Of one change, when its base moved each time before people had decided. */
 const proposalsMax = 20

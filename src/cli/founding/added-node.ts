@@ -28,17 +28,17 @@ export interface AddedNodeRequest {
   readonly authorityKeyFile: string
   readonly listen?: string
   readonly alsoNames: readonly string[]
-  /** Members of now: whom the new node dials before the cluster has told it more. */
+  /** The current members. The new node dials them until it learns the membership from the log. */
   readonly members: readonly GenesisNode[]
   readonly nowMs: number
   /** As a NodeFolder has it (material.ts). */
   readonly dataLater?: true
 }
 
-/** Takes up the folder of an earlier run when it is for the same node; else makes it. */
+/** Creates the folder, or reuses that of an earlier run for the same node. */
 export async function addedNode(request: AddedNodeRequest): Promise<GenesisNode> {
   const { folder } = request
-  if (await exists(path.join(folder, memberFile))) return takeUp(request)
+  if (await exists(path.join(folder, memberFile))) return resumeEarlierRun(request)
   await refuseExisting([folder])
   const { cluster, place, owner, role } = request
   const authority = await authorityOf(cluster, request.authorityKeyFile)
@@ -110,7 +110,7 @@ function joiningNodeFile(request: AddedNodeRequest, self: GenesisNode): object {
   }
 }
 
-async function takeUp(request: AddedNodeRequest): Promise<GenesisNode> {
+async function resumeEarlierRun(request: AddedNodeRequest): Promise<GenesisNode> {
   const { folder, place, role } = request
   const file = path.join(folder, memberFile)
   const fields = new Fields(JSON.parse(textIn(await readFile(file))) as Json, file)
@@ -128,8 +128,8 @@ async function takeUp(request: AddedNodeRequest): Promise<GenesisNode> {
   const asked = nodeDocument(place, newNodeKeys(), { owner: made.owner, role: made.role })
   if (made.id !== asked.id || made.address !== asked.address) {
     throw badInput(
-      `${folder} holds ${made.id} at ${made.address}, made by an earlier run.`,
-      'Name the same id and address to go on with it, or remove the folder and start again.',
+      `An earlier run created ${folder} for ${made.id} at ${made.address}.`,
+      'Use the same id and address to continue, or delete the folder and start again.',
     )
   }
   return { ...made, role }

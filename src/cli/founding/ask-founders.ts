@@ -20,8 +20,8 @@ export interface Asked extends Answers {
 export async function askFounders(session: Session, given: Partial<Asked>): Promise<Asked> {
   const { output } = session
   output.note(
-    'This makes what a new cluster starts from. Enter takes the answer in [brackets].',
-    'Ctrl-C stops, and nothing is made.',
+    'This creates a new cluster. Press Enter to accept the default in [brackets].',
+    'Press Ctrl-C to cancel. Nothing is written before the last answer.',
     '',
   )
   const name = given.name ?? (await ask(session, `Name of the cluster [${usual.name}]:`, nameIn))
@@ -36,7 +36,7 @@ export async function askFounders(session: Session, given: Partial<Asked>): Prom
     given.approvals ??
     (await ask(
       session,
-      `Approvals that a change needs, besides its author's [${String(usual.approvals)}]:`,
+      `Approvals that a change needs, not counting its author [${String(usual.approvals)}]:`,
       (text) => {
         const approvals = text === '' ? usual.approvals : parseApprovals(text)
         refuseTooFew(founders, approvals)
@@ -47,7 +47,7 @@ export async function askFounders(session: Session, given: Partial<Asked>): Prom
     given.coolOff ??
     (await ask(
       session,
-      `How long a key that is added later waits before it can approve [${usual.coolOff}]:`,
+      `Cool-off: how long a key added later must wait before it can approve [${usual.coolOff}]:`,
       (text) => (text === '' ? usual.coolOff : parseCoolOff(text)),
     ))
   return { name, places, founders, paths, approvals, coolOff }
@@ -60,10 +60,10 @@ function nameIn(text: string): string {
 async function askPlaces(session: Session): Promise<readonly NodePlace[]> {
   session.output.note(
     '',
-    'The machines that run a node, by the host names or IP addresses at which the others reach them.',
-    'Take three (one may fail) or five (two may fail).',
+    'Enter the host name or IP address of each machine that will run a node.',
+    'Use three (one may fail) or five (two may fail).',
   )
-  return ask(session, 'Machines, with spaces between [three nodes on this machine]:', (text) => {
+  return ask(session, 'Machines, separated by spaces [three nodes on this machine]:', (text) => {
     const words = wordsIn(text)
     if (words.length === 0) return loopbackPlaces()
     const places = words.map(placeIn)
@@ -77,8 +77,8 @@ function placeIn(word: string, at: number): NodePlace {
     return parsePlace(word.includes('=') ? word : `node-${String(at + 1)}=${word}`)
   } catch {
     throw badInput(
-      `"${word}" is no host name or IP address.`,
-      'Write 10.0.0.11, or with ports for nodes, clients and status: db1:7100:7200:7300.',
+      `"${word}" is not a host name or an IP address.`,
+      'Write 10.0.0.11, or add the peer, client and status ports: db1:7100:7200:7300.',
     )
   }
 }
@@ -87,20 +87,21 @@ async function askPeople(session: Session, approvals: number): Promise<readonly 
   const { output } = session
   output.note(
     '',
-    'The people who propose and approve. Each runs `countersign key new <name>` on their own machine,',
-    'keeps the key, and gives you the file <name>.key-request.json.',
+    'Now the people who propose and approve. Each runs `countersign key new <name>`',
+    'on their own computer and sends you the file <name>.key-request.json.',
   )
   const founders = await foundHere(session)
   for (;;) {
     const isEnough = founders.length > approvals
     if (founders.length === approvals + 1) {
       output.note(
-        `Each change needs all ${String(founders.length)} of them: a lost key would stop changes for good. Better name one more.`,
+        `Every change would need all ${String(founders.length)} people. One lost key would block all changes`,
+        'permanently. We recommend one more person.',
       )
     }
     const question = isEnough
-      ? 'Key request of another person [nobody else]:'
-      : `Key request of person ${String(founders.length + 1)}:`
+      ? 'Key request file of another person [no more people]:'
+      : `Key request file of person ${String(founders.length + 1)}:`
     const founder = await ask(session, question, async (text) => {
       if (text === '') {
         refuseTooFew(founders, approvals)
@@ -127,8 +128,8 @@ async function foundHere(session: Session): Promise<Founder[]> {
     if (founder !== null) founders.push(founder)
   }
   if (founders.length === 0) return []
-  session.output.note('In this folder are:', ...founders.map(founderLine))
-  const isWanted = await ask(session, 'Take them? [Y/n]', yesOrNo)
+  session.output.note('Key requests in this folder:', ...founders.map(founderLine))
+  const isWanted = await ask(session, 'Add these people? [Y/n]', yesOrNo)
   return isWanted ? founders : []
 }
 
@@ -150,7 +151,7 @@ export async function ask<T>(
 ): Promise<T> {
   for (;;) {
     const text = await environment.ask(`${question} `)
-    if (text === null) throw cancelled('Stopped. Nothing was made.')
+    if (text === null) throw cancelled('Cancelled. Nothing was created.')
     try {
       return await read(text.trim())
     } catch (thrown) {
@@ -224,27 +225,27 @@ const group = 'operators'
 
 export function genesisFileText(answers: Answers): string {
   const text = stringify(genesisDocument(answers), { version: '1.2', schema: 'core' })
-  return `# What the cluster begins with: countersign init --genesis-file <this file> --node ID=HOST ...\n# Each field is described in docs/operating.md#found-a-cluster.\n${text}`
+  return `# Genesis file. Use it with: countersign init --genesis-file <this file> --node ID=HOST ...\n# Each field is described in docs/operating.md#found-a-cluster.\n${text}`
 }
 
-/** The request of a person who is to approve. `file` is where it stands, `typed` what people called it. */
+/** The request of a person who is to approve. `file` is the resolved path, `typed` the path as entered. */
 export async function readFounder(file: string, typed: string): Promise<Founder> {
   const { request, publicKey, keyId } = await readHandedKey(file)
   if (request === undefined) {
     throw badInput(
       `${typed} does not say whose key it is.`,
-      'Give the request that `countersign key new` wrote, or name the owner in a genesis file.',
+      'Use the key request that `countersign key new` wrote, or name the owner in a genesis file.',
     )
   }
   const { person, uses } = request
   if (!uses.includes('approve')) {
     throw badInput(
-      `The key of ${person} cannot approve, so it is that of an agent or a service.`,
-      'Those are added once the cluster runs: `countersign person add`.',
+      `The key of ${person} cannot approve. A founder needs a key that can.`,
+      'Add agents and services when the cluster is running: `countersign person add`.',
     )
   }
   if (person === analyserId || person.startsWith(detectorOf(''))) {
-    throw badInput(`${person} is the name of a service of the nodes.`, 'Choose another id.')
+    throw badInput(`${person} is reserved for a service of the nodes.`, 'Choose another id.')
   }
   return { id: person, publicKey, keyCode: shortCode(keyId), file: typed }
 }
@@ -263,15 +264,15 @@ export function refuseTooFew(founders: readonly Founder[], approvals: number): v
   if (founders.length > approvals) return
   const have = founders.length === 1 ? '1 person' : `${String(founders.length)} people`
   throw badInput(
-    `${have} cannot change anything: a change needs its author and ${String(approvals)} others.`,
-    `Name ${String(approvals + 1)} people at least, better one more: then one of them can lose a key.`,
+    `Too few people: a change needs its author and ${String(approvals)} others, and you named ${have}.`,
+    `Name ${String(approvals + 1)} people or more. With ${String(approvals + 2)}, the cluster survives a lost key.`,
   )
 }
 
 export function parseName(text: string): string {
   if (text.length <= 253 && text.split('.').every(isId)) return text
   throw badInput(
-    `"${text}" is no name for a cluster.`,
+    `"${text}" is not a valid cluster name.`,
     'Write an id or a DNS name in lower case: production, or payments.example.com.',
   )
 }
@@ -280,23 +281,26 @@ export function parseApprovals(text: string): number {
   const count = /^\d{1,2}$/.test(text) ? Number(text) : 0
   if (count >= approvalsMin && count <= 16) return count
   throw badInput(
-    `"${text}" is not a number of approvals.`,
-    `It is a whole number from ${String(approvalsMin)} to 16: nobody changes anything with one other person alone.`,
+    `"${text}" is not a valid number of approvals.`,
+    `Use a whole number from ${String(approvalsMin)} to 16.`,
   )
 }
 
 export function parseCoolOff(text: string): string {
   if (parseDuration(text) !== null) return text
-  throw badInput(`"${text}" is not a time.`, 'Write it as 0s, 30m, 24h or 1d12h.')
+  throw badInput(`"${text}" is not a duration.`, 'Write it as 0s, 30m, 24h or 1d12h.')
 }
 
 export function parsePaths(texts: readonly string[]): string[] {
   for (const text of texts) {
     if (parseGlob(text) === null) {
-      throw badInput(`"${text}" is no path.`, 'Write /prod/** for everything under /prod.')
+      throw badInput(
+        `"${text}" is not a path pattern.`,
+        'Write /prod/** for everything under /prod.',
+      )
     }
     if (isSystemPath(text)) {
-      throw badInput(`${text} has a policy of its own already.`, 'Name paths outside of /sys/.')
+      throw badInput(`${text} gets its own policy automatically.`, 'Name only paths outside /sys/.')
     }
   }
   return [...new Set(texts)].sort()

@@ -202,8 +202,8 @@ export async function authorityOf(cluster: ClusterDirectory, keyFile: string): P
     .catch((error: unknown) => {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw readFailure(keyFile, error)
       throw badInput(
-        `The CA's private key ${keyFile} is not here.`,
-        'Bring it from where it is kept offline and name it: --ca-key <file>.',
+        `The CA's private key was not found at ${keyFile}.`,
+        'Get it from your offline storage and add --ca-key <file>.',
       )
     })
   const authority = await readAuthority({ certificate: cluster.ca, privateKey }).catch(
@@ -214,6 +214,6 @@ export async function authorityOf(cluster: ClusterDirectory, keyFile: string): P
   if (authority !== null) return authority
   throw badInput(
     `${keyFile} is not the key of a CA in ${path.join(cluster.directory, 'ca.pem')}.`,
-    'Name the key that belongs to this cluster: --ca-key <file>.',
+    'Use the CA key of this cluster: --ca-key <file>.',
   )
 }

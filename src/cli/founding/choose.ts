@@ -40,16 +40,26 @@ export interface Choices {
 
 export function addChoices(command: Command): Command {
   return command
-    .option('--name <name>', `name of the cluster; else ${usual.name}`)
+    .option('--name <name>', `name of the cluster (default: ${usual.name})`)
     .option(
       '--person <file>',
-      'key request of somebody who proposes and approves; repeatable',
+      'key request of a person who proposes and approves; repeatable',
       gather,
     )
-    .option('--path <glob>', `what they change; repeatable; else ${usual.paths.join(' ')}`, gather)
-    .option('--approvals <n>', `that a change needs; else ${String(usual.approvals)}`)
-    .option('--cool-off <time>', `before a new key can approve; else ${usual.coolOff}`)
-    .option('--draft <file>', 'write the answers as a genesis file, to edit it, and make nothing')
+    .option(
+      '--path <glob>',
+      `paths that people may change; repeatable (default: ${usual.paths.join(' ')})`,
+      gather,
+    )
+    .option(
+      '--approvals <n>',
+      `approvals that a change needs (default: ${String(usual.approvals)})`,
+    )
+    .option(
+      '--cool-off <time>',
+      `how long a new key waits before it can approve (default: ${usual.coolOff})`,
+    )
+    .option('--draft <file>', 'only write the answers to a genesis file that you can edit')
 }
 
 /** Null when only a draft was asked for. Throws CANCELLED when the person does not want it. */
@@ -63,8 +73,8 @@ export async function choose(
   const given = { ...(await readChoices(session, options)), ...(places && { places }) }
   if (!isAsked && given.founders === undefined) {
     throw usage(
-      'Say what the cluster starts from: --person for each founder, or --example or --genesis-file.',
-      'Try `countersign init --example`; docs/operating.md#found-a-cluster describes a real cluster.',
+      'The founders are missing. Use --person for each founder, or --genesis-file, or --example.',
+      'To try it out: `countersign init --example`. For a real cluster see docs/operating.md#found-a-cluster.',
     )
   }
   const chosen: Asked = isAsked
@@ -76,13 +86,13 @@ export async function choose(
     await writeDraft(session.resolve(draft), genesisFileText(chosen))
     const founding = `countersign init --genesis-file ${shellWord(draft)}${nodeOptions(chosen)}`
     output.result({ draft: session.resolve(draft) }, () => [`Wrote ${escapeLine(draft)}`])
-    output.note(`Edit it, then: ${founding}`)
+    output.note(`Edit it, then run: ${founding}`)
     return null
   }
   if (isAsked) {
     output.note(...summaryOf(session, chosen))
-    const isWanted = await ask(session, 'Make it? [Y/n]', yesOrNo)
-    if (!isWanted) throw cancelled('Nothing was made.')
+    const isWanted = await ask(session, 'Create the cluster? [Y/n]', yesOrNo)
+    if (!isWanted) throw cancelled('Cancelled. Nothing was created.')
   }
   return { document: genesisDocument(chosen), places: chosen.places }
 }
@@ -108,28 +118,28 @@ async function writeDraft(file: string, text: string): Promise<void> {
     await writeFile(file, text, { flag: 'wx' })
   } catch (thrown) {
     if ((thrown as NodeJS.ErrnoException).code !== 'EEXIST') throw thrown
-    throw badInput(`${file} is there already.`, 'Name another file, or remove it.')
+    throw badInput(`${file} already exists.`, 'Choose another file name, or delete the file.')
   }
 }
 
 function summaryOf(session: Session, chosen: Asked): string[] {
   const { name, places, founders, paths, approvals, coolOff } = chosen
-  const others = `${String(approvals)} approvals besides the author's signature`
+  const others = `${String(approvals)} approvals, not counting the author`
   return [
     '',
     `Cluster "${name}", in ${escapeLine(session.directory)}`,
     '  nodes',
     ...places.map((place) => `    ${place.id}  ${hostPort(place.host, place.peerPort)}`),
-    '  people, who compare the codes of their keys with what `countersign key new` has shown them',
+    '  people (ask each whether `countersign key new` showed the same code)',
     ...founders.map((founder) => `  ${founderLine(founder)}`),
     '  rules',
     `    ${paths.join(' ')}  ${others}`,
-    `    /sys/**  ${others}: people, keys, policies and nodes`,
+    `    /sys/** (people, keys, policies, nodes)  ${others}`,
     `    a key that is added later can approve after ${coolOff}`,
     '',
-    'The same without questions:',
+    'The same as one command:',
     `  ${commandOf(chosen)}`,
-    'With --draft founding.yaml it becomes a file that you can edit first.',
+    'Add --draft founding.yaml to get a file that you can edit first.',
     '',
   ]
 }
@@ -186,12 +196,12 @@ export function nextSteps(
     return [
       'Next:',
       ...mine,
-      `  countersign up${dirAgain}    runs all nodes here; \`countersign node --config <folder>/node.json\` runs one`,
+      `  countersign up${dirAgain}    runs all nodes on this machine`,
       ...(isElsewhere
         ? [
-            'Give the others what a client needs:',
+            'Send the public files to the other people:',
             `  ${pack}`,
-            'Each unpacks it, and puts the key in place:',
+            'Each of them unpacks the archive and adds their own key:',
             `  mkdir -p .countersign/people && tar -C .countersign -xzf ${shared}`,
             '  mv NAME.key.pem .countersign/people/',
           ]
@@ -199,12 +209,16 @@ export function nextSteps(
     ]
   }
   return [
-    'Next, as docs/operating.md#found-a-cluster has it:',
-    '  Bring the folder of each node to its machine, and run `countersign node --config <folder>/node.json` there:',
+    'Next (see docs/operating.md#found-a-cluster):',
+    '  Move the folder of each node to its machine:',
     ...nodes.map(({ id, folder: at }) => `    ${id}  ${at}`),
-    '  Give everybody what a client needs, and compare the short code (`countersign genesis`):',
+    '  Start each node there: countersign node --config <folder>/node.json',
+    '  Send the public files to everybody:',
     `    ${pack}`,
-    ...(mine.length === 0 ? [] : ['  Put the keys in place that lie here:', `  ${mine.join('')}`]),
-    `  Keep ${folder}/ca.key.pem offline: it lets nodes into the cluster.`,
+    '  Everybody runs `countersign genesis` and compares the short code.',
+    ...(mine.length === 0
+      ? []
+      : ['  Move the keys that are here into the cluster folder:', `  ${mine.join('')}`]),
+    `  Keep ${folder}/ca.key.pem offline. It can issue node certificates.`,
   ]
 }

@@ -19,9 +19,9 @@ export async function refuseExisting(targets: readonly string[]): Promise<void> 
     // An empty directory is replaced by the rename.
     if (names === undefined || names.length === 0) continue
     const next = names.includes('cluster.json')
-      ? 'It holds a cluster: `countersign status` shows it. For another one name another --dir.'
+      ? 'It holds a cluster: see `countersign status`. To create another one, use another --dir.'
       : undefined
-    throw new CountersignError('ALREADY_INITIALISED', `${target} is there already.`, {
+    throw new CountersignError('ALREADY_INITIALISED', `${target} already exists.`, {
       details: { directory: target, ...(next !== undefined && { next }) },
     })
   }

@@ -128,7 +128,7 @@ function group(item: Json, index: number): Founding['groups'][number] {
 }
 
 /**
- * A mapping of names to documents, or to the names of files that hold them. decodeGenesis decodes and judges
+ * A mapping of names to documents, or to the names of files that hold them. decodeGenesis decodes and checks
  * each; a wrong shape is refused there by name.
  */
 async function documents(
@@ -171,7 +171,7 @@ export async function readHandedKey(file: string): Promise<HandedKey> {
     const request = file.replace(/(\.key)?\.pem$/, '.key-request.json')
     throw badInput(
       `${file} is a private key.`,
-      `Its owner keeps it. What is handed over is the request that \`countersign key new\` wrote beside it: ${request}.`,
+      `Only its owner should have it. Use the key request that \`countersign key new\` wrote next to it: ${request}.`,
     )
   }
   if (text.trimStart().startsWith('{')) {
@@ -181,7 +181,7 @@ export async function readHandedKey(file: string): Promise<HandedKey> {
   const publicKey = text.includes('BEGIN PUBLIC KEY') ? fromPem(text, file) : text.trim()
   if (fromBase64(publicKey) === null) {
     throw badInput(
-      `${file} is no public key: neither a request of \`countersign key new\`, nor PEM, nor base64.`,
+      `${file} is not a public key. Expected a key request from \`countersign key new\`, PEM or base64.`,
     )
   }
   const decoded = decodePublicKey(publicKey)

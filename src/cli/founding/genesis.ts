@@ -66,7 +66,7 @@ export function makeGenesis(
 }
 
 /**
- * A toy: three people who approve for each other and an agent that alice answers for. No cool-off,
+ * The example: three people who approve for each other and an agent that alice sponsors. No cool-off,
  * so that a fourth person can be added and approve a minute later.
  */
 export function exampleFounding(keys: readonly PersonKey[]): Founding {
@@ -125,7 +125,7 @@ export function exampleFounding(keys: readonly PersonKey[]): Founding {
   }
 }
 
-/** Who judges the risk of changes: one service with a key on each node (docs/decisions/034). */
+/** Signs the risk reports: one service with a key on each node (docs/decisions/034). */
 export const analyserId = 'analyser'
 
 export function withAnalyser(founding: Founding, keys: readonly PersonKey[]): Founding {
@@ -143,7 +143,7 @@ export function withAnalyser(founding: Founding, keys: readonly PersonKey[]): Fo
   }
 }
 
-/** All of them, so that a rule can ask for the word of several. */
+/** The group of all detectors, so that a rule can require several to agree. */
 export const detectorsGroup = 'detectors'
 
 /** The service that says what one node has noticed: how many agree is counted by these. */
@@ -191,21 +191,19 @@ export function warningsOf(genesis: Genesis, example: boolean): string[] {
   const warnings: string[] = []
   if (example) {
     warnings.push(
-      'this is a toy: every private key lies in one folder, so one person can be everybody',
+      'this is an example cluster: all private keys are in one folder, so one person can sign for everybody',
     )
   }
   if (parseTime(genesis.coolOff) < 3_600_000) {
-    const when = parseTime(genesis.coolOff) === 0 ? 'at once' : `${genesis.coolOff} later`
-    warnings.push(
-      `coolOff is ${genesis.coolOff}: a key that is registered now may approve changes ${when}`,
-    )
+    const when = parseTime(genesis.coolOff) === 0 ? 'immediately' : `after only ${genesis.coolOff}`
+    warnings.push(`coolOff is ${genesis.coolOff}: a newly added key can approve changes ${when}`)
   }
   const operators = approversOf(genesis)
   const wanted = genesis.floor.sys + 2
   if (operators < wanted) {
     warnings.push(
-      `${String(operators)} people can approve changes to /sys/**, and ${String(wanted)} are needed to spare one: ` +
-        'after one lost key nobody could change people or policies any more. Add another person soon',
+      `only ${String(operators)} people can approve changes under /sys/. If one loses a key, nobody can change people or policies again. ` +
+        `Add people soon: you need ${String(wanted)} to survive a lost key`,
     )
   }
   return warnings

@@ -92,7 +92,7 @@ export async function foundCluster(request: FoundingRequest): Promise<Founded> {
   const decoded = decodeGenesis(bytes)
   if (decoded.kind === 'refused') throw invalidGenesis(decoded.refusal)
   const { clusterId } = decoded
-  request.progress('making the certificate authority')
+  request.progress('creating the certificate authority')
   const authority = await makeAuthority(genesis.name, { wallMs: request.wallMs })
 
   const drafts: Draft[] = []
@@ -102,7 +102,7 @@ export async function foundCluster(request: FoundingRequest): Promise<Founded> {
     drafts.push(main)
     await mkdir(path.join(main.at, 'nodes'))
     for (const node of nodes) {
-      request.progress(`making ${node.place.id}`)
+      request.progress(`creating ${node.place.id}`)
       const target = request.elsewhere.get(node.place.id)
       const draft = target === undefined ? undefined : await draftBeside(target)
       if (draft !== undefined) drafts.unshift(draft)
@@ -118,7 +118,7 @@ export async function foundCluster(request: FoundingRequest): Promise<Founded> {
       })
     }
     await writeClusterFolder(main.at, { request, authority, genesisBytes: bytes, clusterId })
-    request.progress('putting everything in place')
+    request.progress('moving the files into place')
     // The main folder comes last: what names the cluster appears when all of it is there.
     for (const draft of drafts) {
       await rename(draft.at, draft.target)
@@ -145,7 +145,7 @@ export async function foundCluster(request: FoundingRequest): Promise<Founded> {
 
 function invalidGenesis({ code, message, details }: Refusal): CountersignError {
   const next =
-    'Correct what the message names. docs/operating.md#found-a-cluster has a complete genesis file, with the policy for /sys/** that every cluster needs.'
+    'Fix the genesis file. Every cluster needs a policy for /sys/**. See docs/operating.md#found-a-cluster for a complete example.'
   return new CountersignError(code, message, { details: { ...details, next } })
 }
 

@@ -41,16 +41,16 @@ export function parsePlace(text: string): NodePlace {
   const rest = text.slice(split + 1)
   const match = /^(\[[0-9a-fA-F:.]+\]|[^:[\]]+)(?::(\d{1,5}):(\d{1,5}):(\d{1,5}))?$/.exec(rest)
   const host = match?.[1]?.replace(/^\[|\]$/g, '') ?? ''
-  if (split < 1 || match === null || !isHost(host))
-    throw badPlace(text, 'it does not have the form')
-  if (!/^[a-z0-9][a-z0-9-]{0,62}$/.test(id)) throw badPlace(text, `"${id}" is not an id`)
+  if (split < 1 || match === null || !isHost(host)) throw badPlace(text, 'the format is wrong')
+  if (!/^[a-z0-9][a-z0-9-]{0,62}$/.test(id)) throw badPlace(text, `"${id}" is not a valid id`)
   const [peerPort, clientPort, statusPort] = [
     Number(match[2] ?? ports.peer),
     Number(match[3] ?? ports.client),
     Number(match[4] ?? ports.status),
   ]
   const numbers = [peerPort, clientPort, statusPort]
-  if (numbers.some((port) => port < 1 || port > 65_535)) throw badPlace(text, 'a port is too large')
+  if (numbers.some((port) => port < 1 || port > 65_535))
+    throw badPlace(text, 'a port must be from 1 to 65535')
   if (new Set(numbers).size !== 3) throw badPlace(text, 'the three ports must differ')
   return { id, host, peerPort, clientPort, statusPort }
 }
@@ -64,7 +64,7 @@ export function checkPlaces(places: readonly NodePlace[]): void {
     ids.add(place.id)
     for (const port of [place.peerPort, place.clientPort, place.statusPort]) {
       const address = hostPort(place.host, port)
-      if (taken.has(address)) throw usage(`Two nodes want the address ${address}.`)
+      if (taken.has(address)) throw usage(`Two nodes have the same address: ${address}.`)
       taken.add(address)
     }
   }

@@ -38,15 +38,22 @@ export interface NewNodeOptions extends TextOptions {
 
 export function addNewNodeOptions(command: Command): Command {
   const described = command
-    .requiredOption('--peer <host:port>', 'where the other nodes dial it')
-    .option('--client-port <port>', 'port for clients; else that of --peer + 100')
-    .option('--status-port <port>', 'port of status and page; else that of --peer + 200')
-    .option('--place <folder>', 'write its folder here; else <dir>/nodes/<id>')
-    .option('--owner <text>', 'who runs it; else the person who proposes')
-    .option('--learner', 'it replicates and neither votes nor attests time')
-    .option('--listen <address>', 'bind to this address instead of the host: 0.0.0.0 in containers')
-    .option('--also-name <name>', 'another name or address that clients dial; repeatable', gather)
-    .option('--ca-key <file>', "the CA's private key; else <dir>/ca.key.pem")
+    .requiredOption('--peer <host:port>', 'address at which the other nodes reach it')
+    .option('--client-port <port>', 'port for clients (default: peer port + 100)')
+    .option('--status-port <port>', 'port for status and the web page (default: peer port + 200)')
+    .option('--place <folder>', 'write its folder here (default: <dir>/nodes/<id>)')
+    .option('--owner <text>', 'who operates it (default: the person who proposes)')
+    .option('--learner', 'add it as a learner: it replicates, but does not vote or attest time')
+    .option(
+      '--listen <address>',
+      'listen on this address instead of the host, e.g. 0.0.0.0 in containers',
+    )
+    .option(
+      '--also-name <name>',
+      'another name or address that clients connect to; repeatable',
+      gather,
+    )
+    .option('--ca-key <file>', "the CA's private key (default: <dir>/ca.key.pem)")
   return addTextOptions(described)
 }
 
@@ -91,7 +98,7 @@ export async function proposeNewNode(
   })
   const material = { node: id, folder, configuration: path.join(folder, 'node.json') }
   if (present !== undefined && isSame(present, document)) {
-    reportAsItIs(session, material, `${id} is a member already.`)
+    reportAsItIs(session, material, `${id} is already a member.`)
     return
   }
   await proposeNodes(
@@ -105,15 +112,15 @@ export async function proposeNewNode(
       ],
       title: titleFor(id, role, instead),
       next: [
-        `Material of ${id}: ${folder}`,
-        'Next: two things, in any order.',
+        `Folder of ${id}: ${folder}`,
+        'Next, in any order:',
         `  Start it:     countersign node --config ${material.configuration}`,
-        '                (on its own machine: move the folder there first)',
-        '  Approve it:   countersign approve <change>, by as many people as the rules ask for',
-        'It catches up, and then votes: watch `countersign status`.',
-        'For risk reports while it leads, register its key too. That is a change of its own:',
+        '                (move the folder to its machine first)',
+        '  Approve it:   countersign approve <change>    (each approver)',
+        'The node catches up before it votes. Watch it with `countersign status`.',
+        'Register its analyser key, so that it can sign risk reports as the leader:',
         `  countersign person add ${analyserOf(id)} --as ${person} --kind service --key-file ${path.join(folder, analyserRequestFile)}`,
-        'So that it notices when a change does harm, do the same with its detector:',
+        'Register its detector key, so that it can report harmful changes:',
         `  countersign person add ${detectorOf(id)} --as ${person} --kind service --beside ${id} --group ${detectorsGroup} --key-file ${path.join(folder, detectorRequestFile)}`,
       ],
       json: material,
@@ -153,7 +160,7 @@ export async function proposeNodes(
         repeated: true,
         ...proposal.json,
       },
-      () => [`change ${changeId}  ${state}  (proposed before)`],
+      () => [`change ${changeId}  ${state}  (already proposed)`],
     )
     session.output.note(...proposal.next)
     return
@@ -188,7 +195,7 @@ export function reportAsItIs(session: Session, json: object, sentence: string): 
 }
 
 function placeOf(id: string, options: NewNodeOptions): NodePlace {
-  if (!isId(id)) throw badInput(`"${id}" is not an id: lower-case letters, digits and "-".`)
+  if (!isId(id)) throw badInput(`"${id}" is not a valid id. Use a-z, 0-9 and "-".`)
   const { peer: address } = options
   if (!isAddress(address)) {
     throw usage(`--peer ${address} is not host:port.`, 'Write it like 10.0.0.14:7100.')
@@ -209,7 +216,7 @@ function placeOf(id: string, options: NewNodeOptions): NodePlace {
 function portOf(option: string, text: string | undefined, otherwise: number): number {
   const port = text === undefined ? otherwise : Number(text)
   if (Number.isInteger(port) && port >= 1 && port <= 65_535) return port
-  throw usage(`${option} ${text ?? String(port)} is not a port.`, `Give one: ${option} <port>.`)
+  throw usage(`${option} ${text ?? String(port)} is not a port.`, 'Use a number from 1 to 65535.')
 }
 
 function titleFor(id: string, role: string, instead: string | undefined): string {
@@ -223,12 +230,12 @@ function isSame(a: GenesisNode, b: GenesisNode): boolean {
   return fields.every((field) => a[field] === b[field])
 }
 
-/** Adds the node to cluster.json, or replaces what stands there of it. */
+/** Adds the node to cluster.json, or replaces its entry. */
 export async function putClusterNode(directory: string, node: ClusterNode): Promise<void> {
   await update(directory, (nodes) => [...nodes.filter(({ id }) => id !== node.id), node])
 }
 
-/** Takes the node out of cluster.json, and says whether it stood there. */
+/** Takes the node out of cluster.json, and says whether it was listed. */
 export async function dropClusterNode(directory: string, id: string): Promise<boolean> {
   return update(directory, (nodes) => nodes.filter((node) => node.id !== id))
 }

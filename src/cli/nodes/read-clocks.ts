@@ -18,7 +18,7 @@ interface Clocks {
   readonly majority: number
 }
 
-/** Throws NO_QUORUM when fewer than a majority of the voters tell their time. */
+/** Throws NO_QUORUM when fewer than a majority of the voters report their time. */
 export async function readClocks(client: CountersignClient, eachNodeMs: number): Promise<Clocks> {
   const statuses = await askEveryNode(client, eachNodeMs)
   const [voters = []] = statuses
@@ -32,8 +32,9 @@ export async function readClocks(client: CountersignClient, eachNodeMs: number):
   )
   const majority = Math.floor(voters.length / 2) + 1
   if (byNode.size < majority) {
-    const message = `Only ${String(byNode.size)} of ${String(Math.max(1, voters.length))} nodes tell what their clocks show; a majority has to.`
-    const next = 'See `countersign status`. Older nodes do not tell it: update them first.'
+    const message = `Only ${String(byNode.size)} of ${String(Math.max(1, voters.length))} nodes reported their clock. A majority is needed.`
+    const next =
+      'See `countersign status`. Nodes with an older version do not report their clock: upgrade them first.'
     throw new CountersignError('NO_QUORUM', message, { details: { next } })
   }
   return {
@@ -55,14 +56,14 @@ export function timeToSet(clocks: Clocks, ownMs: number): number {
   if (earliest === undefined || agreeing.length < majority) {
     throw badInput(
       `The clocks do not agree. This machine shows ${momentText(ownMs)}; ${clockList(clocks)}.`,
-      'Put the wrong ones right first: the cluster goes by the clocks of a majority of its nodes.',
+      'Correct the wrong clocks first. Log time follows the clocks of a majority of the nodes.',
     )
   }
   // A little behind: Ticks move it on, and never back.
   const backTo = Math.min(ownMs, earliest.wallTime)
   if (logTime - backTo > clocksDifferMs) return backTo
   throw badInput(
-    `The cluster's time is right: it is ${momentText(logTime)}, and the clocks show ${momentText(backTo)}.`,
+    `The cluster's time is not ahead: it is ${momentText(logTime)}, and the clocks show ${momentText(backTo)}.`,
     'There is nothing to set back.',
   )
 }

@@ -19,12 +19,12 @@ interface PersonEdit {
   ) => { readonly person: Person } & Omit<IdentityPlan, 'ops' | 'json'>
 }
 
-const anyPerson = ['<person>', 'id, or the whole name'] as const
+const anyPerson = ['<person>', 'id or full name'] as const
 
 const edits = {
   rename: {
-    takes: [anyPerson, ['<name>', 'how people know them from now on']],
-    remark: 'The id stays: signatures name it for ever.',
+    takes: [anyPerson, ['<name>', 'the new display name']],
+    remark: 'The id cannot change, because signatures refer to it.',
     edit: (person, displayName) => ({
       person: { ...person, displayName },
       title: `${person.id} is called ${displayName}`,
@@ -33,7 +33,7 @@ const edits = {
   suspend: {
     takes: [anyPerson],
     remark:
-      'Until `countersign person resume`, nothing that the person signs counts. Keys and groups stay.',
+      'The person keeps their keys and groups, but their signatures do not count\nuntil `countersign person resume`.',
     edit: (person) => ({
       person: { ...person, status: 'suspended' },
       title: `Suspend ${person.id}`,
@@ -49,16 +49,19 @@ const edits = {
   },
   sponsor: {
     takes: [
-      ['<agent>', 'whose sponsor changes'],
-      ['<person>', 'the human who answers for it from now on'],
+      ['<agent>', 'the agent that gets a new sponsor'],
+      ['<person>', 'the human who will be responsible for it'],
     ],
     edit(person, human, found) {
       if (person.kind !== 'agent') {
-        throw badInput(`${person.id} is no agent: nobody else answers for a ${person.kind}.`)
+        throw badInput(`${person.id} is a ${person.kind}. Only an agent has a sponsor.`)
       }
       const sponsor = findPerson(found, human)
       if (sponsor.kind !== 'human' || sponsor.status !== 'active') {
-        throw badInput(`${sponsor.id} is no active human.`, 'Name somebody who can answer for it.')
+        throw badInput(
+          `${sponsor.id} is not an active human.`,
+          'Choose another sponsor: see `countersign people`.',
+        )
       }
       return {
         person: { ...person, sponsor: sponsor.id },
@@ -83,7 +86,10 @@ export function definePersonEdit(command: Command, open: OpenSession, name: Pers
       (found) => {
         const person = findPerson(found, text)
         if (person.status === 'removed') {
-          throw badInput(`${nameOf(person)} has left, which is final.`, 'Add a new person instead.')
+          throw badInput(
+            `${nameOf(person)} was removed, and that cannot be undone.`,
+            'Add them again with a new id: `countersign person add`.',
+          )
         }
         const { person: after, ...plan } = edit(person, value, found)
         return { ...plan, ops: [putPerson(after)], json: { person: person.id } }

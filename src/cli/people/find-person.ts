@@ -20,7 +20,7 @@ export function findPerson({ people, governed }: Governance, text: string): Pers
     const ids = named.map(({ id }) => id)
     throw badInput(
       `${String(named.length)} people are called ${text}: ${ids.join(', ')}.`,
-      'Name one of them by the id.',
+      'Use the id instead of the name.',
     )
   }
   const alike = people.filter(({ displayName }) =>
@@ -59,7 +59,8 @@ export function findKey(found: Governance, text: string): PersonKey {
   const beginning = text.toLowerCase()
   if (/^[0-9a-f]{6,64}$/.test(beginning)) {
     const [only, ...others] = found.keys.filter(({ keyId }) => keyId.startsWith(beginning))
-    if (others.length > 0) throw badInput(`Several keys begin with ${text}.`, 'Write more of it.')
+    if (others.length > 0)
+      throw badInput(`Several keys begin with ${text}.`, 'Type more digits of the key id.')
     if (only !== undefined) return only
     if (found.governed.person(text) === undefined) {
       throw badInput(`There is no key ${text}.`, 'See `countersign people`.')
@@ -78,7 +79,7 @@ export function onlyKeyOf(found: Governance, person: Person, command: string): P
   const each = [only, ...others].map((key) => `${shortKeyId(key)}${sinceText(found, key)}`)
   throw badInput(
     `${person.id} has ${String(each.length)} keys: ${each.join(', ')}.`,
-    `Say which: ${command}`,
+    `Choose one: ${command}`,
   )
 }
 
@@ -96,19 +97,19 @@ export function refuseKnownKey({ governed }: Governance, { keyId, person }: KeyR
   const key = `The key ${shortKeyId(known)}`
   if (known.person !== person) {
     throw badInput(
-      `${key} belongs to ${known.person} already. A key is of one person for ever.`,
-      `Have ${person} make a new one: countersign key new --as ${person}`,
+      `${key} already belongs to ${known.person}. A key can never change its owner.`,
+      `Ask ${person} to create a new key: countersign key new --as ${person}`,
     )
   }
   if (known.status === 'revoked') {
     throw badInput(
-      `${key} of ${person} was revoked, and revoked is final.`,
-      `Have ${person} make a new one: countersign key new --as ${person}`,
+      `${key} of ${person} was revoked and cannot be used again.`,
+      `Ask ${person} to create a new key: countersign key new --as ${person}`,
     )
   }
   throw badInput(
-    `${key} of ${person} is registered already.`,
-    `For another one: countersign key new --as ${person} --out <file>`,
+    `${key} of ${person} is already registered.`,
+    `To create another key: countersign key new --as ${person} --out <file>`,
   )
 }
 

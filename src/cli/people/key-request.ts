@@ -82,11 +82,11 @@ export function decodeKeyRequest(document: Json, file: string): KeyRequest {
   fields.end()
   const key = decodePublicKey(request.publicKey)
   if (key.kind === 'refused') throw badInput(`${file}: ${key.refusal.message}`)
-  if (key.keyId !== request.keyId) throw badInput(`${file}: keyId is not that of publicKey.`)
+  if (key.keyId !== request.keyId) throw badInput(`${file}: keyId does not match publicKey.`)
   const proof = envelopeFromJson(request.proof)
   if (proof.kind === 'refused') throw badInput(`${file}: ${proof.refusal.message}`)
   if (!verifyEnvelope(proof.envelope, key.publicKey)) {
-    throw badInput(`${file}: the proof is not a signature of this key.`)
+    throw badInput(`${file}: the proof was not signed with this key.`)
   }
   return request
 }
@@ -102,9 +102,9 @@ export function refuseOtherCluster(request: KeyRequest, clusterId: string, file:
   const { person } = request
   throw badInput(
     madeFor === noCluster
-      ? `${file} was made without a cluster, so it is good for a founding only.`
-      : `${file} was made for another cluster, ${madeFor.slice(0, 8)}.`,
-    `Have ${person} run \`countersign key request --as ${person} --cluster-id ${clusterId}\` and give you the new file.`,
+      ? `${file} was created without a cluster. It can only be used to found one.`
+      : `${file} was created for another cluster, ${madeFor.slice(0, 8)}.`,
+    `Ask ${person} to run \`countersign key request --as ${person} --cluster-id ${clusterId}\` and send you the new file.`,
   )
 }
 
@@ -135,15 +135,18 @@ export interface HeldKey {
 export function ownerOf(session: Session, argument: string | undefined): string {
   const person = argument ?? session.person()
   if (person === undefined) {
-    throw usage('Say whose key it is.', 'Add --as <person>; an id has a-z, 0-9 and "-".')
+    throw usage(
+      'The owner of the key is missing.',
+      'Add --as <person>. An id may contain a-z, 0-9 and "-".',
+    )
   }
   if (!isId(person)) {
     const near = person.toLowerCase().replace(/[^a-z0-9]+/g, '-')
-    const next = isId(near) ? ` For instance: ${near}` : ''
-    throw usage(`"${person}" cannot be an id.`, `An id has a-z, 0-9 and "-".${next}`)
+    const next = isId(near) ? ` For example: ${near}` : ''
+    throw usage(`"${person}" is not a valid id.`, `An id may contain a-z, 0-9 and "-".${next}`)
   }
   if (argument !== undefined && session.options.as !== undefined && session.options.as !== person) {
-    throw usage(`Is it the key of ${person}, or of ${session.options.as}?`, 'Name one of them.')
+    throw usage(`Two owners are named: ${person} and ${session.options.as}.`, 'Name only one.')
   }
   return person
 }
@@ -152,7 +155,8 @@ export function usesOf(text: string): KeyUse[] {
   const known: readonly KeyUse[] = ['propose', 'approve', 'detect', 'analyse']
   return [...new Set(listIn(text))].map((word) => {
     const use = known.find((each) => each === word)
-    if (use === undefined) throw usage(`"${word}" is not a use: ${known.join(', ')}.`)
+    if (use === undefined)
+      throw usage(`"${word}" is not a key use. Choose from: ${known.join(', ')}.`)
     return use
   })
 }
@@ -164,8 +168,8 @@ export async function clusterFor(
 ): Promise<{ readonly clusterId: string; readonly material?: ClusterDirectory } | undefined> {
   if (clusterId !== undefined && !/^[0-9a-f]{64}$/.test(clusterId)) {
     throw badInput(
-      `"${clusterId}" is not the id of a cluster.`,
-      'It has 64 hex digits: `countersign status` shows it.',
+      `"${clusterId}" is not a cluster id.`,
+      'A cluster id has 64 hex digits. `countersign genesis` shows it.',
     )
   }
   const material = await session.clusterIfThere()
@@ -177,7 +181,7 @@ export async function clusterFor(
 }
 
 /** Writes the request beside the key, shows both, and says what each situation asks for next. */
-export async function handOnKey(
+export async function writeKeyRequest(
   session: Session,
   key: HeldKey,
   cluster: Awaited<ReturnType<typeof clusterFor>>,
@@ -204,14 +208,14 @@ export async function handOnKey(
     },
     () => [
       `key of ${person}  ${signer.keyId}`,
-      `  private key  ${keyFile}${isProtected ? ' (under a passphrase)' : ''}`,
+      `  private key  ${keyFile}${isProtected ? ' (protected by a passphrase)' : ''}`,
       `  request      ${requestFile}`,
       `  public key   ${toBase64(signer.publicKeySpki)}`,
       `  short code   ${shortCode(signer.keyId)}`,
     ],
   )
   output.note(
-    'Keep the private key. Hand on the request: it holds no secret.',
+    'Keep the private key secret. The request contains no secret.',
     ...(await nextSteps(session, { ...key, requestFile }, cluster)),
   )
 }
@@ -224,10 +228,10 @@ async function nextSteps(
   const again = `countersign key request --as ${person} --key ${keyFile}`
   if (cluster === undefined) {
     return [
-      'Next, to found a cluster: give the request to whoever runs `countersign init`.',
-      'To join a cluster that runs: ask for its folder (cluster.json, genesis.json, ca.pem), then run',
+      'To found a cluster: send the request to the person who runs `countersign init`.',
+      'To join a running cluster: this request will not work there. Ask for the cluster',
+      'folder (cluster.json, genesis.json, ca.pem), and write a new request with',
       `  ${again} --dir <folder>`,
-      'and hand on the request that this writes: the first one is for a founding only.',
     ]
   }
   const { material } = cluster
@@ -240,17 +244,17 @@ async function nextSteps(
   const here = shellWord(shortPath(session.environment, requestFile))
   const add = `  countersign person add ${person} ${kindOf(uses)} --key-file ${sent}`
   const more = [
-    `  countersign key add ${person} --key-file ${here}        a second key`,
-    `  countersign key replace ${person} --key-file ${here}    in the place of an old or lost one`,
+    `  countersign key add ${person} --key-file ${here}        to add a second key`,
+    `  countersign key replace ${person} --key-file ${here}    to replace an old or lost key`,
   ]
   return [
     isKnown === false
-      ? 'Next: send the request to somebody who may change people, who runs'
-      : 'Next: somebody who may change people runs',
+      ? 'Next: send the request to a colleague who may add people. They run'
+      : 'Next: you or a colleague who may add keys runs',
     ...(isKnown === true ? [] : [add]),
-    ...(isKnown === undefined ? [`or, when ${person} is in the cluster already:`] : []),
+    ...(isKnown === undefined ? [`or, if ${person} is already in the cluster:`] : []),
     ...(isKnown === false ? [] : more),
-    `and when that change is active: countersign key ack --as ${person}${withKey}`,
+    `When that change is active, run: countersign key ack --as ${person}${withKey}`,
   ]
 }
 

@@ -29,7 +29,10 @@ export async function planNewKey(
   const person = findPerson(found, text)
   const { id } = person
   if (person.status === 'removed') {
-    throw badInput(`${nameOf(person)} has left.`, 'An id is not used again: add a new person.')
+    throw badInput(
+      `${nameOf(person)} was removed.`,
+      'Add them again with a new id: `countersign person add`.',
+    )
   }
   const request = await readKeyRequest(session, id, person.kind, keyFile)
   refuseKnownKey(found, request)
@@ -39,10 +42,17 @@ export async function planNewKey(
   return {
     ops: [putKey(key), ...old.map(revokeKey)],
     title: `New key of ${id}${gone}`,
-    remarks: [`Ask ${id} in person whether the code of the new key is ${shortCode(key.keyId)}.`],
-    next: [`When it is active, ${id} runs with the new key: countersign key ack --as ${id}`],
+    remarks: [compareCodeText(request)],
+    next: [
+      `When the change is active, ${id} runs this with the new key: countersign key ack --as ${id}`,
+    ],
     json: { person: id, keyId: key.keyId, revokedKeys: old.map(({ keyId }) => keyId) },
   }
+}
+
+/** A request that was swapped on its way has another short code. */
+export function compareCodeText({ person, keyId }: KeyRequest): string {
+  return `Ask ${person} whether \`key new\` showed the short code ${shortCode(keyId)}.`
 }
 
 /**
@@ -65,7 +75,7 @@ export async function readKeyRequest(
   }
   const request = decodeKeyRequest(await readDocument(file), file)
   if (request.person !== id) {
-    throw badInput(`${file} is a request of ${request.person}, not of ${id}.`)
+    throw badInput(`${file} is the key request of ${request.person}, not of ${id}.`)
   }
   refuseOtherCluster(request, clusterId, file)
   if (kind === 'human') return request
@@ -95,8 +105,8 @@ async function usualFile(session: Session, id: string): Promise<string> {
     return file
   } catch {
     throw usage(
-      `The new key of ${id} is missing.`,
-      `Have them run \`countersign key new --as ${id}\` and give you the request: --key-file <file>.`,
+      `The key request of ${id} is missing.`,
+      `Ask them to run \`countersign key new --as ${id}\` and send you the request. Then add --key-file <file>.`,
     )
   }
 }

@@ -21,6 +21,7 @@ import {
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { CountersignClient, ProposedOp } from '../../client/index.js'
+import { plainWords } from '../../client/review/index.js'
 import { nearest } from '../../node/config/index.js'
 import { findApprovalGaps as findingsOfGaps, type Finding } from '../../risk/index.js'
 import type { Json } from '../../signing/index.js'
@@ -77,7 +78,9 @@ export async function proposeIdentity(
     ...(isReported ? [] : approvals.flatMap(({ message, advice }) => [message, `  ${advice}`])),
     ...(delay === undefined
       ? []
-      : [`It takes effect ${delay} after it is approved: it gives somebody more power.`]),
+      : [
+          `This change gives somebody more rights, so it takes effect ${delay} after it is approved.`,
+        ]),
   ]
   if (remarks.length > 0) output.note(...remarks, '')
   await proposeChange(
@@ -164,19 +167,20 @@ function refuseDeadEnd(
   const refused = checkAfterState(after, floor, 'identity', featureLevelMax)
   if (refused?.code !== 'WOULD_STRAND_QUORUM') return
   const { group, policy, rule, without } = refused.details ?? {}
-  const isSeat = typeof group === 'string' && typeof rule === 'string' && typeof policy === 'string'
+  const namesGroup =
+    typeof group === 'string' && typeof rule === 'string' && typeof policy === 'string'
   const author = typeof without === 'string' ? ` when ${without} proposes` : ''
   throw new CountersignError(
     refused.code,
-    isSeat
-      ? `Too few people would be left to approve: ${policy}/${rule} needs one more of ${group}${author}.`
-      : `Too few people would be left to approve: ${refused.message}.`,
+    namesGroup
+      ? `Too few people would be left to approve: ${policy}/${rule} needs one more person from ${group}${author}.`
+      : `Too few people would be left to approve: ${plainWords(refused.message).replace(/\.$/, '')}.`,
     {
       details: {
         ...refused.details,
         next:
           otherwise ??
-          `First let somebody else join${isSeat ? ` ${group}` : ''}: \`countersign person add\` or \`countersign person groups\`.`,
+          `First add another person${namesGroup ? ` to ${group}` : ''}: \`countersign person add\` or \`countersign person groups\`.`,
       },
     },
   )

@@ -1,6 +1,6 @@
 /**
- * A backup in a folder. The log says everything that ever had an effect, so it is the backup, and whoever
- * judges it again has the state:
+ * A backup in a folder. The audit log holds every signed command that had an effect, so replaying it gives the
+ * state. A snapshot would have to be taken on trust:
  *
  *   genesis.json cluster.json ca.pem   what a client needs
  *   log/                               a mirror of the audit log (log-mirror.ts)
@@ -26,14 +26,14 @@ export async function latestLog(backup: string): Promise<string> {
   return logFolder(backup, epoch)
 }
 
-/** Founds the folder, or goes on with it. Throws INPUT_INVALID when it is of another cluster. */
+/** Creates or updates the folder. Throws INPUT_INVALID when it is of another cluster. */
 export async function keepMaterial(backup: string, cluster: ClusterDirectory): Promise<void> {
   await mkdir(backup, { recursive: true })
   const before = await readClusterDirectory(backup).catch(() => null)
   if (before !== null && before.clusterId !== cluster.clusterId) {
     throw badInput(
-      `${backup} is a backup of the cluster ${before.name} (${before.clusterId.slice(0, 16)}).`,
-      'Each cluster needs a folder of its own.',
+      `${backup} is a backup of another cluster, ${before.name} (${before.clusterId.slice(0, 8)}).`,
+      'Use a separate folder for each cluster.',
     )
   }
   const { clusterId, name, nodes } = cluster

@@ -48,10 +48,10 @@ interface EndedCluster extends EndedState {
 
 export function addSourceOptions(command: Command): Command {
   return command
-    .option('--backup <folder>', 'from this backup')
+    .option('--backup <folder>', 'restore from this backup')
     .option(
       '--survivor <node.json>',
-      'from this stopped node; repeatable: the one with the longest log counts',
+      'restore from this stopped node; repeatable: the one with the newest log is used',
       gather,
     )
 }
@@ -61,7 +61,7 @@ export async function endedCluster(
   { backup, survivor: files = [] }: SourceOptions,
 ): Promise<EndedCluster> {
   if ((backup === undefined) === (files.length === 0)) {
-    throw usage('Say what to restore from: either --backup or --survivor.')
+    throw usage('Use either --backup or --survivor to say what to restore from.')
   }
   const { genesis, clusterId } = await session.cluster()
   if (backup !== undefined) {
@@ -87,15 +87,15 @@ export async function endedCluster(
 
 function otherCluster(what: string): Error {
   return badInput(
-    `${what} is of another cluster than the material.`,
-    'Say with --dir where the material of this cluster is; a backup holds a copy.',
+    `${what} belongs to a different cluster than the cluster folder.`,
+    'Point --dir to the right cluster folder. A backup contains a copy of its files.',
   )
 }
 
 interface BackupCheck {
   readonly cluster: ClusterDirectory
   readonly checkpoint: SignedCheckpoint['checkpoint']
-  /** The state after its last leaf, made anew out of the leaves. */
+  /** The state after its last leaf, rebuilt from the leaves. */
   readonly machine: Machine
   /** Of the entry that made the last leaf. */
   readonly term: number
@@ -104,12 +104,12 @@ interface BackupCheck {
 }
 
 /**
- * A backup judged from its genesis on, offline: every hash, every signature, every decision. Throws TILES_DAMAGED,
- * REPLAY_DIFFERS, and INPUT_INVALID, also for what nobody can judge.
+ * Verifies a backup from its genesis on, offline: every hash, every signature, every decision. Throws TILES_DAMAGED,
+ * REPLAY_DIFFERS, and INPUT_INVALID, also when it cannot be verified to its end.
  */
 export async function checkBackup(
   backup: string,
-  onJudged: (leaves: number, size: bigint) => void,
+  onVerified: (leaves: number, size: bigint) => void,
 ): Promise<BackupCheck> {
   const cluster = await readClusterDirectory(backup)
   const mirror = await openMirror(await latestLog(backup))
@@ -119,18 +119,18 @@ export async function checkBackup(
     mirroredLog(mirror),
     cluster.genesisBytes,
     (leaves) => {
-      onJudged(leaves, checkpoint.size)
+      onVerified(leaves, checkpoint.size)
     },
   )
   if (undecided !== null) {
     throw badInput(
-      `${backup} cannot be judged to its end: ${undecided}.`,
-      'Call `countersign backup` once more with this folder; if that does not help, take another backup.',
+      `${backup} cannot be verified completely: ${undecided}.`,
+      'Run `countersign backup` again with this folder. If that does not help, use another backup.',
     )
   }
-  invariant(replay.machine !== null, 'A log was judged without a state.')
+  invariant(replay.machine !== null, 'A verified log has no state.')
   const last = decodeLeaf(await tiles.entry(checkpoint.size - 1n))
-  invariant(last.kind === 'ok', 'A leaf was judged, and is none.')
+  invariant(last.kind === 'ok', 'A verified leaf cannot be decoded.')
   const { machine, epoch } = replay
   return { cluster, checkpoint, machine, term: last.value.rt, epoch }
 }

@@ -46,28 +46,31 @@ export async function writeRestoreFile(file: string, signed: JointEnvelope): Pro
 export async function readRestoreFile(file: string): Promise<RestoreFile> {
   const signed = jointFromJson(await readDocument(file))
   if (signed.kind === 'refused') {
-    throw badInput(`${file}: ${signed.why}.`, 'It is made by `countersign restore prepare`.')
+    throw badInput(
+      `${file}: ${signed.why}.`,
+      'Use the file that `countersign restore prepare` wrote.',
+    )
   }
   const decoded = decodeRecovery(signed.value)
   if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
   return { file, signed: signed.value, body: decoded.body }
 }
 
-/** What people have to know before they sign that a cluster begins anew. */
+/** What people have to know before they sign a restore. */
 export function restoreLines(body: RecoverBody, signed: JointEnvelope): readonly string[] {
   const { epoch, revision, logTime, size, at, nodes } = body
   const { reason, old } = readOldCluster(body.reason)
   const lostSeconds = Math.max(0, Math.round((at - logTime) / 1000))
   return [
     `Restore of ${escapeLine(body.origin.split('/')[0] ?? '')}, epoch ${String(epoch)}: ${escapeLine(reason)}`,
-    `  goes on from  revision ${String(revision)}, ${timeText(logTime)} (${String(size)} leaves of the audit log)`,
-    `  LOST          whatever took effect in the ${lengthText(lostSeconds) || '0s'} from then to ${timeText(at)}`,
-    '  closed        every change that was open; propose again what is still wanted',
+    `  restored to   revision ${String(revision)}, ${timeText(logTime)} (${String(size)} audit log entries)`,
+    `  LOST          all that took effect in the ${lengthText(lostSeconds) || '0s'} from then to ${timeText(at)}`,
+    '  closed        all open changes; propose them again if they are still needed',
     ...nodes.map(
       ({ id, address, role }, n) =>
         `  ${n === 0 ? 'new nodes' : '         '}     ${id} at ${address}${role === 'learner' ? ' (learner)' : ''}`,
     ),
-    '  no node       whoever was one until now; those ids never come back',
+    '  removed       all old nodes; their ids cannot be used again',
     ...(old === null ? [] : [`  old nodes     ${oldNodesText[old]}`]),
     `  short code    ${shortCode(messageDigest(payloadType('recover'), signed.body))}`,
   ]
@@ -75,9 +78,9 @@ export function restoreLines(body: RecoverBody, signed: JointEnvelope): readonly
 
 /** It is signed with the rest: an old node believes it (docs/operating.md#backup-and-restore). */
 const oldNodesText: Readonly<Record<OldCluster, string>> = {
-  gone: 'GONE, it is said: whichever still runs ENDS when it hears of this',
-  silent: 'none answered; one that comes back ENDS when it hears of this',
-  lives: 'live on: this is a drill, and leaves them alone',
+  gone: 'declared GONE; any that still runs SHUTS DOWN when it learns of this restore',
+  silent: 'none answered; any that comes back SHUTS DOWN when it learns of this restore',
+  lives: 'keep running; this is a drill and does not affect them',
 }
 
 export function restoreJson(body: RecoverBody, signed: JointEnvelope): object {

@@ -1,4 +1,4 @@
-/** What people should hear of, told from the applied state: so whichever node leads tells the same. */
+/** The notices, derived from the applied state, so that every leader sends the same ones. */
 import type { ChangeState } from '../../approval/index.js'
 import type { Json } from '../../signing/index.js'
 import type {
@@ -17,7 +17,7 @@ import {
   expiryNoticeMsMax,
   lookedThroughMax,
   noticeLifeMs,
-  pathsToldMax,
+  pathsListedMax,
   patienceMs,
 } from './limits.js'
 
@@ -29,7 +29,7 @@ export function noticesIn(reads: ConfigReads, look: Look): readonly Notice[] {
       .changes({ states: ['OPEN'], limit: lookedThroughMax })
       .flatMap((change) => ofOpenChange(reads, change, look)),
     ...changeNews(reads, look),
-    ...reads.healing().episodes.flatMap((episode) => ofSickNode(reads, episode, look)),
+    ...reads.healing().episodes.flatMap((episode) => ofUnhealthyNode(reads, episode, look)),
     ...reads.live().flatMap((change) => ofStages(reads, change, look)),
     ...reads
       .status()
@@ -61,13 +61,13 @@ function ofIncident(reads: ConfigReads, incident: IncidentSummary, look: Look): 
     const why = isBlamed
       ? `probably causes ${problem} and could not be rolled back`
       : `is one of several that may cause ${problem}`
-    const text = `${what} ${why}. Its paths are frozen. Please look at it.`
+    const text = `${what} ${why}. Its paths are frozen. Run "countersign incident show ${changeId.slice(0, 8)}".`
     return timeline
       .filter((step) => step.what === 'frozen')
       .flatMap(({ index, at }) => newsOf('incident.frozen', { index, at, text }))
   }
   if (look.nowMs < detectedAt + patienceMs) return []
-  const text = `${what} probably causes ${problem} and was not rolled back. Please look at it.`
+  const text = `${what} probably causes ${problem} and was not rolled back. Run "countersign incident show ${changeId.slice(0, 8)}".`
   return newsOf('incident.open', { index: beganIndex, at: detectedAt, text })
 }
 
@@ -86,13 +86,13 @@ function ofOpenChange(
     text: `${author} asks for approval of the change ${changeId.slice(0, 8)} "${title}".`,
     data: () => {
       const people = candidatesOf(change()?.explanation)
-      return { changeId, title, revision, author, paths: paths.slice(0, pathsToldMax), people }
+      return { changeId, title, revision, author, paths: paths.slice(0, pathsListedMax), people }
     },
   })
 }
 
 /** What people did themselves is no news. */
-function ofSickNode(
+function ofUnhealthyNode(
   reads: ConfigReads,
   { node, action, by, symptoms, index, at, standby, released }: HealingView['episodes'][number],
   look: Look,
@@ -102,11 +102,11 @@ function ofSickNode(
   const newsOf = (type: NoticeType, news: Pick<News, 'index' | 'at' | 'text'>) =>
     noticeOf(reads, look, { ...news, type, key: node, data })
   if (action === 'replace') {
-    const text = `The node ${node} is down. ${standby ?? ''} has taken its place. Add a new standby.`
+    const text = `The node ${node} is down. ${standby ?? ''} has replaced it. Add a new standby.`
     return newsOf('node.replaced', { index, at, text })
   }
   const why = symptoms.join(', ')
-  const text = `The node ${node} is isolated because of ${why}. It votes, but serves no clients. Please look at it.`
+  const text = `The node ${node} is isolated because of ${why}. It votes, but serves no clients. Run "countersign status".`
   const isolated = newsOf('node.isolated', { index, at, text })
   if (released === undefined) return isolated
   const again = `The node ${node} serves clients again. It was isolated because of ${why}.`
@@ -140,7 +140,7 @@ function ofPause(
   if (paused === undefined) return []
   const { at, by, emergency } = paused
   const why =
-    emergency === undefined ? `by ${by.join(', ')}` : 'because an emergency change wrote over it'
+    emergency === undefined ? `by ${by.join(', ')}` : 'because an emergency change overwrote it'
   return noticeOf(reads, look, {
     // It may be paused again at the same stage.
     ...{
@@ -149,7 +149,7 @@ function ofPause(
       key: `${changeId}-${String(at)}`,
     },
     ...{ at, data: () => ({ changeId, title, stage, stages }) },
-    text: `${named(changeId, title)} is paused ${why}. Nobody else gets it until it is resumed.`,
+    text: `${named(changeId, title)} is paused ${why}. It reaches no more readers until it is resumed.`,
   })
 }
 
@@ -191,7 +191,7 @@ function ofChange(reads: ConfigReads, change: ChangeSummary, look: Look): readon
       ...{ type, at, text, key, index: openedIndex },
       data: () => ({
         ...{ changeId, title, revision, author, sponsor: sponsor ?? null },
-        ...{ paths: paths.slice(0, pathsToldMax), ...data?.() },
+        ...{ paths: paths.slice(0, pathsListedMax), ...data?.() },
       }),
     })
   })
@@ -217,7 +217,7 @@ function stepsOf(reads: ConfigReads, change: ChangeSummary, nowMs: number): read
     {
       ...{ type: 'change.rejected', at: state === 'REJECTED' ? closedAt : undefined },
       text: () =>
-        `${what} was rejected by ${from('reject').join(', ')}. "countersign show ${changeId.slice(0, 8)}" has the reason.`,
+        `${what} was rejected by ${from('reject').join(', ')}. Run "countersign show ${changeId.slice(0, 8)}" to see the reason.`,
       data: () => ({ rejectedBy: from('reject') }),
     },
     {
@@ -243,7 +243,7 @@ function expiryOf(
   const unless = approvedAt === undefined ? 'it is approved' : 'it takes effect'
   return {
     ...{ type: 'change.expiring', at: at <= nowMs ? Math.round(at) : undefined },
-    text: () => `${named(changeId, title)} expires at ${time()} unless ${unless} before.`,
+    text: () => `${named(changeId, title)} expires at ${time()} unless ${unless}.`,
     data: () => ({
       expiresAt: time(),
       people: candidatesOf(reads.change(changeId)?.explanation),
@@ -251,18 +251,18 @@ function expiryOf(
   }
 }
 
-/** Whose latest word about the latest revision it is. */
+/** The people whose latest decision on the latest revision is this one. */
 function whoSaid(word: 'approve' | 'reject', change: ChangeView | undefined): string[] {
   const those = change?.decisions.filter(({ revision }) => revision === change.revision) ?? []
   const latest = new Map(those.map(({ person, decision }) => [person, decision]))
   return [...latest].flatMap(([person, decision]) => (decision === word ? [person] : []))
 }
 
-/** The form of a notice. Its id follows from what it tells of, so whichever node leads gives it the same. */
+/** The form of a notice. Its id follows from its event, so every leader gives it the same id. */
 export type NoticeType = WebhookEvent
 
 export interface Notice {
-  /** Of what it tells of: the same from each node, and each time. */
+  /** Identifies the event: the same from each node, and each time. */
   readonly id: string
   readonly type: NoticeType
   /** Log time. */
@@ -291,7 +291,7 @@ function candidatesOf(explanation: ChangeView['explanation'] | undefined): strin
 
 interface News {
   readonly type: NoticeType
-  /** Of the entry that it tells of, or of that with which the change was opened. */
+  /** Of the entry that caused it, or of that with which the change was opened. */
   readonly index: number
   /** One entry may have several. */
   readonly key: string

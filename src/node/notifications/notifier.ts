@@ -1,6 +1,6 @@
 /**
- * Tells people through webhooks what happened, while this node leads. What there is to tell follows from the
- * applied state, so nothing is kept for it: a new leader tells the latest hour again under the same ids.
+ * Sends notices to webhooks while this node is the leader. They follow from the applied state, so nothing is
+ * stored for them: a new leader sends those of the last hour again, under the same ids.
  */
 import type { Logger } from 'pino'
 import { CountersignError } from '../../base/errors.js'
@@ -20,7 +20,7 @@ import { noticesIn, type Notice, type NoticeType } from './news.js'
 
 /** Some notices come by time alone. */
 const lookEveryMs = 5000
-/** What one entry leads to at once is told together. */
+/** What one entry leads to at once is sent together. */
 const gatherMs = 200
 
 export interface NotifierOptions {
@@ -100,7 +100,7 @@ export class Notifier {
       return
     }
     try {
-      // Linearizable: a leader that was replaced, or has not caught up, has nothing to tell.
+      // Linearizable: a leader that was replaced, or has not caught up, must send nothing.
       const { value: notices } = await node.read('linearizable', (reads) =>
         noticesIn(reads, {
           nowMs: clock.wallMs(),
@@ -113,7 +113,10 @@ export class Notifier {
         for (const notice of notices) delivery.offer(notice)
       }
     } catch (thrown) {
-      log.debug({ code: CountersignError.from(thrown).code }, 'nothing could be told to webhooks')
+      log.debug(
+        { code: CountersignError.from(thrown).code },
+        'could not read the events for webhooks',
+      )
     }
   }
 }
@@ -149,7 +152,7 @@ interface Waiting {
 export class Delivery {
   readonly #options: DeliveryOptions
   readonly #waiting = new Map<string, Waiting>()
-  /** Taken or given up, with the time of what they told of. */
+  /** Taken or given up, with the time of their event. */
   readonly #done = new Map<string, number>()
   readonly #counts = { taken: 0, failed: 0, givenUp: 0 }
   #request: AbortController | null = null
@@ -173,7 +176,7 @@ export class Delivery {
     return { name, waiting: this.#waiting.size, ...this.#counts, isGone: this.#isGone }
   }
 
-  /** False too while there is no room: then it is asked again. */
+  /** Also false while the queue is full: then it is asked again. */
   wants(id: string, type: NoticeType): boolean {
     if (this.#isGone || this.#options.types?.has(type) === false) return false
     const isKnown = this.#waiting.has(id) || this.#done.has(id)
@@ -196,7 +199,10 @@ export class Delivery {
       this.#waiting.delete(notice.id)
       this.#counts.givenUp++
       const { id, type } = notice
-      this.#options.log.warn({ webhook: this.facts.name, id, type }, 'a notice was given up')
+      this.#options.log.warn(
+        { webhook: this.facts.name, id, type },
+        'dropped a webhook notice that was not delivered within an hour',
+      )
     }
   }
 
@@ -241,7 +247,7 @@ export class Delivery {
     const request = new AbortController()
     this.#request = request
     const cancel = clock.after(deliveryTimeoutMs, () => {
-      request.abort(new Error(`${String(deliveryTimeoutMs / 1000)} s are over`))
+      request.abort(new Error(`no answer within ${String(deliveryTimeoutMs / 1000)} s`))
     })
     let problem: unknown = null
     try {
@@ -288,7 +294,7 @@ export class Delivery {
     this.#waiting.clear()
     this.#options.log.warn(
       { webhook: this.facts.name },
-      'the receiver of a webhook wants no more notices (HTTP 410): remove it from `webhooks`, or restart this node',
+      'a webhook answered HTTP 410 and gets no more notices: remove it from `webhooks`, or restart this node to try again',
     )
   }
 
@@ -309,7 +315,7 @@ export class Delivery {
     if (isFailing === this.#isFailing) return
     this.#isFailing = isFailing
     const { log, webhook } = this.#options
-    if (isFailing) log.warn({ webhook: webhook.name, why }, 'a webhook does not take notices')
-    else log.info({ webhook: webhook.name }, 'the webhook takes notices again')
+    if (isFailing) log.warn({ webhook: webhook.name, why }, 'webhook delivery is failing')
+    else log.info({ webhook: webhook.name }, 'webhook delivery works again')
   }
 }

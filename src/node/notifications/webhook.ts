@@ -1,4 +1,4 @@
-/** One POST of one notice, signed and judged as the Standard Webhooks specification has it (version 1.0.0). */
+/** One POST of one notice, as the Standard Webhooks specification describes it (version 1.0.0). */
 import { createHmac } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { CountersignError } from '../../base/errors.js'
@@ -104,7 +104,7 @@ export function shownConfiguration(config: NodeConfig): Readonly<Record<string, 
 
 function hostOf(url: string): string {
   if (URL.canParse(url)) return new URL(url).host
-  throw invalid('one of them', 'its url is none')
+  throw invalid('one entry', 'its url is not a valid URL')
 }
 
 /** `whsec_` and 24 to 64 bytes in base64: how the specification writes a secret. */
@@ -118,7 +118,7 @@ async function readSecret(name: string, file: string): Promise<Uint8Array> {
   const [, base64 = ''] = /^whsec_(\S+)$/.exec(text) ?? []
   const key = fromBase64(base64)
   if (key !== null && key.length >= 24 && key.length <= 64) return key
-  throw invalid(name, `${file} does not hold \`whsec_\` and 24 to 64 bytes in base64`)
+  throw invalid(name, `${file} must contain \`whsec_\` followed by 24 to 64 bytes in base64`)
 }
 
 function invalid(name: string, why: string, cause?: unknown): CountersignError {

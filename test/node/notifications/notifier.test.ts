@@ -274,7 +274,7 @@ await t.test('the author hears what became of a change, once each', async (t) =>
   t.match(texts, [
     /^change.active: The change .{8} ".*" is active\.$/,
     /^change.approved: The change .{8} ".*" has all approvals it needs, from bob, carol\.$/,
-    /^change.rejected: The change .{8} ".*" was rejected by bob\. "countersign show/,
+    /^change.rejected: The change .{8} ".*" was rejected by bob\. Run "countersign show/,
   ])
   for (const { isSigned, body } of received) {
     const changeId = body.type === 'change.rejected' ? refused : live
@@ -300,7 +300,7 @@ await t.test('the author hears in time that a change will expire, and how it end
     {
       body: {
         type: 'change.expiring',
-        text: /expires at .*Z unless it is approved before\./,
+        text: /expires at .*Z unless it is approved\./,
         data: { changeId: late, people: ['bob', 'carol'] },
       },
     },
