@@ -44,7 +44,7 @@ export class EdgePort implements ConfigPort {
       get: (path) => replica.view.get(path),
       list: (prefix, page) => replica.view.list(prefix, page),
       history: () => {
-        throw new CountersignError('ASK_A_NODE', 'An edge does not tell who wrote what before.')
+        throw new CountersignError('ASK_A_NODE', 'An edge does not serve history. Ask a node.')
       },
     }
   }
@@ -85,13 +85,19 @@ export class EdgePort implements ConfigPort {
   ): Promise<Uint8Array> {
     const receipt = await this.#answer(consistency, () => this.#replica.receipt(changeId))
     if (receipt === null) {
-      throw new CountersignError('UNKNOWN_CHANGE', `No change ${changeId} took effect here.`)
+      throw new CountersignError(
+        'UNKNOWN_CHANGE',
+        `This edge has no receipt for change ${changeId}.`,
+      )
     }
     if (level === 'promised') {
-      throw new CountersignError('ASK_A_NODE', 'Only a node gives its word.')
+      throw new CountersignError(
+        'ASK_A_NODE',
+        'An edge has no receipts of level "promised". Ask a node.',
+      )
     }
     if (level === 'witnessed' && this.#level !== 'witnessed') {
-      const message = 'This edge takes what the nodes have certified, without external witnesses.'
+      const message = 'This edge has no witnessed receipts, because it runs without --witnessed.'
       throw new CountersignError('UNWITNESSED', message)
     }
     return receipt
@@ -118,13 +124,14 @@ export class EdgePort implements ConfigPort {
   async #answer<T>(consistency: Consistency, read: () => T): Promise<Awaited<T>> {
     this.#refuseWhenPartial()
     if (consistency === 'local') return await read()
-    const message = 'An edge cannot say what is the latest. Read with `local`, or ask a node.'
+    const message =
+      'An edge serves only local reads. Add --local (`local: true` in a client), or ask a node.'
     throw new CountersignError('ASK_A_NODE', message)
   }
 
   #refuseWhenPartial(): void {
     if (this.#replica.confirmed !== null) return
-    const message = 'This edge has not got the whole configuration yet.'
+    const message = 'This edge does not have the full configuration yet.'
     throw new CountersignError('NODE_STARTING', message)
   }
 }

@@ -1,4 +1,4 @@
-/** An edge: a copy of the configuration without a vote, that goes on serving when all above it are gone. */
+/** An edge: a copy of the configuration without a vote, that keeps serving when its upstreams are down. */
 import { Callers } from '../server/access/index.js'
 import {
   fittingShare,
@@ -40,7 +40,7 @@ export interface EdgeOptions {
     readonly listen: string
     readonly tls: ServerIdentity | 'plaintext'
   } | null
-  /** Who the edge is to those above it: it copies what it may read. */
+  /** The edge's identity towards its upstreams: it copies what it may read. */
   readonly readAs?: ReadAs
   /** Tokens of readers are taken that were made for this name. */
   readonly audience?: string
@@ -151,5 +151,8 @@ function trustOf({ policy }: EdgeOptions, clusterId: string): Trust {
   if (policy === undefined) return { kind: 'genesis', clusterId }
   const parsed = parseTrustPolicy(policy)
   if (parsed.kind === 'ok') return { kind: 'policy', policy: parsed.value }
-  throw new CountersignError('TRUST_POLICY_INVALID', `The trust policy: ${parsed.why}.`)
+  throw new CountersignError(
+    'TRUST_POLICY_INVALID',
+    `The trust policy is not valid: ${parsed.why}.`,
+  )
 }

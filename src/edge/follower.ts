@@ -1,7 +1,7 @@
 /**
- * Follows the configuration from whoever is above: nodes, or other edges. The client judges each activation
- * by its receipt and goes on with another one when somebody proves nothing; here it is held against the audit
- * log. When all of them are gone, the follower keeps asking, and the replica keeps what it has.
+ * Follows the configuration from the upstreams: nodes, or other edges. The client verifies each activation
+ * by its receipt and switches upstream if that fails; here it is checked against the audit
+ * log. When all upstreams are down, the follower keeps trying, and the replica keeps what it has.
  */
 import { pause } from '../base/backoff.js'
 import { CountersignError } from '../base/errors.js'
@@ -25,7 +25,7 @@ interface FollowerPorts {
   readonly pace: Pace
 }
 
-/** How it stands with whoever is above. */
+/** The state of the upstream connection. */
 interface Above {
   /** Whom it follows; null while nobody serves it. */
   readonly address: string | null
@@ -104,7 +104,7 @@ export class Follower {
         await replica.activated(batches, this.#proofs(), this.#ports.activated)
         batches = []
       } else if (event.kind === 'snapshot') {
-        // A list proves what stands, and not that nothing else was deleted: it counts only after a restore.
+        // A list verifies the values in it, but not that none was left out: it counts only after a restore.
         await replica.restored(event, this.#ports.activated)
         batches = []
       } else {
@@ -129,7 +129,7 @@ export class Follower {
     }
   }
 
-  /** At first nothing is served before a checkpoint has vouched for it. */
+  /** At first nothing is served before a checkpoint confirms it. */
   #untilNextQuestionMs(): number {
     const { pace, replica } = this.#ports
     return replica.confirmed === null ? pace.followAgainMs : pace.checkpointEveryMs
@@ -139,7 +139,7 @@ export class Follower {
     const { client, replica, wallMs } = this.#ports
     const address = this.#address
     if (address === null) return
-    // Whoever is above may be cut off itself, and another one not.
+    // This upstream may be cut off itself while another one is not.
     const isOld = replica.ageMs(wallMs()) > staleMs && wallMs() - this.#sinceMs > staleMs
     if (isOld && client.addresses.length > 1) this.#leave.abort()
     const how = { deadlineMs: answerMs, signal: this.#stop.signal }
@@ -198,7 +198,7 @@ function provenBatch({
   if (receipt === undefined) {
     throw new CountersignError(
       'INTERNAL',
-      'A client that takes only what is proven gave no receipt.',
+      'The verifying client returned a change without a receipt.',
     )
   }
   return { revision, at, changeId, written, receipt }
@@ -206,13 +206,13 @@ function provenBatch({
 
 /**
  * What cannot be explained by a node that is slow or away: the audit log was shown with another history, or
- * an older one, by keys that this edge trusts. Each is kept with both checkpoints, which convict who signed.
+ * an older one, by keys that this edge trusts. Each is kept with both checkpoints, as evidence against the signers.
  */
 export interface Alarm {
   /** `other-root`, `split-view`, `roll-back`: as `audit monitor` has them. */
   readonly kind: string
   readonly found: string
-  /** Of whoever showed it; by the clock of this edge. */
+  /** Of the upstream that sent it. The time is by the clock of this edge. */
   readonly address: string
   readonly timeMs: number
   /** Signed notes. */
@@ -248,7 +248,7 @@ export class Alarms {
     return this.#count
   }
 
-  /** Null when it is none, or the same as the latest of that kind: whoever lies does it again and again. */
+  /** Null when it is none, or the same as the latest of that kind: a bad upstream repeats itself. */
   async raise(error: CountersignError, address: string, timeMs: number): Promise<Alarm | null> {
     if (error.code !== 'LOG_CONTRADICTED') return null
     const { kind, before, seen } = error.details as Pick<Alarm, 'kind' | 'before' | 'seen'>

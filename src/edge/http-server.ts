@@ -1,4 +1,4 @@
-/** The HTTP port of an edge: the configuration, and how the edge stands. Plain HTTP without a login. */
+/** The HTTP port of an edge: the configuration, and the edge's status. Plain HTTP without a login. */
 import Fastify, { type FastifyInstance } from 'fastify'
 import { collectDefaultMetrics, Gauge, Registry } from 'prom-client'
 import { certificatesIn, dayMs, summaryOf, warnDays } from '../base/certificates.js'
@@ -25,15 +25,15 @@ import type { Replica } from './replica.js'
 const routes: readonly RouteRow[] = [
   {
     path: '/config/<path>',
-    what: 'the value at a path, or with a "/" at the end what is below it; also as Server-Sent Events',
+    what: 'the value at a path, or with a trailing "/" all values under it; also as Server-Sent Events',
   },
-  { path: '/healthz', what: 'the process answers' },
-  { path: '/readyz', what: '200 when the edge has a whole view, however old; else 503' },
-  { path: '/status', what: 'whom the edge follows, how old its view is, and what it has refused' },
+  { path: '/healthz', what: '200 while the process is running' },
+  { path: '/readyz', what: '200 once the edge has the full configuration, however old; else 503' },
+  { path: '/status', what: 'the upstream of the edge, the age of its data, and its alarms' },
   { path: '/metrics', what: 'metrics in the Prometheus text format' },
 ]
 
-/** Some connections are kept, so that readers above the bound are told BUSY. */
+/** Some connections are kept, so that readers above the limit get BUSY. */
 export const readersWithin = (connectionsMax: number): number =>
   Math.min(watchersMax, Math.floor(connectionsMax * 0.9))
 
@@ -71,7 +71,7 @@ export function createEdgeServer(options: {
   server.get('/readyz', (_request, reply) => {
     const { ready, viewAgeMs } = status()
     if (ready) return { ready, viewAgeMs }
-    const message = 'This edge has not got the whole configuration yet.'
+    const message = 'This edge does not have the full configuration yet.'
     return answerError(reply, new CountersignError('NODE_STARTING', message))
   })
   server.get('/status', status)
@@ -82,12 +82,12 @@ export function createEdgeServer(options: {
   return server
 }
 
-/** How an edge stands, as `GET /status` shows it. */
+/** The status of an edge, as `GET /status` shows it. */
 export interface EdgeStatus {
   readonly clusterId: string
   /** There is a whole view to be shown. */
   readonly ready: boolean
-  /** Since the nodes have vouched for it; null as long as there is none. */
+  /** Since the nodes signed its checkpoint; null as long as there is none. */
   readonly viewAgeMs: number | null
   /** When they did, by their clocks. */
   readonly viewSeenAt: number | null
@@ -148,32 +148,40 @@ function certificateOf(pem: Uint8Array | string | null, nowMs: number): EdgeStat
   const problem =
     endsAtMs - nowMs > warnDays * dayMs
       ? null
-      : `The certificate of this edge ${endsAtMs > nowMs ? 'ends' : 'ended'} on ${when}. Renew it: \`countersign certificate renew FILE\`.`
+      : `The certificate of this edge ${endsAtMs > nowMs ? 'expires' : 'expired'} on ${when}. Renew it: \`countersign certificate renew FILE\`.`
   return { endsAtMs, problem }
 }
 
-/** What an edge says of itself in the Prometheus text format; docs/reading-configuration.md#edge-replicas has the list. */
+/** Listed in docs/reading-configuration.md#edge-replicas. */
 const gauges: readonly (readonly [string, string, (status: EdgeStatus) => number])[] = [
   [
     'view_age_seconds',
-    'Since the nodes vouched for this view.',
+    'Age of the data: time since the nodes signed the latest checkpoint that this edge has in full.',
     (at) => (at.viewAgeMs ?? Infinity) / 1000,
   ],
-  ['revision', 'Of the latest activation.', (at) => at.revision],
-  ['paths', 'That have a value.', (at) => at.paths],
-  ['watchers', 'Watches and streams that are served.', (at) => at.watchers],
+  ['revision', 'Revision of the latest activated change.', (at) => at.revision],
+  ['paths', 'Number of paths that have a value.', (at) => at.paths],
+  ['watchers', 'Open watches and streams.', (at) => at.watchers],
   [
     'following',
-    '1 while somebody above serves this edge.',
+    '1 while this edge follows an upstream node or edge.',
     (at) => Number(at.above.following !== null),
   ],
-  ['refused', 'Views that were refused since the start.', (at) => at.above.refused],
+  [
+    'refused',
+    'Upstream answers that failed verification since the start.',
+    (at) => at.above.refused,
+  ],
   [
     'certificate_expires_seconds',
-    'When the certificate of the gRPC port ends, in seconds since the Unix epoch; +Inf without one.',
+    'When the certificate of the gRPC port expires, in seconds since the Unix epoch; +Inf without one.',
     (at) => (at.certificate?.endsAtMs ?? Infinity) / 1000,
   ],
-  ['alarms', 'Contradictions of the audit log that were ever seen here.', (at) => at.alarms.count],
+  [
+    'alarms',
+    'Contradictions in the audit log that this edge has ever seen.',
+    (at) => at.alarms.count,
+  ],
 ]
 
 export function createEdgeMetrics(status: () => EdgeStatus): Registry {

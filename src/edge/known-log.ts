@@ -1,6 +1,6 @@
 /**
  * What an edge knows of the cluster's audit log: which trees the nodes have certified, and that each of them
- * continues the one before. So whoever is above cannot lead it into another history, nor back into the past.
+ * continues the one before. So an upstream cannot lead it into another history, nor back into the past.
  */
 import {
   isSameHash,
@@ -28,7 +28,7 @@ export interface Certified {
 
 type ContradictionKind = 'other-root' | 'split-view' | 'roll-back'
 
-/** Proofs of consistency between two sizes, the smaller first: one of each who is above and has any. */
+/** Proofs of consistency between two sizes, the smaller first: one from each upstream that has any. */
 export type Proofs = (first: bigint, second: bigint) => AsyncIterable<readonly Uint8Array[]>
 
 export class KnownLog {
@@ -58,11 +58,11 @@ export class KnownLog {
     const { tree } = seen
     const known = this.#tree.rootAt(tree.size)
     if (known !== null && !isSameHash(known, tree.root)) {
-      throw contradiction('other-root', tip, seen, 'two trees of this size were signed')
+      throw contradiction('other-root', tip, seen, 'two different logs of this size were signed')
     }
     if (tip !== null && tree.size < tip.tree.size && !isKept) {
       if (!wentBack(tip, seen)) return nothing
-      throw contradiction('roll-back', tip, seen, 'its cosigners have signed a larger tree before')
+      throw contradiction('roll-back', tip, seen, 'its cosigners signed a longer log before')
     }
     const change = await this.#join(seen, isKept, proofs)
     const isNewer = tip !== null && tree.size === tip.tree.size && seenAtMs(seen) > seenAtMs(tip)
@@ -84,10 +84,10 @@ export class KnownLog {
       isAnswered = true
     }
     if (isAnswered) {
-      const why = 'no proof shows that both are of one history'
+      const why = 'the longer log does not continue the shorter one'
       throw contradiction('split-view', this.#tip, seen, why)
     }
-    const message = `Nobody can prove now that the trees of ${String(first)} and ${String(second)} leaves are of one history.`
+    const message = `Cannot verify that the audit log of ${String(second)} leaves continues that of ${String(first)}. No upstream sent a proof.`
     throw new CountersignError('UNPROVEN', message)
   }
 }
@@ -99,7 +99,7 @@ export function certifiedCheckpoint(policy: TrustPolicy, bytes: Uint8Array): Cer
   const note = parseNote(bytes)
   const checkpoint = note.kind === 'ok' ? parseCheckpoint(note.value.text) : note
   if (note.kind === 'refused' || checkpoint.kind === 'refused') {
-    throw new CountersignError('CHECKPOINT_MALFORMED', 'What was shown is no checkpoint.')
+    throw new CountersignError('CHECKPOINT_MALFORMED', 'The upstream sent an invalid checkpoint.')
   }
   return certifiedBy(policy, { note: note.value, checkpoint: checkpoint.value })
 }
@@ -113,7 +113,10 @@ export function certifiedBy(
   if (verdict !== 'valid') {
     const fault = findings.find((each) => each.verdict === verdict)
     const code = verdict === 'invalid' ? 'CHECKPOINT_INVALID' : 'CHECKPOINT_UNDECIDED'
-    throw new CountersignError(code, `The latest checkpoint: ${fault?.found ?? verdict}.`)
+    throw new CountersignError(
+      code,
+      `The latest checkpoint failed verification: ${fault?.found ?? verdict}.`,
+    )
   }
   const { size, root } = checkpoint
   const seenAt = cosignatures.map(({ witness, seconds }) => [witness, Number(seconds)] as const)
@@ -138,10 +141,10 @@ function contradiction(
   seen: Certified,
   why: string,
 ): CountersignError {
-  const sizes = `${String(seen.tree.size)} leaves, and ${String(tip?.tree.size ?? 0n)} are known`
+  const sizes = `${String(seen.tree.size)} leaves that contradicts the known one of ${String(tip?.tree.size ?? 0n)}`
   return new CountersignError(
     'LOG_CONTRADICTED',
-    `The audit log was shown with ${sizes}: ${why}.`,
+    `The upstream sent an audit log of ${sizes}: ${why}.`,
     {
       details: { kind, before: tip?.text ?? null, seen: seen.text },
     },

@@ -3,7 +3,7 @@
 export const watchersMax = 20_000
 /** Probes and scrapers need some when all readers are there. */
 export const httpConnectionsMax = watchersMax + 256
-/** For the answer of whoever is above. */
+/** For the answer of an upstream. */
 export const answerMs = 5_000
 /** Nodes at rest have their checkpoint cosigned every 90 s. A view that is older is looked for elsewhere. */
 export const staleMs = 150_000

@@ -88,7 +88,7 @@ export function checkpointOf({ size, root, text: note, seenAt }: StoredCheckpoin
 
 function hashIn(stored: string): Uint8Array {
   const hash = fromBase64(stored)
-  invariant(hash !== null, 'A hash that this edge has written is none.')
+  invariant(hash !== null, 'A hash that this edge stored is not valid base64.')
   return hash
 }
 
@@ -105,12 +105,12 @@ export function receiptIn(bytes: Uint8Array): Receipt | StoodFile {
   const decoded = decodeReceiptFile(bytes)
   invariant(
     decoded.kind === 'ok' && decoded.value.kind !== 'promise',
-    'A receipt that was checked cannot be read.',
+    'A verified receipt cannot be decoded.',
   )
   return decoded.value.kind === 'stood' ? decoded.value.stood : decoded.value.receipt
 }
 
-/** All that it tells something of: whoever may not read one of them may not have the receipt. */
+/** All paths that the receipt reveals. A reader needs access to each of them to get it. */
 export function pathsIn(file: Receipt | StoodFile): readonly Path[] {
   if ('members' in file) {
     const body = JSON.parse(new TextDecoder().decode(file.revision.body)) as ProposeBody
@@ -125,7 +125,7 @@ export function latestChange({ latest }: View, restored: Restored | null): strin
   return newestOf(restored.entries)
 }
 
-/** The change that wrote last of those that still stand. */
+/** The change that wrote last among the current values. */
 export function newestOf(entries: readonly EntryView[]): string {
   let newest: EntryView | undefined
   for (const entry of entries) {

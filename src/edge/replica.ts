@@ -46,7 +46,7 @@ export interface ProvenBatch extends WatchBatch {
   readonly receipt: Uint8Array
 }
 
-/** All that stands, each entry proven by the receipt of its change. */
+/** All current values, each verified by the receipt of its change. */
 export interface ProvenSnapshot {
   readonly revision: number
   readonly entries: readonly EntryView[]
@@ -76,12 +76,12 @@ export class Replica {
   readonly #store: EdgeStore
   #log: KnownLog
   readonly #completed: () => void
-  /** Whose word counts for the next checkpoints. */
+  /** The trusted signers of the next checkpoints. */
   #signers: TrustPolicy
   #confirmed: Confirmed | null
   /** Certified, and waiting until the view has all of it. */
   #next: Confirmed | null = null
-  /** Whoever is above says that nothing up to here is missing. */
+  /** The upstream says that nothing up to here is missing. */
   #heard = 0
   /** Steps of the log that are known: what came with them may have been refused. */
   #unwritten: EdgeRecord[] = []
@@ -150,8 +150,8 @@ export class Replica {
   }
 
   /**
-   * All activations of one revision. What is news is told in the very turn in which the view has it: else
-   * whoever follows would hear that he had everything, and not get it. Throws as {@link KnownLog.take}.
+   * All activations of one revision. Watchers are notified in the same turn in which the view changes:
+   * otherwise one could hear that it is up to date before it has the change. Throws as {@link KnownLog.take}.
    */
   activated(
     batches: readonly ProvenBatch[],
@@ -162,13 +162,13 @@ export class Replica {
       const records: EdgeRecord[] = []
       for (const [place, { receipt: bytes, ...batch }] of batches.entries()) {
         const receipt = receiptIn(bytes)
-        invariant('proof' in receipt, 'An activation was proven by what stood before it.')
+        invariant('proof' in receipt, 'The receipt of an activation has no proof.')
         const signers = signersOf(receipt, this.#trust)
-        invariant(signers !== null, 'A receipt was found valid and is of another cluster.')
+        invariant(signers !== null, 'A verified receipt belongs to another cluster.')
         const certified = certifiedBy(signers, receipt.proof)
         this.#unwritten.push(...stepRecords(await this.#log.take(certified, true, proofs)))
         records.push(batchRecord(batch, place))
-        // A change that was taken back has a newer receipt, which proves both.
+        // A change that was rolled back has a newer receipt, which proves both.
         if (batch.revision >= this.view.revision || (await this.receipt(batch.changeId)) === null) {
           records.push({ key: keys.receipt(batch.changeId), content: bytes })
         }
@@ -198,7 +198,7 @@ export class Replica {
       const restored = { revision, at: begun.logTime, told, ...this.view.restoredWith(entries) }
       const latest = receipts.get(newestOf(entries))
       const signers = latest === undefined ? null : signersOf(receiptIn(latest), this.#trust)
-      invariant(signers !== null, 'A receipt was found valid and is of another cluster.')
+      invariant(signers !== null, 'A verified receipt belongs to another cluster.')
       await this.#store.write([
         ...(await this.#keptBefore()),
         ...[...receipts].map(([id, content]) => ({ key: keys.receipt(id), content })),
@@ -214,7 +214,7 @@ export class Replica {
   }
 
   /**
-   * The latest checkpoint of somebody above, and how far a view must reach to have all of its tree. Throws
+   * The latest checkpoint of an upstream, and how far a view must reach to have all of its tree. Throws
    * CHECKPOINT_MALFORMED, _INVALID, _UNDECIDED; what {@link KnownLog.take} throws.
    */
   checkpoint(note: Uint8Array, revision: number, proofs: Proofs): Promise<void> {
@@ -230,7 +230,7 @@ export class Replica {
     })
   }
 
-  /** Whoever is above has sent everything up to this revision. */
+  /** The upstream has sent everything up to this revision. */
   heard(revision: number): Promise<void> {
     return this.#inTurn(() => {
       this.#heard = Math.max(this.#heard, revision)
@@ -279,7 +279,7 @@ export class Replica {
 
   #tipRecord(): EdgeRecord {
     const { tip } = this.#log
-    invariant(tip !== null, 'A checkpoint was taken, and none is known.')
+    invariant(tip !== null, 'No checkpoint is known after one was accepted.')
     return jsonRecord(keys.tip, shownCheckpoint(tip))
   }
 

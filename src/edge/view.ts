@@ -1,5 +1,5 @@
 /**
- * The configuration as its activations made it, beginning with what genesis wrote. Nothing but a proven
+ * The configuration as its activations made it, beginning with what genesis wrote. Only a verified
  * activation changes it, so nothing can vanish from it without a signed deletion; or a restore of the cluster,
  * which people have signed.
  */
@@ -15,7 +15,7 @@ const genesisRevision = 1
 export interface Restored {
   readonly revision: number
   readonly at: number
-  /** All that stood at that revision. */
+  /** All values at that revision. */
   readonly entries: readonly EntryView[]
   /** Paths that had a value here at some time, and have none now. */
   readonly gone: readonly Path[]
@@ -81,8 +81,8 @@ export class View {
   }
 
   /**
-   * Returns what is news of it. For whoever was here before, everything is one activation at the revision of the
-   * restore: what he holds may have been written later than what stands now, and be lost.
+   * Returns what is news of it. Existing readers get everything as one activation at the revision of the
+   * restore: they may hold newer values that the restore has lost.
    */
   restore({ revision, at, entries, gone, told }: Restored): WatchBatch {
     const before = new Map(this.#entries)
@@ -129,7 +129,7 @@ export class View {
     )
   }
 
-  /** As a node lists: the path itself and everything below it, in code-unit order. */
+  /** As a node lists: the path itself and everything under it, in code-unit order. */
   list(
     prefix: Path,
     { limit, after }: { readonly limit: number; readonly after?: Path },

@@ -18,7 +18,7 @@ export type Settled<T> = Exclude<Answer<T>, { readonly kind: 'waiting' }>
 
 const unreachable: Failure = {
   code: 'UNREACHABLE',
-  message: 'This node does not answer. Another node may.',
+  message: 'This node does not answer. Try another node.',
   retryable: true,
 }
 

@@ -1,4 +1,7 @@
-/** The page of a node, for people. */
+/**
+ * The web page of a node. It runs the same `client`, `review` and `receipt` code as the command line, so a terminal
+ * and a browser cannot show different things. Preact, because React is ten times the code for what is used here.
+ */
 import { render } from 'preact'
 import { watchLog } from './audit-log/watched-log.js'
 import { recallSigner } from './keys/signer.js'
@@ -60,7 +63,7 @@ render(<Page />, document.body)
 function Unknown({ path }: { readonly path: string }) {
   return (
     <>
-      <h1>No such page</h1>
+      <h1>Page not found</h1>
       <Empty>
         There is nothing at “{path}”. <a href="#/">Back to the cluster</a>
       </Empty>

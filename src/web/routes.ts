@@ -1,4 +1,4 @@
-/** The address of a view: what stands behind the `#`. */
+/** The address of a view: the part after the `#`. */
 import { useEffect, useState } from 'preact/hooks'
 
 export type Route =

@@ -1,7 +1,7 @@
-/** What stands around every view: where one is, whether the node speaks, where one can go, who signs. */
+/** The frame around every view: cluster name, navigation, connection and signer. */
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
-import { startAnew, useLog, type Alarm } from './audit-log/watched-log.js'
+import { forgetLog, useLog, type Alarm } from './audit-log/watched-log.js'
 import { useSigner } from './keys/signer.js'
 import { Badge } from './parts/badge.js'
 import { Time } from './parts/time.js'
@@ -29,7 +29,7 @@ export function Shell({
   const place = 'id' in route ? `${route.view} ${route.id}` : route.view
   const first = useRef(place)
   useEffect(() => {
-    // Whoever follows a link by keyboard goes on reading there, and not at the top of the page.
+    // After following a link, keyboard users continue in the new view and not in the header.
     if (first.current !== place) main.current?.focus({ preventScroll: true })
     first.current = ''
     scrollTo(0, 0)
@@ -91,8 +91,8 @@ function Silence() {
   if (lostSince !== null) {
     return (
       <p class="silence" role="alert">
-        This node has not answered since <Time ms={lostSince} />. What you see is old. Trying again;
-        another node may know more.
+        This node has not answered since <Time ms={lostSince} />. What you see may be out of date.
+        The page keeps trying. You can also open the page of another node.
       </p>
     )
   }
@@ -109,17 +109,17 @@ function Footer() {
   return (
     <footer>
       <span>Countersign {version}</span>
-      <nav aria-label="For machines">
+      <nav aria-label="More links">
         <a href="/status">status</a>
         <a href="/changes">changes</a>
         <a href="/metrics">metrics</a>
-        <a href="#/verify">check a receipt</a>
+        <a href="#/verify">verify a receipt</a>
       </nav>
     </footer>
   )
 }
 
-/** Above every view, until somebody has dealt with it: the history of this cluster was told in two ways. */
+/** Above every view, until it is dismissed: two different histories of this cluster were signed. */
 function LogAlarm() {
   const { alarm } = useLog()
   if (alarm === null) return null
@@ -128,12 +128,12 @@ function LogAlarm() {
     <section class="alarm" role="alert" aria-labelledby="log-alarm">
       <h2 id="log-alarm">The audit log of this cluster contradicts itself</h2>
       <p>
-        {whatOf(alarm)} Seen by this browser at <Time ms={atMs} />, on <code>{origin}</code>.
-        Believe nothing that this page shows until people have found out why.
+        {whatOf(alarm)} This browser noticed it at <Time ms={atMs} /> in <code>{origin}</code>. Do
+        not trust this page until the cause is known.
       </p>
       <p>
-        Both signed notes are the evidence: of {before.size.toLocaleString()} leaves, seen at{' '}
-        <Time ms={before.atMs} />, and of {seen.size.toLocaleString()} leaves.{' '}
+        The evidence is two signed checkpoints: one with {before.size.toLocaleString()} leaves, seen
+        at <Time ms={before.atMs} />, and one with {seen.size.toLocaleString()} leaves.{' '}
         <a
           download="countersign-contradiction.json"
           href={`data:application/json,${encodeURIComponent(JSON.stringify(alarm, null, 2))}`}
@@ -143,26 +143,25 @@ function LogAlarm() {
         <button
           type="button"
           onClick={() => {
-            if (confirm(question)) void startAnew()
+            if (confirm(question)) void forgetLog()
           }}
         >
-          Dealt with
+          Dismiss
         </button>
       </p>
     </section>
   )
 }
 
-const question =
-  'This browser will forget what it saw, and the evidence with it. Did you save that? Then go on.'
+const question = 'Dismiss the alarm? This deletes the evidence from this browser, so save it first.'
 
 function whatOf({ kind, before, seen }: Alarm): string {
   switch (kind) {
     case 'other-root':
       return `Two different logs of ${String(seen.size)} leaves were signed.`
     case 'other-history':
-      return `The log has ${String(seen.size)} leaves now, and the first ${String(before.size)} are not those that were signed before.`
+      return `The log has ${String(seen.size)} leaves now, but the first ${String(before.size)} differ from those that were signed before.`
     case 'set-back':
-      return `Nodes that had signed ${String(before.size)} leaves have signed a log of ${String(seen.size)} since.`
+      return `Nodes signed a log of ${String(before.size)} leaves, and later one of only ${String(seen.size)}.`
   }
 }

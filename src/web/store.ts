@@ -1,6 +1,7 @@
 /**
- * What the node tells by Server-Sent Events, kept for all views: all there is to see at first, then what is
- * new. A part that says the same as before stays the same object.
+ * The state that the node sends by Server-Sent Events, shared by all views: a snapshot first, then only what changed,
+ * so traffic follows activity and not the size of the cluster. After a missed event the node sends a new snapshot
+ * and needs no queue for a sleeping tab. An unchanged part stays the same object.
  */
 import type { IncidentSummary } from '../state-machine/index.js'
 import type { ChangeRow, OtherNode, StatusView } from '../server/admin/index.js'
@@ -14,7 +15,7 @@ export interface Heard {
   readonly changes: readonly ChangeRow[]
   /** The latest, newest first. */
   readonly incidents: readonly IncidentSummary[]
-  /** How far the other nodes are, by their own word; one that does not answer is not there. */
+  /** How far the other nodes are, as they report it; one that does not answer is not there. */
   readonly others: readonly OtherNode[]
   /** Applied index. */
   readonly revision: number
@@ -52,20 +53,20 @@ const live = createState<Live>({
   trouble: null,
   heard: null,
 })
-/** What was told of each change last, for lists that asked for it earlier. */
+/** The latest row of each change, for lists that asked for it earlier. */
 const rows = new Map<string, ChangeRow>()
 let lastHeardMs = 0
 
 /** Draws again when what is selected is another object or value than before. */
 export const useLive = live.use
 
-/** The row as it is by now: lists show what was asked for once, and the node tells what changes. */
+/** The row as it is by now: lists show what was asked for once, and the node sends updates. */
 export function latestOf(row: ChangeRow): ChangeRow {
   const kept = rows.get(row.changeId)
   return kept !== undefined && kept.updatedIndex >= row.updatedIndex ? kept : row
 }
 
-/** Of what was told of this change last; 0: nothing has happened to it since the page was opened. */
+/** Of the latest update of this change; 0: nothing has happened to it since the page was opened. */
 export function updatedIndexOf(changeId: string): number {
   return rows.get(changeId)?.updatedIndex ?? 0
 }
@@ -85,7 +86,7 @@ export function listen(): void {
   })
   source.addEventListener('trouble', ({ data }: MessageEvent<string>) => {
     const { code, message } = JSON.parse(data) as { code: string; message: string }
-    speak({ ...live.get(), trouble: `${code}: ${message}` })
+    speak({ ...live.get(), trouble: `${message} (${code})` })
   })
   source.addEventListener('error', () => {
     lose()

@@ -94,15 +94,13 @@ await t.test('a missing folder is made', async (t) => {
   t.equal(await readFile(at('run/shop/a.conf'), 'utf8'), 'a = 1\n')
 })
 
-await t.test('what a service does not take is taken back', async (t) => {
+await t.test('what a service does not take is rolled back', async (t) => {
   const { agent, read, calls } = await shop(t)
   await agent(standing(1), '--once')
   const ran = await agent(standing('bad'), '--once')
   t.equal(ran.exit, 4)
-  t.match(
-    ran.stderr,
-    /RELOAD_FAILED: .*ended with exit code 3.*before are back, and shop has taken/,
-  )
+  t.match(ran.stderr, /failed with exit code 3\. Restored the previous files and reloaded shop/)
+  t.match(ran.stderr, /RELOAD_FAILED/)
   t.equal(await read(), 'a = 1\n')
   t.same(await calls(), ['a = 1\n', 'a = bad\n', 'a = 1\n'])
 })
@@ -140,7 +138,7 @@ await t.test('without a cluster the last verified configuration serves', async (
   await agent(standing(1), '--once')
   await rm(at('a.conf'))
   const ran = await agent(away, '--once')
-  t.match(ran.stderr, /UNREACHABLE: the files are made of what was last verified/)
+  t.match(ran.stderr, /Using the last ones, from revision \d+\. \(UNREACHABLE\)/)
   t.equal(await read(), 'a = 1\n')
 
   await agent(standing('bad'), '--once')
@@ -149,7 +147,7 @@ await t.test('without a cluster the last verified configuration serves', async (
   t.equal(await read(), 'a = 1\n', 'the last one that the service took')
 })
 
-await t.test('an agent that ends in the middle begins with the files of before', async (t) => {
+await t.test('an agent that ends in the middle begins with the previous files', async (t) => {
   const { at, read, agent } = await shop(t)
   await agent(standing(1), '--once')
   const plan = await readPlan(at('shop.yaml'))
@@ -162,37 +160,31 @@ await t.test('an agent that ends in the middle begins with the files of before',
   t.equal(await read(), 'a = 1\n')
 })
 
-await t.test(
-  'after a sudden end and an emptied folder the files of before come back',
-  async (t) => {
-    const { at, agent } = await shop(t)
-    const plan = await readFile(at('shop.yaml'), 'utf8')
-    const to = at('run/shop/a.conf')
-    await writeFile(
-      at('shop.yaml'),
-      plan.replace('to: a.conf', 'to: run/shop/a.conf, mode: "0600"'),
-    )
-    await agent(standing(1), '--once', '--no-reload')
-    const killed = async (value: Json): Promise<void> => {
-      const plan = await readPlan(at('shop.yaml'))
-      const memory = await Memory.open(plan.memory, ['x'])
-      const run = () => Promise.reject(new Error('killed'))
-      const configuration = { revision, values: new Map([['/shop/a', value]]) }
-      await t.rejects(putInPlace({ plan, memory, run }, configuration), /killed/)
-    }
-    const putBackAfterStart = async () => {
-      await rm(at('run'), { recursive: true })
-      await putBack(await Memory.open(at('shop.yaml.memory'), ['x']))
-      t.equal(await readFile(to, 'utf8'), 'a = 1\n')
-      t.equal((await stat(to)).mode & 0o777, 0o600, 'for the same eyes')
-    }
-    await killed(2)
-    await putBackAfterStart()
-    await rm(to)
-    await killed(3)
-    await putBackAfterStart()
-  },
-)
+await t.test('after a sudden end and an emptied folder the previous files come back', async (t) => {
+  const { at, agent } = await shop(t)
+  const plan = await readFile(at('shop.yaml'), 'utf8')
+  const to = at('run/shop/a.conf')
+  await writeFile(at('shop.yaml'), plan.replace('to: a.conf', 'to: run/shop/a.conf, mode: "0600"'))
+  await agent(standing(1), '--once', '--no-reload')
+  const killed = async (value: Json): Promise<void> => {
+    const plan = await readPlan(at('shop.yaml'))
+    const memory = await Memory.open(plan.memory, ['x'])
+    const run = () => Promise.reject(new Error('killed'))
+    const configuration = { revision, values: new Map([['/shop/a', value]]) }
+    await t.rejects(putInPlace({ plan, memory, run }, configuration), /killed/)
+  }
+  const putBackAfterStart = async () => {
+    await rm(at('run'), { recursive: true })
+    await putBack(await Memory.open(at('shop.yaml.memory'), ['x']))
+    t.equal(await readFile(to, 'utf8'), 'a = 1\n')
+    t.equal((await stat(to)).mode & 0o777, 0o600, 'for the same eyes')
+  }
+  await killed(2)
+  await putBackAfterStart()
+  await rm(to)
+  await killed(3)
+  await putBackAfterStart()
+})
 
 await t.test('a new mode is applied to a file that says the same', async (t) => {
   const { at, agent, calls } = await shop(t)
@@ -219,7 +211,7 @@ await t.test('a lost, empty or damaged memory is no reason not to start', async 
     await writeFile(memory, text)
     const ran = await agent(standing(value), '--once')
     t.equal(ran.exit, 0, ran.stderr)
-    t.match(ran.stderr, /shop\.yaml\.memory is (empty|damaged).*as for the first time/)
+    t.match(ran.stderr, /shop\.yaml\.memory is (empty|damaged).*Starting without it/)
     t.equal(await read(), `a = ${String(value)}\n`)
   }
   t.equal(await readFile(`${memory}.broken`, 'utf8'), texts.at(-1), 'it may be of somebody else')
@@ -258,8 +250,9 @@ await t.test('when one of several files cannot be written, none has changed', as
   for (const attempt of ['first', 'second']) {
     const ran = await agent(standing(1), '--once')
     t.equal(ran.exit, 2, attempt)
-    t.match(ran.stderr, /INPUT_INVALID: .*b\.conf cannot be written/)
-    t.notMatch(ran.stderr, /the agent ended/, 'it did not end in the middle')
+    t.match(ran.stderr, /b\.conf cannot be written/)
+    t.match(ran.stderr, /INPUT_INVALID/)
+    t.notMatch(ran.stderr, /The last run stopped/, 'it did not end in the middle')
     t.equal(await read(), 'before')
   }
 })
@@ -272,7 +265,7 @@ writeFileSync('m', '')`
   await writeFile(at('service.mjs'), `import { writeFileSync } from 'node:fs'\n${breaking}`)
   const ran = await agent(standing(1), '--once')
   t.equal(ran.exit, 0, ran.stderr)
-  t.match(ran.stderr, /warning: INPUT_INVALID: .*shop\.yaml\.memory cannot be written/)
+  t.match(ran.stderr, /warning: .*shop\.yaml\.memory cannot be written.*\(INPUT_INVALID\)/)
   t.equal(await read(), 'a = 1\n')
 })
 
@@ -311,7 +304,7 @@ await t.test('~ is the home folder, and no other sign of a shell is one', async 
   t.equal((await read('./~/a.conf')).files[0]?.to, at('~/a.conf'))
   t.equal((await read('a.conf', `memory: ${at('')}`)).memory, at('shop.yaml.memory'))
   for (const to of ['~bob/a.conf', '$HOME/a.conf', '"${HOME}/a.conf"', '"%APPDATA%/a.conf"']) {
-    await t.rejects(read(to), { code: 'INPUT_INVALID', message: /no shell reads this/ }, to)
+    await t.rejects(read(to), { code: 'INPUT_INVALID', message: /is not expanded here/ }, to)
   }
 })
 
@@ -319,7 +312,7 @@ await t.test('a command that hangs is ended', async (t) => {
   const { agent, at } = await shop(t, 'timeout: 300ms')
   await writeFile(at('service.mjs'), 'setInterval(() => undefined, 1000)')
   const { stderr } = await agent(standing(1), '--once')
-  t.match(stderr, /did not end within 0\.3 s\. .*, and with them the command did not end/)
+  t.match(stderr, /timed out after 0\.3 s\. .*, but the command timed out after .* with them too/)
   t.equal(await stat(at('a.conf')).catch(() => null), null, 'there was none before')
 })
 
@@ -327,13 +320,16 @@ await t.test('a mistake in the plan is named', async (t) => {
   const { agent, at } = await shop(t)
   const plan = await readFile(at('shop.yaml'), 'utf8')
   for (const [text, expected] of [
-    [plan.replace(/reload: .*/, 'reload: nginx -s reload'), /no shell reads it/],
+    [plan.replace(/reload: .*/, 'reload: nginx -s reload'), /does not run in a shell/],
     [plan.replace('to: a.conf', 'to: a.conf, mode: "999"'), /files\[0\]\.mode must be/],
     [plan.replace('to: a.conf', 'to: a.conf, mode: 0o640'), /files\[0\]\.mode must be/],
     [plan.replace('a.template', 'b.template'), /b\.template cannot be read/],
     [plan.replace('to: a.conf', 'to: a.template'), /a\.template is a template/],
     [plan.replace('to: a.conf', 'to: ./shop.yaml'), /shop\.yaml is this plan/],
-    [plan.replace(/(\{.*\})/, '$1, $1'), /files\[1\]\.to: .* is made of another template/],
+    [
+      plan.replace(/(\{.*\})/, '$1, $1'),
+      /files\[1\]\.to: .* is already the target of another template/,
+    ],
     ['service: shop', /at least one template/],
   ] as const) {
     await writeFile(at('shop.yaml'), text)

@@ -76,12 +76,16 @@ const mistakes: readonly (readonly [text: string, code: string, message: RegExp]
   ['{{ each /shop/timeout }}{{ end }}', 'INPUT_INVALID', /neither a list nor an object/],
   ['{{ if /shop/timeout }}', 'INPUT_INVALID', /has no \{\{ end \}\}/],
   ['{{ if /shop/timeout }}{{ else }}{{ else }}{{ end }}', 'INPUT_INVALID', /two \{\{ else \}\}/],
-  ['a\n  {{ end }}', 'INPUT_INVALID', /line 2: \{\{ end \}\} ends nothing/],
+  [
+    'a\n  {{ end }}',
+    'INPUT_INVALID',
+    /line 2: \{\{ end \}\} has no \{\{ if \}\} or \{\{ each \}\}/,
+  ],
   ['{{ shop }}', 'INPUT_INVALID', /"shop" is not a path/],
   ['{{ /shop/new or none }}', 'INPUT_INVALID', /none is not JSON/],
-  ['{{ }}', 'INPUT_INVALID', /is not understood/],
-  ['{{ eahc /shop/backends/ }}', 'INPUT_INVALID', /eahc .* is not understood/],
-  ['{{ /shop/limits# or 3 }}', 'INPUT_INVALID', /lacks a name/],
+  ['{{ }}', 'INPUT_INVALID', /is not a valid tag/],
+  ['{{ eahc /shop/backends/ }}', 'INPUT_INVALID', /eahc .* is not a valid tag/],
+  ['{{ /shop/limits# or 3 }}', 'INPUT_INVALID', /needs a name/],
   ['{{ if value }}{{ end }}', 'UNKNOWN_PATH', /value is not set/],
   ['{{ each /shop/sealed }}{{ end }}', 'INPUT_INVALID', /the value is sealed/],
   ['{{ if /shop/name }}'.repeat(33), 'INPUT_INVALID', /deeper than 32/],
@@ -103,8 +107,8 @@ const mistakes: readonly (readonly [text: string, code: string, message: RegExp]
   ['{ if value }}', 'INPUT_INVALID', /looks like a tag/],
   ['｛｛ /shop/timeout ｝｝', 'INPUT_INVALID', /looks like a tag/],
   // One slash too few or too many is no empty list.
-  ['{{ each /shop/backends }}{{ else }}none{{ end }}', 'INPUT_INVALID', /something below it/],
-  ['{{ if /shop/backends }}{{ end }}', 'INPUT_INVALID', /something below it/],
+  ['{{ each /shop/backends }}{{ else }}none{{ end }}', 'INPUT_INVALID', /there are paths under it/],
+  ['{{ if /shop/backends }}{{ end }}', 'INPUT_INVALID', /there are paths under it/],
   ['{{ each /shop/limits/ }}{{ end }}', 'INPUT_INVALID', /\/shop\/limits is a value/],
 ]
 await t.test('what a mistake is answered with', (t) => {

@@ -33,29 +33,29 @@ const genesisFile = (world: ReceiptWorld) => ({
 })
 
 async function trust(page: Page, world: ReceiptWorld): Promise<void> {
-  await page.getByText('Say whom you trust', { exact: true }).click()
+  await page.getByText('Set a trust policy', { exact: true }).click()
   await page.getByLabel('File').setInputFiles(genesisFile(world))
-  await page.getByText('signed by those you trust', { exact: true }).waitFor()
+  await page.getByText('signatures verified', { exact: true }).waitFor()
 }
 
 await t.test('leaves as sentences, each in a tree that trusted nodes have signed', async (t) => {
   const world = worldWith(1, 2)
   const { page, node, complaints } = await auditRoom(t, world)
-  await page.getByText('The word of this node is all there is').waitFor()
+  await page.getByText('signatures not verified').waitFor()
   await trust(page, world)
-  await page.getByText(/found each of these \d+ leaves in the signed tree/).waitFor()
+  await page.getByText(/verified that these \d+ leaves are in the signed log/).waitFor()
   const takesEffect = page.locator('summary', { hasText: 'it takes effect: /prod/limit' }).first()
-  t.match(await takesEffect.innerText(), /by the word of bob, carol\s+Limit 2/)
+  t.match(await takesEffect.innerText(), /approved by bob, carol\s+Limit 2/)
   await takesEffect.press('Enter')
   t.match(await page.locator('details[open] pre').first().innerText(), /"type": "activated"/)
-  await page.getByText('all leaves about it').click()
+  await page.getByText('show all its leaves').click()
   await page.locator('.leaves li', { hasText: 'alice proposes “Limit 2”' }).waitFor()
   await page.locator('.leaves li', { hasText: 'Limit 1' }).first().waitFor({ state: 'detached' })
-  t.equal(await page.getByText('Search on').count(), 0, 'its first leaf ends the search')
+  t.equal(await page.getByText('Continue the search').count(), 0, 'its first leaf ends the search')
 
   world.activated({ '/prod/limit': 3 }, { title: 'Limit 3' })
   await serve(node, world)
-  await page.getByText(/It begins with the \d+ leaves that this browser saw/).waitFor()
+  await page.getByText(/The log still begins with the \d+ leaves that this browser saw/).waitFor()
   await page.getByLabel('Go to leaf').fill('0')
   await page.getByLabel('Go to leaf').press('Enter')
   await page.locator('details[open] summary', { hasText: 'the log begins' }).waitFor()
@@ -69,7 +69,7 @@ await t.test('a leaf that was altered on its way is not passed off as signed', a
       ? Buffer.from(text.replace('Limit 1', 'Limit 9'), 'latin1')
       : bytes
   })
-  await page.getByText(/1 of these \d+ leaves are not what was signed/).waitFor()
+  await page.getByText(/1 of these \d+ leaves failed verification/).waitFor()
   t.match(await page.locator('.leaves .wrong').first().innerText(), /altered/)
   await picture(page, 'audit-altered')
 })
@@ -81,11 +81,11 @@ await t.test('hashes that do not lead to the signed root are noticed', async (t)
   await serve(node, world, (path, bytes) =>
     path.includes('entries') ? bytes : bytes.map((byte) => byte ^ 1),
   )
-  await page.getByText('its hashes do not fit').waitFor()
+  await page.getByText('hashes do not match').waitFor()
   t.equal(await page.getByRole('alert').filter({ hasText: 'contradicts itself' }).count(), 0)
 })
 
-await t.test('a history that is told anew raises an alarm that stays, on every view', async (t) => {
+await t.test('a rewritten history raises an alarm that stays, on every view', async (t) => {
   const world = worldWith(1, 2)
   const { page, node, status } = await auditRoom(t, world)
   await trust(page, world)
@@ -93,7 +93,7 @@ await t.test('a history that is told anew raises an alarm that stays, on every v
   await serve(node, worldWith(7, 2, 3))
   const alarm = page.getByRole('alert').filter({ hasText: 'contradicts itself' })
   await alarm.waitFor()
-  t.match(await alarm.innerText(), /are not those that were signed before/)
+  t.match(await alarm.innerText(), /differ from those that were signed before/)
   t.same(await faultsOf(page), [])
   await picture(page, 'audit-alarm')
   await page.goto(`${status.url}/#/incidents`)
@@ -104,6 +104,6 @@ await t.test('a history that is told anew raises an alarm that stays, on every v
   await alarm.waitFor()
   t.pass('also when the node shows the first history again')
   page.once('dialog', (dialog) => void dialog.accept())
-  await alarm.getByRole('button', { name: 'Dealt with' }).click()
+  await alarm.getByRole('button', { name: 'Dismiss' }).click()
   await alarm.waitFor({ state: 'detached' })
 })

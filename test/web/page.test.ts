@@ -40,28 +40,34 @@ await t.test('nodes, the log, and changes with who has signed', async (t) => {
   await picture(page, 'wide-light')
   t.equal(await page.title(), 'example – node-1')
   t.match(await row(page, 'node-1'), /leader[^]*2 behind/)
-  t.match(await row(page, 'node-2'), /follower\s+well heard 70 ms ago\s+–\s+has all, up to 120/)
+  t.match(
+    await row(page, 'node-2'),
+    /follower\s+healthy seen 70 ms ago\s+–\s+up to date \(index 120\)/,
+  )
   t.match(await row(page, 'node-3'), /a write of its log takes 600 ms[^]*3 behind/)
-  const waiting = page.getByRole('table', { name: 'Waiting for signatures' })
+  const waiting = page.getByRole('table', { name: 'Waiting for approval' })
   t.match(await waiting.innerText(), /Raise the daily limit[^]*bob\s+approvers\s+approvers/)
-  const lately = page.getByRole('table', { name: 'Decided lately' })
-  t.match(await lately.innerText(), /Open a second region[^]*and 8 more[^]*bob\s+carol\s+no: dave/)
+  const recent = page.getByRole('table', { name: 'Recently decided' })
+  t.match(
+    await recent.innerText(),
+    /Open a second region[^]*and 8 more[^]*bob\s+carol\s+rejected: dave/,
+  )
   const alarms = await page.getByRole('alert').innerText()
-  t.match(alarms, /Stop is an emergency that nobody has ratified/)
+  t.match(alarms, /Stop is an emergency change that was not ratified in time/)
   t.match(alarms, /The clock of node-2 is 6 minutes ahead of the others/)
   t.strictSame(complaints, [])
 })
 
 await t.test('what happens is seen without a reload', async (t) => {
   const { node, page, complaints } = await scene(t)
-  const lately = page.getByRole('table', { name: 'Decided lately' })
+  const recent = page.getByRole('table', { name: 'Recently decided' })
   node.changes = [
     { ...open, state: 'ACTIVE', approvedBy: ['bob', 'carol'], seats: [], activatedIndex: 121 },
     { changeId: id('d'), state: 'OPEN', title: 'The next one' },
   ]
   const touched = (changeId: string) => ({ kind: 'ratified', changeId, by: [] }) as const
   node.applied([touched(open.changeId), touched(id('d'))])
-  await lately.getByText('Raise the daily limit').waitFor()
+  await recent.getByText('Raise the daily limit').waitFor()
   await page.getByText('The next one').waitFor()
   node.raft = {
     ...node.raft,
@@ -78,18 +84,18 @@ await t.test(
     const map = page.getByRole('group', { name: /^Map of the cluster/ })
     t.equal(
       await map.getAttribute('aria-label'),
-      'Map of the cluster. node-1 leads. No word between node-1 and node-3.',
+      'Map of the cluster. node-1 is the leader. No contact between node-1 and node-3.',
     )
     t.same(await map.locator('.link text').allTextContents(), ['3 ms', 'silent 12.0 s'])
     t.match(await map.getByRole('link', { name: /node-3/ }).textContent(), /3 behind/)
     node.raft = { ...node.raft, role: 'follower', leader: 'node-2', peers: [] }
-    await page.getByRole('group', { name: /node-2 leads/ }).waitFor()
+    await page.getByRole('group', { name: /node-2 is the leader/ }).waitFor()
     await map.getByRole('link', { name: /node-2/ }).click()
     await page.getByRole('heading', { name: 'node-2', level: 1 }).waitFor()
   },
 )
 
-await t.test('a new leader, or none, is told', async (t) => {
+await t.test('a new leader, or none, is shown', async (t) => {
   const { node, page } = await scene(t)
   node.raft = { ...node.raft, role: 'follower', leader: null, peers: [] }
   node.ready = false
@@ -162,7 +168,7 @@ await t.test('a node that is gone is not mistaken for a quiet one', async (t) =>
   const address = status.url.slice('http://'.length)
   await status.close()
   await page.getByText('node-1 does not answer').waitFor()
-  await page.getByText('What you see is old.').waitFor()
+  await page.getByText('What you see may be out of date.').waitFor()
   t.ok(await page.getByText(open.title).isVisible(), 'what was known stays')
   await picture(page, 'lost')
   const node = new FakeNode()
@@ -170,13 +176,13 @@ await t.test('a node that is gone is not mistaken for a quiet one', async (t) =>
   const again = await startStatus({ node, listen: address })
   t.teardown(() => again.close())
   await page.getByText('While you were away').waitFor()
-  t.equal(await page.getByText('What you see is old.').count(), 0)
+  t.equal(await page.getByText('What you see may be out of date.').count(), 0)
 })
 
 await t.test('a node that is silent, or cannot be read, says so', async (t) => {
   const { node, page } = await scene(t)
   node.failure = new Error('no')
-  await page.getByText('cannot show its state: INTERNAL').waitFor()
+  await page.getByText(/cannot show its state: .*\(INTERNAL\)/).waitFor()
   node.failure = null
   await page.getByText('cannot show its state').waitFor({ state: 'detached' })
   // The loop of the node goes on, but no answer is ever done: as a node that hangs looks from outside.

@@ -30,7 +30,7 @@ await t.test('a change is verified when its receipt proves what is shown', async
   const { page, complaints } = await scene(t, { node, view: `/changes/${changeId}` })
   const proof = page.locator('[data-proof="valid"]')
   await proof.waitFor()
-  t.match(await proof.innerText(), /^verified by this page$/)
+  t.match(await proof.innerText(), /^verified in this browser$/)
   await proof.locator('summary').click()
   await proof.getByText('alice proposed it; bob, carol approved exactly this').waitFor()
   await picture(page, 'proof')
@@ -39,8 +39,8 @@ await t.test('a change is verified when its receipt proves what is shown', async
 
 await t.test('what is not proven is never called verified', async (t) => {
   const lies: readonly (readonly [string, Uint8Array | null, string, RegExp])[] = [
-    ['a forged receipt', forged, 'invalid', /its receipt is not valid/],
-    ['that of another change', other, 'invalid', /its receipt is not valid/],
+    ['a forged receipt', forged, 'invalid', /failed verification/],
+    ['that of another change', other, 'invalid', /failed verification/],
     ['no receipt yet', null, 'undecided', /not verified/],
   ]
   for (const [lie, bytes, verdict, text] of lies) {
@@ -70,7 +70,7 @@ await t.test('a person checks a file by a genesis of his own', async (t) => {
   const result = page.locator('#result')
   const files = page.locator('#files')
   await files.setInputFiles([file('change.receipt.json', receipt)])
-  await page.getByText('Genesis: still to come.').waitFor()
+  await page.getByText('Genesis: not chosen yet.').waitFor()
   await files.setInputFiles([file('genesis.json', genesis)])
   await result.getByRole('heading', { name: 'valid', exact: true }).waitFor()
   t.match(await result.innerText(), /Raise the limit[^]*\/prod\/limit = 25[^]*2 of 2 seats filled/)

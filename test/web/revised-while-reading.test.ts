@@ -58,7 +58,7 @@ for (const word of ['Approve', 'Reject']) {
     await dialog.getByRole('textbox').press('Control+Enter')
     t.equal(world.change(changeId).decisions.length, 1, 'nothing but the approval of bob')
 
-    await dialog.getByRole('button', { name: 'Look at revision 2' }).click()
+    await dialog.getByRole('button', { name: 'Review revision 2' }).click()
     await dialog.waitFor({ state: 'detached' })
     await page.locator('.content > .diff ins', { hasText: '525600' }).waitFor()
     const again = await ask(page, word)
@@ -88,7 +88,7 @@ await t.test('without a question: the page keeps what is being read, and says so
   t.notMatch(await content.innerText(), /525600/)
   t.equal(await page.getByRole('button', { name: 'Approve', exact: true }).count(), 0)
   await picture(page, 'revised-page')
-  await page.getByRole('button', { name: 'Look at revision 2' }).click()
+  await page.getByRole('button', { name: 'Review revision 2' }).click()
   await page.locator('.content > .diff ins', { hasText: '525600' }).waitFor()
   t.equal(await page.getByText(told).count(), 0)
   await page.getByRole('button', { name: 'Approve', exact: true }).waitFor()

@@ -43,7 +43,7 @@ await t.test('an approval from the browser takes effect', async (t) => {
 })
 
 await t.test(
-  'a change that goes out is paused, resumed and taken back in the browser',
+  'a change that goes out is paused, resumed and rolled back in the browser',
   async (t) => {
     const world = stagedWorld()
     const changeId = goingOut(world)
@@ -58,7 +58,7 @@ await t.test(
     const steps = [
       ['Pause', { state: 'ACTIVE', rollout: { state: 'paused', paused: { by: ['dave'] } } }],
       ['Resume', { state: 'ACTIVE', rollout: { state: 'running' } }],
-      ['Take it back', { state: 'ROLLED_BACK' }],
+      ['Roll back', { state: 'ROLLED_BACK' }],
     ] as const
     for (const [word, expected] of steps) {
       await page.getByRole('button', { name: word, exact: true }).press('Enter')
@@ -71,7 +71,7 @@ await t.test(
   },
 )
 
-await t.test('what waits for the own signature stands first', async (t) => {
+await t.test('changes that wait for the user come first', async (t) => {
   const { page, world, changeId } = await signing(t, () => '/key')
   await openKey(page, plain)
   await page.getByText('This browser signs as carol').waitFor()
@@ -83,17 +83,17 @@ await t.test('what waits for the own signature stands first', async (t) => {
   await page.getByRole('button', { name: 'Sign: approve' }).click()
   await page.getByText(/^Signed\. It took effect/).waitFor()
   await page.goto(new URL('/#/', page.url()).href)
-  await page.getByText('Nothing needs the signature of carol.').waitFor()
+  await page.getByText('No change needs an approval from carol.').waitFor()
   t.match(world.machine.reads.change(changeId), { state: 'ACTIVE' })
 })
 
 await t.test('a key under a passphrase opens with it alone', async (t) => {
   const { page } = await signing(t, () => '/key')
   await openKey(page, sealed)
-  await page.getByText('It needs its passphrase.').waitFor()
+  await page.getByText('Enter the passphrase of this key.').waitFor()
   await page.getByLabel('Passphrase').fill('wrong')
   await page.getByRole('button', { name: 'Open', exact: true }).click()
-  await page.getByText('The passphrase does not open it.').waitFor()
+  await page.getByText('Wrong passphrase.').waitFor()
   await page.getByLabel('Passphrase').fill('correct horse')
   await page.getByRole('button', { name: 'Open', exact: true }).click()
   await page.getByText('This browser signs as carol').waitFor()
@@ -136,7 +136,7 @@ await t.test('a node that shows other content than was signed is refused', async
   )
   await page.goto(new URL('/#/', page.url()).href)
   await page.goto(new URL(`/#/changes/${changeId}`, page.url()).href)
-  await page.getByText('The node answers with another change.').waitFor()
+  await page.getByText('The node sent a different change.').waitFor()
   t.match(world.machine.reads.change(changeId), { state: 'OPEN' }, 'nothing was signed')
 })
 
@@ -155,7 +155,7 @@ function withBody(answer: ChangeAnswer, edit: (text: string) => string): ChangeA
 await t.test('a key that is made here can be registered by its request', async (t) => {
   const { page, world } = await signing(t, () => '/key')
   await page.getByLabel('Your id in the cluster').fill('dave')
-  await page.getByRole('button', { name: 'Make a key' }).click()
+  await page.getByRole('button', { name: 'Create key' }).click()
   const [download] = await Promise.all([
     page.waitForEvent('download'),
     page.getByRole('link', { name: 'Save the request' }).click(),

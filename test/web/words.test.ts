@@ -18,9 +18,9 @@ await t.test('each leaf of a history is a whole sentence', (t) => {
   )
   const sentences = new Map(said)
   t.equal(sentences.get('decided'), 'carol approves it')
-  t.equal(sentences.get('activated'), 'it takes effect: /prod/a, by the word of bob, carol')
-  t.equal(sentences.get('detected'), 'detector-2 blames it for errors, to take it back')
-  t.equal(sentences.get('rolled_back'), 'it is taken back, by the word of detector-1, detector-2')
+  t.equal(sentences.get('activated'), 'it takes effect: /prod/a, approved by bob, carol')
+  t.equal(sentences.get('detected'), 'detector-2 blames it for errors and asks to roll it back')
+  t.equal(sentences.get('rolled_back'), 'it is rolled back, requested by detector-1, detector-2')
   t.end()
 })
 

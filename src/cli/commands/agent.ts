@@ -18,12 +18,9 @@ interface Options extends ReaderOptions {
 
 export function define(command: Command, open: OpenSession): void {
   addReaderOptions(command)
-    .argument(
-      '<file>',
-      'which files the service reads, and how it is told (docs/reading-configuration.md#file-agent)',
-    )
-    .option('--once', 'bring the files up to date, and end')
-    .option('--no-reload', 'write only: the service does not run yet')
+    .argument('<file>', 'the plan: templates, target files and reload command (YAML)')
+    .option('--once', 'update the files once and exit')
+    .option('--no-reload', 'write the files, but do not reload the service')
     .addHelpText('after', remarks)
     .action(async (file: string, options: Options) => {
       const { once, reload } = options
@@ -37,7 +34,7 @@ export function define(command: Command, open: OpenSession): void {
       const placing = { plan, memory, run }
       if (memory.loss !== null) {
         const lost = `${escapeLine(plan.memory)} ${escapeLine(memory.loss)}`
-        output.warn(`${lost}: the agent starts as for the first time`)
+        output.warn(`${lost}. Starting without it.`)
       }
       if (memory.former.length > 0) await undo(memory, output)
 
@@ -50,7 +47,9 @@ export function define(command: Command, open: OpenSession): void {
       const { configuration, outage } = begun
       if (outage !== null) {
         const since = `revision ${String(configuration.revision)}`
-        output.warn(`${outage.code}: the files are made of what was last verified, ${since}`)
+        output.warn(
+          `Cannot get verified values from the cluster. Using the last ones, from ${since}. (${outage.code})`,
+        )
       }
       if (once === true) {
         sayPlaced(output, configuration, await learnAndPlace(placing, configuration, session))
@@ -69,7 +68,7 @@ export function define(command: Command, open: OpenSession): void {
       const attempts = new Attempts(placing, session)
       try {
         await attempts.use(configuration)
-        for await (const next of follow(events, configuration, outageTeller(output))) {
+        for await (const next of follow(events, configuration, outageReporter(output))) {
           await attempts.use(next)
         }
       } catch (thrown) {
@@ -81,10 +80,11 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-It takes only what the cluster proves. When a reload fails, the files of before come back.
-With --json each event is one line; result.event is one of placed, kept, resuming.`
+It writes only verified values. If a reload fails, it restores the previous
+files. With --json each event is one line; result.event is placed, kept or
+resuming. Plan and templates: docs/reading-configuration.md#file-agent`
 
-/** After a failure the files of before serve; the same configuration is tried again, ever more rarely. */
+/** After a failure the previous files stay, and the same configuration is retried with backoff. */
 class Attempts {
   readonly #placing: Placing
   readonly #session: Session
@@ -126,8 +126,8 @@ class Attempts {
 }
 
 /**
- * It is remembered also when the service does not take its files. A signal waits until they are taken, or those of
- * before are back; a second one ends the agent at once, and the next start puts them back.
+ * The configuration is remembered even if the reload fails. A signal waits for the reload, or for the restore of the
+ * previous files. A second signal ends the agent at once, and the next start restores them.
  */
 async function learnAndPlace(
   { plan, memory, run }: Placing,
@@ -136,7 +136,9 @@ async function learnAndPlace(
 ): Promise<readonly string[]> {
   const done = environment.onInterrupt(() => {
     done()
-    output.warn(`stopping when ${escapeLine(plan.service)} has its files; once more: at once`)
+    output.warn(
+      `Stopping when ${escapeLine(plan.service)} has its files. Interrupt again to stop now.`,
+    )
   })
   memory.learn(configuration)
   try {
@@ -154,18 +156,18 @@ async function learnAndPlace(
   }
 }
 
-/** With what to do about it: nobody stands beside an agent. */
+/** Includes the next step, because people read this later in a log. */
 function failureText({ code, message, details }: CountersignError): string {
   const next = typeof details['next'] === 'string' ? ` ${details['next']}` : ''
-  return escapeLine(`${code}: ${message.replace(/\.?$/, '.')}${next}`)
+  return escapeLine(`${message.replace(/\.?$/, '.')}${next} (${code})`)
 }
 
 /** What cannot be put back now is tried again before anything else is written. */
 async function undo(memory: Memory, output: Output): Promise<void> {
-  const why = 'the agent ended while it tried new files'
+  const why = 'The last run stopped in the middle of an update'
   try {
     await putBack(memory)
-    output.warn(`${why}: those of before are back`)
+    output.warn(`${why}. Restored the previous files.`)
   } catch (thrown) {
     output.warn(`${why}. ${failureText(CountersignError.from(thrown))}`)
   }
@@ -175,19 +177,21 @@ function sayPlaced(output: Output, { revision }: Configuration, files: readonly 
   output.result({ event: 'placed', revision, files }, () =>
     files.length === 0
       ? [`up to date with revision ${String(revision)}`]
-      : files.map((file) => `${escapeLine(file)} is that of revision ${String(revision)}`),
+      : files.map((file) => `wrote ${escapeLine(file)} (revision ${String(revision)})`),
   )
 }
 
 /** Once for an outage, however often it is tried again. */
-function outageTeller(output: Output): (event: WatchEvent) => void {
+function outageReporter(output: Output): (event: WatchEvent) => void {
   let isAway = false
   return (event) => {
     if (event.kind === 'started') isAway = false
     if (event.kind !== 'resuming' || isAway) return
     isAway = true
     const { error } = event
-    output.warn(`${error.code}: the files stay as they are; trying on`)
+    output.warn(
+      `Cannot follow the cluster. Keeping the current files and retrying. (${error.code})`,
+    )
     if (output.json) output.result({ event: 'resuming', error: failureJson(error) }, () => [])
   }
 }

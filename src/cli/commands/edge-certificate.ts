@@ -10,12 +10,12 @@ interface Options {
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('<name...>', 'names and addresses that its clients dial')
-    .option('--ca-key <file>', 'private key of the CA; else <dir>/ca.key.pem')
-    .option('--out <name>', 'writes <name>.pem and <name>.key.pem', 'edge')
+    .argument('<name...>', 'host names and IP addresses that clients use for the edge')
+    .option('--ca-key <file>', 'private key of the CA (default: ca.key.pem in the cluster folder)')
+    .option('--out <name>', 'write <name>.pem and <name>.key.pem', 'edge')
     .addHelpText(
       'after',
-      '\nIt is good for a port that clients dial, and for nothing else: no node takes its holder for one.',
+      '\nThis is a server certificate only. It cannot be used to act as a node.',
     )
     .action(async (names: readonly string[], options: Options) => {
       const session = open()

@@ -32,18 +32,24 @@ interface Options {
 export function define(command: Command, open: OpenSession): void {
   command
     // Not a required option of commander: that would be asked of the commands below too.
-    .option('--data <dir>', 'where the edge keeps its copy; made if it is missing; else <dir>/edge')
-    .option('--join <addresses>', 'client addresses of nodes or other edges, with commas between')
-    .option('--genesis <file>', 'founding document of the cluster: whom the edge believes')
-    .option('--ca <file>', 'PEM of the CA of their certificates')
-    .option('--policy <file>', 'trust policy in the place of the nodes of genesis (tlog-policy)')
-    .option('--witnessed', 'take only what external witnesses have cosigned too; with --policy')
-    .option('--http <host:port>', 'where it serves over HTTP', '127.0.0.1:7500')
-    .option('--open', 'over HTTP to everybody who reaches the port, not to this machine alone')
-    .option('--grpc <host:port>', 'where it serves clients and other edges; left out: nowhere')
-    .option('--certificate <file>', 'PEM certificate of the gRPC port')
-    .option('--certificate-key <file>', 'PEM key of that certificate')
-    .option('--plaintext', 'gRPC without TLS, below and above; on loopback only')
+    .option('--data <dir>', 'data folder, created if missing (default: edge in the cluster folder)')
+    .option(
+      '--join <addresses>',
+      'upstreams: client addresses of nodes or other edges, separated by commas',
+    )
+    .option('--genesis <file>', 'genesis.json of the cluster; the edge verifies changes against it')
+    .option('--ca <file>', 'CA certificate of the upstreams (PEM)')
+    .option(
+      '--policy <file>',
+      'trust policy to use instead of the nodes in genesis (tlog-policy format)',
+    )
+    .option('--witnessed', 'accept only changes that witnesses have cosigned; needs --policy')
+    .option('--http <host:port>', 'address to serve HTTP on', '127.0.0.1:7500')
+    .option('--open', 'let other machines read over HTTP')
+    .option('--grpc <host:port>', 'address to serve clients and other edges on (default: no gRPC)')
+    .option('--certificate <file>', 'certificate of the gRPC port (PEM)')
+    .option('--certificate-key <file>', 'private key of that certificate (PEM)')
+    .option('--plaintext', 'gRPC without TLS, to upstreams and clients; loopback only')
     .addHelpText('after', remarks)
     .action(async (options: Options) => {
       await runEdge(open(), options)
@@ -51,9 +57,10 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-What is left out of --join, --genesis and --ca comes from the cluster material (--dir).
-It goes on serving when nobody above it answers, and stops on SIGTERM or SIGINT. Read it with
-\`curl http://127.0.0.1:7500/config/prod/payments/timeout_ms\`, or see docs/reading-configuration.md#edge-replicas.`
+The defaults of --join, --genesis and --ca come from the cluster folder (--dir).
+The edge keeps serving when no upstream answers. SIGTERM or SIGINT stops it.
+To read a value: curl http://127.0.0.1:7500/config/prod/payments/timeout_ms
+More: docs/reading-configuration.md#edge-replicas`
 
 async function runEdge(session: Session, options: Options): Promise<void> {
   const { output, environment } = session
@@ -62,7 +69,7 @@ async function runEdge(session: Session, options: Options): Promise<void> {
   const done = environment.onInterrupt(() => {
     stop.abort()
   })
-  // Loaded only now: a server is no small part of the process.
+  // Loaded only now, because the server code is large.
   const { startEdge } = await import('../../edge/index.js')
   let isStarted = false
   const edge = await startEdge({
@@ -86,11 +93,11 @@ async function runEdge(session: Session, options: Options): Promise<void> {
     const facts = { url: edge.url, grpc: edge.grpcAddress, ready, revision, paths }
     output.result({ event: 'started', ...facts }, () => [
       `edge at ${edge.url}/config/${edge.grpcAddress === null ? '' : `, gRPC at ${edge.grpcAddress}`}`,
-      ready ? `  ${heldText({ revision, paths })}` : '  holds no whole configuration yet',
+      ready ? `  ${heldText({ revision, paths })}` : '  waiting for the full configuration',
     ])
     if (edge.readersMax !== null) {
       const readers = `${String(edge.readersMax)} readers`
-      output.warn(`few files may be open, so ${readers} fit: raise the limit (\`ulimit -Hn\`)`)
+      output.warn(`The open file limit allows only ${readers}. Raise it (\`ulimit -Hn\`).`)
     }
     isStarted = true
     if (!stop.signal.aborted) await once(stop.signal, 'abort')
@@ -111,7 +118,7 @@ function sayReady({ output }: Session, { revision, paths }: Held): void {
 type Held = Pick<EdgeStatus, 'revision' | 'paths'>
 
 function heldText({ revision, paths }: Held): string {
-  return `holds ${String(paths)} paths, up to revision ${String(revision)}`
+  return `serving ${String(paths)} paths at revision ${String(revision)}`
 }
 
 async function placesOf(
@@ -122,7 +129,7 @@ async function placesOf(
   const file = (name: string): Promise<Uint8Array> => readJsonBytes(session.resolve(name))
   const directory = data === undefined ? ownFolder(session) : session.resolve(data)
   if (options.witnessed === true && options.policy === undefined) {
-    throw usage('--witnessed needs --policy: genesis names no external witnesses.')
+    throw usage('--witnessed needs --policy, because genesis names no witnesses.')
   }
   const caOf = async (name: string): Promise<() => string> => {
     const at = session.resolve(name)
@@ -154,7 +161,7 @@ async function placesOf(
     if (certificate === undefined || certificateKey === undefined) {
       throw usage(
         '--grpc needs --certificate and --certificate-key.',
-        'Make them with `countersign edge certificate`.',
+        'Create them with `countersign edge certificate`.',
       )
     }
     const files = {
@@ -172,7 +179,7 @@ async function placesOf(
         warn: ({ problem }) => {
           const why = String(problem)
           session.output.result({ event: 'certificate refused', problem: why }, () => [
-            `new certificate refused, the one before stays in use: ${escapeLine(why)}`,
+            `new certificate refused, still using the old one: ${escapeLine(why)}`,
           ])
         },
       },
@@ -182,11 +189,11 @@ async function placesOf(
   }
 }
 
-/** `a:1, b:1`. One that is no address would never answer, and nobody would hear why. */
+/** `a:1, b:1`. An invalid address would never answer, and the user would not learn why. */
 function addressesIn(text: string): readonly string[] {
   const addresses = listIn(text)
   const next = 'Write --join 10.0.0.1:7200,10.0.0.2:7200: the client addresses of nodes or edges.'
-  if (addresses.length === 0) throw usage('--join names no address.', next)
+  if (addresses.length === 0) throw usage('--join needs at least one address.', next)
   const wrong = addresses.find((address) => (parseAddress(address)?.port ?? 0) === 0)
   if (wrong !== undefined) throw usage(`--join: "${wrong}" is not host:port.`, next)
   return addresses
@@ -195,10 +202,10 @@ function addressesIn(text: string): readonly string[] {
 /** In the folder of the cluster; without one there is no place that is surely its own. */
 function ownFolder(session: Session): string {
   if (!existsSync(path.join(session.directory, 'cluster.json'))) {
-    throw usage('Say where the edge keeps its copy.', 'Add `--data <dir>`.')
+    throw usage('The edge needs a data folder.', 'Add `--data <dir>`.')
   }
   const folder = path.join(session.directory, 'edge')
-  session.output.note(`It keeps its copy in ${escapeLine(folder)}`)
+  session.output.note(`Data folder: ${escapeLine(folder)}`)
   return folder
 }
 

@@ -1,4 +1,4 @@
-/** The configuration below a prefix as it stands, and as it changes. */
+/** Reads the configuration under a prefix, and follows its changes. */
 import { isAtOrBelow, readSealedFor } from '../../approval/index.js'
 import { CountersignError, errorTable } from '../../base/errors.js'
 import {
@@ -15,7 +15,7 @@ import type { Configuration } from './memory.js'
 import type { Plan } from './read-plan.js'
 import { sealedIn } from './template.js'
 
-/** Of the cluster; else the one that is held, with what kept the cluster from saying its own. */
+/** From the cluster. During an outage: the remembered one, with the error. */
 export async function readConfiguration(
   reading: () => ReturnType<CountersignClient['list']>,
   held: Configuration | null,
@@ -32,8 +32,8 @@ export async function readConfiguration(
 }
 
 /**
- * What follows on `from`. The same object comes again with each sign of life of the watch, so that
- * whoever could not use it may try once more.
+ * The configurations after `from`. Each heartbeat of the watch yields the same object again, so that the caller can
+ * retry after a failure.
  */
 export async function* follow(
   events: AsyncIterable<WatchEvent>,
@@ -93,6 +93,9 @@ function textOf(path: string, secret: Uint8Array): string {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(secret)
   } catch {
-    throw badInput(`The secret at ${path} is no text.`, 'Seal it again, in base64.')
+    throw badInput(
+      `The secret at ${path} is not UTF-8 text.`,
+      'Encode it as base64 and seal it again.',
+    )
   }
 }

@@ -1,7 +1,8 @@
 /**
- * What the agent remembers in one file: the configuration that it last verified, for a start without a
- * cluster; the files that the service last took, should they be gone when it does not take others; and the
- * files of before while new ones are tried, for a start after the agent's own sudden end.
+ * The agent's memory file. It holds:
+ * - the last verified configuration, for a start without the cluster;
+ * - the files that the service last accepted, in case they are gone when a reload fails;
+ * - the previous files while new ones are tried, for a start after a crash.
  */
 import { mkdir, readFile, rename } from 'node:fs/promises'
 import path from 'node:path'
@@ -18,7 +19,7 @@ export interface FormerFile {
   readonly to: string
   /** Null: there was none. */
   readonly bytes: Buffer | null
-  /** Undefined: as it stands there, or as new files are. */
+  /** Undefined: keep the mode, or the default for a new file. */
   readonly mode: number | undefined
 }
 
@@ -50,7 +51,7 @@ export class Memory {
     this.loss = loss
   }
 
-  /** Without it one starts as for the first time: the files are made anew, once the cluster answers. */
+  /** A missing or damaged file is like a first start: the files are written when the cluster answers. */
   static async open(file: string, belongsTo: readonly string[]): Promise<Memory> {
     const of = belongsTo.join(' ')
     const nothing = { of, revision: 0, values: {}, taken: {}, former: [] }
@@ -100,7 +101,7 @@ export class Memory {
   }
 
   /**
-   * The service has these now; those of before are not needed any more. Written by {@link keep}: on a full disk the
+   * The service has accepted these, so the previous ones can go. Written by {@link keep}: on a full disk the
    * service keeps what it has taken.
    */
   learnTaken(files: readonly { readonly to: string; readonly text: string }[]): void {
@@ -137,7 +138,7 @@ export class Memory {
     } catch (thrown) {
       const { message, details } = writeFailure(this.#file, thrown)
       const next = String(details['next'])
-      throw badInput(message, `${next} The plan can name another place for it: memory: <file>.`)
+      throw badInput(message, `${next} To keep it somewhere else, add memory: <file> to the plan.`)
     }
     this.#stored = stored
     this.#isWritten = true
@@ -148,7 +149,7 @@ export class Memory {
 async function setAside(file: string, why: string): Promise<string> {
   const kept = `${file}.broken`
   return rename(file, kept).then(
-    () => `${why}, and is kept as ${kept}`,
+    () => `${why} (moved to ${kept})`,
     () => why,
   )
 }

@@ -26,7 +26,7 @@ export async function placeFile(file: string, content: Uint8Array, mode?: number
 
 /**
  * A mount, another file system behind the name, a folder or an owner that is not ours, a folder at the draft's place.
- * On a full disk there may be no room for a second file, but for the content of before where a worse one stands.
+ * On a full disk there may be no room for a second file, but enough to write the previous content over the new one.
  */
 const cannotReplace: ReadonlySet<string> = new Set([
   ...['EBUSY', 'EXDEV', 'EACCES', 'EPERM', 'EROFS', 'EISDIR', 'ERR_FS_EISDIR', 'ENOSPC', 'EDQUOT'],
@@ -35,7 +35,7 @@ const cannotReplace: ReadonlySet<string> = new Set([
 async function overwrite(handle: FileHandle, content: Uint8Array, mode?: number): Promise<void> {
   const before = await readFile(handle)
   const { mode: modeBefore } = await handle.stat()
-  // First: a secret is never there for more eyes than it may be.
+  // First: a secret must never be readable under the old mode.
   if (mode !== undefined && (modeBefore & 0o777) !== mode) await handle.chmod(mode)
   try {
     await writeOver(handle, content, before.length)
@@ -45,10 +45,14 @@ async function overwrite(handle: FileHandle, content: Uint8Array, mode?: number)
   }
 }
 
-/** What is longer than before comes first: when the disk is full, the old content still stands in front of it. */
-async function writeOver(handle: FileHandle, content: Uint8Array, standing: number): Promise<void> {
-  await writeAt(handle, content, standing, content.length)
-  await writeAt(handle, content, 0, Math.min(standing, content.length))
+/** Writes the part that extends the file first: if the disk is full, the old content is still intact. */
+async function writeOver(
+  handle: FileHandle,
+  content: Uint8Array,
+  oldLength: number,
+): Promise<void> {
+  await writeAt(handle, content, oldLength, content.length)
+  await writeAt(handle, content, 0, Math.min(oldLength, content.length))
   await handle.truncate(content.length)
   await handle.sync()
 }

@@ -1,4 +1,4 @@
-/** New files in the place of old ones, as a whole: the service takes them, or those of before come back. */
+/** Replaces the files of a service together. If the reload fails, the previous files are restored. */
 import { spawn } from 'node:child_process'
 import { mkdir, readFile, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
@@ -12,7 +12,7 @@ import type { Plan, Reload } from './read-plan.js'
 export interface Placing {
   readonly plan: Plan
   readonly memory: Memory
-  /** Null when the service took its files, else what happened. */
+  /** Null when the reload succeeded, else what happened. */
   readonly run: (reload: Reload) => Promise<string | null>
 }
 
@@ -22,7 +22,7 @@ export async function putInPlace(
   { values }: Configuration,
 ): Promise<readonly string[]> {
   const rendered = plan.files.map((file) => ({ ...file, text: file.template.render(values) }))
-  // Else what an attempt left would pass for the files of before.
+  // Otherwise the leftovers of a failed attempt would count as the previous files.
   await putBack(memory)
   const changed: ((typeof rendered)[number] & {
     readonly bytes: FormerFile['bytes']
@@ -30,7 +30,7 @@ export async function putInPlace(
   })[] = []
   for (const file of rendered) {
     const found = await readFormer(file.to)
-    if (standsAs(found, Buffer.from(file.text), file.mode)) continue
+    if (isUnchanged(found, Buffer.from(file.text), file.mode)) continue
     const former = found ?? { bytes: memory.taken(file.to), mode: file.mode }
     changed.push({ ...file, bytes: former.bytes, formerMode: former.mode })
   }
@@ -50,30 +50,30 @@ export async function putInPlace(
   const failure = plan.reload === undefined ? null : await run(plan.reload)
   if (plan.reload !== undefined && failure !== null) {
     await putBack(memory)
-    throw notTaken(plan, failure, await run(plan.reload))
+    throw reloadFailed(plan, failure, await run(plan.reload))
   }
   memory.learnTaken(rendered)
   return changed.map(({ to }) => to)
 }
 
-/** Below /run the folder of a service is gone after each start of the machine. */
+/** Under /run the folder of a service is gone after each start of the machine. */
 async function placeInFolder(file: string, content: Uint8Array, mode?: number): Promise<void> {
   await mkdir(path.dirname(file), { recursive: true })
   await placeFile(file, content, mode)
 }
 
-interface Standing {
+interface FileOnDisk {
   readonly bytes: Buffer
   readonly mode: number
 }
 
 /** Whether nothing is left to do. Windows has no such modes. */
-function standsAs(found: Standing | null, bytes: Buffer, mode: number | undefined): boolean {
+function isUnchanged(found: FileOnDisk | null, bytes: Buffer, mode: number | undefined): boolean {
   if (found?.bytes.equals(bytes) !== true) return false
   return mode === undefined || mode === found.mode || process.platform === 'win32'
 }
 
-async function readFormer(file: string): Promise<Standing | null> {
+async function readFormer(file: string): Promise<FileOnDisk | null> {
   try {
     return { bytes: await readFile(file), mode: (await stat(file)).mode & 0o777 }
   } catch (thrown) {
@@ -83,7 +83,7 @@ async function readFormer(file: string): Promise<Standing | null> {
 }
 
 /**
- * Also after a sudden end in the middle: nobody knows then whether the service took the new ones. What cannot be
+ * Also after a crash, when it is unknown whether the service accepted the new files. What cannot be
  * put back now is remembered for the next attempt.
  */
 export async function putBack(memory: Memory): Promise<void> {
@@ -95,22 +95,22 @@ export async function putBack(memory: Memory): Promise<void> {
     const { to, bytes, mode } = file
     try {
       if (bytes === null) await rm(to, { force: true })
-      else if (!standsAs(await readFormer(to), bytes, mode)) await placeInFolder(to, bytes, mode)
+      else if (!isUnchanged(await readFormer(to), bytes, mode)) await placeInFolder(to, bytes, mode)
     } catch (thrown) {
       left.push(file)
-      failure ??= writeFailure(to, thrown, 'cannot be put back as it was before')
+      failure ??= writeFailure(to, thrown, 'cannot be restored')
     }
   }
   if (left.length < former.length) await memory.keepFormer(left)
   if (failure !== undefined) throw failure
 }
 
-function notTaken({ service, reload }: Plan, first: string, second: string | null): Error {
+function reloadFailed({ service, reload }: Plan, first: string, second: string | null): Error {
   const command = [reload?.program, ...(reload?.parameters ?? [])].join(' ')
   const now =
     second === null
-      ? `The files of before are back, and ${service} has taken them.`
-      : `The files of before are back, and with them the command ${second}: look at ${service}.`
+      ? `Restored the previous files and reloaded ${service}.`
+      : `Restored the previous files, but the command ${second} with them too. Check ${service}.`
   return new CountersignError('RELOAD_FAILED', `\`${command}\` ${first}. ${now}`)
 }
 
@@ -132,7 +132,7 @@ export function runReload(
       stdio: [...stdio],
     })
     const timer = setTimeout(() => {
-      resolve(`did not end within ${String(timeoutMs / 1000)} s`)
+      resolve(`timed out after ${String(timeoutMs / 1000)} s`)
       if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL')
     }, timeoutMs)
     child.once('error', (error) => {
@@ -142,7 +142,7 @@ export function runReload(
     // Not `close`: a service that it leaves running keeps the streams.
     child.once('exit', (code, signal) => {
       clearTimeout(timer)
-      resolve(code === 0 ? null : `ended with ${signal ?? `exit code ${String(code)}`}`)
+      resolve(code === 0 ? null : `failed with ${signal ?? `exit code ${String(code)}`}`)
     })
   })
 }

@@ -1,4 +1,4 @@
-/** The file that says which files a service reads, and how it is told to read them again. */
+/** The plan: which files a service reads, and the command that reloads it. */
 import { stat } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import path from 'node:path'
@@ -13,9 +13,9 @@ import { parseTemplate, type Template } from './template.js'
 export interface Plan {
   readonly service: string
   readonly files: readonly PlannedFile[]
-  /** Absent: the service looks at its files by itself. */
+  /** Absent: the service watches its files. */
   readonly reload?: Reload
-  /** The text of the service's identity file; absent: it opens what is sealed by itself. */
+  /** The text of the service's identity file; absent: sealed values stay sealed. */
   readonly identities?: string
   /** Where the agent keeps what it has to remember. */
   readonly memory: string
@@ -46,7 +46,7 @@ export async function readPlan(file: string): Promise<Plan> {
   const timeoutMs = parseTime(fields.textOrNone('timeout') ?? '30s')
   if (typeof fields.any('reload') === 'string') {
     throw badInput(
-      'reload must be a list: no shell reads it.',
+      'reload must be a list, because it does not run in a shell.',
       'Write reload: [nginx, -s, reload].',
     )
   }
@@ -55,8 +55,8 @@ export async function readPlan(file: string): Promise<Plan> {
   // What the agent itself reads and keeps. A service's file in its place would be the end of it.
   const taken = new Map([
     [file, 'this plan'],
-    [memory, "the agent's memory"],
-    ...(identityFile === undefined ? [] : [[identityFile, 'the identity'] as const]),
+    [memory, "the agent's memory file"],
+    ...(identityFile === undefined ? [] : [[identityFile, 'the identity file'] as const]),
   ])
   const planned = fields.list('files').map((item, index) => {
     const each = new Fields(item, `files[${String(index)}]`)
@@ -72,8 +72,8 @@ export async function readPlan(file: string): Promise<Plan> {
   if (planned.length === 0) throw badInput('files must name at least one template.')
   for (const { to, place } of planned) {
     const owner = taken.get(to)
-    if (owner !== undefined) throw badInput(`${place}: ${to} is ${owner}.`, 'Name another file.')
-    taken.set(to, 'made of another template already')
+    if (owner !== undefined) throw badInput(`${place}: ${to} is ${owner}.`, 'Choose another file.')
+    taken.set(to, 'already the target of another template')
   }
   const files = await Promise.all(
     planned.map(async ({ name, template, to, mode }) => ({
@@ -107,7 +107,7 @@ async function memoryFile(plan: string, given: string | undefined): Promise<stri
 async function readTemplate(file: string): Promise<string> {
   const decoded = decodeText(await readBytes(file), { keepsLineEnds: true })
   if (decoded.kind === 'refused') throw badInput(`${file} ${decoded.why}.`)
-  // What a copy that failed leaves. Many services take an empty file, and lose all that stood in it.
+  // What a copy that failed leaves. Many services take an empty file, and lose their configuration.
   if (decoded.text.trim() === '') throw badInput(`${file} is empty.`, 'Write the template into it.')
   return decoded.text
 }
@@ -118,8 +118,8 @@ function placeOf(folder: string, field: string, text: string): string {
   const [first = ''] = given.split(/[\\/]/, 1)
   if (/^~|^\$\w|^\$\{|^%\w+%$/.test(first)) {
     throw badInput(
-      `${field}: ${first} stands for nothing here: no shell reads this.`,
-      `Write the whole path, or ~/ for the home folder. A file that is really named so is ./${text}`,
+      `${field}: ${first} is not expanded here.`,
+      `Write the full path, or ~/ for the home folder. If the file really has this name, write ./${text}`,
     )
   }
   return path.resolve(folder, given)
@@ -134,7 +134,7 @@ function modeOf(fields: Fields): number | undefined {
   const mode = fields.any('mode')
   if (mode === undefined) return undefined
   if (typeof mode === 'string' && /^0?[0-7]{3}$/.test(mode)) return Number.parseInt(mode, 8)
-  throw badInput(`${fields.place('mode')} must be a text like "0640", in quotes.`)
+  throw badInput(`${fields.place('mode')} must be a string in quotes, such as "0640".`)
 }
 
 /** A single path is its own; `/` when nothing is read. */

@@ -1,6 +1,6 @@
 /**
- * Templates of files, a small language (docs/reading-configuration.md#file-agent has it for people). What a template names is known
- * once it is parsed, so that nothing else has to be read. Pure.
+ * The template language of the file agent (docs/reading-configuration.md#file-agent). The paths that a template
+ * reads are known once it is parsed, so nothing else has to be fetched. Pure.
  */
 import { isPath } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -11,9 +11,9 @@ import { badInput } from '../failures.js'
 export interface Template {
   /** Paths and prefixes (ending in "/") that it reads. */
   readonly reads: readonly string[]
-  /** Prefixes that it may have meant: what stands there tells a slip from a list that is empty. */
+  /** Prefixes that it may have meant: their content tells a typo from an empty list. */
   readonly mayMean: readonly string[]
-  /** Throws UNKNOWN_PATH for what is not set, INPUT_INVALID for what does not fit where it stands. */
+  /** Throws UNKNOWN_PATH for what is not set, INPUT_INVALID for a value of the wrong type. */
   readonly render: (values: ReadonlyMap<string, Json>) => string
 }
 
@@ -51,7 +51,7 @@ export function parseTemplate(text: string, name: string): Template {
       }
       if (typeof part === 'string') nodes.push(() => part)
       else if (part.words === 'end' || part.words === 'else') {
-        if (opened === null) throw fault(part, `{{ ${part.words} }} ends nothing`)
+        if (opened === null) throw fault(part, `{{ ${part.words} }} has no {{ if }} or {{ each }}`)
         break
       } else nodes.push(nodeOf(part))
       at += 1
@@ -67,7 +67,7 @@ export function parseTemplate(text: string, name: string): Template {
       return () => literal
     }
     const match = /^(?:(text|json)\s+)?(\S+)(?:\s+or\s+(.+))?$/.exec(tag.words)
-    if (match === null) throw fault(tag, `{{ ${tag.words} }} is not understood`, knownTags)
+    if (match === null) throw fault(tag, `{{ ${tag.words} }} is not a valid tag`, knownTags)
     const [, form = 'line', reference = '', otherwise] = match
     const from = referenceOf(tag, reference)
     const instead = otherwise === undefined ? undefined : jsonOf(tag, otherwise)
@@ -91,8 +91,7 @@ export function parseTemplate(text: string, name: string): Template {
       mayMean.add(`${from.from}/`)
     }
     depth += 1
-    if (depth > depthMax)
-      throw fault(tag, `blocks stand in each other deeper than ${String(depthMax)}`)
+    if (depth > depthMax) throw fault(tag, `blocks are nested deeper than ${String(depthMax)}`)
     at += 1
     if (word === 'each') loops += 1
     const body = sequence(tag)
@@ -126,11 +125,11 @@ export function parseTemplate(text: string, name: string): Template {
   function referenceOf(tag: Tag, text: string): Reference {
     const [from = '', ...inside] = text.split('#')
     const keys = inside.length === 0 ? [] : inside.join('#').split('.')
-    if (keys.includes('')) throw fault(tag, `"${text}" lacks a name behind # or a dot`)
+    if (keys.includes('')) throw fault(tag, `"${text}" needs a name after # or a dot`)
     if (from === 'name' || from === 'value') {
       // With `or` and `if` it would pass for something that is not set.
       if (loops === 0)
-        throw missing(tag, { from, keys }, 'It stands between {{ each ... }} and {{ end }}.')
+        throw missing(tag, { from, keys }, 'Use it only between {{ each ... }} and {{ end }}.')
     } else {
       if (!isPath(from.replace(/(.)\/$/, '$1'))) {
         throw fault(tag, `"${text}" is not a path`, knownTags)
@@ -140,7 +139,7 @@ export function parseTemplate(text: string, name: string): Template {
     return { from, keys }
   }
 
-  /** Nothing stands there, but one slash further. Taken for "none", a service would get a file without it. */
+  /** A missing or extra trailing slash. Treated as "nothing is set", it would give the service an incomplete file. */
   function refuseSlip(tag: Tag, { from, keys }: Reference, scope: Scope): void {
     if (!from.startsWith('/') || keys.length > 0) return
     if (from.endsWith('/')) {
@@ -148,15 +147,15 @@ export function parseTemplate(text: string, name: string): Template {
       if (!scope.values.has(value)) return
       throw fault(
         tag,
-        `nothing is below ${from}, but ${value} is a value`,
-        `Write ${value} without the / at its end.`,
+        `nothing is under ${from}, but ${value} is a value`,
+        `Write ${value} without the trailing /.`,
       )
     }
     if (below(scope, `${from}/`) === undefined) return
     throw fault(
       tag,
-      `${from} is not set, but there is something below it`,
-      `Write ${from}/ for all that is below: a prefix ends with /.`,
+      `${from} is not set, but there are paths under it`,
+      `Write ${from}/ with a trailing / to read them.`,
     )
   }
 
@@ -164,14 +163,14 @@ export function parseTemplate(text: string, name: string): Template {
     try {
       return JSON.parse(text) as Json
     } catch {
-      throw fault(tag, `${text} is not JSON: a text stands in double quotes`)
+      throw fault(tag, `${text} is not JSON: put a string in double quotes`)
     }
   }
 
   function missing(
     tag: Tag,
     { from, keys }: Reference,
-    next = 'Propose a value for it, or write {{ ... or <value> }}.',
+    next = 'Propose a value for it, or give a default: {{ ... or <value> }}.',
   ) {
     const what = [from, ...(keys.length === 0 ? [] : [keys.join('.')])].join('#')
     const { message } = fault(tag, `${what} is not set`)
@@ -182,10 +181,10 @@ export function parseTemplate(text: string, name: string): Template {
     const sealed = sealedIn(value)
     if (sealed !== null) {
       const why = `the value is sealed (${sealed.keyReference})`
-      return fault(tag, why, 'Name the identity file of the service in the plan: identity: <file>.')
+      return fault(tag, why, 'Add the identity file of the service to the plan: identity: <file>.')
     }
     return typeof value === 'string'
-      ? fault(tag, 'the value has more than one line', 'Write {{ text ... }} if it may.')
+      ? fault(tag, 'the value has more than one line', 'Write {{ text ... }} to allow that.')
       : fault(tag, 'the value is a list or an object', 'Write {{ json ... }}, or {{ each ... }}.')
   }
 
@@ -197,11 +196,11 @@ export function parseTemplate(text: string, name: string): Template {
 const depthMax = 32
 
 const knownTags =
-  'It begins with a path, or with text, json, each, if, else or end. Two braces of the file itself are written {{ "{{" }}.'
+  'A tag begins with a path, or with text, json, each, if, else or end. For two literal braces, write {{ "{{" }}.'
 
 type Fault = (at: Pick<Tag, 'line'>, message: string, next?: string) => CountersignError
 
-/** A tag stands on one line. Blocks that stand alone on theirs leave no line behind. */
+/** A tag is on one line. A block tag alone on its line leaves no empty line. */
 function split(text: string, fault: Fault): readonly (string | Tag)[] {
   const parts: (string | Tag)[] = []
   for (const [index, whole] of text.split(/(?<=\n|\r(?!\n))/).entries()) {
@@ -229,8 +228,8 @@ function splitLine(text: string, line: number, fault: Fault): readonly (string |
     if (slip !== undefined) {
       throw fault(
         { line },
-        `${slip} looks like a tag, which stands in {{ and }}`,
-        'Add the brace. If it belongs to the file itself, write {{ "{" }} for its first brace.',
+        `${slip} looks like a tag, but does not begin with {{`,
+        'Begin the tag with {{. If this is literal text, write {{ "{" }} for its first brace.',
       )
     }
     parts.push(before)
@@ -241,7 +240,7 @@ function splitLine(text: string, line: number, fault: Fault): readonly (string |
       throw fault(
         { line },
         `${shown} is not closed`,
-        'A tag ends with }} on the same line. Two braces of the file itself are written {{ "{{" }}.',
+        'A tag ends with }} on the same line. For two literal braces, write {{ "{{" }}.',
       )
     }
     parts.push({ words: text.slice(open + 2, close).trim(), line })
@@ -261,7 +260,7 @@ const slipPattern = (() => {
   return new RegExp(String.raw`(?<!\{)\{(?:${tag})|｛｛[^｛｝]*｝｝`)
 })()
 
-/** Where its `}}` stands; null when there is none. JSON in it may have braces and texts of its own. */
+/** The position of its `}}`; null when there is none. JSON in it may have braces and texts of its own. */
 function endOfTag(line: string, from: number): number | null {
   let depth = 0
   for (let at = from; at < line.length; at += 1) {
@@ -296,7 +295,7 @@ function inForm(value: Json, form: Form): string | undefined {
   return typeof value === 'object' ? undefined : String(value)
 }
 
-/** What a template may name: a path, all below a prefix, the item of a loop, and what is inside of them. */
+/** What a template may name: a path, everything under a prefix, the item of a loop, and what is inside of them. */
 interface Reference {
   /** A path, a prefix that ends in "/", or `name` or `value` of the innermost loop. */
   readonly from: string
@@ -306,7 +305,7 @@ interface Reference {
 
 interface Scope {
   readonly values: ReadonlyMap<string, Json>
-  /** What was found below each: a loop asks for the same one again and again. */
+  /** Cache by prefix: a loop asks for the same one again and again. */
   readonly prefixes: Map<string, Json | undefined>
   readonly item?: { readonly name: string; readonly value: Json }
 }
@@ -324,7 +323,7 @@ function lookUp(scope: Scope, { from, keys }: Reference): Json | undefined {
   return found
 }
 
-/** By what is left of each path, numbers first; undefined when nothing stands there. */
+/** By what is left of each path, numbers first; undefined when there is none. */
 function below({ values, prefixes }: Scope, prefix: string): Json | undefined {
   if (!prefixes.has(prefix)) {
     const found = [...values].filter(([path]) => path.startsWith(prefix))

@@ -1,4 +1,4 @@
-/** Opens the configuration of a service: from the cluster, else from what the service has kept of it. */
+/** Opens the configuration of a service: from the cluster, or from the service's cache. */
 import type { Reader } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { canonicalText, sha256Hex, type Json } from '../../signing/index.js'
@@ -19,26 +19,26 @@ export interface ClusterPlace {
   readonly addresses: readonly string[]
   /**
    * PEM of the cluster's CA, or a function that gives it for each new connection. Without it there is no TLS,
-   * which only loopback addresses may do without.
+   * which is allowed for loopback addresses only.
    */
   readonly ca?: Uint8Array | string | (() => Uint8Array | string)
 }
 
 export interface ConfigOptions {
-  /** A folder with `cluster.json`, `genesis.json` and `ca.pem`, as `countersign init` makes them; or a place. */
+  /** A folder with `cluster.json`, `genesis.json` and `ca.pem`, as `countersign init` writes them; or addresses. */
   readonly cluster: string | ClusterPlace
   /**
-   * Whom to trust: then nothing is taken that a receipt does not prove, whoever serves it. The default is the
-   * `genesis.json` of the folder; with a place, and without this, whoever serves it is believed.
+   * With this, every value is verified against its receipt, so no node or edge has to be trusted. Default: the
+   * `genesis.json` of the folder. With addresses and no `trust`, values are not verified.
    */
   readonly trust?: TrustOptions
   /** What the service reads, like `/prod/payments/`. Default: everything. */
   readonly prefix?: string
-  /** Its name (`a-z`, `0-9`, `-`): risk reports say whom a change reaches. */
+  /** Its name (`a-z`, `0-9`, `-`): risk reports list the services that a change affects. */
   readonly service?: string
-  /** The process, when changes go out in stages: `{ unit: 'payments-7' }`. Default: the service as a whole. */
+  /** The process, for staged rollouts: `{ unit: 'payments-7' }`. Default: the service as a whole. */
   readonly reader?: Reader
-  /** A folder of this service, where it keeps the last values: it starts with them while nobody answers. */
+  /** A folder of this service, for the last values. It starts with them if no node or edge answers. */
   readonly cacheDir?: string
   /** The text of its identity file (docs/security.md#sealed-values), for `secret`. */
   readonly identity?: string
@@ -47,15 +47,15 @@ export interface ConfigOptions {
 }
 
 /**
- * Resolves when there are values: those of now, or those that were kept when nobody answers in time. Rejects
- * when there are neither, with what keeps the cluster from answering (UNREACHABLE, UNPROVEN ...).
+ * Resolves with the current values, or with the cached ones if no node or edge answers in time. Without a cache it
+ * then rejects with the cause (UNREACHABLE, UNPROVEN ...).
  */
 export async function openConfig(options: ConfigOptions): Promise<Config> {
   const { prefix = '/', service, cacheDir, startWithinMs = usualStartMs } = options
   if (!prefix.startsWith('/') || !prefix.endsWith('/')) {
     throw new CountersignError(
       'INPUT_INVALID',
-      `A prefix begins and ends with "/"; "${prefix}" does not.`,
+      `The prefix "${prefix}" must begin and end with "/".`,
     )
   }
   const { trust, ...place } = await placeOf(options)
@@ -63,7 +63,7 @@ export async function openConfig(options: ConfigOptions): Promise<Config> {
   const reader = options.reader ?? (service === undefined ? undefined : { unit: service })
   const client = connect({
     ...{ ...place, ...(place.ca === undefined && { plaintext: true }) },
-    // Whoever is asked answers: it is followed from there on, and edges answer no other question.
+    // Any node may answer, because a watch follows. Edges serve local reads only.
     local: true,
     ...(trust && { trust }),
     ...(reader && { reader }),
@@ -109,55 +109,58 @@ function hashOf(file: Uint8Array | string | undefined): string {
   return file === undefined ? '' : sha256Hex(Buffer.from(file))
 }
 
-/** The configuration of a service, as its code sees it. */
+/** How current the values are. */
 export interface ConfigStatus {
   /** Of the latest activation that is in it. */
   readonly revision: number
-  /** False while nobody serves it: the values are those of before. */
+  /** False while no node or edge serves it: the values may be out of date. */
   readonly isFresh: boolean
-  /** Since a node or an edge last said that nothing was missing. */
+  /** Time since a node or an edge last confirmed that the values are up to date. */
   readonly ageMs: number
 }
 
 export interface ConfigEvents {
-  /** Some paths have another value, or none. `get` answers with it already. */
+  /** Paths were changed or deleted. `get` already returns the new values. */
   readonly change: ConfigChange
-  /** Nobody serves it any more. The values stay, and it goes on asking. */
+  /** No node or edge serves it any more. The values stay, and it keeps trying. */
   readonly stale: CountersignError
   /** Up to date, for the first time or again. */
   readonly fresh: ConfigStatus
   /**
-   * The service goes on, and somebody should look at it: a value of another type than its default (VALUE_TYPE), a
-   * node that does not prove what it says (UNPROVEN), a cache that cannot be written (CACHE_FAILED).
+   * Not fatal, but log it: a value with another type than its default (VALUE_TYPE), an answer that cannot be
+   * verified (UNPROVEN), a cache that cannot be written (CACHE_FAILED).
    */
   readonly problem: CountersignError
 }
 
-/** Names are relative to the prefix that it was opened with; with a `/` at the beginning they are whole paths. */
+/** Names are relative to the prefix that it was opened with; a name that begins with `/` is a full path. */
 export interface Config {
   /** Throws UNKNOWN_PATH when nothing is set. */
   get(name: string): Json
-  /** The default when nothing is set, or something of another type: that is a `problem`. */
+  /** Returns the default if nothing is set. Also if the value has another type, which emits a `problem`. */
   get<T>(name: string, fallback: T): Plain<T>
   /**
-   * A sealed value, opened with the `identity` of the options; it is held and kept sealed. Throws UNKNOWN_PATH,
+   * A sealed value, opened with the `identity` of the options; it stays sealed in memory and cache. Throws UNKNOWN_PATH,
    * CANNOT_OPEN.
    */
   secret(name: string): Promise<string>
-  /** All below a prefix, which ends in `/`, by what is left of their paths. Without one: everything. */
+  /** All values under a prefix (ending in `/`), keyed by the rest of their paths. Default: everything. */
   list(prefix?: string): ReadonlyMap<string, Json>
-  /** Calls `use` with the value now, and with each other one that follows. Returns what ends it. */
+  /** Calls `use` with the value now, and after each change. Returns a function that stops it. */
   watch<T>(name: string, fallback: T, use: (value: Plain<T>) => void): () => void
-  /** Returns what ends it. */
-  on<E extends keyof ConfigEvents>(event: E, listener: (told: ConfigEvents[E]) => void): () => void
-  /** The whole path of a name. */
+  /** Returns a function that removes the listener. */
+  on<E extends keyof ConfigEvents>(
+    event: E,
+    listener: (payload: ConfigEvents[E]) => void,
+  ): () => void
+  /** The full path of a name. */
   pathOf(name: string): string
   readonly status: ConfigStatus
-  /** Ends connections, and keeps the last values for the next start. */
+  /** Closes connections, and caches the last values for the next start. */
   close(): Promise<void>
 }
 
-type Listeners = { readonly [E in keyof ConfigEvents]: Set<(told: ConfigEvents[E]) => void> }
+type Listeners = { readonly [E in keyof ConfigEvents]: Set<(payload: ConfigEvents[E]) => void> }
 
 export class HeldConfig implements Config, News {
   readonly #prefix: string
@@ -166,8 +169,8 @@ export class HeldConfig implements Config, News {
   readonly #listeners: Listeners = {
     ...{ change: new Set(), stale: new Set(), fresh: new Set(), problem: new Set() },
   }
-  /** Values of another type than expected: each is told once. */
-  readonly #told = new WeakSet<HeldValue>()
+  /** Values of another type than expected: each is reported once. */
+  readonly #reported = new WeakSet<HeldValue>()
   #follower: Follower | null = null
   #closed: () => void = () => undefined
 
@@ -205,9 +208,9 @@ export class HeldConfig implements Config, News {
     const [usual] = fallback
     if (held === undefined) return usual
     if (hasFormOf(held.value, usual)) return held.value
-    if (!this.#told.has(held)) {
-      this.#told.add(held)
-      const message = `${path} is ${canonicalText(held.value).slice(0, 100)}, and the service expects something like ${JSON.stringify(usual)}. It goes on with that.`
+    if (!this.#reported.has(held)) {
+      this.#reported.add(held)
+      const message = `${path} is ${canonicalText(held.value).slice(0, 100)}, which does not have the type of the default. Using the default, ${JSON.stringify(usual)}.`
       this.problem(new CountersignError('VALUE_TYPE', message, { details: { path } }))
     }
     return usual
@@ -239,11 +242,11 @@ export class HeldConfig implements Config, News {
 
   on<E extends keyof ConfigEvents>(
     event: E,
-    listener: (told: ConfigEvents[E]) => void,
+    listener: (payload: ConfigEvents[E]) => void,
   ): () => void {
     // One function may listen twice.
-    const own = (told: ConfigEvents[E]): void => {
-      listener(told)
+    const own = (payload: ConfigEvents[E]): void => {
+      listener(payload)
     }
     this.#listeners[event].add(own)
     return () => {
@@ -276,11 +279,11 @@ export class HeldConfig implements Config, News {
     this.#notify('problem', error)
   }
 
-  /** What a listener throws is the service's own, and must not keep others from their news. */
-  #notify<E extends keyof ConfigEvents>(event: E, told: ConfigEvents[E]): void {
+  /** A listener that throws must not keep the others from being called. */
+  #notify<E extends keyof ConfigEvents>(event: E, payload: ConfigEvents[E]): void {
     for (const listener of this.#listeners[event]) {
       queueMicrotask(() => {
-        listener(told)
+        listener(payload)
       })
     }
   }

@@ -1,6 +1,6 @@
 /**
- * Keeps the values of a service up to date for as long as it runs, whatever happens to whoever serves them. The
- * client judges each activation and goes on with another node or edge when one of them proves nothing.
+ * Keeps the values of a service up to date for as long as it runs, whatever happens to nodes and edges. The
+ * client verifies each activation, and switches to another node or edge if that fails.
  */
 import type { Reader } from '../../approval/index.js'
 import type { CountersignClient, WatchEvent } from '../index.js'
@@ -36,11 +36,11 @@ export class Follower {
   #confirmedAt: number
   #keptAt = 0
   #isFresh = false
-  /** Watches that broke since one stood. */
+  /** Failed watches since the last one that started. */
   #broken = 0
   #runs: Promise<void> = Promise.resolve()
-  /** Resolved at the first word: that all is there, or that nobody answers. */
-  #firstWord = (): void => undefined
+  /** Called when the values are up to date, or when no node answers. */
+  #firstAnswer = (): void => undefined
 
   constructor(options: FollowerOptions) {
     this.#options = options
@@ -58,7 +58,7 @@ export class Follower {
   /** Resolves when the values are up to date, or when it is clear that they cannot be by then. */
   async start(withinMs: number): Promise<void> {
     const heard = new Promise<void>((resolve) => {
-      this.#firstWord = resolve
+      this.#firstAnswer = resolve
     })
     this.#runs = this.#run()
     const enough = new AbortController()
@@ -133,14 +133,14 @@ export class Follower {
       this.#isFresh = true
       this.#options.news.fresh()
     }
-    this.#firstWord()
+    this.#firstAnswer()
   }
 
   #lose(error: CountersignError): void {
     if (this.#stop.signal.aborted) return
     if (this.#isFresh) this.#options.news.stale(error)
     this.#isFresh = false
-    this.#firstWord()
+    this.#firstAnswer()
   }
 
   async #keep(): Promise<void> {

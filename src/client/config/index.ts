@@ -1,4 +1,4 @@
-/** What a service installs `countersign` for: its configuration, proven, also while the cluster is gone. */
+/** What a service installs `countersign` for: its verified configuration, also while the cluster is down. */
 export {
   openConfig,
   type ClusterPlace,

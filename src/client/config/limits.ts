@@ -2,7 +2,7 @@
 /** Of the file in which it is kept. */
 export const cacheCharactersMax = 64 * 1024 * 1024
 
-/** For the first word of the cluster; then a service starts with what it has kept. */
+/** For the first answer of the cluster; after that a service starts from its cache. */
 export const usualStartMs = 5_000
 /** After a watch that ended for good. */
 export const followAgainMs = 1_000

@@ -1,4 +1,4 @@
-/** The values below a prefix. They only ever go forward: what is older than what is held changes nothing. */
+/** The values under a prefix. They only ever go forward: what is older than what is held changes nothing. */
 import { mkdir, open, readFile, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { beginningOf } from '../../approval/index.js'
@@ -55,7 +55,7 @@ export class Values {
   }
 
   /**
-   * All that stands, as somebody lists it. A path that is missing there was deleted, unless it was written after
+   * Takes a full listing. A path that is missing there was deleted, unless it was written after
    * everything that is listed: then the list may be older than what is held. A restore of the cluster may have
    * undone anything that is held.
    */
@@ -138,7 +138,7 @@ export class CacheFile {
     const stored: Stored = { format: 1, of: this.#of, ...kept }
     const content = JSON.stringify(stored)
     if (content.length > cacheCharactersMax) {
-      const message = `A configuration of more than ${String(cacheCharactersMax)} characters is not kept in ${this.#file}.`
+      const message = `The configuration is too large for the cache ${this.#file}. The limit is ${String(cacheCharactersMax)} characters.`
       throw new CountersignError('CACHE_FAILED', message)
     }
     const draft = `${this.#file}.${String(process.pid)}`

@@ -1,6 +1,6 @@
 /**
- * What a flag is for whom. A flag is any value; an object with `variants` is one that differs by whom it is asked
- * for: the first rule that fits says which variant it is, else `otherwise` does.
+ * Evaluates a flag. A flag is any value. An object with `variants` differs by user: the first matching rule chooses
+ * the variant, else `otherwise` does.
  *
  *     { "variants": { "on": true, "off": false }, "otherwise": "off",
  *       "rules": [{ "match": { "country": ["de", "at"] }, "percent": 10, "variant": "on" }] }
@@ -59,7 +59,7 @@ export function evaluateFlag(
     if (percent === 0) continue
     const { targetingKey } = context
     if (typeof targetingKey !== 'string' || targetingKey === '') {
-      const why = 'A share of all can only be taken by a targeting key.'
+      const why = 'This flag has a percentage rule, so the context needs a targetingKey.'
       return { kind: 'error', code: 'TARGETING_KEY_MISSING', why }
     }
     place ??= placeOf(`${key}\0${targetingKey}`, sharesOf(rules, fitting))
@@ -80,8 +80,8 @@ type Share = readonly [variant: string, percent: number]
 const wholeHash = 2 ** 32
 
 /**
- * One share for each variant, in the order in which the rules name them, so that a variant keeps its readers whoever
- * else matches: the largest that the fitting rules give it.
+ * One share for each variant, in the order in which the rules name them, so that a variant keeps its readers whichever
+ * other rules match: the largest that the fitting rules give it.
  */
 function sharesOf(rules: readonly Rule[], fitting: readonly Rule[]): Share[] {
   const variants = new Set(
@@ -94,7 +94,8 @@ function sharesOf(rules: readonly Rule[], fitting: readonly Rule[]): Share[] {
 }
 
 /**
- * The same for the same reader, in every process and for ever (docs/reading-configuration.md#library has the rule for other languages).
+ * The same for the same reader, in every process and for ever (the rule for other languages:
+ * docs/reading-configuration.md#feature-flags).
  * Shares grow from the two ends of a line of all readers, so that neither of two takes readers from the other while
  * there is room. The next two variants divide those who are left, along a line of their own.
  */
@@ -114,7 +115,7 @@ function placeOf(reader: string, shares: readonly Share[]): Place {
   return { variant: null, depth: 0 }
 }
 
-/** A sentence when it has not the form. */
+/** Returns an error message if the flag is malformed. */
 function readTargeted({
   variants,
   otherwise,
@@ -122,22 +123,24 @@ function readTargeted({
   ...others
 }: JsonObject): Targeted | string {
   const [unknown] = Object.keys(others)
-  if (unknown !== undefined) return `A flag with variants has no "${unknown}".`
-  if (!isObject(variants)) return '"variants" is an object: its values by their names.'
+  if (unknown !== undefined) return `Unknown field "${unknown}" in a flag with variants.`
+  if (!isObject(variants)) return '"variants" must be an object that maps names to values.'
   const isVariant = (name: Json | undefined): name is string =>
     typeof name === 'string' && Object.hasOwn(variants, name)
-  if (!isVariant(otherwise)) return '"otherwise" names one of the variants.'
-  if (!Array.isArray(rules)) return '"rules" is a list.'
+  if (!isVariant(otherwise)) return '"otherwise" must name one of the variants.'
+  if (!Array.isArray(rules)) return '"rules" must be a list.'
   const read: Rule[] = []
   for (const [n, rule] of (rules as readonly Json[]).entries()) {
-    if (!isObject(rule)) return `rules[${String(n)}] is an object.`
+    if (!isObject(rule)) return `rules[${String(n)}] must be an object.`
     const { variant, match = {}, percent, ...more } = rule
     const [strange] = Object.keys(more)
-    if (strange !== undefined) return `rules[${String(n)}] has no "${strange}".`
-    if (!isVariant(variant)) return `"variant" of rules[${String(n)}] names one of the variants.`
-    if (!isObject(match)) return `"match" of rules[${String(n)}] is an object: values by attribute.`
+    if (strange !== undefined) return `Unknown field "${strange}" in rules[${String(n)}].`
+    if (!isVariant(variant))
+      return `"variant" of rules[${String(n)}] must name one of the variants.`
+    if (!isObject(match))
+      return `"match" of rules[${String(n)}] must be an object that maps attributes to values.`
     if (percent !== undefined && !isPercent(percent)) {
-      return `"percent" of rules[${String(n)}] is a number from 0 to 100.`
+      return `"percent" of rules[${String(n)}] must be a number from 0 to 100.`
     }
     const taken = Object.entries(match).map(
       ([attribute, value]) => [attribute, Array.isArray(value) ? value : [value]] as const,

@@ -12,7 +12,7 @@ import type { Config } from '../config/index.js'
 import { evaluateFlag } from './evaluate-flag.js'
 
 /**
- * Flags are what stands below a prefix of the configuration; a flag's key is the rest of its path. The
+ * Flags are the values under a prefix of the configuration; a flag's key is the rest of its path. The
  * configuration stays that of the service: closing the provider does not close it.
  *
  *     const config = await openConfig({ cluster: '/etc/countersign', prefix: '/prod/checkout/' })
@@ -50,7 +50,7 @@ export class CountersignProvider implements Provider {
     ]
     if (!config.status.isFresh) {
       // The SDK says first that the provider is ready, in a turn behind this one.
-      const message = 'These are the flags that were kept: nobody serves newer ones.'
+      const message = 'No node or edge answers. Using the cached flags.'
       setImmediate(() => {
         if (!config.status.isFresh) events.emit(ServerProviderEvents.Stale, { message })
       })
@@ -115,7 +115,7 @@ export class CountersignProvider implements Provider {
     if (!isOfType(value)) {
       return failed(
         ErrorCode.TYPE_MISMATCH,
-        `Flag ${key} is of another type: ${JSON.stringify(value)}.`,
+        `Flag ${key} has the wrong type: ${JSON.stringify(value)}.`,
       )
     }
     return Promise.resolve({ value: value as T, reason, ...(variant !== null && { variant }) })

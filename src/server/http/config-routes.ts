@@ -1,6 +1,6 @@
 /**
  * The configuration over HTTP, for services without a library of ours: a value, a list, a request that waits
- * for a change, and a stream of changes (docs/reading-configuration.md#edge-replicas). Nodes and edges serve the same.
+ * for a change, and a stream of changes (docs/reading-configuration.md#http). Nodes and edges serve the same.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { configFor, type Callers } from '../access/index.js'
@@ -133,8 +133,8 @@ export function addConfigRoutes(
   }
 
   /**
-   * An EventSource that gets anything but a stream never comes back. So what passes is said in one, and
-   * only what its reader has to mend has the status of the error.
+   * An EventSource does not reconnect after an answer that is not a stream. So temporary errors are sent as an event,
+   * and only errors that the reader has to fix get their HTTP status.
    */
   function stream(request: Request, reply: FastifyReply): void {
     try {
@@ -144,8 +144,8 @@ export function addConfigRoutes(
     } catch (thrown) {
       const error = CountersignError.from(thrown)
       if (!errorTable[error.code].retryable) throw error
-      const { error: told } = answerError(reply, error)
-      const data = JSON.stringify({ error: told })
+      const { error: shown } = answerError(reply, error)
+      const data = JSON.stringify({ error: shown })
       void reply
         .code(200)
         .headers(streamHeaders)
@@ -234,7 +234,7 @@ export function addConfigRoutes(
 
 const streamHeaders = { 'content-type': 'text/event-stream; charset=utf-8' } as const
 
-/** What stands at no path has the revision 0: a reader may wait for it to come. */
+/** A path without a value has revision 0, so a reader can wait for its first value. */
 const absentTag = '"0"'
 
 /**
@@ -249,7 +249,7 @@ function wantedIn({ url, query }: Request): Omit<Wanted, 'source'> {
   }
   const { consumer } = query
   if (consumer !== undefined && !isId(consumer)) {
-    throw invalid('consumer', 'is not an id: a to z, 0 to 9 and "-"')
+    throw invalid('consumer', 'is not a valid id: use a to z, 0 to 9 and "-"')
   }
   const reader = readerIn(query)
   return { prefix, ...(consumer !== undefined && { consumer }), ...(reader && { reader }) }
@@ -259,7 +259,7 @@ function wantedIn({ url, query }: Request): Omit<Wanted, 'source'> {
 function readerIn({ consumer, unit = consumer, label = [] }: Query): Reader | undefined {
   if (unit === undefined) {
     if (label.length === 0) return undefined
-    throw invalid('label', 'belongs to a unit: add `unit`, the name of the process or host')
+    throw invalid('label', 'needs a unit: add `unit`, the name of the process or host')
   }
   const labels = label.map((text) => {
     const end = text.indexOf('=')
@@ -274,7 +274,7 @@ function waitIn({ wait }: Query): number {
   if (ms !== null && ms <= longestWaitMs) return ms
   throw invalid(
     'wait',
-    `is not a time such as 30s, or longer than ${String(longestWaitMs / 1000)}s`,
+    `must be a duration such as 30s, and at most ${String(longestWaitMs / 1000)}s`,
   )
 }
 
@@ -283,7 +283,7 @@ function startOf({ headers, query: { since } }: Request): Place | null {
   const last = headers['last-event-id']
   if (typeof last === 'string' && last !== '') {
     const place = placeIn(last)
-    if (place === null) throw invalid('Last-Event-ID', 'is no id of these events')
+    if (place === null) throw invalid('Last-Event-ID', 'is not an event id of this stream')
     return place
   }
   return since === undefined ? null : { revision: since, taken: Infinity }
@@ -293,7 +293,7 @@ function wantsEvents({ headers }: FastifyRequest): boolean {
   return (headers.accept ?? '').includes('text/event-stream')
 }
 
-/** The weak comparison of RFC 9110, section 13.1.2. "*" is whatever stands there. */
+/** The weak comparison of RFC 9110, section 13.1.2. "*" matches any value. */
 function isKnown(request: FastifyRequest, tag: string): boolean {
   return isAnyKnown(request) ? tag !== absentTag : isTagKnown(request, tag)
 }

@@ -57,7 +57,7 @@ export class ConfigStreams {
   /** Throws BUSY. */
   refuseWhenFull(): void {
     if (this.size < this.#limits.readersMax) return
-    const message = `${String(this.#limits.readersMax)} readers follow the configuration here already.`
+    const message = `Too many readers: the limit is ${String(this.#limits.readersMax)} open streams and waiting requests. Try again later.`
     throw new CountersignError('BUSY', message)
   }
 
@@ -78,7 +78,7 @@ export class ConfigStreams {
     })
   }
 
-  /** False when nothing below the prefix has changed in that time. Throws what the watch throws. */
+  /** False when nothing under the prefix has changed in that time. Throws what the watch throws. */
   async changed(
     wanted: Wanted,
     afterRevision: number,
@@ -131,7 +131,7 @@ export class ConfigStreams {
       else this.#take(reader, batch)
     }
     reader.watch = wanted.source.watch(request, take, () => {
-      // It comes back by itself, and is told then as whom it reads.
+      // The client reconnects, and its identity is checked again.
       reader.response.end()
     })
   }
@@ -140,7 +140,7 @@ export class ConfigStreams {
     try {
       this.#follow(reader)
     } catch {
-      // It comes back by itself, and is told then why it cannot go on.
+      // The client reconnects, and gets the error then.
       reader.response.destroy()
     }
   }
@@ -172,7 +172,7 @@ export class ConfigStreams {
     try {
       this.#refuse()
     } catch {
-      // They come back by themselves, and are told then where to ask.
+      // The clients reconnect, and learn then where to ask.
       this.#endAll()
       return
     }
@@ -219,7 +219,7 @@ function idOf({ revision, taken }: Place): string {
   return taken === Infinity ? String(revision) : `${String(revision)}.${String(taken)}`
 }
 
-/** Null for what is no id of these events. */
+/** Null if it is not an event id. */
 export function placeIn(id: string): Place | null {
   const [, revision, taken] = /^(\d{1,15})(?:\.(\d{1,6}))?$/.exec(id) ?? []
   if (revision === undefined) return null
@@ -228,7 +228,7 @@ export function placeIn(id: string): Place | null {
 
 type Content = WrittenPath['content']
 
-/** `{path, revision, value}`; in the place of `value` stands `sealed` or `deleted` where it is that. */
+/** `{path, revision, value}`; or `sealed` or `deleted` instead of `value`. */
 export function shownEntry({
   path,
   modRevision: revision,

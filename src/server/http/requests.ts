@@ -19,13 +19,14 @@ export function admit(
 ): void {
   if (callers === 'open') return
   const { ip, headers } = request
-  // A proxy on this machine speaks for others; a page of a stranger, for a name that it has made ours.
+  // The address is not enough: a local proxy forwards for others, and a foreign page can use DNS rebinding.
   const isForSomebody = ['forwarded', 'x-forwarded-for', 'via'].some((name) => name in headers)
   const isHere = isLoopback(ip) && isLoopback(hostIn(headers.host ?? '')) && !isForSomebody
   if (callers === 'loopback' && isHere) return
-  const who = callers === 'off' ? 'nobody' : 'programs of the same machine only'
-  const what = setting === 'http.config' ? 'Configuration is handed to' : 'Messages are taken from'
-  throw new CountersignError('CALLER_REFUSED', `${what} ${who} here.`, {
+  const state =
+    callers === 'off' ? 'turned off' : 'allowed only from the same machine, without a proxy'
+  const what = setting === 'http.config' ? 'Reading configuration' : 'Sending signed messages'
+  throw new CountersignError('CALLER_REFUSED', `${what} over HTTP is ${state}.`, {
     details: { setting, callers },
   })
 }

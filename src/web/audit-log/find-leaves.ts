@@ -1,6 +1,6 @@
 /**
- * Leaves of the certified tree, the newest first, each held against its root. Whoever looks for some of them gets
- * those out of whole bundles that were verified, so that none is hidden among the others.
+ * Leaves of the certified tree, newest first, each verified against its root. The search runs in the browser, over
+ * whole verified bundles: a node that searched for us could leave out what it wants to hide.
  */
 import {
   concatenated,
@@ -31,7 +31,7 @@ export interface Wanted {
   readonly filter: LeafFilter
 }
 
-/** Empty: whichever, but for what nodes write by themselves again and again. */
+/** An empty field matches everything, except that an empty `type` leaves out checkpoints and ticks. */
 export interface LeafFilter {
   /** An id, or the beginning of it. */
   readonly change: string
@@ -44,9 +44,9 @@ const housekeeping: readonly LeafType[] = ['checkpoint', 'tick']
 
 export interface FoundLeaf {
   readonly index: number
-  /** `altered`: what it says is not what its hash in the log stands for. `unproven`: nothing leads to the root. */
+  /** `altered`: its content does not match its hash in the log. `unproven`: the hashes do not lead to the root. */
   readonly proof: 'included' | 'altered' | 'unproven'
-  /** Null for what is no leaf of a cluster. */
+  /** Null if the leaf cannot be decoded. */
   readonly fields: LeafFields | null
   /** The command that somebody signed, where the leaf carries it. */
   readonly command: Json | null
@@ -54,13 +54,13 @@ export interface FoundLeaf {
 
 export interface FoundLeaves {
   readonly leaves: readonly FoundLeaf[]
-  /** Go on below this index; null at the beginning of the log, or of the change that was asked for. */
+  /** Continue below this index; null at the beginning of the log, or of the change that was asked for. */
   readonly next: number | null
   /** Leaves below it were removed, by a decision of the cluster; 0: none. */
   readonly keptFrom: number
 }
 
-/** Of one question: some thousand leaves, a few megabytes. */
+/** Per request: a few thousand leaves, a few megabytes. */
 const bundlesMax = 16
 
 export async function findLeaves(log: ServedLog, wanted: Wanted): Promise<FoundLeaves> {
@@ -81,7 +81,7 @@ export async function findLeaves(log: ServedLog, wanted: Wanted): Promise<FoundL
     const { entries, proofOf } = bundle
     for (let at = before - first - 1; at >= 0; at--) {
       const leaf = leafOf(entries[at] as Uint8Array, first + at, proofOf(at))
-      // What cannot be proven is shown whoever it seems to be about.
+      // A leaf that fails verification is shown whatever the filter says.
       if (leaf.proof === 'included' && !isWanted(leaf, filter)) continue
       leaves.push(leaf)
       if (isFirstOf(leaf, filter)) return { leaves, next: null, keptFrom: 0 }
@@ -99,7 +99,7 @@ interface ProvenBundle {
   readonly proofOf: (at: number) => FoundLeaf['proof']
 }
 
-/** The way from the first leaf to the root takes in the hashes of all others of its bundle. */
+/** One proof verifies a whole bundle: the path from its first leaf to the root includes the hashes of all others. */
 async function provenBundle(
   log: ServedLog,
   { size, root }: Pick<Wanted, 'size' | 'root'>,

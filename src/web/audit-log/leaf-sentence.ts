@@ -1,5 +1,6 @@
 /** What a leaf of the audit log says, in a sentence. Pure; whatever a later build writes is named by its type. */
 import type { LeafFields, LeafType } from '../../audit/index.js'
+import { plainWords } from '../../client/review/index.js'
 import type { Json } from '../../signing/index.js'
 
 type Body = Readonly<Record<string, Json | undefined>>
@@ -13,48 +14,51 @@ export function leafSentence({ type, actor, body, subj }: LeafFields): string {
 const words: Readonly<Record<string, string>> = {
   approve: 'approves it',
   reject: 'rejects it',
-  revoke: 'takes the approval back',
+  revoke: 'revokes the approval',
   withdraw: 'withdraws it',
   activate: 'activates it',
-  rollback: 'asks for its way back',
+  rollback: 'asks to roll it back',
   pause: 'asks to pause it',
-  resume: 'asks to let it go on',
+  resume: 'asks to resume it',
 }
 
 const sentences: Readonly<Record<LeafType, (body: Body, actor: string, subj: string) => string>> = {
   log_start: () => 'the log begins',
   epoch_start: ({ epoch, reason }) =>
     `the cluster was restored, and epoch ${text(epoch)} begins: ${text(reason)}`,
-  stood: () => 'a part of what stood when the log began',
+  stood: () => 'part of the state at the start of the log',
   proposed: ({ title, revision }, actor) =>
     revision === 1
       ? `${actor} proposes “${text(title)}”`
       : `${actor} proposes revision ${text(revision)} of “${text(title)}”`,
-  superseded: ({ revision }) => `revision ${text(revision)} gives way to a newer one`,
+  superseded: ({ revision }) => `revision ${text(revision)} is replaced by a newer one`,
   decided: ({ decision, person }) =>
     `${text(person)} ${words[text(decision)] ?? `says “${text(decision)}”`}`,
   risk: ({ tier, person }) => `${text(person)} reports ${text(tier)} risk`,
   state: ({ to, message }) =>
     `it becomes ${text(to).toLowerCase().replaceAll('_', ' ')}${because(message)}`,
-  activated: ({ written, counted }) => `it takes effect: ${pathsIn(written)}${approvedBy(counted)}`,
+  activated: ({ written, counted }) =>
+    `it takes effect: ${pathsIn(written)}${byPeople('approved', counted)}`,
   staged: ({ stage, stages }) => `stage ${String(Number(stage) + 1)} of ${text(stages)} begins`,
   paused: ({ by }) =>
-    names(by) === '' ? 'it is paused: an emergency wrote over it' : `it is paused by ${names(by)}`,
-  resumed: ({ by }) => `it goes on, by the word of ${names(by)}`,
-  rolled_back: ({ counted }) => `it is taken back${approvedBy(counted)}`,
+    names(by) === ''
+      ? 'it is paused: an emergency change overwrote it'
+      : `it is paused by ${names(by)}`,
+  resumed: ({ by }) => `it is resumed by ${names(by)}`,
+  rolled_back: ({ counted }) => `it is rolled back${byPeople('requested', counted)}`,
   detected: ({ person, trigger, action }) =>
-    `${text(person)} blames it for ${text(trigger)}, to ${action === 'freeze' ? 'freeze its paths' : 'take it back'}`,
-  frozen: ({ counted }) => `its paths are frozen${approvedBy(counted)}`,
-  node_judged: ({ node }, actor) => `${actor} says how ${text(node)} fares`,
-  isolated: (_body, _actor, subj) => `${nodeOf(subj)} is isolated: it serves nobody`,
-  released: (_body, _actor, subj) => `${nodeOf(subj)} serves again`,
+    `${text(person)} blames it for ${text(trigger)} and asks to ${action === 'freeze' ? 'freeze its paths' : 'roll it back'}`,
+  frozen: ({ counted }) => `its paths are frozen${byPeople('requested', counted)}`,
+  node_judged: ({ node }, actor) => `${actor} reports on the health of ${text(node)}`,
+  isolated: (_body, _actor, subj) => `${nodeOf(subj)} is isolated and serves no clients`,
+  released: (_body, _actor, subj) => `${nodeOf(subj)} serves clients again`,
   replaced: (_body, _actor, subj) => `${nodeOf(subj)} is replaced`,
-  ratified: ({ by }) => `the emergency is ratified by ${names(by)}`,
-  unratified: ({ message }) => `nobody has ratified the emergency in time${because(message)}`,
-  acknowledged: ({ person }) => `${text(person)} has seen the log, and the key counts`,
-  tick: () => 'a majority of nodes attests the time',
+  ratified: ({ by }) => `the emergency change is ratified by ${names(by)}`,
+  unratified: ({ message }) => `the emergency change was not ratified in time${because(message)}`,
+  acknowledged: ({ person }) => `${text(person)} acknowledges the log with a new key`,
+  tick: () => 'a majority of nodes confirms the time',
   refused: ({ person, code, message }) =>
-    `${text(person)} is refused, ${text(code)}${because(message)}`,
+    `a request of ${text(person)} is refused${because(message)} (${text(code)})`,
   checkpoint: ({ size }) => `enough nodes have cosigned the first ${text(size)} leaves`,
 }
 
@@ -63,10 +67,10 @@ function text(value: Json | undefined): string {
 }
 
 function because(message: Json | undefined): string {
-  return typeof message === 'string' ? `: ${message}` : ''
+  return typeof message === 'string' ? `: ${plainWords(message)}` : ''
 }
 
-/** Of people, or of things that name one. */
+/** From a list of names, or of records with a `person`. */
 function names(by: Json | undefined): string {
   if (!Array.isArray(by)) return typeof by === 'string' ? by : ''
   const people = (by as readonly Json[]).map((one) =>
@@ -75,9 +79,9 @@ function names(by: Json | undefined): string {
   return [...new Set(people)].join(', ')
 }
 
-function approvedBy(counted: Json | undefined): string {
+function byPeople(verb: 'approved' | 'requested', counted: Json | undefined): string {
   const people = names(counted)
-  return people === '' ? '' : `, by the word of ${people}`
+  return people === '' ? '' : `, ${verb} by ${people}`
 }
 
 const pathsMax = 3

@@ -16,7 +16,7 @@ import {
 import { parseNote, toHex } from '../../signing/index.js'
 import type { ServedLog, SignedCheckpoint } from './served-log.js'
 
-/** A checkpoint as the browser remembers it: the note says everything, and convicts those who signed it. */
+/** A checkpoint as the browser remembers it: the signed note is evidence against its signers. */
 export interface SeenCheckpoint {
   readonly note: string
   /** By the clock of this browser. */
@@ -28,7 +28,7 @@ export interface Look {
   readonly size: number
   readonly root: string
   readonly note: string
-  /** Null: nobody has said whom to trust. */
+  /** Null without a trust policy. */
   readonly signed: {
     readonly verdict: Verdict
     readonly findings: readonly Finding[]
@@ -67,7 +67,7 @@ interface CheckedCheckpoint extends Pick<SignedCheckpoint, 'checkpoint'> {
   readonly report: CheckpointReport | null
 }
 
-/** Null for what those who are trusted now have never signed. */
+/** Null if the current trust policy does not accept it. */
 function remembered(
   { note: text }: SeenCheckpoint,
   policy: TrustPolicy | null,
@@ -96,7 +96,7 @@ async function growthSince(
     log.distrustCaches()
     growth = await check()
   }
-  // A node that was away shows old signatures. One that was set back signs anew what is smaller.
+  // A node that is only behind shows old signatures. A smaller tree with newer signatures means a truncated log.
   return growth === 'smaller' && signedLater(before.report, now.report) ? 'set-back' : growth
 }
 

@@ -1,6 +1,6 @@
 /**
- * The audit log as this node serves it below `/tlog/`, C2SP tlog-tiles: bytes of a checked form, and nothing is
- * believed that they say.
+ * The audit log as this node serves it under `/tlog/` (C2SP tlog-tiles). Only the format is checked here; callers
+ * verify the content.
  */
 import {
   decodeBundle,
@@ -25,7 +25,7 @@ export interface SignedCheckpoint {
   readonly checkpoint: ParsedCheckpoint
 }
 
-/** In place of a hash, for work that is only asked which ones it needs. */
+/** Placeholder for the dry run that finds out which hashes are needed. */
 const noHash = new Uint8Array(hashBytes)
 
 /** 8 KiB each. */
@@ -36,15 +36,15 @@ export class ServedLog {
   #cache: RequestCache = 'default'
 
   /**
-   * From now on everything is fetched anew. Whoever finds something that does not fit asks again before saying so: a
-   * cache may hold what the log was before, and that would hide another history behind a damaged tile.
+   * Bypasses all caches from now on. Call it and check again before you report a mismatch: a cache may hold tiles of
+   * the earlier log, and a rewritten history would then look like a damaged tile.
    */
   distrustCaches(): void {
     this.#cache = 'reload'
     this.#tiles.clear()
   }
 
-  /** Past all caches. Throws LOG_UNAVAILABLE, CHECKPOINT_MALFORMED, or what the node says. */
+  /** Never cached. Throws LOG_UNAVAILABLE, CHECKPOINT_MALFORMED, or what the node says. */
   async checkpoint(): Promise<SignedCheckpoint> {
     const bytes = await get('checkpoint', 'no-store')
     const note = parseNote(bytes)
@@ -57,7 +57,7 @@ export class ServedLog {
 
   /**
    * What `work` makes out of hashes of the tree of `size` leaves. It is run twice: first to see which hashes it
-   * reads, whatever they are, then with them. `own` stands in the place of what the node has there.
+   * reads, whatever they are, then with them. `own` replaces the node's version of that tile.
    */
   async withHashes<Result>(
     size: bigint,
@@ -99,7 +99,10 @@ export class ServedLog {
     if (bundle.kind === 'ok') return bundle.value
     const whole = decodeBundle(bytes, tileWidthMax)
     if (whole.kind === 'ok') return whole.value.slice(0, tile.width)
-    throw new CountersignError('LOG_UNAVAILABLE', `A bundle of this node is none: ${bundle.why}.`)
+    throw new CountersignError(
+      'LOG_UNAVAILABLE',
+      `This node sent an invalid part of the audit log: ${bundle.why}.`,
+    )
   }
 }
 
@@ -120,13 +123,13 @@ async function widest(
 
 async function get(path: string, cache: RequestCache): Promise<Uint8Array> {
   const response = await fetch(`/tlog/${path}`, { cache }).catch((cause: unknown) => {
-    const message = 'This node does not answer. Another node may.'
+    const message = 'This node does not answer. Try another node.'
     throw new CountersignError('LOG_UNAVAILABLE', message, { cause })
   })
   if (response.ok) return new Uint8Array(await response.arrayBuffer())
   const { error } = (await response.json().catch(() => ({}))) as Partial<Refused>
   const code = error !== undefined && isErrorCode(error.code) ? error.code : 'LOG_UNAVAILABLE'
-  const message = error?.message ?? `The node answers HTTP ${String(response.status)}.`
+  const message = error?.message ?? `The node answered with HTTP ${String(response.status)}.`
   throw new CountersignError(code, message, { details: error?.details ?? {} })
 }
 
@@ -139,7 +142,10 @@ interface Refused {
 }
 
 function malformed(why: string): CountersignError {
-  return new CountersignError('CHECKPOINT_MALFORMED', `What this node shows is none: ${why}.`)
+  return new CountersignError(
+    'CHECKPOINT_MALFORMED',
+    `This node sent an invalid checkpoint: ${why}.`,
+  )
 }
 
 const nameOf = ({ level, index, width }: Tile): string =>

@@ -1,6 +1,7 @@
 /**
- * The log of this node, looked at again and again while the page is open, whichever view is shown: so a history that
- * was told anew is noticed by whoever has seen the one before.
+ * Checks the log of this node regularly while the page is open, in every view. A browser that has seen the log
+ * before notices a rewritten history. It has to accept what it sees first, and its code comes from the node, so this
+ * does not replace `countersign audit monitor` on another machine.
  */
 import type { Answer } from '../http.js'
 import { createState } from '../state.js'
@@ -50,7 +51,8 @@ function writeKept(kept: Kept): void {
   }
 }
 
-/** What is to be kept after a look. An alarm stays until somebody has dealt with it. */
+/** What to store after a check. An alarm stays until the user dismisses it. A log with another name is never stored
+ * without asking: an attacker could rename the log to make browsers forget. */
 function keptAfter(kept: Kept, look: Look, atMs: number): Kept {
   const { growth, note, size, origin, sizeBefore, signed } = look
   const isAlarm = growth === 'other-root' || growth === 'other-history' || growth === 'set-back'
@@ -94,7 +96,7 @@ export function watchLog(): void {
 /** Draws again after every look. */
 export const useLog = (): WatchedLog => log.use((watched) => watched)
 
-/** One at a time, and at most two a second: whoever asks meanwhile has another one follow. */
+/** One at a time, and at most two a second: a call during a check queues one more. */
 export function lookAgain(): Promise<void> {
   if (looking !== null) {
     isWantedAgain = true
@@ -126,13 +128,13 @@ async function lookOnce(): Promise<void> {
   log.set({ ...kept, look: answer, seenBeforeMs: isFirst ? null : (before.seen?.atMs ?? null) })
 }
 
-/** Null: whoever was trusted is not any more. */
+/** Null removes the trust policy. */
 export function pin(pinned: Pinned | null): Promise<void> {
   return change({ ...readKept(), pinned })
 }
 
-/** What was seen is forgotten, and with it the alarm: the next look is the first one. */
-export function startAnew(): Promise<void> {
+/** Forgets the last checkpoint and the alarm: the next check counts as the first. */
+export function forgetLog(): Promise<void> {
   return change({ ...readKept(), seen: null, alarm: null })
 }
 

@@ -1,4 +1,4 @@
-/** Checks the log away from the page, which stays quick meanwhile: the arithmetic takes a moment. */
+/** Verifies the log in a worker, so that the cryptography does not block the page. */
 import { decodeGenesis, originOf } from '../../approval/index.js'
 import { jsonBytes } from '../../base/text.js'
 import { parseTrustPolicy, type TrustPolicy } from '../../audit/index.js'
@@ -38,14 +38,14 @@ addEventListener('message', ({ data }: MessageEvent<Question>) => {
   )
 })
 
-/** What was pinned was checked then; later builds may read it otherwise. */
+/** The text was valid when it was pinned, but a later build may refuse it. */
 function policyIn(text: string): TrustPolicy {
   const read = readTrust(text)
   if (read.kind === 'ok') return read.value
-  throw new CountersignError('INPUT_INVALID', `What you trust cannot be read: ${read.why}.`)
+  throw new CountersignError('INPUT_INVALID', `Your trust policy cannot be read: ${read.why}.`)
 }
 
-/** Whom the person at this browser trusts to sign the log: the nodes of a genesis, or a policy file. */
+/** The signers that the user trusts: the nodes of a genesis, or a policy file. */
 function readTrust(text: string): Parsed<TrustPolicy> {
   const bytes = jsonBytes(new TextEncoder().encode(text))
   if (!text.trimStart().startsWith('{')) return parseTrustPolicy(bytes)

@@ -1,4 +1,4 @@
-/** Asks the worker, which holds the same code that `countersign audit verify` checks by. */
+/** Asks the worker, which runs the same code as `countersign audit verify`. */
 import type { PageReport } from '../../audit/receipt/in-browser.js'
 import type { Question, Verdict } from './check-worker.js'
 

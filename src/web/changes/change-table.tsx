@@ -1,4 +1,4 @@
-/** Changes in rows that line up: what, who has signed, how risky. Each row shows what is known by now. */
+/** Changes in rows that line up: what, who has signed, how risky. Rows update in place, so nothing jumps under the pointer. */
 import { escapeLine } from '../../client/review/index.js'
 import { useSigner } from '../keys/signer.js'
 import { Badge, Id, StateBadge, type Tone } from '../parts/badge.js'
@@ -15,7 +15,7 @@ export function ChangeTable({
 }: {
   readonly label: string
   readonly changes: readonly ChangeRow[]
-  /** Said when there are none. */
+  /** Shown when there are none. */
   readonly nothing: string
 }) {
   useLive(({ heard }) => heard?.version)
@@ -32,7 +32,7 @@ export function ChangeTable({
   )
 }
 
-const onItsWay: ReadonlySet<string> = new Set(['running', 'held', 'paused'])
+const rollingOut: ReadonlySet<string> = new Set(['running', 'held', 'paused'])
 
 const columns = [
   {
@@ -52,8 +52,8 @@ const columns = [
     of: ({ state, rollout }: ChangeRow) => (
       <>
         <StateBadge state={state} />
-        {rollout !== null && onItsWay.has(rollout.state) && (
-          <span class="quiet" title="This share of the units has it.">
+        {rollout !== null && rollingOut.has(rollout.state) && (
+          <span class="quiet" title="Share of the units that have this change.">
             {' '}
             {rollout.share} %
           </span>
@@ -62,13 +62,13 @@ const columns = [
     ),
   },
   {
-    title: 'Signatures',
+    title: 'Approvals',
     of: ({ approvedBy, rejectedBy, missing }: ChangeRow) => (
       <Signatures signed={approvedBy} refused={rejectedBy} missing={missing} />
     ),
   },
   { title: 'Risk', of: ({ risk }: ChangeRow) => <Risk tier={risk?.tier ?? null} /> },
-  { title: 'By', of: ({ author }: ChangeRow) => escapeLine(author) },
+  { title: 'Author', of: ({ author }: ChangeRow) => escapeLine(author) },
   { title: 'Opened', of: ({ openedAtMs }: ChangeRow) => <Time ms={openedAtMs} /> },
   { title: 'Id', of: ({ changeId }: ChangeRow) => <Id of={changeId} /> },
 ]
@@ -104,7 +104,7 @@ function Signatures({
   missing,
 }: {
   readonly signed: readonly string[]
-  /** Those who said no. */
+  /** People who rejected it. */
   readonly refused?: readonly string[]
   readonly missing: readonly Missing[]
 }) {
@@ -112,7 +112,7 @@ function Signatures({
   if (signed.length + refused.length + missing.length === 0) return <span class="quiet">none</span>
   const isOwn = ({ candidates }: Missing): boolean =>
     person !== undefined && candidates.includes(person) && ![...signed, ...refused].includes(person)
-  // One person fills one seat.
+  // One person gives one approval.
   const own = missing.findIndex(isOwn)
   return (
     <ul class="signatures">
@@ -123,16 +123,19 @@ function Signatures({
       ))}
       {refused.map((name) => (
         <li key={name} class="refused">
-          no: {escapeLine(name)}
+          rejected: {escapeLine(name)}
         </li>
       ))}
       {missing.map(({ group, candidates }, at) => {
-        const who = candidates.length === 0 ? 'nobody can now' : candidates.join(', ')
+        const who =
+          candidates.length === 0
+            ? 'Nobody can approve now'
+            : `Can approve: ${candidates.join(', ')}`
         return (
           <li
             key={`${group} ${String(at)}`}
             class={at === own ? 'missing own' : 'missing'}
-            title={`One of ${group}: ${who}`}
+            title={`Needs an approval from ${group}. ${who}.`}
           >
             {at === own ? 'you' : escapeLine(group)}
           </li>

@@ -1,4 +1,4 @@
-/** Judges receipts away from the page, which stays quick meanwhile: the arithmetic takes a moment. */
+/** Verifies receipts in a worker, so that the cryptography does not block the page. */
 import { checkForPage, clusterIn, type PageReport } from '../../audit/receipt/in-browser.js'
 
 export interface Question {
@@ -21,10 +21,11 @@ addEventListener('message', ({ data }: MessageEvent<Question>) => {
 function reportOn({ receipt, trusted }: Question): PageReport {
   try {
     const clusterId = typeof trusted === 'string' ? trusted : clusterIn(trusted)?.clusterId
-    if (clusterId === undefined) return undecided('genesis', 'this file is no genesis of a cluster')
+    if (clusterId === undefined)
+      return undecided('genesis', 'this file is not the genesis.json of a cluster')
     return checkForPage(receipt, clusterId)
   } catch (thrown) {
-    return undecided('judge', String(thrown))
+    return undecided('verifier', String(thrown))
   }
 }
 

@@ -19,9 +19,9 @@ import type { OpenedChange } from './open-answer.js'
 import { namesOf, signShown, wordsFor, type Word } from './sign-shown.js'
 
 export interface DecideProps {
-  /** What the person has before him. */
+  /** What the user is looking at. */
   readonly shown: OpenedChange
-  /** As the node has told it last. */
+  /** The latest state from the node. */
   readonly latest: OpenedChange
   /** Shows this state of the change from now on. */
   readonly look: (latest: OpenedChange) => void
@@ -100,25 +100,26 @@ interface Question {
 function resultText({ state, activatedAt, index }: Submitted): string {
   if (activatedAt !== undefined)
     return `Signed. It took effect at log index ${String(activatedAt)}.`
-  const stands = state === undefined ? '' : ` The change is ${state.toLowerCase()}.`
-  return `Signed, log index ${String(index)}.${stands}`
+  const outcome =
+    state === undefined ? '' : ` The change is ${state.toLowerCase().replaceAll('_', ' ')}.`
+  return `Signed, log index ${String(index)}.${outcome}`
 }
 
-/** All paths stand on the page behind it. */
+/** The page behind the dialog lists all paths. */
 const pathsMax = 5
 
-/** A node may show anything; only a moment is written as one. */
+/** A node may send anything: only a valid time is formatted as one. */
 const momentIn = (value: unknown): number | null =>
   typeof value === 'number' && Math.abs(value) <= 8.64e15 ? value : null
 
 interface ConfirmProps {
   readonly word: Word
-  /** As it was when the question opened: it does not become another while it is open. */
+  /** As it was when the question opened: it does not change while the dialog is open. */
   readonly shown: OpenedChange
-  /** As the node has told it last. */
+  /** The latest state from the node. */
   readonly latest: OpenedChange
   readonly signer: Signer
-  /** Written before the change became another. */
+  /** Typed before the change was revised. */
   readonly comment: string
   /** Null: nothing was signed. */
   readonly close: (result: Submitted | null) => void
@@ -135,7 +136,7 @@ function Confirm({ word, shown, latest, signer, comment, close, look }: ConfirmP
   const [read, setRead] = useState(latest)
   useEffect(() => dialog.current?.showModal(), [])
   const now = read.change.updatedIndex > latest.change.updatedIndex ? read : latest
-  // The own signature moves the change too.
+  // The user's own signature updates the change too.
   const moves = isSending ? [] : movedSince(shown, now, word, momentText)
   const written = (): string => textarea.current?.value.trim() ?? ''
   const logTimeMs = useLive(({ heard }) => heard?.status.logTimeMs ?? 0)
@@ -152,7 +153,7 @@ function Confirm({ word, shown, latest, signer, comment, close, look }: ConfirmP
   const more = shown.diff.length - pathsMax
   const clock = body.ops.find(({ path }) => path === clockPath)
   const backTo = clock !== undefined && 'value' in clock ? momentIn(clock.value) : null
-  // They stand in the order of their gravity.
+  // Findings are sorted by severity.
   const isApproval = word === 'approve' || word === 'ratify'
   const worst = isApproval ? shown.report?.findings[0] : undefined
   return (
@@ -181,8 +182,8 @@ function Confirm({ word, shown, latest, signer, comment, close, look }: ConfirmP
         </ul>
         {backTo !== null && (
           <p class="notice">
-            The cluster's time goes back to {momentText(backTo)}. What waits for a time counts from
-            then on.
+            This sets the cluster's log time back to {momentText(backTo)}. Deadlines and waiting
+            times count from then.
           </p>
         )}
         <p class="signed-code">
@@ -190,16 +191,16 @@ function Confirm({ word, shown, latest, signer, comment, close, look }: ConfirmP
         </p>
         {worst !== undefined && worst.severity !== 'low' && (
           <p class="notice">
-            Highest risk: {worst.severity}, {escapeLine(worst.message)}
+            Highest risk ({worst.severity}): {escapeLine(worst.message)}
           </p>
         )}
         {logTimeMs > Date.now() + clocksDifferMs && (
           <p class="notice">
-            The cluster has {momentText(logTimeMs)}, which is ahead of this machine's clock. One of
-            them is wrong.
+            The cluster's log time is {momentText(logTimeMs)}, which is ahead of your clock. One of
+            the two is wrong.
           </p>
         )}
-        <p class="quiet">Signed as {signer.person}</p>
+        <p class="quiet">You sign as {signer.person}.</p>
         <label>
           {word === 'reject' ? 'Reason' : 'Comment (optional)'}
           <textarea
@@ -236,7 +237,7 @@ function Confirm({ word, shown, latest, signer, comment, close, look }: ConfirmP
   )
 }
 
-/** What has happened to a change while somebody had it before him, and the way to see it. */
+/** What happened to a change while the user was reading it, with a button to see the new state. */
 export function Moved({
   moves,
   revision,
@@ -255,7 +256,7 @@ export function Moved({
         <p key={what}>{text}</p>
       ))}
       <button type="button" onClick={look}>
-        {isOther ? `Look at revision ${String(revision)}` : 'Look at it again'}
+        {isOther ? `Review revision ${String(revision)}` : 'Review it again'}
       </button>
     </div>
   )

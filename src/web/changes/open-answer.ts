@@ -61,7 +61,7 @@ function opened(
     reports: json.reports.map(withBytes),
   }
   if (change.changeId !== changeId) {
-    throw new CountersignError('CONTENT_MISMATCH', 'The node answers with another change.')
+    throw new CountersignError('CONTENT_MISMATCH', 'The node sent a different change.')
   }
   const opened = openRevision(change, { clusterId })
   const entries = new Map(before.map((entry) => [entry.path, entry as EntryView]))

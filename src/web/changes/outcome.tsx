@@ -2,12 +2,7 @@
 import { useEffect, useState } from 'preact/hooks'
 import type { PageReport } from '../../audit/receipt/in-browser.js'
 import { openComment } from '../../client/in-browser.js'
-import {
-  escapeLine,
-  escapeLines,
-  missingApprovals,
-  whyNotCounted,
-} from '../../client/review/index.js'
+import { escapeLine, escapeLines, plainWords, whyNotCounted } from '../../client/review/index.js'
 import type { ActionView, ChangeView, DecisionView } from '../../state-machine/index.js'
 import { Badge, Findings, type Tone } from '../parts/badge.js'
 import { Time } from '../parts/time.js'
@@ -29,12 +24,12 @@ export function Outcome({ change }: { readonly change: ChangeView }) {
       {rollout !== undefined && rollout.asked.length > 0 && (
         <p>
           {rollout.asked.map(escapeLine).join(', ')} asked to{' '}
-          {rollout.state === 'paused' ? 'resume' : 'pause'} it; it takes more than that.
+          {rollout.state === 'paused' ? 'resume' : 'pause'} it. More people have to ask.
         </p>
       )}
       {closed?.reason !== undefined && (
         <p>
-          {escapeLine(missingApprovals(closed.reason.message))} <code>{closed.reason.code}</code>
+          {escapeLine(plainWords(closed.reason.message))} <code>{closed.reason.code}</code>
         </p>
       )}
       {activation !== undefined && <Proof change={change} />}
@@ -43,9 +38,9 @@ export function Outcome({ change }: { readonly change: ChangeView }) {
 }
 
 function rolloutText({ state, stage, stages, share }: NonNullable<ChangeView['rollout']>): string {
-  if (state === 'everywhere') return 'Everybody has it.'
-  const some = share === 0 ? 'units with its labels' : `${String(share)} % of the units`
-  return `Stage ${String(stage + 1)} of ${String(stages)}: has reached ${some}, ${state}.`
+  if (state === 'everywhere') return 'All units have it.'
+  const some = share === 0 ? 'units with matching labels' : `${String(share)} % of the units`
+  return `Stage ${String(stage + 1)} of ${String(stages)} (${state}): ${some} have it.`
 }
 
 const againAfterMs = 3000
@@ -59,13 +54,13 @@ interface ReceiptCheck {
 
 const titles: Readonly<Record<ReceiptCheck['verdict'], readonly [text: string, tone: Tone]>> = {
   valid: ['verified', 'good'],
-  invalid: ['its receipt is not valid', 'bad'],
-  malformed: ['its receipt is not valid', 'bad'],
+  invalid: ['failed verification', 'bad'],
+  malformed: ['failed verification', 'bad'],
   undecided: ['not verified', 'wait'],
 }
 
 /**
- * Whether a change that is shown as active really took effect. The word of the node does not count: the page gets
+ * Whether a change that is shown as active really took effect. The node is not trusted: the page gets
  * the receipt, checks it, and compares it with what it shows.
  */
 function Proof({ change }: { readonly change: ChangeView }) {
@@ -89,12 +84,12 @@ function Proof({ change }: { readonly change: ChangeView }) {
       clearTimeout(timer)
     }
   }, [change.changeId, clusterId, attempt])
-  if (checked === null) return <p data-proof="waiting">Checking its receipt …</p>
+  if (checked === null) return <p data-proof="waiting">Verifying the receipt …</p>
   const [text, tone] = titles[checked.verdict]
   return (
     <details data-proof={checked.verdict}>
       <summary>
-        <Badge tone={tone}>{text}</Badge> by this page
+        <Badge tone={tone}>{text}</Badge> in this browser
       </summary>
       <Findings findings={checked.findings} />
     </details>
@@ -110,7 +105,7 @@ async function prove(change: ChangeView, clusterId: string): Promise<ReceiptChec
   const report = await checkReceipt(got.receipt, clusterId)
   const other = report.change === null ? null : differenceFrom(change, report.change)
   if (other === null) return report
-  const found = `the receipt proves another ${other} than this page shows`
+  const found = `the ${other} in the receipt differs from what this page shows`
   return { verdict: 'invalid', findings: [{ step: 'page', verdict: 'invalid', found }] }
 }
 
@@ -124,20 +119,20 @@ async function receiptOf(
       readonly error: { readonly code: string; readonly message: string; retryable: boolean }
     }
     const isLater = error.retryable || error.code === 'UNKNOWN_TILE'
-    return { why: `${error.code}: ${error.message}`, isLater }
+    return { why: `${error.message} (${error.code})`, isLater }
   } catch {
     return { why: 'the node does not answer', isLater: true }
   }
 }
 
-/** The name of the first thing that is not as it was proven; null when all is. */
+/** The name of the first thing that differs from the receipt; null if nothing does. */
 function differenceFrom(
   shown: ChangeView,
   proven: NonNullable<PageReport['change']>,
 ): string | null {
   const people = (names: readonly string[]) => [...new Set(names)].sort().join(' ')
   const pairs: readonly (readonly [string, unknown, unknown])[] = [
-    ['change', shown.changeId, proven.changeId],
+    ['change id', shown.changeId, proven.changeId],
     ['title', shown.title, proven.title],
     ['author', shown.author, proven.author],
     ['revision', shown.revision, proven.revision],
@@ -152,8 +147,8 @@ function differenceFrom(
   return pairs.find(([, one, two]) => one !== two)?.[0] ?? null
 }
 
-/** How the change can be taken back without new approvals: that is signed together with it. */
-export function WayBack({ change }: { readonly change: ChangeView }) {
+/** How the change can be rolled back without new approvals: that is signed together with it. */
+export function Rollback({ change }: { readonly change: ChangeView }) {
   const { wayBack } = change
   if (wayBack === undefined || wayBack.state === 'none' || wayBack.state === 'closed') return null
   const { state, until, people, stays, asked } = wayBack
@@ -161,16 +156,17 @@ export function WayBack({ change }: { readonly change: ChangeView }) {
     <section>
       <h2>Rollback</h2>
       <p>
-        {state === 'planned' ? 'Comes with the change' : 'Open now'}
+        {people.length === 0 ? 'Nobody' : people.map(escapeLine).join(', ')} can roll it back
+        {state === 'planned' && ' once it is active'}
         {until !== undefined && (
           <>
             , until <Time ms={until} />
           </>
         )}
-        : {people.length === 0 ? 'nobody' : people.map(escapeLine).join(', ')} can roll it back.
+        .
       </p>
-      {asked.length > 0 && <p>Asked so far: {asked.map(escapeLine).join(', ')}.</p>}
-      {stays.length > 0 && <p>Leaves {stays.map(escapeLine).join(', ')} as it is.</p>}
+      {asked.length > 0 && <p>Requested so far by {asked.map(escapeLine).join(', ')}.</p>}
+      {stays.length > 0 && <p>A rollback does not change {stays.map(escapeLine).join(', ')}.</p>}
     </section>
   )
 }
@@ -193,7 +189,7 @@ export function Said({ change }: { readonly change: ChangeView }) {
   if (said.length === 0) return null
   return (
     <section>
-      <h2>What people said</h2>
+      <h2>Decisions and comments</h2>
       <ol class="said">
         {said.map((one) => (
           <li key={`${String(one.index)} ${one.person}`}>

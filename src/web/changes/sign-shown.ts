@@ -1,6 +1,6 @@
 /**
  * The one way in which a person signs something about a change here: exactly what was shown, or nothing. A page
- * may have slept, or its node may have told it nothing for a while, so the change is read again before.
+ * may have slept, or may have lost its connection for a while, so the change is read again first.
  */
 import { CountersignError } from '../../base/errors.js'
 import {
@@ -28,7 +28,7 @@ interface Signing {
   readonly signer: Signer
   /** Empty: none. */
   readonly comment: string
-  /** The cluster's time, as the node told it last. */
+  /** The latest log time from the node. */
   readonly logTimeMs: number
 }
 
@@ -117,7 +117,7 @@ function composed(
   }
 }
 
-/** What a person can sign about a change as it stands. */
+/** What a person can sign about a change. */
 export type Word = DecisionInput['decision'] | ActionInput['action'] | StageInput['action']
 
 export function wordsFor(change: ChangeView, person: string): readonly Word[] {
@@ -149,7 +149,7 @@ export function wordsFor(change: ChangeView, person: string): readonly Word[] {
   }
 }
 
-/** Whoever may take a change back may also stop it on its way. */
+/** People who can roll a change back can also pause its rollout. */
 function stageWordsFor({ rollout }: ChangeView): readonly StageInput['action'][] {
   switch (rollout?.state) {
     case 'running':
@@ -165,11 +165,11 @@ function stageWordsFor({ rollout }: ChangeView): readonly StageInput['action'][]
 export const namesOf: Readonly<Record<Word, string>> = {
   approve: 'Approve',
   reject: 'Reject',
-  revoke: 'Take my approval back',
+  revoke: 'Revoke approval',
   ratify: 'Ratify',
   withdraw: 'Withdraw',
   activate: 'Activate',
-  rollback: 'Take it back',
+  rollback: 'Roll back',
   pause: 'Pause',
   resume: 'Resume',
 }

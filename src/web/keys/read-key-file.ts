@@ -25,11 +25,11 @@ export async function readKeyFile(pem: string, passphrase: string): Promise<Read
     const der =
       (await unsealed(container.sealed, passphrase)) ??
       (await unsealed(container.sealed, `\ufeff${passphrase}`))
-    return der === null ? refused('The passphrase does not open it.') : keyIn(der)
+    return der === null ? refused('Wrong passphrase.') : keyIn(der)
   }
-  if (container.kind !== 'not sealed') return refused('The sealed key is damaged.')
+  if (container.kind !== 'not sealed') return refused('The encrypted key file is damaged.')
   const [, body] = /-----BEGIN PRIVATE KEY-----([^-]*)-----END/.exec(pem) ?? []
-  if (body === undefined) return refused('This file holds no private key of countersign.')
+  if (body === undefined) return refused('This file does not contain a Countersign private key.')
   return keyIn(Uint8Array.from(atob(body.replace(/\s/g, '')), (char) => char.charCodeAt(0)))
 }
 
@@ -57,7 +57,7 @@ async function unsealed(sealed: SealedKey, passphrase: string): Promise<BufferSo
 
 async function keyIn(der: BufferSource): Promise<ReadKey> {
   try {
-    // Only from a key that may be taken out does the browser tell the public half.
+    // The browser derives the public key only from an extractable key.
     const open = await crypto.subtle.importKey('pkcs8', der, 'Ed25519', true, ['sign'])
     const { x = '' } = await crypto.subtle.exportKey('jwk', open)
     const base64 = x.replaceAll('-', '+').replaceAll('_', '/')
@@ -65,7 +65,7 @@ async function keyIn(der: BufferSource): Promise<ReadKey> {
     const privateKey = await crypto.subtle.importKey('pkcs8', der, 'Ed25519', false, ['sign'])
     return { kind: 'key', key: { ...publicHalf(raw), privateKey } }
   } catch {
-    return refused('It is no Ed25519 key, or this browser cannot sign with one.')
+    return refused('This is not an Ed25519 key, or this browser does not support Ed25519.')
   }
 }
 

@@ -60,7 +60,7 @@ function settled(request: IDBRequest): Promise<unknown> {
       resolve(request.result)
     }
     request.onerror = () => {
-      reject(request.error ?? new Error('The browser keeps no keys.'))
+      reject(request.error ?? new Error('This browser cannot store keys.'))
     }
   })
 }

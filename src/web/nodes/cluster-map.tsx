@@ -115,27 +115,27 @@ function Node({ at, leads, ...member }: Member & { readonly at: Place; readonly 
       <text x={at.x} y={y}>
         {name}
         <tspan x={at.x} dy="13" class="standing">
-          {leads ? 'leads' : standingOf(member)}
+          {leads ? 'leader' : progressOf(member)}
         </tspan>
       </text>
     </a>
   )
 }
 
-function standingOf({ isConnected, lag, catchesUp }: Member): string {
+function progressOf({ isConnected, lag, catchesUp }: Member): string {
   if (!isConnected) return 'no connection'
   if (catchesUp !== null) return catchesUp
   if (lag === null) return ''
-  return lag === 0 ? 'has all' : `${String(lag)} behind`
+  return lag === 0 ? 'up to date' : `${String(lag)} behind`
 }
 
 function mapText(leader: string | undefined, links: readonly NodeLink[]): string {
   const silent = links.filter(({ silentMs }) => silentMs !== null)
-  const quiet = silent.map(({ ends }) => ` No word between ${ends.join(' and ')}.`).join('')
-  return `Map of the cluster. ${leader === undefined ? 'Nobody leads.' : `${leader} leads.`}${quiet}`
+  const quiet = silent.map(({ ends }) => ` No contact between ${ends.join(' and ')}.`).join('')
+  return `Map of the cluster. ${leader === undefined ? 'There is no leader.' : `${leader} is the leader.`}${quiet}`
 }
 
-/** Entries that the track shows at least: one or two behind is no more than a breath. */
+/** Entries that the track shows at least: a lag of one or two is normal. */
 const trackMin = 50
 
 /** The nodes side by side along the log: a full track has everything that the leader has. */
@@ -153,7 +153,7 @@ export function NodeTable({ members }: { readonly members: readonly Member[] }) 
           of: ({ id, isSelf }) => (
             <>
               <a href={linkTo(['nodes', id])}>{id}</a>
-              {isSelf && <span class="quiet"> here</span>}
+              {isSelf && <span class="quiet"> (this node)</span>}
             </>
           ),
         },
@@ -186,15 +186,15 @@ function Health({ isConnected, trouble, silentMs }: Member) {
   }
   return (
     <Badge tone="good">
-      well{silentMs !== null && <span class="quiet"> heard {duration(silentMs)} ago</span>}
+      healthy{silentMs !== null && <span class="quiet"> seen {duration(silentMs)} ago</span>}
     </Badge>
   )
 }
 
 function Track({ lag, holds, span, catchesUp }: Member & { readonly span: number }) {
-  if (lag === null) return <span class="quiet">does not say</span>
+  if (lag === null) return <span class="quiet">unknown</span>
   const share = Math.max(0, 1 - lag / span)
-  const text = lag === 0 ? `has all, up to ${String(holds)}` : `${String(lag)} behind`
+  const text = lag === 0 ? `up to date (index ${String(holds)})` : `${String(lag)} behind`
   return (
     <span class="track">
       <svg viewBox="0 0 100 6" preserveAspectRatio="none" aria-hidden="true">

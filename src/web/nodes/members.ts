@@ -1,4 +1,4 @@
-/** One row a node: by its own word where it answers, else by what this node sees of it. */
+/** One row per node: from its own report if it answers, else from what this node sees of it. */
 import type { OtherNode, StatusView } from '../store.js'
 
 export interface Member {
@@ -59,7 +59,7 @@ function peerFacts(
     lag: replication?.lag ?? (word === undefined ? null : head - word.last),
     certified: word?.certified ?? null,
     silentMs: replication?.silentMs ?? null,
-    trouble: isConnected ? symptomsOf(health, id) : (peer?.lastError ?? 'No connection to it.'),
+    trouble: isConnected ? symptomsOf(health, id) : (peer?.lastError ?? 'No connection.'),
     catchesUp: replication === null ? null : catchUpText(replication),
   }
 }
@@ -68,9 +68,9 @@ function catchUpText({
   state,
   catchUp,
 }: NonNullable<StatusView['peers'][number]['replication']>): string | null {
-  if (state === 'snapshot') return 'gets a snapshot'
+  if (state === 'snapshot') return 'receiving a snapshot'
   if (catchUp === null || catchUp.caughtUp) return null
-  return `catches up, round ${String(catchUp.rounds)}`
+  return `catching up, round ${String(catchUp.rounds)}`
 }
 
 function symptomsOf(health: StatusView['health'], id: string): string | null {
@@ -95,19 +95,19 @@ function roleOf(
   return member.role === 'learner' && acts !== 'unknown' ? 'learner' : acts
 }
 
-/** How the links between the nodes fare. Either end may know more: the graver word counts. */
+/** The health of the link between two nodes. If the two ends disagree, the worse figure counts. */
 export interface NodeLink {
   readonly ends: readonly [string, string]
-  /** There and back; null where nobody has measured it lately. */
+  /** Null without a recent measurement. */
   readonly roundTripMs: number | null
   /** For how long an end has heard nothing; null while both hear each other. */
   readonly silentMs: number | null
 }
 
-/** Nodes speak to each other every second: two words that are missing may be a breath. */
+/** Nodes exchange a message every second. Two missing ones are no cause for alarm. */
 const silentAfterMs = 3000
 
-/** One for each pair of which somebody tells, in the order of their ids. */
+/** One for each pair with a measurement, in the order of their ids. */
 export function linksOf(measured: StatusView['measuredLinks']): readonly NodeLink[] {
   const links = new Map<string, NodeLink>()
   for (const { from, to, roundTripMs, silentMs } of measured) {

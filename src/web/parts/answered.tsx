@@ -1,11 +1,12 @@
 import type { ComponentChildren } from 'preact'
+import { plainWords } from '../../client/review/index.js'
 import type { Answer, Failure } from '../http.js'
 
-/** What went wrong, in the words of the node, with the code that the documentation explains. */
+/** What went wrong, followed by the code that docs/errors.md explains. */
 export function FailureNote({ failure }: { readonly failure: Failure }) {
   return (
     <p class="failure" role="alert">
-      <code>{failure.code}</code> {failure.message}
+      {plainWords(failure.message)} <code>{failure.code}</code>
     </p>
   )
 }
@@ -22,7 +23,7 @@ export function Answered<T>({
     case 'waiting':
       return (
         <p class="empty" aria-busy="true">
-          Asking the node …
+          Loading …
         </p>
       )
     case 'failed':

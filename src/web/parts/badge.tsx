@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import type { PageReport } from '../../audit/receipt/in-browser.js'
 
-/** `good` needs nobody, `wait` somebody, `bad` somebody now. */
+/** `good`: nothing to do. `wait`: needs attention. `bad`: needs attention now. */
 export type Tone = 'good' | 'wait' | 'bad' | 'plain'
 
 /** A word for a state: never by colour alone. */
@@ -35,8 +35,8 @@ export function StateBadge({ state }: { readonly state: string }) {
 }
 
 const words: Readonly<Record<string, readonly [word: string, tone: Tone]>> = {
-  valid: ['good', 'good'],
-  invalid: ['wrong', 'bad'],
+  valid: ['ok', 'good'],
+  invalid: ['failed', 'bad'],
   undecided: ['missing', 'wait'],
 }
 

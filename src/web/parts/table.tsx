@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact'
 export interface Column<Row> {
   readonly title: string
   readonly of: (row: Row) => ComponentChildren
-  /** Numbers stand at the end of their column. */
+  /** Numbers are right-aligned. */
   readonly isNumber?: boolean
 }
 
@@ -48,7 +48,7 @@ export function Table<Row>({
   )
 }
 
-/** Names and what they stand for, in rows that line up. */
+/** Names and values, in rows that line up. */
 export function Facts({
   label,
   rows,

@@ -11,7 +11,7 @@ type Content =
   | Pick<Extract<WrittenPath['content'], { readonly value: unknown }>, 'kind' | 'value'>
   | { readonly kind: 'sealed' | 'deleted' }
 
-/** What stands at a path, in one line. */
+/** The value at a path, in one line. */
 export function contentText(content: Content): string {
   return 'value' in content ? escapeLine(canonicalText(content.value)) : `(${content.kind})`
 }

@@ -10,7 +10,7 @@ const day = new Intl.DateTimeFormat([], { day: 'numeric', month: 'short' })
 
 /** A moment, short: today by the clock, else by the day. The whole of it is in the title. */
 export function Time({ ms }: { readonly ms: number }) {
-  if (ms === 0) return <span class="quiet">no time yet</span>
+  if (ms === 0) return <span class="quiet">not set yet</span>
   const moment = new Date(ms)
   const isToday = moment.toDateString() === new Date().toDateString()
   return (

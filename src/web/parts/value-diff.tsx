@@ -15,7 +15,7 @@ export function ValueDiff({
   after,
 }: {
   readonly path: string
-  /** Where `before` stands now. */
+  /** The revision of `before`. */
   readonly modRevision?: number
   readonly before?: Written
   readonly after?: Written
@@ -36,7 +36,7 @@ export function ValueDiff({
       <pre tabIndex={0} aria-label={`Difference at ${place}`}>
         {difference.rows.map((row, at) =>
           'leftOut' in row ? (
-            <span key={at} class="left-out">{`${String(row.leftOut)} equal lines\n`}</span>
+            <span key={at} class="left-out">{`${String(row.leftOut)} unchanged lines\n`}</span>
           ) : (
             <Line key={at} {...row} />
           ),
@@ -51,9 +51,9 @@ function Remark({ form, rows, isExact }: ContentDifference) {
   return (
     <>
       {form === 'json' && (
-        <span class="quiet">{isSame ? 'JSON text, only its format changes' : 'JSON text'}</span>
+        <span class="quiet">{isSame ? 'JSON text, only the formatting changes' : 'JSON text'}</span>
       )}
-      {!isExact && <span class="quiet">too different to find lines that were only moved</span>}
+      {!isExact && <span class="quiet">too many differences to detect moved lines</span>}
     </>
   )
 }

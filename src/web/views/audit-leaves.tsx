@@ -36,7 +36,7 @@ export function Leaves({ look, place }: { readonly look: Look; readonly place: P
           <p class="quiet" role="status">
             {summaryOf(found)}
           </p>
-          <ol class="leaves" aria-label="Leaves, the newest first">
+          <ol class="leaves" aria-label="Leaves, newest first">
             {found.leaves.map((leaf) => (
               <Leaf
                 key={leaf.index}
@@ -58,7 +58,7 @@ export function Leaves({ look, place }: { readonly look: Look; readonly place: P
 
 const noChanges: readonly ChangeRow[] = []
 
-/** As it was proposed, where that stands on the same page. */
+/** As it was proposed, if the proposal is on the same page. */
 function titleIn({ leaves }: FoundLeaves, changeId: string): string | undefined {
   const proposal = leaves.find(
     ({ fields }) => fields?.type === 'proposed' && changeIn(fields) === changeId,
@@ -88,12 +88,14 @@ function useLeaves({ size, root }: Look, { filter, before, leaf }: Place): Answe
 function summaryOf({ leaves, keptFrom }: FoundLeaves): string {
   const wrong = leaves.filter(({ proof }) => proof !== 'included').length
   const removed =
-    keptFrom === 0 ? '' : ` The cluster has removed what leaves below ${String(keptFrom)} say.`
+    keptFrom === 0
+      ? ''
+      : ` The cluster has removed the content of leaves before ${String(keptFrom)}.`
   if (wrong > 0) {
-    return `${String(wrong)} of these ${String(leaves.length)} leaves are not what was signed.${removed}`
+    return `${String(wrong)} of these ${String(leaves.length)} leaves failed verification.${removed}`
   }
-  if (leaves.length === 0) return `No leaf found here.${removed}`
-  return `This browser has found each of these ${String(leaves.length)} leaves in the signed tree.${removed}`
+  if (leaves.length === 0) return `No leaves found.${removed}`
+  return `This browser has verified that these ${String(leaves.length)} leaves are in the signed log.${removed}`
 }
 
 function Leaf({
@@ -120,7 +122,7 @@ function Leaf({
           <span class="number">{index}</span>
           <span class="when">{fields !== null && <Time ms={fields.ts} />}</span>
           <span class="what">
-            {fields === null ? 'no leaf of a cluster' : leafSentence(fields)}
+            {fields === null ? 'unreadable leaf' : leafSentence(fields)}
             {proof !== 'included' && <Badge tone="bad">{proofWords[proof]}</Badge>}
           </span>
           <span class="about">
@@ -139,17 +141,17 @@ function Particulars({ leaf, change }: { readonly leaf: FoundLeaf; readonly chan
     <div class="raw">
       {change !== '' && (
         <p>
-          <a href={linkTo(['changes', change])}>The change</a>,{' '}
-          <a href={linkTo(['audit'], { change })}>all leaves about it</a>
+          <a href={linkTo(['changes', change])}>Open the change</a>,{' '}
+          <a href={linkTo(['audit'], { change })}>show all its leaves</a>
         </p>
       )}
       <Raw title="Leaf" value={fields} />
-      {command !== null && <Raw title="What was signed" value={command} />}
+      {command !== null && <Raw title="Signed message" value={command} />}
     </div>
   )
 }
 
-const proofWords = { altered: 'altered', unproven: 'not in the signed tree' } as const
+const proofWords = { altered: 'altered', unproven: 'not in the signed log' } as const
 
 function Raw({ title, value }: { readonly title: string; readonly value: unknown }) {
   return (
@@ -166,7 +168,7 @@ function Further({ found, place }: { readonly found: FoundLeaves; readonly place
   const isFiltered = filter.type !== 'all'
   const isNewest = place.before === null && place.leaf === null
   if (found.leaves.length === 0 && next === null && isNewest) {
-    return <Empty>Nothing in this log is like that.</Empty>
+    return <Empty>Nothing in the log matches this filter.</Empty>
   }
   return (
     <nav class="further" aria-label="Pages">
@@ -174,7 +176,7 @@ function Further({ found, place }: { readonly found: FoundLeaves; readonly place
       {next !== null && (
         <a href={linkTo(['audit'], { ...filter, before: next })}>
           {isFiltered && found.leaves.length < pageLength
-            ? `Search on below leaf ${String(next)}`
+            ? `Continue the search before leaf ${String(next)}`
             : 'Older'}
         </a>
       )}

@@ -1,4 +1,4 @@
-/** The audit log of the cluster, which this browser verifies by itself while it shows it. */
+/** The audit log of the cluster, which this browser verifies while it shows it. */
 import { useEffect, useState } from 'preact/hooks'
 import { leafTypes } from '../../audit/index.js'
 import { askWorker } from '../audit-log/ask-worker.js'
@@ -6,7 +6,7 @@ import type { Look } from '../audit-log/look.js'
 import {
   lookAgain,
   pin,
-  startAnew,
+  forgetLog,
   useLog,
   type Pinned,
   type WatchedLog,
@@ -33,7 +33,8 @@ export function Audit({ query }: { readonly query: Query }) {
         {(look) => (
           <>
             <p>
-              <strong>{look.size.toLocaleString()}</strong> leaves of <code>{look.origin}</code>
+              <strong>{look.size.toLocaleString()}</strong> leaves (one per event) in{' '}
+              <code>{look.origin}</code>
             </p>
             <Checks log={log} look={look} />
             <TrustForm pinned={pinned} />
@@ -43,7 +44,7 @@ export function Audit({ query }: { readonly query: Query }) {
         )}
       </Answered>
       <p>
-        Somebody gave you a receipt? <a href={linkTo(['verify'])}>Check it here.</a>
+        Do you have a receipt? <a href={linkTo(['verify'])}>Verify it here.</a>
       </p>
     </div>
   )
@@ -51,7 +52,7 @@ export function Audit({ query }: { readonly query: Query }) {
 
 function placeIn({ change = '', person = '', type = '', before, leaf }: Query): Place {
   const index = indexIn(leaf)
-  // Whoever asks for one leaf gets it, and those around it.
+  // A link to one leaf shows it with its neighbours, unfiltered.
   const filter = index === null ? { change, person, type } : { change: '', person: '', type: 'all' }
   return { filter, before: indexIn(before), leaf: index }
 }
@@ -60,7 +61,7 @@ function indexIn(text: string | undefined): number | null {
   return text !== undefined && /^\d{1,15}$/.test(text) ? Number(text) : null
 }
 
-/** Defaults, not values: each new checkpoint draws this anew, and must not take away what somebody types. */
+/** Defaults, not values: each new checkpoint draws this again, and must not take away what somebody types. */
 function Filter({ place, size }: { readonly place: Place; readonly size: number }) {
   const { filter, leaf } = place
   return (
@@ -83,9 +84,9 @@ function Filter({ place, size }: { readonly place: Place; readonly size: number 
       <label>
         Type{' '}
         <select name="type">
-          <option value="">what was done</option>
+          <option value="">all actions</option>
           <option value="all" selected={filter.type === 'all'}>
-            all, with checkpoints and time
+            actions, checkpoints and ticks
           </option>
           {leafTypes.map((type) => (
             <option key={type} selected={type === filter.type}>
@@ -110,7 +111,7 @@ function Filter({ place, size }: { readonly place: Place; readonly size: number 
   )
 }
 
-/** What this browser has found out about the log by itself: who signed it, and whether it only grew. */
+/** What this browser has found out about the log: who signed it, and whether it only grew. */
 function Checks({ log, look }: { readonly log: WatchedLog; readonly look: Look }) {
   return (
     <dl class="checks">
@@ -121,15 +122,15 @@ function Checks({ log, look }: { readonly log: WatchedLog; readonly look: Look }
 }
 
 const verdicts: Readonly<Record<'valid' | 'undecided' | 'invalid', readonly [Tone, string]>> = {
-  valid: ['good', 'signed by those you trust'],
-  undecided: ['bad', 'not signed by those you trust'],
-  invalid: ['bad', 'a signature is wrong'],
+  valid: ['good', 'signatures verified'],
+  undecided: ['bad', 'too few trusted signatures'],
+  invalid: ['bad', 'invalid signature'],
 }
 
 function Signed({ look, pinned }: { readonly look: Look; readonly pinned: string | null }) {
   const { signed } = look
   const [tone, words] =
-    signed === null ? (['wait', 'nobody vouches'] as const) : verdicts[signed.verdict]
+    signed === null ? (['wait', 'signatures not verified'] as const) : verdicts[signed.verdict]
   return (
     <>
       <dt>
@@ -137,15 +138,15 @@ function Signed({ look, pinned }: { readonly look: Look; readonly pinned: string
       </dt>
       <dd>
         {signed === null ? (
-          'The word of this node is all there is: say below whom you trust, and this browser checks their signatures.'
+          'Set a trust policy below, and this browser verifies who signed the log.'
         ) : (
           <>
             {signed.verdict === 'valid'
-              ? `By ${signed.by.join(', ')}: enough for ${pinned ?? ''}`
+              ? `Signed by ${signed.by.join(', ')}, which satisfies ${pinned ?? ''}`
               : signed.findings.map(({ found }) => found).join('; ')}
             {signed.atMs !== null && (
               <>
-                , the latest at <Time ms={signed.atMs} />
+                . Last signed at <Time ms={signed.atMs} />
               </>
             )}
             .
@@ -158,14 +159,14 @@ function Signed({ look, pinned }: { readonly look: Look; readonly pinned: string
 
 const growths: Readonly<Record<Look['growth'], readonly [Tone, string]>> = {
   first: ['plain', 'seen for the first time'],
-  same: ['good', 'only grew'],
-  grown: ['good', 'only grew'],
+  same: ['good', 'history unchanged'],
+  grown: ['good', 'history unchanged'],
   smaller: ['wait', 'shorter than before'],
-  unproven: ['bad', 'its hashes do not fit'],
-  'other-log': ['wait', 'another log'],
-  'other-root': ['bad', 'told anew'],
-  'other-history': ['bad', 'told anew'],
-  'set-back': ['bad', 'set back'],
+  unproven: ['bad', 'hashes do not match'],
+  'other-log': ['wait', 'different log'],
+  'other-root': ['bad', 'history rewritten'],
+  'other-history': ['bad', 'history rewritten'],
+  'set-back': ['bad', 'history truncated'],
 }
 
 function Grown({
@@ -193,21 +194,21 @@ function Grown({
         <Badge tone={tone}>{words}</Badge>
       </dt>
       <dd>
-        {growth === 'first' && 'From now on this browser notices when its past is told anew.'}
-        {(growth === 'same' || growth === 'grown') && <>It begins with the {before}.</>}
+        {growth === 'first' && 'From now on this browser warns you if the history is rewritten.'}
+        {(growth === 'same' || growth === 'grown') && <>The log still begins with the {before}.</>}
         {growth === 'smaller' && (
           <>
-            This node lacks some of the {before}. One that has just started catches up soon; if this
-            stays, ask another node.
+            This node lacks some of the {before}. A node that has just started catches up soon. If
+            it does not, open the page of another node.
           </>
         )}
         {growth === 'unproven' &&
-          'What this node hands over does not lead to the root that was signed. Ask another node, and have this one looked at.'}
+          'The hashes from this node do not match the signed checkpoint. Use another node, and report this to the operator.'}
         {growth === 'other-log' && (
           <>
-            At this address there was the log of another cluster before.{' '}
-            <button type="button" onClick={() => void startAnew()}>
-              This is meant to be a new one
+            This address served the log of a different cluster before.{' '}
+            <button type="button" onClick={() => void forgetLog()}>
+              Accept the new log
             </button>
           </>
         )}
@@ -228,10 +229,11 @@ function TrustForm({ pinned }: { readonly pinned: Pinned | null }) {
   }
   return (
     <details class="trust">
-      <summary>{pinned === null ? 'Say whom you trust' : `You trust ${pinned.name}`}</summary>
+      <summary>{pinned === null ? 'Set a trust policy' : `Trust policy: ${pinned.name}`}</summary>
       <p>
-        The <code>genesis.json</code> of the cluster, or what <code>countersign audit policy</code>{' '}
-        prints. Get it from somebody you know, not from this node. It stays in this browser.
+        Use the cluster's <code>genesis.json</code> or the output of{' '}
+        <code>countersign audit policy</code>. Get it from a person you trust, not from this node.
+        It stays in this browser.
       </p>
       <p>
         <label>
@@ -249,23 +251,23 @@ function TrustForm({ pinned }: { readonly pinned: Pinned | null }) {
         onSubmit={(event) => {
           event.preventDefault()
           const text = new FormData(event.currentTarget).get('text')
-          if (typeof text === 'string') void take('a pasted text', text)
+          if (typeof text === 'string') void take('the pasted text', text)
         }}
       >
-        <label for="trust-text">Or its text</label>
+        <label for="trust-text">Or paste the text</label>
         <textarea id="trust-text" name="text" rows={4} spellcheck={false} />
-        <button type="submit">Trust them</button>
+        <button type="submit">Use this text</button>
       </form>
       {refusal !== null && (
         <p class="failure" role="alert">
-          This cannot be used: {refusal}.
+          Not a valid genesis or trust policy: {refusal}.
         </p>
       )}
       {pinned !== null && (
         <p>
-          Pinned <Time ms={pinned.atMs} />.{' '}
+          Set at <Time ms={pinned.atMs} />.{' '}
           <button type="button" onClick={() => void pin(null)}>
-            Trust them no more
+            Remove the trust policy
           </button>
         </p>
       )}

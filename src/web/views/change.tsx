@@ -9,6 +9,7 @@ import {
   escapeLines,
   groupSeats,
   isSameContent,
+  plainWords,
   type TermDifference,
   type WriteDifference,
 } from '../../client/review/index.js'
@@ -19,7 +20,7 @@ import type { ChangeView } from '../../state-machine/index.js'
 import { Risk } from '../changes/change-table.js'
 import { Decide, Moved, type DecideProps } from '../changes/decide.js'
 import { changePath, openAnswer, type OpenedChange } from '../changes/open-answer.js'
-import { Outcome, Said, WayBack } from '../changes/outcome.js'
+import { Outcome, Said, Rollback } from '../changes/outcome.js'
 import { useAnswer } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 import { Answered, FailureNote } from '../parts/answered.js'
@@ -32,7 +33,7 @@ import { updatedIndexOf, useLive } from '../store.js'
 export function Change({ id }: { readonly id: string }) {
   const signer = useSigner()
   const clusterId = useLive(({ heard }) => heard?.status.cluster.id)
-  // Only what happens to this change asks for it again, and a silence in which that was not told.
+  // Only what happens to this change asks for it again, or a reconnect, which may have hidden that.
   const updated = useLive(() => updatedIndexOf(id))
   const snapshot = useLive(({ heard }) => heard?.snapshotVersion) ?? 0
   const path = clusterId === undefined ? null : changePath(id, signer?.person)
@@ -58,9 +59,12 @@ function Opening({
   if (opened.kind === 'opened') return <Reading latest={opened.value} />
   return (
     <>
-      <h1>This change is not what the node says it is</h1>
+      <h1>This change failed verification</h1>
       <FailureNote failure={opened.failure} />
-      <p>Do not sign it, also not elsewhere. Ask another node, and tell whoever runs this one.</p>
+      <p>
+        Do not sign it, here or anywhere else. Check it on another node, and tell the operator of
+        this node.
+      </p>
     </>
   )
 }
@@ -112,14 +116,14 @@ function Opened({ shown, latest, look }: DecideProps) {
       <div class="content">
         {moved.length > 0 && (
           <p class="notice">
-            Others have written {moved.map(escapeLine).join(', ')} since this was proposed. The
-            difference is against what stands there now.
+            Somebody changed {moved.map(escapeLine).join(', ')} after this was proposed. The
+            difference below is against the current values.
           </p>
         )}
         {missing.length > 0 && (
           <p class="failure">
-            {missing.length === 1 ? 'A value is' : `${String(missing.length)} values are`} not at
-            hand on this node. Nobody can approve what nobody can read.
+            {missing.length === 1 ? 'A value is' : `${String(missing.length)} values are`} missing
+            on this node. Do not approve a change that you cannot read in full.
           </p>
         )}
         <SinceRevision change={change} opened={opened} />
@@ -129,21 +133,21 @@ function Opened({ shown, latest, look }: DecideProps) {
         <Conditions body={body} />
         <Said change={change} />
       </div>
-      <aside aria-label="Signatures and risk">
+      <aside aria-label="Approvals and risk">
         <section class="code">
           <h2>Short code</h2>
           <p>
             <code title={contentDigest}>{shortCode(contentDigest)}</code>
           </p>
           <p class="quiet">
-            Computed here from the signed bytes. Whoever proposed this sees the same one.
+            Computed in this browser from the signed content. The author sees the same one.
           </p>
         </section>
-        <SeatList change={change} />
+        <Approvals change={change} />
         <Decide {...{ shown, latest, look }} />
         <Outcome change={change} />
         <RiskFindings change={change} report={report} />
-        <WayBack change={change} />
+        <Rollback change={change} />
       </aside>
     </article>
   )
@@ -162,14 +166,14 @@ function Conditions({ body }: { readonly body: OpenedChange['opened']['body'] })
         'share' in stage
           ? `${String(stage.share)} % of the units`
           : `units with ${stage.labels.map(({ name, value }) => `${name}=${value}`).join(' and ')}`
-      return `${at === 0 ? 'Goes out to' : 'Then to'} ${escapeLine(whom)} for ${stage.bake}.`
+      return `${at === 0 ? 'Rolls out to' : 'Then to'} ${escapeLine(whom)} for ${stage.bake}.`
     }),
     ...(dependsOn.length === 0
       ? []
       : [`Only after ${dependsOn.map((id) => id.slice(0, 8)).join(', ')}.`]),
     ...asserts.map(
       ({ path, modRevision }) =>
-        `Relies on ${escapeLine(path)} at revision ${String(modRevision)}.`,
+        `Only if ${escapeLine(path)} is still at revision ${String(modRevision)}.`,
     ),
   ]
   if (lines.length === 0) return null
@@ -208,10 +212,12 @@ function SinceRevision({ change, opened }: Pick<OpenedChange, 'change' | 'opened
           ? `Changed since revision ${String(before)}`
           : `Changed since revision ${String(before)}, which you ${word}`}
       </summary>
-      {isSameContent(difference) && <p>Nothing: it only builds on newer values.</p>}
+      {isSameContent(difference) && (
+        <p>The content is the same. It is only based on newer values.</p>
+      )}
       <Terms terms={terms} />
       <Writes writes={writes} />
-      {rollbackWrites.length > 0 && <p>Its rollback:</p>}
+      {rollbackWrites.length > 0 && <p>Changes to its rollback:</p>}
       <Writes writes={rollbackWrites} />
     </details>
   )
@@ -236,7 +242,7 @@ function Writes({ writes }: { readonly writes: readonly WriteDifference[] }) {
 }
 
 /** Which signatures the rules ask for, who has given them, and who can give the others. */
-function SeatList({ change }: { readonly change: ChangeView }) {
+function Approvals({ change }: { readonly change: ChangeView }) {
   const { explanation, state, activation } = change
   const isOpen = state === 'OPEN' || state === 'APPROVED'
   const groups = groupSeats(explanation.seats)
@@ -246,7 +252,7 @@ function SeatList({ change }: { readonly change: ChangeView }) {
     if (people.length === 0) return null
     return (
       <section class="seats">
-        <h2>Signed by</h2>
+        <h2>Approved by</h2>
         <ul class="signatures">
           {people.map((person) => (
             <li key={person} class="signed">
@@ -259,7 +265,7 @@ function SeatList({ change }: { readonly change: ChangeView }) {
   }
   return (
     <section class="seats">
-      <h2>Signatures</h2>
+      <h2>Approvals</h2>
       {groups.map(({ first, filledBy, empty, candidates }) => (
         <div key={`${first.policy}/${first.rule}/${String(first.line)}`}>
           <p>
@@ -281,22 +287,22 @@ function SeatList({ change }: { readonly change: ChangeView }) {
           {empty > 0 && (
             <p class="quiet">
               {candidates.length === 0
-                ? 'Nobody can sign the rest now.'
-                : `Can sign: ${candidates.map(escapeLine).join(', ')}`}
+                ? 'Nobody else can approve now.'
+                : `Can approve: ${candidates.map(escapeLine).join(', ')}`}
             </p>
           )}
         </div>
       ))}
       {floor.have < floor.need && groups.every(({ empty }) => empty === 0) && (
         <p>
-          {floor.have} of {floor.need} approvals that genesis asks for.
+          The minimum number of approvals is {floor.need}. This change has {floor.have}.
         </p>
       )}
       {explanation.blocked
         .filter(({ code }) => code !== 'NOT_APPROVED')
         .map(({ code, message }) => (
           <p key={code} class="notice">
-            {escapeLine(message)} <code>{code}</code>
+            {escapeLine(plainWords(message))} <code>{code}</code>
           </p>
         ))}
     </section>
@@ -317,7 +323,7 @@ function RiskFindings({
     return (
       <section>
         <h2>Risk</h2>
-        <p>No report yet. An approval that is signed now will not count once it comes.</p>
+        <p>No risk report yet. If you approve now, you have to approve again when it arrives.</p>
       </section>
     )
   }
@@ -326,7 +332,7 @@ function RiskFindings({
       <h2>
         Risk <Risk tier={report.tier} />
       </h2>
-      {report.findings.length === 0 && <p class="quiet">Nothing was found.</p>}
+      {report.findings.length === 0 && <p class="quiet">No findings.</p>}
       <ul>
         {report.findings.map(({ ruleId, severity, path, message, advice }, at) => (
           <li key={at} class={severity}>

@@ -1,4 +1,7 @@
-/** All changes, newest first, a page at a time: ten thousand cost no more than fifty. */
+/**
+ * All changes, newest first, a page at a time: ten thousand cost no more than fifty. Pages and not a virtual list, so
+ * that text search, screen readers and the back button work.
+ */
 import { ChangeTable } from '../changes/change-table.js'
 import { useAnswer } from '../http.js'
 import { Answered } from '../parts/answered.js'
@@ -11,7 +14,7 @@ const rowsOfPage = 50
 const groups = [
   { name: 'Open', states: ['OPEN', 'APPROVED'] },
   { name: 'Active', states: ['ACTIVE'] },
-  { name: 'Taken back', states: ['ROLLED_BACK'] },
+  { name: 'Rolled back', states: ['ROLLED_BACK'] },
   {
     name: 'Ended',
     states: ['REJECTED', 'WITHDRAWN', 'EXPIRED', 'STALE', 'SUPERSEDED', 'VOIDED'],
@@ -63,7 +66,7 @@ export function Changes({ query }: { readonly query: Query }) {
               label="Changes"
               changes={changes}
               nothing={
-                total === 0 ? 'Nothing has been proposed yet.' : 'No change fits what is asked for.'
+                total === 0 ? 'Nothing has been proposed yet.' : 'No change matches this filter.'
               }
             />
             <nav class="pages" aria-label="Pages">
@@ -108,11 +111,11 @@ function Filter({
       }}
     >
       <label>
-        Below
+        Under
         <input name="prefix" defaultValue={prefix} placeholder="/prod/" spellcheck={false} />
       </label>
       <label>
-        By
+        Author
         <input name="author" defaultValue={author} placeholder="anybody" spellcheck={false} />
       </label>
       <button type="submit">Filter</button>

@@ -15,7 +15,7 @@ interface Shown {
   readonly unit: string
   readonly course: Course
   readonly plotted: Plotted
-  /** Units without the change, where they are told apart. */
+  /** Units without the change, if the signal has units. */
   readonly others: Course | null
 }
 
@@ -32,7 +32,7 @@ export function Signals({
     <>
       {shown.length === 0 && (
         <Empty>
-          No samples: this node keeps them for an hour or so, and has none since its last start.
+          No samples. A node keeps them for about an hour and loses them when it restarts.
         </Empty>
       )}
       {shown.map((one) => (
@@ -40,7 +40,7 @@ export function Signals({
           <strong>{one.title}</strong> <Said shown={one} since={incident.activatedAt} />
         </Plot>
       ))}
-      <h3>Went live meanwhile</h3>
+      <h3>Changes activated around that time</h3>
       <ol class="went-live">
         {around.wentLive.map(({ changeId, title, at }, i) => (
           <li key={changeId} class={changeId === incident.changeId ? 'blamed' : undefined}>
@@ -61,7 +61,7 @@ function marksOf(incident: IncidentAnswer, { wentLive }: IncidentSignals): reado
     return { at, text: String(i + 1), isMain: changeId === incident.changeId }
   })
   const isBack = state === 'rolled-back' && endedAt !== undefined
-  return isBack ? [...live, { at: endedAt, text: 'back', isMain: false }] : live
+  return isBack ? [...live, { at: endedAt, text: 'rollback', isMain: false }] : live
 }
 
 function plotsOf(
@@ -82,11 +82,11 @@ function plotsOf(
       if (units === null) return course.times.length === 0 ? [] : [one]
       const { times, withChange, others } = units
       const sides = [
-        { times, values: others, name: 'the others', isMain: false },
+        { times, values: others, name: 'without the change', isMain: false },
         { times, values: withChange, name: 'with the change', isMain: true },
       ]
       const compared = {
-        ...{ title: `${title}, unit by unit`, unit },
+        ...{ title: `${title}, by unit`, unit },
         course: { times, values: withChange },
         plotted: { ...frame, lines: sides },
         others: { times, values: others },
@@ -119,7 +119,7 @@ function signedPlots(
       const [from, second, to] = [times[0], times[1], times.at(-1)]
       if (from === undefined || second === undefined || to === undefined) return []
       const course = { times, values: samples.map(({ value }) => value) }
-      const title = `${trigger} from ${id}, as ${node} signed it`
+      const title = `${trigger} from ${id}, signed by ${node}`
       const intervalMs = intervalOf(signals, trigger) ?? second - from
       const lines = [{ ...course, name: title, isMain: true }]
       return [

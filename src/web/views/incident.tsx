@@ -1,5 +1,6 @@
 /** One incident: what happened when, and how the signals went meanwhile. */
 import { useEffect, useState } from 'preact/hooks'
+import { plainWords } from '../../client/review/index.js'
 import { readEvidence } from '../../incidents/index.js'
 import type { IncidentAnswer, IncidentSignals } from '../../server/admin/index.js'
 import { describeTimeline, type IncidentSummary } from '../../state-machine/index.js'
@@ -29,7 +30,7 @@ function Page({ incident }: { readonly incident: IncidentAnswer }) {
       <p>
         <IncidentBadge state={state} />: {stateSentence(state)}{' '}
         <a href={linkTo(['changes', changeId])}>
-          The change <Id of={changeId} />
+          Open change <Id of={changeId} />
         </a>
       </p>
       <Facts incident={incident} began={began} />
@@ -41,7 +42,7 @@ function Page({ incident }: { readonly incident: IncidentAnswer }) {
           <Proof incident={incident} />
         </section>
         <section aria-labelledby="signals-around">
-          <h2 id="signals-around">Signals, as this node measured them</h2>
+          <h2 id="signals-around">Signals measured by this node</h2>
           <Answered answer={around}>
             {(found) => <Signals incident={incident} around={found} />}
           </Answered>
@@ -77,21 +78,21 @@ function Facts({ incident, began }: { readonly incident: IncidentAnswer; readonl
   return (
     <dl class="figures">
       <div>
-        <dt>Noticed by</dt>
+        <dt>Detected by</dt>
         <dd>{trigger ?? 'people'}</dd>
       </div>
       <div>
-        <dt>Began</dt>
+        <dt>Started</dt>
         <dd>
           <Time ms={began} />
         </dd>
       </div>
       <div>
-        <dt>Noticed after</dt>
+        <dt>Time to detect</dt>
         <dd>{tookText(timeToDetectMs)}</dd>
       </div>
       <div>
-        <dt>Taken back after</dt>
+        <dt>Time to roll back</dt>
         <dd>{tookText(timeToRestoreMs)}</dd>
       </div>
     </dl>
@@ -103,10 +104,10 @@ function Obstacle({ incident }: { readonly incident: IncidentAnswer }) {
   if (state === 'rolled-back' || (obstacle === '' && inTheWay.length === 0)) return null
   return (
     <p class="failure">
-      {obstacle}{' '}
+      {plainWords(obstacle)}{' '}
       {inTheWay.length > 0 && (
         <>
-          To be taken back first:{' '}
+          Roll these back first:{' '}
           {inTheWay.map((id) => (
             <Id key={id} of={id} to={linkTo(['changes', id])} />
           ))}
@@ -120,8 +121,8 @@ function Proof({ incident }: { readonly incident: IncidentAnswer }) {
   const { leaves, changeId } = incident
   if (leaves === undefined) return null
   const named = [
-    ['its activation', leaves.activated],
-    ['the way back', leaves.takenBack],
+    ['the activation', leaves.activated],
+    ['the rollback', leaves.takenBack],
   ] as const
   return (
     <p class="quiet">
@@ -133,7 +134,7 @@ function Proof({ incident }: { readonly incident: IncidentAnswer }) {
           </span>
         ),
       )}
-      <a href={linkTo(['audit'], { change: changeId })}>all about the change</a>.
+      <a href={linkTo(['audit'], { change: changeId })}>all leaves of the change</a>.
     </p>
   )
 }
@@ -188,7 +189,8 @@ function afterText(ms: number, isLater: boolean): string {
 /** What the detector beside each node saw, and why it named this change. */
 function Detections({ incident }: { readonly incident: IncidentAnswer }) {
   const { detections } = incident
-  if (detections.length === 0) return <Empty>People noticed it; no detector did.</Empty>
+  if (detections.length === 0)
+    return <Empty>No detector reported this change. People noticed the problem.</Empty>
   const rows = detections.map((word) => ({
     ...word,
     read: readEvidence(word.evidence ?? undefined),
@@ -200,22 +202,26 @@ function Detections({ incident }: { readonly incident: IncidentAnswer }) {
       keyOf={({ person }) => person}
       columns={[
         { title: 'Node', of: ({ node }) => node },
-        { title: 'Said', of: ({ at }) => <Time ms={at} /> },
-        { title: 'Saw', of: ({ read, trigger }) => read.why || trigger },
-        { title: 'Why this change', of: ({ read }) => read.blamed || 'it did not say' },
-        { title: 'Wants', of: ({ action }) => wishes[action] },
+        { title: 'Reported', of: ({ at }) => <Time ms={at} /> },
+        { title: 'Symptom', of: ({ read, trigger }) => read.why || trigger },
+        { title: 'Why this change', of: ({ read }) => read.blamed || 'no reason given' },
+        { title: 'Asks for', of: ({ action }) => requests[action] },
       ]}
     />
   )
 }
 
-const wishes = { rollback: 'it back', freeze: 'its paths frozen' } as const
+const requests = { rollback: 'a rollback', freeze: 'a freeze' } as const
 
 const states: Readonly<Record<IncidentSummary['state'], readonly [Tone, string, string]>> = {
-  open: ['bad', 'open', 'the change was blamed and still stands; it can be taken back.'],
-  'rolled-back': ['good', 'taken back', 'the values from before are back.'],
-  frozen: ['wait', 'frozen', 'the change could not go back, and its paths stand still.'],
-  watched: ['plain', 'stays', 'the change was blamed, and nobody took it back in time.'],
+  open: ['bad', 'open', 'the change was blamed and is still active. It can be rolled back.'],
+  'rolled-back': ['good', 'rolled back', 'the previous values are active again.'],
+  frozen: ['wait', 'frozen', 'the change could not be rolled back, so its paths are frozen.'],
+  watched: [
+    'plain',
+    'not rolled back',
+    'the change was blamed, but nobody rolled it back in time.',
+  ],
 }
 
 export function IncidentBadge({ state }: { readonly state: IncidentSummary['state'] }) {
@@ -229,7 +235,7 @@ export function IncidentBadge({ state }: { readonly state: IncidentSummary['stat
 
 const stateSentence = (state: IncidentSummary['state']): string => states[state][2]
 
-/** Log time may be some seconds behind: less than one of them is not known. */
+/** Log time may be some seconds behind: times under a second are not reliable. */
 export function tookText(ms: number | undefined): string {
   if (ms === undefined) return '–'
   return ms < 1000 ? 'seconds' : duration(ms)

@@ -1,4 +1,4 @@
-/** Changes that were blamed for harm or taken back, the newest first. */
+/** Changes that were blamed for harm or rolled back, newest first. */
 import type { IncidentSummary } from '../../state-machine/index.js'
 import { useAnswer } from '../http.js'
 import { Answered, Empty } from '../parts/answered.js'
@@ -19,14 +19,14 @@ const columns: readonly Column<IncidentSummary>[] = [
     of: ({ changeId, title }) => <a href={linkTo(['incidents', changeId])}>{title}</a>,
   },
   { title: 'State', of: ({ state }) => <IncidentBadge state={state} /> },
-  { title: 'Noticed by', of: ({ trigger }) => trigger ?? 'people' },
+  { title: 'Detected by', of: ({ trigger }) => trigger ?? 'people' },
   {
-    title: 'Began',
+    title: 'Started',
     of: ({ firstBadAt, detectedAt }) => <Time ms={firstBadAt ?? detectedAt} />,
   },
-  { title: 'Noticed after', of: ({ timeToDetectMs }) => tookText(timeToDetectMs), isNumber: true },
+  { title: 'Time to detect', of: ({ timeToDetectMs }) => tookText(timeToDetectMs), isNumber: true },
   {
-    title: 'Taken back after',
+    title: 'Time to roll back',
     of: ({ timeToRestoreMs }) => tookText(timeToRestoreMs),
     isNumber: true,
   },
@@ -42,7 +42,11 @@ export function Incidents({ query: { before = '' } }: { readonly query: Query })
       <Answered answer={answer}>
         {({ incidents, next }) =>
           incidents.length === 0 ? (
-            <Empty>No change was blamed for harm or taken back{below && ' before that'}.</Empty>
+            <Empty>
+              {below === ''
+                ? 'No incidents. No change has been blamed or rolled back.'
+                : 'No older incidents.'}
+            </Empty>
           ) : (
             <>
               <Table

@@ -25,8 +25,8 @@ export function Key() {
       <>
         <h1>Your key</h1>
         <p class="notice">
-          Browsers keep keys only for pages that nobody on the way can have changed. Open this page
-          at an address of your own machine, such as http://127.0.0.1:7301, or over HTTPS.
+          Browsers can only sign on a secure page. Open this page over HTTPS, or at a local address
+          such as http://127.0.0.1:7301.
         </p>
       </>
     )
@@ -53,20 +53,21 @@ function Held({ signer }: { readonly signer: Signer }) {
     const notAfter = notAfterBy(Date.now(), logTimeMs)
     const answer = await send(composeAck({ ...signer, notAfter }), signer)
     setFailure(answer.kind === 'failed' ? answer.failure : null)
-    if (answer.kind === 'ready') setSaid(`In use from log index ${String(answer.value.index)}.`)
+    if (answer.kind === 'ready')
+      setSaid(`Key acknowledged at log index ${String(answer.value.index)}.`)
   }
   return (
     <section>
       <p>
         This browser signs as <strong>{signer.person}</strong> with the key <Id of={signer.keyId} />
-        . No script can read it, this page neither.
+        . No script can read the private key, not even this page.
       </p>
       <p class="buttons">
         <button type="button" onClick={() => void forgetSigner()}>
-          Forget it here
+          Remove from this browser
         </button>
         <button type="button" onClick={() => void acknowledge()}>
-          Begin to use a new key
+          Acknowledge new key
         </button>
       </p>
       <p role="status">{said}</p>
@@ -89,7 +90,7 @@ function OpenFile({ clusterId }: { readonly clusterId: string }) {
     )
     setLocked(read.kind === 'locked' || isLocked)
     if (read.kind !== 'key') {
-      setWhy(read.kind === 'locked' ? 'It needs its passphrase.' : read.why)
+      setWhy(read.kind === 'locked' ? 'Enter the passphrase of this key.' : read.why)
       return
     }
     const owner = await ownerOf(read.key)
@@ -113,7 +114,7 @@ function OpenFile({ clusterId }: { readonly clusterId: string }) {
     >
       <h2>Open a key file</h2>
       <p class="quiet">
-        The file that <code>countersign key new</code> wrote. It is not sent anywhere.
+        Choose the file that <code>countersign key new</code> wrote. It does not leave this browser.
       </p>
       <label>
         Key file
@@ -145,7 +146,7 @@ async function ownerOf(
   if (answer.failure.code !== 'UNKNOWN_PATH') {
     return { why: answer.failure.message }
   }
-  return { why: 'Nobody in this cluster has this key. Has it been registered here?' }
+  return { why: 'This key is not registered in this cluster.' }
 }
 
 /** A signed message may be valid for 30 days at most; a day is kept for clocks that differ. */
@@ -167,23 +168,23 @@ function MakeKey({ clusterId }: { readonly clusterId: string }) {
     const file = `${person}.key-request.json`
     return (
       <section>
-        <h2>Have it registered</h2>
+        <h2>Register the key</h2>
         <ol>
           <li>
             <a href={href} download={file}>
               Save the request
             </a>
-            . It holds no secret.
+            . It contains no secret.
           </li>
           <li>
-            Somebody who may change people runs{' '}
+            Send it to a colleague who can add people. They run{' '}
             <code>
               countersign person add {person} --kind human --group GROUP --key-file {file}
             </code>
           </li>
           <li>
-            When that change is active, come back to <a href="#/key">this page</a> and begin to use
-            the key.
+            When that change is active, come back to <a href="#/key">this page</a> and choose
+            “Acknowledge new key”.
           </li>
         </ol>
         <button type="button" class="first" onClick={() => location.reload()}>
@@ -200,15 +201,16 @@ function MakeKey({ clusterId }: { readonly clusterId: string }) {
         if (typeof person === 'string') void make(person)
       }}
     >
-      <h2>Make a new one</h2>
+      <h2>Create a new key</h2>
       <p class="quiet">
-        It lives in this browser alone and cannot be copied: lose the browser, and you need another.
+        The key stays in this browser and cannot be copied. If you lose the browser's data, you need
+        a new key.
       </p>
       <label>
         Your id in the cluster
         <input name="person" required pattern="[a-z0-9][a-z0-9\-]{0,62}" spellcheck={false} />
       </label>
-      <button type="submit">Make a key</button>
+      <button type="submit">Create key</button>
     </form>
   )
 }

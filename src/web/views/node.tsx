@@ -1,4 +1,4 @@
-/** One node: this one tells all about itself, of the others it tells what it knows. */
+/** One node: all details of this node, or what this node knows about another one. */
 import { membersOf } from '../nodes/members.js'
 import { Empty } from '../parts/answered.js'
 import { Facts } from '../parts/table.js'
@@ -15,7 +15,7 @@ export function Node({ id }: { readonly id: string }) {
     return (
       <>
         <h1>{id}</h1>
-        <Empty>No node of this cluster has this name.</Empty>
+        <Empty>This cluster has no node with this name.</Empty>
       </>
     )
   }
@@ -26,14 +26,14 @@ export function Node({ id }: { readonly id: string }) {
       {trouble !== null && <p class="notice">{escapeLine(trouble)}</p>}
       <div class="columns">
         <section>
-          <h2>Part in the cluster</h2>
+          <h2>Membership</h2>
           <Facts
-            label="Part in the cluster"
+            label="Membership"
             rows={[
               ['Role', role],
               ['Address', status.cluster.members.find((each) => each.id === id)?.address ?? '–'],
-              ['Holds up to', holds ?? 'does not say'],
-              ['Behind', lag ?? 'does not say'],
+              ['Last log index', holds ?? 'unknown'],
+              ['Entries behind', lag ?? 'unknown'],
             ]}
           />
         </section>
@@ -49,14 +49,14 @@ function Link({ status, id }: { readonly status: StatusView; readonly id: string
   const { connected, clientAddress, replication } = peer
   return (
     <section>
-      <h2>As {status.node.id} sees it</h2>
+      <h2>Seen from {status.node.id}</h2>
       <Facts
-        label={`As ${status.node.id} sees it`}
+        label={`Seen from ${status.node.id}`}
         rows={[
-          ['Connection', connected ? 'stands' : 'none'],
-          ['Serves clients at', clientAddress ?? 'not known'],
-          replication === null ? null : ['Heard', `${duration(replication.silentMs)} ago`],
-          replication === null ? null : ['On the way to it', bytes(replication.inflightBytes)],
+          ['Connection', connected ? 'connected' : 'not connected'],
+          ['Client address', clientAddress ?? 'unknown'],
+          replication === null ? null : ['Last contact', `${duration(replication.silentMs)} ago`],
+          replication === null ? null : ['Data in flight', bytes(replication.inflightBytes)],
         ]}
       />
     </section>
@@ -73,26 +73,26 @@ function Own({ status }: { readonly status: StatusView }) {
         <Facts
           label="Process"
           rows={[
-            ['Build', node.version],
-            ['Runs since', <Time ms={node.startedAtMs} />],
-            ['Serves clients at', node.clientAddress],
-            own === undefined ? null : ['Certificate until', <Time ms={own.endsAtMs} />],
-            ['Readers that watch', watchers],
+            ['Version', node.version],
+            ['Running since', <Time ms={node.startedAtMs} />],
+            ['Client address', node.clientAddress],
+            own === undefined ? null : ['Certificate expires', <Time ms={own.endsAtMs} />],
+            ['Watchers', watchers],
             [
-              'Waits for a leader',
+              'Election timeout',
               `${String(raft.timing.electionMsMin)} to ${String(raft.timing.electionMsMax)} ms`,
             ],
-            ['Handed leadership over', `${String(handovers)} times`],
+            ['Leadership transfers', handovers],
           ]}
         />
       </section>
       <section>
-        <h2>Stores</h2>
+        <h2>Storage</h2>
         <Facts
-          label="Stores"
+          label="Storage"
           rows={[
             ['Log', `${String(log.entries)} entries, ${bytes(log.bytes)}`],
-            ['Snapshot', `up to ${String(snapshot.index)}, ${bytes(snapshot.bytes)}`],
+            ['Snapshot', `up to index ${String(snapshot.index)}, ${bytes(snapshot.bytes)}`],
             ['Audit log', audit === null ? 'none yet' : `${String(audit.size)} leaves`],
           ]}
         />
@@ -106,7 +106,9 @@ function Own({ status }: { readonly status: StatusView }) {
               name,
               alarm?.found ??
                 problem ??
-                (cosigned === null ? 'asked' : `cosigned ${String(cosigned.size)} leaves`),
+                (cosigned === null
+                  ? 'no cosignature yet'
+                  : `cosigned ${String(cosigned.size)} leaves`),
             ])}
           />
         </section>

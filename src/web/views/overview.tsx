@@ -1,4 +1,4 @@
-/** How the cluster fares, and what waits for people. */
+/** The health of the cluster, and what waits for people. */
 import { escapeLine } from '../../client/review/index.js'
 import type { ChangesView } from '../../server/admin/index.js'
 import { ChangeTable } from '../changes/change-table.js'
@@ -13,7 +13,7 @@ import { linkTo } from '../routes.js'
 import { latestOf, useLive, type ChangeRow, type StatusView } from '../store.js'
 
 const open = new Set(['OPEN', 'APPROVED'])
-const lately = 12
+const recentMax = 12
 
 export function Overview() {
   const status = useLive(({ heard }) => heard?.status)
@@ -31,19 +31,19 @@ export function Overview() {
       <section class="cluster" aria-label="Nodes">
         <ClusterMap status={status} members={members} />
         <NodeTable members={members} />
-        <Standing status={status} />
+        <LogFacts status={status} />
       </section>
       {(own.size === 0 || status.changes.open > own.size) && (
         <Waiting
-          title={duties === null ? 'Waiting for signatures' : 'Waiting for others'}
+          title={duties === null ? 'Waiting for approval' : 'Waiting for others'}
           changes={changes.filter(({ changeId }) => !own.has(changeId))}
           total={status.changes.open - own.size}
         />
       )}
-      <h2>Decided lately</h2>
+      <h2>Recently decided</h2>
       <ChangeTable
-        label="Decided lately"
-        changes={changes.filter(({ state }) => !open.has(state)).slice(0, lately)}
+        label="Recently decided"
+        changes={changes.filter(({ state }) => !open.has(state)).slice(0, recentMax)}
         nothing="Nothing has been decided yet."
       />
     </>
@@ -68,7 +68,7 @@ function Waiting({
       </h2>
       {total === 0 ? (
         <Empty>
-          No change is open. Somebody proposes one with <code>countersign propose</code>.
+          No open changes. Propose one with <code>countersign propose</code>.
         </Empty>
       ) : (
         <ChangeTable label={title} changes={waiting} nothing="" />
@@ -82,14 +82,14 @@ function Waiting({
   )
 }
 
-function Standing({ status }: { readonly status: StatusView }) {
+function LogFacts({ status }: { readonly status: StatusView }) {
   const { indexes, audit, term, logTimeMs, stateDigest, cluster } = status
   const certified = audit?.certified ?? null
   return (
     <Facts
       label="Log"
       rows={[
-        ['Committed', indexes.commit],
+        ['Commit index', indexes.commit],
         [
           'Certified',
           certified === null ? (
@@ -105,7 +105,7 @@ function Standing({ status }: { readonly status: StatusView }) {
         ],
         ['Term', term],
         ['Log time', <Time ms={logTimeMs} />],
-        ['State', <code title={stateDigest}>{stateDigest.slice(0, 12)}</code>],
+        ['State hash', <code title={stateDigest}>{stateDigest.slice(0, 12)}</code>],
         ['Feature level', cluster.featureLevel],
       ]}
     />
@@ -122,24 +122,25 @@ function Alarms({ status }: { readonly status: StatusView }) {
       ? ['No leader is known. Nothing can be committed until a majority of the nodes elects one.']
       : []),
     ...(diskStalled ? ['The disk of this node has stalled.'] : []),
-    ...(timeHeldBack === null ? [] : [`Log time stands still: ${timeHeldBack}`]),
+    ...(timeHeldBack === null ? [] : [`Log time has stopped: ${timeHeldBack}`]),
     ...(clockProblem === null ? [] : [clockProblem]),
     ...misplaced.map(
-      ({ id, address }) => `${id} is not found at ${address}. Has it moved? countersign node move`,
+      ({ id, address }) =>
+        `${id} is not at ${address}. If it has moved, run: countersign node move`,
     ),
     ...certificates.flatMap(({ problem }) => problem ?? []),
     ...setBack.map(
       ({ node }) =>
-        `${node} runs on an older copy of its disk: it may forget what it has acknowledged. Replace it, then stop it: countersign node replace ${node} --with NEW-ID`,
+        `${node} runs on an older copy of its disk and may have lost entries that it acknowledged. Replace it, then stop it: countersign node replace ${node} --with NEW-ID`,
     ),
     ...new Set(
       copies.map(
         ({ node }) =>
-          `Two processes run as ${node}: its folder or its machine was copied. Keep one of them.`,
+          `Two processes run as ${node}. Its folder or its machine was copied. Stop one of them.`,
       ),
     ),
     ...(audit?.differing ?? []).map(
-      ({ node }) => `${node} has signed another audit log. Do not delete its data.`,
+      ({ node }) => `${node} has signed a different audit log. Do not delete its data.`,
     ),
   ]
   const open = incidents.filter(({ state }) => state === 'open')
@@ -161,18 +162,18 @@ function Alarms({ status }: { readonly status: StatusView }) {
           <li key={changeId}>
             <a href={linkTo(['changes', changeId])}>{escapeLine(title)}</a>
             {state === 'overdue' ? (
-              ' is an emergency that nobody has ratified, and it could not be undone.'
+              ' is an emergency change that was not ratified in time. It could not be rolled back.'
             ) : (
               <>
                 {' '}
-                is an emergency and has to be ratified
+                is an emergency change. It has to be ratified
                 {until !== undefined && (
                   <>
                     {' '}
-                    until <Time ms={until} />
+                    by <Time ms={until} />
                   </>
                 )}
-                , or it is undone.
+                , or it is rolled back.
               </>
             )}
           </li>
@@ -215,7 +216,7 @@ function useDuties(): OwnDuties | null {
   }
 }
 
-/** What waits for the signature of whoever has opened a key here: before all else. */
+/** Changes that the user of the open key can approve. They come first. */
 function Duties({ person, changes, isCut }: OwnDuties) {
   return (
     <section class="duties">
@@ -225,11 +226,11 @@ function Duties({ person, changes, isCut }: OwnDuties) {
       <ChangeTable
         label="Waiting for you"
         changes={changes}
-        nothing={`Nothing needs the signature of ${person}.`}
+        nothing={`No change needs an approval from ${person}.`}
       />
       {isCut && (
         <p class="more">
-          Only the latest {lookedThrough} open changes were looked at.{' '}
+          Only the latest {lookedThrough} open changes were checked.{' '}
           <a href={linkTo(['changes'], { show: 'Open' })}>See all</a>
         </p>
       )}
@@ -237,7 +238,7 @@ function Duties({ person, changes, isCut }: OwnDuties) {
   )
 }
 
-/** One person fills one seat, and a no is an answer too. */
+/** A person who has approved or rejected has nothing left to do. */
 function waitsFor({ missing, approvedBy, rejectedBy }: ChangeRow, person: string): boolean {
   return (
     ![...approvedBy, ...rejectedBy].includes(person) &&

@@ -73,7 +73,7 @@ export interface Mark {
 const textPx = 11
 const nearPx = 14
 
-/** A uPlot hook. Numbers of lines that are close stand below each other. */
+/** A uPlot hook. Numbers of lines that are close are stacked. */
 export function drawMarks(
   marks: readonly Mark[],
   colours: { readonly main: string; readonly other: string },

@@ -1,4 +1,4 @@
-/** Judges a receipt that a person has, by a genesis that the person has. The node is asked for nothing. */
+/** Verifies a receipt against a genesis, both from the user. Nothing is asked of the node. */
 import { useState } from 'preact/hooks'
 import { checkReceipt } from '../changes/ask-check-worker.js'
 import { Badge, Findings, type Tone } from '../parts/badge.js'
@@ -16,7 +16,7 @@ const titles: Readonly<Record<PageReport['verdict'], readonly [title: string, to
   valid: ['valid', 'good'],
   invalid: ['not valid', 'bad'],
   malformed: ['not a receipt', 'bad'],
-  undecided: ['proves nothing yet', 'wait'],
+  undecided: ['not verified', 'wait'],
 }
 
 export function Verify() {
@@ -44,14 +44,14 @@ export function Verify() {
         void take(event.dataTransfer?.files ?? [])
       }}
     >
-      <h1>Check a receipt</h1>
+      <h1>Verify a receipt</h1>
       <p class="quiet">
-        Nothing leaves this browser. Whoever does not trust this node runs{' '}
+        Nothing leaves this browser. If you do not trust this node, run{' '}
         <code>countersign audit verify</code> instead.
       </p>
       <label class="drop">
-        Drop two files here, or choose them: the receipt, and the genesis.json of the cluster that
-        you trust.
+        Drop two files here, or choose them: the receipt, and a genesis.json of the cluster from a
+        source that you trust.
         <input
           id="files"
           type="file"
@@ -111,5 +111,5 @@ function isReceipt(bytes: Uint8Array): boolean {
 }
 
 function said(what: string, file: Given | null): string {
-  return file === null ? `${what}: still to come.` : `${what}: ${file.name}.`
+  return file === null ? `${what}: not chosen yet.` : `${what}: ${file.name}.`
 }

@@ -1,4 +1,4 @@
-/** The schema of flags that docs/reading-configuration.md#library shows lets through what the provider can read. */
+/** The schema of flags that docs/reading-configuration.md#feature-flags shows lets through what the provider can read. */
 import t from 'tap'
 import { parse } from 'yaml'
 import {
