@@ -41,11 +41,11 @@ const status = {
   wallMs: () => world.machine.logTime + 60 * second,
 }
 
-async function node(): Promise<FakeNode> {
+async function node(served = world): Promise<FakeNode> {
   const fake = new FakeNode()
   fake.read = (_consistency, query) =>
-    Promise.resolve({ value: query(world.machine.reads), revision: 7 })
-  await serve(fake, world)
+    Promise.resolve({ value: query(served.machine.reads), revision: 7 })
+  await serve(fake, served)
   return fake
 }
 
@@ -114,4 +114,23 @@ await t.test('by keyboard alone: from the menu to an incident', async (t) => {
   await page.keyboard.press('Enter')
   await page.getByRole('heading', { name: title, level: 1 }).waitFor()
   t.pass(title)
+})
+
+await t.test('a title cannot disguise itself in incidents or in the audit log', async (t) => {
+  const world = watchedWorld()
+  const proposal = { by: 'alice', title: 'Safe\u202e', set: { '/prod/a': 2 } }
+  const { changeId } = world.carry(proposal, ['bob', 'carol'])
+  world.tick(second)
+  world.detect('detector-1', changeId, { from: world.machine.logTime })
+  world.apply(world.checkpointCommand())
+  const { page } = await scene(t, { node: await node(world), status })
+  for (const [view, place] of [
+    ['/incidents', 'tbody th'],
+    [`/incidents/${changeId}`, 'h1'],
+    [`/incidents/${changeId}`, '.went-live li'],
+    ['/audit', '.leaves .what'],
+  ] as const) {
+    await page.goto(new URL(`/#${view}`, page.url()).href)
+    t.match(await page.locator(place, { hasText: 'Safe' }).innerText(), 'Safe\\u{202e}', place)
+  }
 })

@@ -122,7 +122,7 @@ function Leaf({
           <span class="number">{index}</span>
           <span class="when">{fields !== null && <Time ms={fields.ts} />}</span>
           <span class="what">
-            {fields === null ? 'unreadable leaf' : leafSentence(fields)}
+            {fields === null ? 'unreadable leaf' : escapeLine(leafSentence(fields))}
             {proof !== 'included' && <Badge tone="bad">{proofWords[proof]}</Badge>}
           </span>
           <span class="about">

@@ -2,6 +2,7 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useMemo, useRef } from 'preact/hooks'
 import type uPlot from 'uplot'
+import { escapeLine } from '../../client/review/index.js'
 import { readEvidence } from '../../incidents/index.js'
 import type { IncidentAnswer, IncidentSignals, SignalAround } from '../../server/admin/index.js'
 import { Empty } from '../parts/answered.js'
@@ -45,7 +46,7 @@ export function Signals({
         {around.wentLive.map(({ changeId, title, at }, i) => (
           <li key={changeId} class={changeId === incident.changeId ? 'blamed' : undefined}>
             <span class="number">{i + 1}</span> <Time ms={at} />{' '}
-            <a href={linkTo(['changes', changeId])}>{title}</a> <Id of={changeId} />
+            <a href={linkTo(['changes', changeId])}>{escapeLine(title)}</a> <Id of={changeId} />
             {changeId === incident.changeId && ' – this one'}
           </li>
         ))}

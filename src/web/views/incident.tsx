@@ -1,6 +1,6 @@
 /** One incident: what happened when, and how the signals went meanwhile. */
 import { useEffect, useState } from 'preact/hooks'
-import { plainWords } from '../../client/review/index.js'
+import { escapeLine, plainWords } from '../../client/review/index.js'
 import { readEvidence } from '../../incidents/index.js'
 import type { IncidentAnswer, IncidentSignals } from '../../server/admin/index.js'
 import { describeTimeline, type IncidentSummary } from '../../state-machine/index.js'
@@ -26,7 +26,7 @@ function Page({ incident }: { readonly incident: IncidentAnswer }) {
   const around = useAnswer<IncidentSignals>(`/incidents/${changeId}/signals`, beat)
   return (
     <div class="incident">
-      <h1>{title}</h1>
+      <h1>{escapeLine(title)}</h1>
       <p>
         <IncidentBadge state={state} />: {stateSentence(state)}{' '}
         <a href={linkTo(['changes', changeId])}>
@@ -104,7 +104,7 @@ function Obstacle({ incident }: { readonly incident: IncidentAnswer }) {
   if (state === 'rolled-back' || (obstacle === '' && inTheWay.length === 0)) return null
   return (
     <p class="failure">
-      {plainWords(obstacle)}{' '}
+      {escapeLine(plainWords(obstacle))}{' '}
       {inTheWay.length > 0 && (
         <>
           Roll these back first:{' '}
@@ -203,8 +203,11 @@ function Detections({ incident }: { readonly incident: IncidentAnswer }) {
       columns={[
         { title: 'Node', of: ({ node }) => node },
         { title: 'Reported', of: ({ at }) => <Time ms={at} /> },
-        { title: 'Symptom', of: ({ read, trigger }) => read.why || trigger },
-        { title: 'Why this change', of: ({ read }) => read.blamed || 'no reason given' },
+        { title: 'Symptom', of: ({ read, trigger }) => escapeLine(read.why || trigger) },
+        {
+          title: 'Why this change',
+          of: ({ read }) => escapeLine(read.blamed) || 'no reason given',
+        },
         { title: 'Asks for', of: ({ action }) => requests[action] },
       ]}
     />

@@ -1,4 +1,5 @@
 /** Changes that were blamed for harm or rolled back, newest first. */
+import { escapeLine } from '../../client/review/index.js'
 import type { IncidentSummary } from '../../state-machine/index.js'
 import { useAnswer } from '../http.js'
 import { Answered, Empty } from '../parts/answered.js'
@@ -16,7 +17,7 @@ interface Page {
 const columns: readonly Column<IncidentSummary>[] = [
   {
     title: 'Change',
-    of: ({ changeId, title }) => <a href={linkTo(['incidents', changeId])}>{title}</a>,
+    of: ({ changeId, title }) => <a href={linkTo(['incidents', changeId])}>{escapeLine(title)}</a>,
   },
   { title: 'State', of: ({ state }) => <IncidentBadge state={state} /> },
   { title: 'Detected by', of: ({ trigger }) => trigger ?? 'people' },
