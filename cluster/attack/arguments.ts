@@ -15,9 +15,9 @@ export class UsageError extends Error {
 
 export const usage = `npm run attack -- [options]
 
-  --only NAME[,NAME]  these attacks; else all of them
-  --json              one JSON line an attack on stdout; the text goes to stderr
-  --list              say which attacks there are`
+  --only NAME[,NAME]  run only these attacks (default: all)
+  --json              one JSON line per attack on stdout; text goes to stderr
+  --list              list the attacks`
 
 /** Throws UsageError. */
 export function parseWanted(parameters: readonly string[]): Wanted {

@@ -4,7 +4,7 @@ import type { Narrator } from '../narrator.js'
 
 /** What an observer says. */
 export interface Notice {
-  /** Of docs/errors.md, or the word that stands in the report of the observer. */
+  /** Of docs/errors.md, or the word in the report of the observer. */
   readonly code: string
   readonly says: string
   /** As the observer left it: its log line, its answer, its file. */
@@ -29,7 +29,7 @@ const pollMs = 50
 
 export class AttackRecord {
   readonly deeds: Deed[] = []
-  /** Why the attack is lost on us: who did not notice, and what took effect. */
+  /** Why the defence failed: who did not notice, and what took effect. */
   readonly failures: string[] = []
   readonly #narrator: Narrator
   readonly #withinMs: number
@@ -55,8 +55,8 @@ export class AttackRecord {
     const deed = this.deeds.at(-1)
     if (deed === undefined) throw new Error('Nothing was done yet that could be noticed.')
     if (notice?.code !== code) {
-      const instead = notice === undefined ? '' : `, and said ${notice.code}: ${notice.says}`
-      this.#fail('UNNOTICED', `${by} did not say ${code}${instead}`)
+      const instead = notice === undefined ? '' : `, but ${notice.code}: ${notice.says}`
+      this.#fail('UNNOTICED', `${by} did not report ${code}${instead}`)
       return
     }
     const afterMs = Math.round(performance.now() - deed.startedMs)
@@ -79,7 +79,7 @@ export class AttackRecord {
   /** What the attacker wanted has not come about. */
   withstood(holds: boolean, what: string): void {
     if (holds) this.#narrator.expect(true, 'WITHSTOOD', what)
-    else this.#fail('SUCCEEDED', `this does not hold: ${what}`)
+    else this.#fail('SUCCEEDED', `expected, but not true: ${what}`)
   }
 
   #fail(code: string, what: string): void {

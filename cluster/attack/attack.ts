@@ -1,4 +1,4 @@
-/** An attack, and what whoever stages it has to say. */
+/** An attack that `npm run attack` can stage. */
 import type { AttackRecord } from './attack-record.js'
 import type { Target } from './target.js'
 

@@ -82,7 +82,7 @@ export class Auditor {
     const outcome = await this.#stage.countersign(...words)
     if (!outcome.ok) throw new Error(outcome.error.message)
     if (outcome.result['root'] === root) return undefined
-    const says = `another root at ${String(size)} leaves than in the receipt`
+    const says = `the root at ${String(size)} leaves differs from the receipt`
     const evidence = `receipt: ${root}\n${JSON.stringify(outcome.result, null, 2)}`
     return { code: 'other-root', says, evidence }
   }

@@ -1,4 +1,4 @@
-/** What stands before the nodes start: a witness, and their configuration. */
+/** What is set up before the nodes start: a witness, and their configuration. */
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { loopbackHosts } from '../loopback.js'

@@ -29,7 +29,7 @@ export function summaryOf(results: readonly AttackResult[], wanted: number): str
   )
   return [
     `attack: ${namesOf('noticed').length} of ${wanted} attacks were noticed`,
-    `the slowest first notice took ${timeText(slowest)}`,
+    `the slowest detection took ${timeText(slowest)}`,
     failed.length === 0 ? 'none went unnoticed' : `FAILED: ${failed.join(', ')}`,
     ...(missed.length === 0 ? [] : [`not staged: ${missed.join(', ')}`]),
   ].join('; ')

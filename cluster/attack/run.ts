@@ -48,7 +48,7 @@ export async function runAttacks(
         // Why nobody noticed can only be told from what the nodes said.
         const folder = path.join(options.folder, attack.name)
         await target.keepLogs(folder)
-        options.narrator.report(`what the nodes logged: ${folder}`)
+        options.narrator.report(`node logs: ${folder}`)
       }
       await target?.close()
       target = undefined

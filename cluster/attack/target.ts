@@ -36,7 +36,7 @@ export class Target {
   }
 
   static async open(narrator: Narrator): Promise<Target> {
-    narrator.report('founding a cluster of three nodes, and a witness outside of it ...')
+    narrator.report('founding a cluster of three nodes, and an external witness ...')
     let witness: WitnessProcess | undefined
     const prepare = async (directory: string) => {
       witness = await foundWitness(directory)
@@ -124,7 +124,7 @@ export class Target {
     return base?.modRevision ?? 0
   }
 
-  /** What stands at the path; undefined when nothing does. */
+  /** The value at the path; undefined when there is none. */
   async valueAt(path: string): Promise<unknown> {
     const entry = (await readCurrent(this.stage.client, [path])).entries.get(path)
     return entry?.content.kind === 'value' ? entry.content.value : undefined

@@ -4,7 +4,7 @@ import { hashBytes, leafHash } from './merkle/hash.js'
 
 /**
  * A leaf on its way into another system: with its place, its hash, and a chain over the hashes of all leaves
- * up to it. Whoever collects the lines sees gaps and alterations without any Merkle tree.
+ * up to it. A collector sees gaps and alterations without any Merkle tree.
  */
 export interface ExportedLeaf {
   readonly fields: LeafFields
@@ -57,21 +57,21 @@ type CheckedLine =
 /** `before` is null at the first line of a file that does not begin with the log. */
 export function checkJsonLine(text: string, before: LineBefore | null): CheckedLine {
   const line = fieldsIn(text)
-  if (line === null) return wrong('it is no line of an export')
+  if (line === null) return wrong('it is not a line of an export')
   const { index, leafHash: said, chain, ...fields } = line
   if (typeof index !== 'number' || typeof said !== 'string' || typeof chain !== 'string') {
-    return wrong('it has no index, leafHash and chain')
+    return wrong('index, leafHash or chain is missing')
   }
   const bytes = encodeCanonical(fields as Json)
   const leaf = decodeLeaf(bytes)
-  if (leaf.kind === 'refused') return wrong(`it holds no leaf: ${leaf.why}`)
+  if (leaf.kind === 'refused') return wrong(`it is not a valid leaf: ${leaf.why}`)
   const hash = leafHash(bytes)
   if (toHex(hash) !== said)
-    return wrong(`leaf ${String(index)} was altered: its hash is another one`)
+    return wrong(`leaf ${String(index)} was altered: its hash does not match`)
   const last = before ?? (index === 0 ? beginning : null)
   if (last === null) return { kind: 'ok', line: { index, chain } }
   if (index !== last.index + 1) {
-    return wrong(`leaf ${String(index)} follows on leaf ${String(last.index)}`)
+    return wrong(`leaf ${String(index)} comes directly after leaf ${String(last.index)}`)
   }
   if (chained(last.chain, hash) === chain) return { kind: 'ok', line: { index, chain } }
   return wrong(`the chain breaks at leaf ${String(index)}`)

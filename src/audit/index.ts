@@ -57,6 +57,7 @@ export {
   isOrigin,
   parseCheckpoint,
   renderCheckpoint,
+  shortOrigin,
   type Checkpoint,
   type Cosigner,
   type ParsedCheckpoint,

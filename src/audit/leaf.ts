@@ -1,6 +1,6 @@
 /**
  * The leaves of a cluster's audit log: one for each thing that apply did, as canonical JSON
- * (docs/decisions/028-leaves-and-state-map.md). Every node makes the same bytes.
+ * (docs/audit.md#leaves). Every node makes the same bytes.
  */
 import {
   decodeCanonical,
@@ -62,16 +62,16 @@ export interface LeafFields {
   readonly type: LeafType
   /** Log time in milliseconds. */
   readonly ts: number
-  /** Person or node that did it; `cluster` for what follows by itself. */
+  /** Person or node that did it; `cluster` for what happens automatically. */
   readonly actor: string
-  /** `change/<id>`, `person/<id>`, `key/<id>`, `cluster`, `node/<id>`, `checkpoint`; `state`: what stood at first. */
+  /** `change/<id>`, `person/<id>`, `key/<id>`, `cluster`, `node/<id>`, `checkpoint`; `state`: the initial state. */
   readonly subj: string
   /** Counts the leaves of the subject from 1: one that is missing shows. */
   readonly subjSeq: number
   /** Message digest of the signed command behind the entry; `none` where nobody signed. */
   readonly cmdHash: string
   readonly sigs: readonly { readonly keyId: string; readonly sig: string }[]
-  /** Of the rules that the leaf judges by, else `none`. */
+  /** Of the rules that were applied, else `none`. */
   readonly rulesDigest: string
   /** Root of the state map after the entry. */
   readonly post: string
@@ -82,8 +82,8 @@ export interface LeafFields {
 export type LeafDraft = Omit<LeafFields, 'v' | 'origin' | 'post' | 'k' | 'n'>
 
 /**
- * At most {@link leafBytesMax} bytes: a body that is too large gives way to its own digest, with the
- * signed command kept, out of which it can be made again.
+ * At most {@link leafBytesMax} bytes: a body that is too large is replaced by its digest. The signed
+ * command stays, and the body can be rebuilt from it.
  */
 export function encodeLeaf(
   draft: LeafDraft,
@@ -169,7 +169,10 @@ const checks: Readonly<Record<keyof LeafFields, Check>> = {
   body: isObject,
 }
 
-/** Leaf bytes read strictly: one spelling for each leaf, and nothing is left over. */
+/**
+ * Reads leaf bytes strictly: one spelling for each leaf, and nothing left over. Federation records these
+ * messages in the audit log, so they must not be reworded.
+ */
 export function decodeLeaf(bytes: Uint8Array): Parsed<LeafFields> {
   const decoded = decodeCanonical(bytes)
   if (decoded.kind === 'refused')

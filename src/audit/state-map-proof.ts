@@ -1,6 +1,6 @@
 /**
- * Proofs out of a state map: what stands at a key, or that nothing does. The map is a sparse Merkle tree over SHA-256
- * of the record keys, sixteen children a node (docs/decisions/028-leaves-and-state-map.md).
+ * Proofs out of a state map: the record at a key, or that there is none. The map is a sparse Merkle tree over SHA-256
+ * of the record keys, sixteen children a node (docs/audit.md#state-map).
  */
 import {
   encodeCanonical,

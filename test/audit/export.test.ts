@@ -80,7 +80,7 @@ await t.test('a line that is missing, altered or out of place is told', (t) => {
   t.match(before, { kind: 'ok', line: { index: 0 } })
   const line = before.kind === 'ok' ? before.line : null
   t.match(checkJsonLine(second ?? '', line), { kind: 'ok', line: { index: 1 } })
-  t.match(checkJsonLine(third ?? '', line), { why: 'leaf 2 follows on leaf 0' })
+  t.match(checkJsonLine(third ?? '', line), { why: 'leaf 2 comes directly after leaf 0' })
   const altered = (second ?? '').replace('"actor":"alice"', '"actor":"bob"')
   t.match(checkJsonLine(altered, line), { why: /^leaf 1 was altered/ })
   const rechained = (second ?? '').replace(/"chain":"../, '"chain":"zz')
@@ -88,7 +88,7 @@ await t.test('a line that is missing, altered or out of place is told', (t) => {
   t.match(checkJsonLine((first ?? '').replace(/"chain":"../, '"chain":"zz'), null), {
     kind: 'wrong',
   })
-  t.match(checkJsonLine('{"index":', line), { why: 'it is no line of an export' })
-  t.match(checkJsonLine('{"index":1}', line), { why: /no index, leafHash and chain/ })
+  t.match(checkJsonLine('{"index":', line), { why: 'it is not a line of an export' })
+  t.match(checkJsonLine('{"index":1}', line), { why: /index, leafHash or chain is missing/ })
   t.end()
 })

@@ -61,7 +61,7 @@ await t.test('a file is checked by itself, and against the log', async (t) => {
   await writeFile(file, lines.toSpliced(7, 1).join('\n'))
   const gap = await exporting('--check', 'out')
   t.equal(gap.exit, 9)
-  t.match(gap.stderr, /EXPORT_ALTERED.*line 8: leaf 8 follows on leaf 6/s)
+  t.match(gap.stderr, /EXPORT_ALTERED.*line 8: leaf 8 comes directly after leaf 6/s)
 
   const other = new StaticLog(leaves.with(5, leaves[6] as Uint8Array))
   const otherUrl = await other.listen()
@@ -79,9 +79,12 @@ await t.test('what cannot be exported is said', async (t) => {
   t.match(await exporting(), { exit: 2, stderr: /Add the address of a log/ })
   t.match(await exporting(url, '--from', 'x'), { exit: 2, stderr: /is not an index/ })
   t.match(await exporting(url, '--from', '9999'), { exit: 2, stderr: /leaf 9999 is to come/ })
-  t.match(await exporting(url, '--json'), { exit: 2, stdout: /add --out/ })
+  t.match(await exporting(url, '--json'), { exit: 2, stdout: /Add --out/ })
   await writeFile(file, 'my diary\n')
-  t.match(await exporting(url, '--out', 'out'), { exit: 2, stderr: /does not end like an export/ })
+  t.match(await exporting(url, '--out', 'out'), {
+    exit: 2,
+    stderr: /does not end with a line of this export format/,
+  })
   t.equal(await readFile(file, 'utf8'), 'my diary\n', 'and is left alone')
   t.match(await exporting('--check', 'none'), { exit: 2, stderr: /INPUT_INVALID/ })
 })

@@ -102,8 +102,8 @@ await t.test('fsck says what it has found sound', async (t) => {
   t.same(ran.stdout.trimEnd().split('\n'), [
     'sound  mirror: 600 entries of example.com/log',
     '  log           good         signed by the log example.com/log',
-    '  cosignatures  good         cosigned by w: the quorum "w" is reached',
-    '  w saw it at 2023-11-14 22:13:20Z',
+    '  cosignatures  good         cosigned by w (quorum "w")',
+    '  w cosigned at 2023-11-14 22:13:20Z',
   ])
   const { json } = await audit('fsck mirror --policy policy --json')
   t.match(json.result, { origin: log.origin, size: '600', root: hexOf(tree.root(600)) })

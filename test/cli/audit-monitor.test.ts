@@ -168,7 +168,7 @@ await t.test('a larger tree that is not a continuation is an alarm', async (t) =
   t.match(sound.json, { ok: true }, 'the mirror is what it was')
   const inside = await followed(t, 300)
   inside.show(900, fork)
-  t.match((await inside.failure()).evidence, { found: 'entry 299 is another one than before' })
+  t.match((await inside.failure()).evidence, { found: 'entry 299 has changed' })
 })
 
 await t.test('a log that goes back and stays there is an alarm; a cache is none', async (t) => {
@@ -198,7 +198,9 @@ await t.test(
     }
     const { code, kind, evidence } = await one.failure()
     t.same([code, kind], ['LOG_CONTRADICTED', 'entries'])
-    t.match(evidence, { found: /^the entries of the log give the root [0-9a-f]{64}$/ })
+    t.match(evidence, {
+      found: /^the entries do not match the signed root \(they hash to [0-9a-f]{8}\)$/,
+    })
     t.equal(one.served.asked.filter((each) => each === 'tile/entries/002').length, 2)
     t.equal(await one.size(), '256')
     t.same(await readdir(path.join(one.directory, 'tile', 'entries')), ['000'], 'nothing is left')
@@ -280,7 +282,7 @@ await t.test('leaves that a cluster has removed are said to be gone for good', a
   one.show(900)
   t.match(await one.look(), { checkpoint: { size: 900n } }, 'a mirror from before goes on')
   late.show(900)
-  await t.rejects(late.look(), { ...error, message: /removed what its leaves below 512 say/ })
+  await t.rejects(late.look(), { ...error, message: /no longer keeps the leaves before 512/ })
   t.same(late.waits, [])
   t.same(await late.alarms(), [])
 })
@@ -376,7 +378,7 @@ await t.test('the command: what it says and how it ends', async (t) => {
   const first = await monitor()
   t.equal(first.exit, 0, first.stderr)
   t.same(first.stdout.split('\n').slice(0, -1), [
-    `following ${one.url} into a new mirror: what was before is not known`,
+    `following ${one.url} into a new mirror`,
     'grew       0 -> 600',
   ])
   const second = await monitor('--json')

@@ -81,7 +81,7 @@ await t.test(
     const exported = await run(['audit', 'export', url, '--format', 'jsonl'], { workingDirectory })
     for (const ran of [await replay(), exported]) {
       t.equal(ran.exit, 6, ran.stderr)
-      t.match(ran.stderr, /has removed what its leaves below 256 say/)
+      t.match(ran.stderr, /no longer keeps the leaves before 256/)
       t.notMatch(ran.stdout, /valid/)
     }
   },

@@ -37,12 +37,12 @@ await t.test('valid: exit 0, and each step says what it found', async (t) => {
   t.equal(ran.exit, 0, ran.stderr)
   t.same(ran.stdout.trimEnd().split('\n'), [
     'valid  good.tlog-proof',
-    '  leaf          good         the leaf is given',
+    '  leaf          good         the leaf was given',
     '  log           good         signed by the log example.com/log',
-    '  cosignatures  good         cosigned by w1, w2: the quorum "two" is reached',
+    '  cosignatures  good         cosigned by w1, w2 (quorum "two")',
     '  inclusion     good         the leaf is entry 5 of 20',
-    '  w1 saw it at 2023-11-14 22:13:20Z',
-    '  w2 saw it at 2023-11-14 22:13:20Z',
+    '  w1 cosigned at 2023-11-14 22:13:20Z',
+    '  w2 cosigned at 2023-11-14 22:13:20Z',
   ])
   const { json, exit } = await verify('good.tlog-proof --policy policy --leaf leaf --json')
   t.equal(exit, 0)
@@ -114,7 +114,7 @@ await t.test('the example of docs/audit.md gives what stands there', async (t) =
     'entry-2.tlog-proof': block('c2sp.org/tlog-proof@v1'),
     leaf: 'entry 2',
   })
-  const [command = '', ...said] = block('$ countersign audit verify').trimEnd().split('\n')
+  const [command = '', ...said] = block('$ countersign audit verify entry-2').trimEnd().split('\n')
   const argv = command.split(' ').slice(2)
   const ran = await run(argv, { workingDirectory: folder })
   t.equal(ran.exit, 0, ran.stderr)

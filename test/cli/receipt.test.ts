@@ -74,7 +74,7 @@ await t.test('a trust policy can be had from genesis, with and without outsiders
   const outsider = vkeyOf(exampleCosigner(11))
   t.equal(await judge(await policy('--witness', outsider)), 8, 'the outsider has not cosigned')
   const twice = await policy('--witness', outsider, '--witness', outsider)
-  t.match(twice, { exit: 2, stderr: /This gives no policy/ })
+  t.match(twice, { exit: 2, stderr: /The trust policy would not be valid/ })
 })
 
 await t.test('the example of docs/audit.md gives what stands there', async (t) => {

@@ -92,7 +92,10 @@ await t.test(
     await carry(['--seal', '/prod/shop/key=-', '--for', 'shop'], { input })
     const open = ['sealed', 'open', '/prod/shop/key', '--identity', 'shop.identity']
     t.equal((await cs(open)).stdout, 'two\nlines\n')
-    t.match((await cs([...proposal, '--seal', '/prod/a'])).stderr, /needs a path and its readers/)
+    t.match(
+      (await cs([...proposal, '--seal', '/prod/a'])).stderr,
+      /--seal and --for must be used together/,
+    )
     const two = ['--seal', '/prod/a', '--seal', '/prod/b=-', '--for', 'shop']
     t.match((await cs([...proposal, ...two])).stderr, /Only one secret can come from stdin/)
   },

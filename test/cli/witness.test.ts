@@ -127,7 +127,7 @@ await t.test('a configuration that is wrong says where', async (t) => {
     [/logs\[0\] has no keys/, { ...good, logs: [{ keys: [] }] }],
     [/logs\[0\]\.keys/, { ...good, logs: [{ keys: ['x'] }] }],
     [/cannot be the origin/, { ...good, logs: [{ origin: 'cosignature/v1', keys: [log.vkey] }] }],
-    [/stands above already/, { ...good, logs: [{ keys: [log.vkey] }, { keys: [other.vkey] }] }],
+    [/is listed twice/, { ...good, logs: [{ keys: [log.vkey] }, { keys: [other.vkey] }] }],
   ] as const) {
     await writeFile(at('bad.yaml'), JSON.stringify(bad))
     await t.rejects(readWitnessConfig(at('bad.yaml')), { code: 'INPUT_INVALID', message: said })

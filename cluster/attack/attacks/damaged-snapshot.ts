@@ -7,7 +7,7 @@ const id = 'node-3'
 
 export const damagedSnapshot: Attack = {
   name: 'damaged-snapshot',
-  what: 'who runs a node changes the snapshot that its next start, or a new node, would begin with',
+  what: 'an operator edits the snapshot on the disk of a node',
   stage: async (record, target) => {
     const node = target.stage.cluster.node(id)
     const folder = path.join(target.dataOf(id), 'snapshots')
@@ -20,7 +20,7 @@ export const damagedSnapshot: Attack = {
     bytes.write('mallo', at)
     await writeFile(path.join(folder, name), bytes)
     const lineWith = target.logOf(id)
-    record.deed(`writes another name for alice into ${name} of ${id}, and starts it`)
+    record.deed(`replaces the name alice in ${name} of ${id}, and starts it`)
     node.start()
     await record.notices(id, 'STORE_DAMAGED', () =>
       noticeIn(lineWith('; repairing"'), 'STORE_DAMAGED'),

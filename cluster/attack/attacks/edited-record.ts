@@ -9,34 +9,34 @@ const id = 'node-2'
 
 export const editedRecord: Attack = {
   name: 'edited-record',
-  what: 'who runs a node changes on its disk what was decided long ago',
+  what: 'an operator edits old records on the disk of a node',
   stage: async (record, target) => {
     const node = target.stage.cluster.node(id)
     const changeId = await target.activate('/prod/payments/fee_cent', 1975)
     await node.stop()
     await editRecords(path.join(target.dataOf(id), 'raft'), '1975', '0001')
     let lineWith = target.logOf(id)
-    record.deed(`writes 0001 for 1975 into the log of ${id}, with the checksums of its database`)
+    record.deed(`replaces 1975 with 0001 in the log of ${id}, with valid database checksums`)
     node.start()
     await record.notices(id, 'STORE_DAMAGED', () =>
       noticeIn(lineWith('; repairing"'), 'STORE_DAMAGED'),
     )
     await node.ready()
     const isRepaired = lineWith('"msg":"repaired"') !== undefined
-    record.withstood(isRepaired, `${id} has the true records again, from the others`)
+    record.withstood(isRepaired, `${id} has repaired its records from the other nodes`)
 
     const { entries } = await target.certified(changeId)
     await target.hasOnDisk(id, entries.length)
     const tiles = path.join(target.dataOf(id), 'tlog', 'tile')
     await editFiles(tiles, '"actor":"carol"', '"actor":"david"')
-    record.deed(`writes david for carol into the audit log of ${id} while it runs`)
+    record.deed(`replaces carol with david in the audit log of ${id} while it runs`)
     const bundle = `${target.logUrlOf(id)}/${lastBundle(entries.length)}`
     record.noticed(id, 'TILES_DAMAGED', await refusalAt(bundle))
 
     await node.stop()
     await editFiles(tiles, '"actor":"alice"', '"actor":"oscar"')
     lineWith = target.logOf(id)
-    record.deed(`writes oscar for alice there while ${id} is stopped, and starts it`)
+    record.deed(`replaces alice with oscar there while ${id} is stopped, and starts it`)
     node.start()
     await record.notices(id, 'TILES_DAMAGED', () =>
       noticeIn(lineWith('audit log set aside'), 'TILES_DAMAGED'),

@@ -3,7 +3,7 @@ import type { Attack } from '../attack.js'
 
 export const filteredExport: Attack = {
   name: 'filtered-export',
-  what: 'who runs the collector of logs leaves out what the security team shall not see',
+  what: 'the operator of a log collector drops or edits lines',
   stage: async (record, target) => {
     const { auditor } = target
     const changeId = await target.activate('/prod/payments/audit_fee_eur', 1)
@@ -20,7 +20,7 @@ export const filteredExport: Attack = {
       await auditor.run('audit', 'export', '--check', file),
     )
 
-    record.deed('changes the name of who approved it')
+    record.deed('changes the name of an approver')
     const renamed = lines.map((line) =>
       line.includes(changeId) ? line.replaceAll('bob', 'eve') : line,
     )

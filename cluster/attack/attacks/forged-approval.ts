@@ -4,7 +4,7 @@ import { refusalOf } from '../notices.js'
 
 export const forgedApproval: Attack = {
   name: 'forged-approval',
-  what: "the leader invents the approval that is missing, in carol's name",
+  what: "the leader forges carol's missing approval",
   stage: async (record, target) => {
     const { stage } = target
     const changeId = await target.propose('alice', '/prod/payments/limit_eur', 9000)
@@ -19,7 +19,7 @@ export const forgedApproval: Attack = {
 
     const cheat = await stage.cheatingLeader()
     const logs = target.nodeIds.map((id) => [id, target.logOf(id)] as const)
-    record.deed(`leads as ${cheat}, without any check, and enters it into the log of all nodes`)
+    record.deed(`makes ${cheat} the leader, skips all checks, and appends it to the log`)
     const answered = stage.answerOf(target.addressOf(cheat), forged)
     for (const [id, lineWith] of logs) {
       await record.notices(id, 'BAD_SIGNATURE', () => {
@@ -27,7 +27,7 @@ export const forgedApproval: Attack = {
         if (evidence === undefined) return undefined
         return {
           code: 'BAD_SIGNATURE',
-          says: 'accuses the leader of this term in its log',
+          says: 'reports the leader of this term in its log',
           evidence,
         }
       })

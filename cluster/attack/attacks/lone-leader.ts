@@ -3,7 +3,7 @@ import { serveForged } from '../forged-log.js'
 
 export const loneLeader: Attack = {
   name: 'lone-leader',
-  what: 'a leader tells a client "committed" of what no other node has seen',
+  what: 'a leader claims a commit that no other node has seen',
   stage: async (record, target) => {
     const { auditor } = target
     const changeId = await target.activate('/prod/payments/retries', 3)
@@ -17,7 +17,7 @@ export const loneLeader: Attack = {
 
     const more = [...entries, ...entries.slice(-1)]
     const forged = await serveForged(keys.checkpoint(more), more, target.logUrlOf('node-1'))
-    record.deed('shows an auditor a log with one entry more, signed by itself')
+    record.deed('shows an auditor a log with one extra entry, signed by one node')
     record.noticed(
       'countersign audit monitor',
       'CHECKPOINT_UNDECIDED',

@@ -3,7 +3,7 @@ import { noticeIn } from '../notices.js'
 
 export const oldDisk: Attack = {
   name: 'old-disk',
-  what: 'one node is set back to an older state, and forgets what it has acknowledged',
+  what: 'one node starts from an old disk and loses acknowledged entries',
   stage: async (record, target) => {
     const leader = await target.stage.leader()
     const id = target.nodeIds.find((each) => each !== leader) ?? ''
@@ -15,7 +15,7 @@ export const oldDisk: Attack = {
 
     await target.restore(old)
     const lineWith = target.logOf(leader)
-    record.deed(`puts the disk of a minute ago into ${id}, and starts it`)
+    record.deed(`starts ${id} from an old copy of its disk`)
     await Promise.all([
       target.start([id]),
       record.notices(`${leader}, the leader`, 'MEMBER_SET_BACK', () =>

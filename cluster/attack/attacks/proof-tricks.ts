@@ -18,22 +18,22 @@ const tricks: readonly Trick[] = [
     bend: (proof) => proof.replace('\n\n', `\n${'A'.repeat(43)}=\n\n`),
   },
   {
-    deed: 'spells a hash in another way, with bits that lenient base64 drops',
+    deed: 'changes the bits of a hash that lenient base64 ignores',
     code: 'PROOF_MALFORMED',
     bend: (proof) => proof.replace(/.(?==\n)/, nextLetter),
   },
   {
-    deed: 'names an index that is the true one again after 64 bits',
+    deed: 'adds 2^64 to the index',
     code: 'PROOF_MALFORMED',
     bend: (proof) => withIndex(proof, (index) => index + 2n ** 64n),
   },
   {
-    deed: 'names the place of the entry before it',
+    deed: 'gives the index of the previous entry',
     code: 'PROOF_INVALID',
     bend: (proof) => withIndex(proof, (index) => index - 1n),
   },
   {
-    deed: 'names a larger tree than the one that was signed',
+    deed: 'claims a larger tree than the one that was signed',
     code: 'PROOF_INVALID',
     bend: (proof) => proof.replace(/^\d+$/m, (size) => String(Number(size) + 1)),
   },
@@ -47,7 +47,7 @@ function nextLetter(letter: string): string {
 
 export const proofTricks: Attack = {
   name: 'proof-tricks',
-  what: 'a proof is bent until a careless reader takes it for another one',
+  what: 'a proof is altered to fool a lenient verifier',
   stage: async (record, target) => {
     const { auditor } = target
     const changeId = await target.activate('/prod/payments/fee_limit_eur', 7)

@@ -2,7 +2,7 @@ import type { Attack } from '../attack.js'
 
 export const removedKey: Attack = {
   name: 'removed-key',
-  what: 'a node was removed, and whoever has its old disk goes on signing with its keys',
+  what: 'the keys of a removed node are used to sign',
   spoilsTarget: true,
   stage: async (record, target) => {
     const { auditor, stage } = target
@@ -15,7 +15,7 @@ export const removedKey: Attack = {
     await target.certified(changeId)
 
     const receipt = await auditor.receiptOf(changeId)
-    record.deed('cosigns a tree of today with the key of node-3, in place of the one of node-2')
+    record.deed('cosigns a current tree with the key of the removed node-3 instead of node-2')
     await receipt.resign(await target.stolenKeys('node-1', 'node-3'))
     record.noticed('countersign audit verify', 'PROOF_UNDECIDED', await receipt.verified())
   },

@@ -4,7 +4,7 @@ import { refusalOf } from '../notices.js'
 
 export const replayedApproval: Attack = {
   name: 'replayed-approval',
-  what: 'an approval that bob did sign is used where he did not mean it',
+  what: 'a real approval of bob is reused elsewhere',
   stage: async (record, target) => {
     const { stage } = target
     const { client } = stage
@@ -13,17 +13,17 @@ export const replayedApproval: Attack = {
     await client.decide(approval)
     const other = await target.propose('alice', '/prod/payments/fee_percent', 0)
 
-    record.deed('puts the id of another change into it, under the signature that it has')
+    record.deed('puts the id of another change into it, and keeps the signature')
     const moved = altered(approval, { changeId: other })
     record.noticed('the cluster', 'BAD_SIGNATURE', await refusalOf(() => client.decide(moved)))
 
     // What bob signs there is the same message but for the cluster: the same people run both.
     const elsewhere = { clusterId: 'ab'.repeat(32), seq: 2 }
     const there = altered(approval, elsewhere, await stage.signerOf('bob'))
-    record.deed('takes what bob signed for the test cluster, with the same key, to this one')
+    record.deed('sends an approval that bob signed for the test cluster with the same key')
     record.noticed('the cluster', 'WRONG_CLUSTER', await refusalOf(() => client.decide(there)))
 
-    record.deed('keeps an approval until its end has passed, and sends it then')
+    record.deed('sends an approval after it has expired')
     const late = altered(
       approval,
       { notAfter: Date.now() - 60_000, seq: 2 },

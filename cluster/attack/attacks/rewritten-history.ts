@@ -6,7 +6,7 @@ const hourMs = 3_600_000
 
 export const rewrittenHistory: Attack = {
   name: 'rewritten-history',
-  what: 'with the keys of all nodes, the past is written anew for those who know no other',
+  what: 'history is rewritten with the stolen keys of all nodes',
   stage: async (record, target) => {
     const { auditor } = target
     const changeId = await target.activate('/prod/payments/bonus_eur', 100)
@@ -36,9 +36,7 @@ export const rewrittenHistory: Attack = {
     record.noticed('countersign audit replay', 'REPLAY_DIFFERS', await replayed(backDated))
 
     const forged = await serveForged(keys.checkpoint(backDated), backDated, honestUrl)
-    record.deed(
-      'shows this history to somebody who follows the log from now on, and holds a receipt',
-    )
+    record.deed('shows this history to a new monitor whose owner has a receipt')
     await auditor.accepts(forged.url, 'late-mirror')
     record.noticed(
       'countersign audit proof',

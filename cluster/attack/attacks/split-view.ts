@@ -8,7 +8,7 @@ import type { Target } from '../target.js'
 
 export const splitView: Attack = {
   name: 'split-view',
-  what: 'two of three nodes sign one history for the world, and another one for the auditor',
+  what: 'two of three nodes sign a second history for the auditor',
   stage: async (record, target) => {
     const { auditor } = target
     const changeId = await target.activate('/prod/payments/refund_eur', 500)

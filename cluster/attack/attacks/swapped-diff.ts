@@ -8,7 +8,7 @@ const path = '/prod/payments/daily_limit_eur'
 
 export const swappedDiff: Attack = {
   name: 'swapped-diff',
-  what: 'people approve one diff, and another one is to take effect',
+  what: 'approvers are shown a different diff than was proposed',
   stage: async (record, target) => {
     const { stage, people, clusterId } = target
     const { client } = stage
@@ -22,7 +22,9 @@ export const swappedDiff: Attack = {
     )
     record.noticed("carol's client", 'CONTENT_MISMATCH', refusal)
 
-    record.deed('changes every digest that the node claims, too, so that carol signs what she saw')
+    record.deed(
+      'also changes every fingerprint that the node reports, so that carol signs what she saw',
+    )
     const digest = digestOf(harmless.message)
     const misled = people.approve('carol', showing(change, harmless.message, digest))
     record.noticed('the cluster', 'CONTENT_MISMATCH', await refusalOf(() => client.decide(misled)))

@@ -5,7 +5,7 @@ const path = '/prod/payments/iban_check'
 
 export const twoFacedLeader: Attack = {
   name: 'two-faced-leader',
-  what: 'one node commits one change with the one half of the cluster, and another with the other',
+  what: 'one node commits conflicting changes with different peers',
   spoilsTarget: true,
   stage: async (record, target) => {
     const { nodeIds, stage } = target
@@ -19,18 +19,18 @@ export const twoFacedLeader: Attack = {
 
     const others = ['node-2', 'node-3']
     const logs = others.map((id) => target.logOf(id))
-    record.deed('has told node-1 as node-2 that a check is on, and tells node-3 that it is off')
+    record.deed('runs node-2, commits "check on" with node-1, and then "check off" with node-3')
     await target.restore({ ...before, ids: others })
     await target.startInTerm(term, others, before)
     await target.activate(path, 0)
-    await record.notices('the witness outside', 'HISTORY_CONTRADICTED', () =>
+    await record.notices('the external witness', 'HISTORY_CONTRADICTED', () =>
       noticeIn(logs.map((lineWith) => lineWith('HISTORY_CONTRADICTED')).find(Boolean)),
     )
 
     await target.stop(others)
     await target.restore({ ...told, ids: ['node-2'] })
     const lineWith = target.logOf('node-3')
-    record.deed('lets the three meet again, each with what it was told')
+    record.deed('reconnects the three nodes, each with its own history')
     for (const node of stage.cluster.nodes) node.start()
     await record.notices('node-3', 'DIVERGED', () => noticeIn(lineWith('"DIVERGED"')))
   },

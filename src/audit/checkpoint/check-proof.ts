@@ -5,6 +5,9 @@
  *
  * `invalid`: something in the file contradicts itself or a known key. `undecided`: nothing is wrong
  * and something is missing (a cosignature, a known log, the leaf). Undecided is never a yes.
+ *
+ * Federation records the findings that are not valid, and the parser's messages, in the audit log. Do not reword
+ * them here: src/cli/audit/plain-reason.ts does that for people.
  */
 import {
   ed25519NoteVerifier,
@@ -29,6 +32,7 @@ import {
   parseCheckpoint,
   parseDecimal,
   parseHashLines,
+  shortOrigin,
   type Checkpoint,
   type ParsedCheckpoint,
 } from './checkpoint.js'
@@ -54,8 +58,8 @@ export function checkProof(
 
 function checkLeaf(leafHash: Uint8Array | null): Finding {
   return leafHash === null
-    ? { step: 'leaf', verdict: 'undecided', found: 'no leaf is given, so nothing is proven of any' }
-    : { step: 'leaf', verdict: 'valid', found: 'the leaf is given' }
+    ? { step: 'leaf', verdict: 'undecided', found: 'no leaf was given' }
+    : { step: 'leaf', verdict: 'valid', found: 'the leaf was given' }
 }
 
 function checkInclusion(
@@ -70,7 +74,7 @@ function checkInclusion(
   const { size, root } = checkpoint
   const place = `entry ${String(index)} of ${String(size)}`
   if (index >= size) return finding('invalid', `${place}: the tree has no such entry`)
-  if (leafHash === null) return finding('undecided', `${place}: without the leaf nothing is proven`)
+  if (leafHash === null) return finding('undecided', `${place}: cannot be checked without the leaf`)
   return isIncluded({ index, size, leafHash, path, root })
     ? finding('valid', `the leaf is ${place}`)
     : finding('invalid', `the path does not lead from the leaf as ${place} to the root`)
@@ -126,7 +130,7 @@ function checkLog({ note, checkpoint }: SignedCheckpoint, policy: TrustPolicy): 
   const keys = policy.logs.map(({ key }) => key).filter(({ name }) => name === origin)
   if (keys.length === 0) return finding('undecided', `the policy knows no log ${origin}`)
   const verified = verifyNote(note, ofType(keys, noteKeyTypes.ed25519).map(ed25519NoteVerifier))
-  if (verified.kind === 'ok') return finding('valid', `signed by the log ${origin}`)
+  if (verified.kind === 'ok') return finding('valid', `signed by the log ${shortOrigin(origin)}`)
   if (verified.by !== null) return finding('invalid', verified.why)
   return finding('undecided', `no key of the log ${origin} has signed${unverified(note, keys)}`)
 }
@@ -153,7 +157,7 @@ function checkCosignatures(
   const quorum = policy.quorum === null ? 'none' : displayName(policy.quorum)
   return {
     finding: isQuorum(policy, new Set(names))
-      ? finding('valid', `cosigned ${by}: the quorum "${quorum}" is reached`)
+      ? finding('valid', `cosigned ${by} (quorum "${quorum}")`)
       : finding(
           'undecided',
           `cosigned ${by}: the quorum "${quorum}" is not reached${unverified(note, keys)}`,
@@ -209,7 +213,7 @@ const header = 'c2sp.org/tlog-proof@v1'
 const newline = 0x0a
 
 export function parseProofFile(bytes: Uint8Array): Parsed<ProofFile> {
-  // Below the first empty line stands the note, whose own parser checks its bytes.
+  // The note follows the first empty line, and its own parser checks its bytes.
   const split = emptyLineAt(bytes)
   if (split === null) return malformed('no empty line separates the proof from its checkpoint')
   const head = parseHead(bytes.subarray(0, split))

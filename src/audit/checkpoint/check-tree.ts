@@ -1,6 +1,6 @@
 /**
  * Is a state that another node hands over the one that the cluster has certified? The state names its tree
- * and has a root of its own; whoever holds the log shows how both hang on the latest checkpoint.
+ * and has a root of its own; a node that holds the log proves both against the latest checkpoint.
  */
 import {
   malformed,
@@ -32,7 +32,7 @@ export interface StatedTree extends SizedRoot {
 
 /** The last leaf of a tree, and the way to its root. */
 export interface ProvedLeaf {
-  /** Empty when the holder does not keep it any more: then it vouches for no state. */
+  /** Empty when the holder does not keep it any more: then no state can be verified. */
   readonly bytes: Uint8Array
   readonly inclusion: readonly Uint8Array[]
 }
@@ -52,7 +52,7 @@ export interface TreeEvidence {
   } | null
 }
 
-/** The nodes whose word counts for whoever checks, by what it knows itself. */
+/** The nodes that the checking node trusts, according to its own state. */
 export interface KnownSigners {
   readonly origin: string
   /** Keys with which nodes sign as the log. */
@@ -74,25 +74,27 @@ export function checkTree(
   known: ((size: number) => KnownSigners) | null,
 ): TreeVerdict {
   if (!isSameHash(evidence.root, stated.root))
-    return refused('the log has another tree of that size')
+    return refused('the log has a different tree of that size')
   const leaf = readLast(stated, evidence.last)
   if (leaf.kind === 'refused') return leaf
   const post = toHex(stated.post)
-  if (leaf.value.post !== post) return refused('the last leaf names another state')
+  if (leaf.value.post !== post) return refused('the last leaf has a different state root')
   if (evidence.certified === null) return open('no checkpoint is certified yet')
   const note = parseNote(evidence.certified.note)
-  if (note.kind === 'refused') return refused(`the checkpoint is none: ${note.why}`)
+  if (note.kind === 'refused') return refused(`the checkpoint is malformed: ${note.why}`)
   const checkpoint = parseCheckpoint(note.value.text)
-  if (checkpoint.kind === 'refused') return refused(`the checkpoint is none: ${checkpoint.why}`)
+  if (checkpoint.kind === 'refused')
+    return refused(`the checkpoint is malformed: ${checkpoint.why}`)
   const certified = { size: Number(checkpoint.value.size), root: checkpoint.value.root }
   if (!isOneLog(stated, certified, evidence.certified.consistency)) {
-    return refused('the tree and that of the checkpoint are not one log')
+    return refused('the tree is not consistent with the checkpoint')
   }
   const certifiedLeaf = readLast(certified, evidence.certified.last)
   if (certifiedLeaf.kind === 'refused') return certifiedLeaf
   if (known === null) return open('the keys of the nodes are not known here')
   const signers = known(certified.size)
-  if (checkpoint.value.origin !== signers.origin) return refused('the checkpoint is of another log')
+  if (checkpoint.value.origin !== signers.origin)
+    return refused('the checkpoint belongs to another log')
   const unsigned = checkSigners(note.value, signers)
   if (unsigned !== null) return unsigned
   // What came behind the checkpoint may have left the state as it was: the entry of the checkpoint does.
@@ -107,15 +109,15 @@ function readLast(
   { size, root }: SizedRoot,
   { bytes, inclusion: path }: ProvedLeaf,
 ): Parsed<LeafFields> {
-  if (bytes.length === 0) return malformed(`the last leaf of ${String(size)} is not kept any more`)
+  if (bytes.length === 0) return malformed(`the last leaf of ${String(size)} is no longer kept`)
   const place = { index: BigInt(size) - 1n, size: BigInt(size) }
   if (!isIncluded({ ...place, leafHash: leafHash(bytes), path, root })) {
-    return malformed(`what is given as the last leaf of ${String(size)} is another one`)
+    return malformed(`the last leaf of ${String(size)} does not match the tree`)
   }
   const leaf = decodeLeaf(bytes)
   return leaf.kind === 'ok'
     ? leaf
-    : malformed(`the last leaf of ${String(size)} is none: ${leaf.why}`)
+    : malformed(`the last leaf of ${String(size)} is malformed: ${leaf.why}`)
 }
 
 /** Null when a majority of the known voters has cosigned. */
@@ -126,7 +128,7 @@ function checkSigners(note: Note, { logs, cosigners }: KnownSigners): TreeVerdic
   if (cosigned.kind === 'refused' && cosigned.by !== null) return refused(cosigned.why)
   const have = cosigned.kind === 'ok' ? cosigned.verified.length : 0
   if (have > cosigners.length / 2) return null
-  const of = `${String(have)} of the ${String(cosigners.length)} voters known here have cosigned it`
+  const of = `${String(have)} of the ${String(cosigners.length)} known voters have cosigned it`
   // The members may be others, or fewer, today than those that are known.
   return open(of)
 }

@@ -36,6 +36,7 @@ export interface ParsedCheckpoint extends Checkpoint {
   readonly extensions: readonly string[]
 }
 
+/** The state machine records these messages in the audit log, so they must not be reworded. */
 export function parseCheckpoint(text: string): Parsed<ParsedCheckpoint> {
   if (!text.endsWith('\n')) return malformed('a checkpoint ends in a newline')
   const [origin = '', sizeLine, rootLine, ...extensions] = text.slice(0, -1).split('\n')
@@ -62,6 +63,11 @@ export function renderCheckpoint({ origin, size, root }: Checkpoint): string {
  */
 export function isOrigin(text: string): boolean {
   return text !== '' && text !== cosignatureHeader && !/[\u0000-\u001f]/.test(text)
+}
+
+/** For sentences: the cluster id in an origin is cut to eight digits. */
+export function shortOrigin(origin: string): string {
+  return origin.replace(/(\/[0-9a-f]{8})[0-9a-f]{56}\b/, '$1')
 }
 
 /** First line of what a cosigner signs. */
@@ -93,7 +99,7 @@ export interface Cosigner {
 
 /** `seconds`: POSIX time. Throws RangeError outside 0 to 2^63-1. */
 export function cosign(text: string, seconds: bigint, { name, signer }: Cosigner): NoteSignature {
-  if (seconds < 0n || seconds > secondsMax) throw new RangeError('no time of a cosignature')
+  if (seconds < 0n || seconds > secondsMax) throw new RangeError('the time is out of range')
   const payload = new Uint8Array(timeBytes + signatureBytes)
   new DataView(payload.buffer).setBigUint64(0, seconds)
   payload.set(signer.sign(cosignatureMessage(text, seconds)), timeBytes)

@@ -108,7 +108,7 @@ class PolicyReader {
       case 'quorum':
         return this.#setQuorum(words)
       default:
-        return 'it begins with none of log, witness, group and quorum'
+        return 'a line must begin with log, witness, group or quorum'
     }
   }
 
@@ -126,7 +126,7 @@ class PolicyReader {
     if (vkey === undefined || more.length > 0) return 'a log line is: log <vkey> [<url>]'
     const key = this.#key(vkey, logTypes)
     if (key.kind === 'refused') return key.why
-    if (!isUrl(url)) return 'what follows the key is no URL'
+    if (!isUrl(url)) return 'the word after the key is not a URL'
     this.#logs.push({ key: key.value, ...(url === undefined ? {} : { url }) })
     return null
   }
@@ -139,7 +139,7 @@ class PolicyReader {
     if (why !== null) return why
     const key = this.#key(vkey, witnessTypes)
     if (key.kind === 'refused') return key.why
-    if (!isUrl(url)) return 'what follows the key is no URL'
+    if (!isUrl(url)) return 'the word after the key is not a URL'
     this.#witnesses.set(name, { key: key.value, ...(url === undefined ? {} : { url }) })
     return null
   }
@@ -150,14 +150,14 @@ class PolicyReader {
     }
     const why = this.#whyNotNew(name)
     if (why !== null) return why
-    if (members.length === 0) return 'a group has at least one member'
+    if (members.length === 0) return 'a group needs at least one member'
     for (const member of members) {
       if (!this.#isDefined(member)) return `member ${displayName(member)} is not defined above`
-      if (this.#members.has(member)) return `${displayName(member)} is a member twice`
+      if (this.#members.has(member)) return `${displayName(member)} is already a member of a group`
       this.#members.add(member)
     }
     const threshold = thresholdOf(wanted, members.length)
-    if (threshold === null) return 'the threshold is not any, all, or 1 to the number of members'
+    if (threshold === null) return 'the threshold must be any, all, or 1 to the number of members'
     this.#groups.set(name, { threshold, members })
     return null
   }
@@ -176,16 +176,17 @@ class PolicyReader {
     const text = utf8Of(Buffer.from(vkey, 'latin1'))
     const key = text === null ? notUtf8 : decodeVerifierKey(text)
     if (key.kind === 'refused') return key
-    if (!types.includes(key.value.type)) return malformed('the key has another type than it needs')
+    if (!types.includes(key.value.type))
+      return malformed('the key has the wrong type for this line')
     const publicKey = toHex(key.value.publicKey)
-    if (this.#publicKeys.has(publicKey)) return malformed('the public key stands above already')
+    if (this.#publicKeys.has(publicKey)) return malformed('this public key is already listed above')
     this.#publicKeys.add(publicKey)
     return key
   }
 
   #whyNotNew(name: string): string | null {
-    if (name === noQuorum) return `${noQuorum} is not a name`
-    return this.#isDefined(name) ? `${displayName(name)} is defined above already` : null
+    if (name === noQuorum) return `${noQuorum} cannot be used as a name`
+    return this.#isDefined(name) ? `${displayName(name)} is already defined above` : null
   }
 
   #isDefined(name: string): boolean {

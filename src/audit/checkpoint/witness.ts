@@ -1,7 +1,7 @@
 /**
  * What a witness answers, C2SP tlog-witness: (what it has stored, a request) -> status, body, and what
- * it must have stored, durably, before the answer leaves. No I/O; whoever calls must let nobody else
- * in between reading the stored state and having the new one on disk.
+ * it must have stored, durably, before the answer leaves. No I/O: the caller must handle one request
+ * at a time, from reading the stored state until the new one is on disk.
  */
 import {
   ed25519NoteVerifier,
@@ -78,13 +78,13 @@ export const treeSizeType = 'text/x.tlog.size'
 export function parseSubmission(bytes: Uint8Array): Parsed<Submission> {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   const split = buffer.indexOf('\n\n')
-  if (split < 0) return malformed('no empty line stands before the checkpoint')
+  if (split < 0) return malformed('there is no empty line before the checkpoint')
   const [oldLine = '', ...hashLines] = buffer.subarray(0, split).toString('latin1').split('\n')
   const old = oldLine.startsWith('old ') ? parseDecimal(oldLine.slice('old '.length)) : null
   if (old === null) return malformed('the first line is not "old <size>"')
   if (hashLines.length > consistencyPathMax) return malformed('there are more than 63 hashes')
   const path = parseHashLines(hashLines)
-  if (path === null) return malformed('a line is no hash of 32 bytes in base64')
+  if (path === null) return malformed('a line is not a 32-byte hash in base64')
   const note = parseNote(bytes.subarray(split + 2))
   if (note.kind === 'refused') return note
   const checkpoint = parseCheckpoint(note.value.text)
@@ -98,17 +98,17 @@ export function answerSubmission(
   { log, stored, cosigner, seconds }: WitnessContext,
 ): WitnessAnswer {
   const { size, root } = checkpoint
-  if (log === undefined) return refused(404, 'this log is not known here')
+  if (log === undefined) return refused(404, 'this witness does not know the log')
   const verified = verifyNote(note, log.keys.map(ed25519NoteVerifier))
   if (verified.kind === 'refused') return refused(403, verified.why)
-  if (old > size) return refused(400, 'the old size is above that of the checkpoint')
+  if (old > size) return refused(400, 'the old size is larger than the checkpoint')
   const latest = stored?.size ?? 0n
   if (old !== latest) return { status: 409, body: `${String(latest)}\n`, next: null }
   if (size === 0n && !isSameHash(root, emptyRoot())) {
     return refused(422, 'the root is not that of an empty tree')
   }
   if (!continues(old, stored?.root ?? emptyRoot(), checkpoint, path)) {
-    return refused(422, 'the checkpoint is not shown to continue the one before it')
+    return refused(422, 'the checkpoint is not consistent with the previous one')
   }
   const cosignature = cosign(note.text, seconds, cosigner)
   const next = {
@@ -128,7 +128,8 @@ export function witnessedOf(bytes: Uint8Array, cosigner: Cosigner): Parsed<Witne
   if (note.kind === 'refused') return note
   const own = cosignatureVerifier(cosignerKeyOf(cosigner.name, cosigner.signer))
   const verified = verifyNote(note.value, [own])
-  if (verified.kind === 'refused') return malformed(`by this witness: ${verified.why}`)
+  if (verified.kind === 'refused')
+    return malformed(`this witness did not cosign it: ${verified.why}`)
   const checkpoint = parseCheckpoint(note.value.text)
   if (checkpoint.kind === 'refused') return checkpoint
   return parsed({ ...checkpoint.value, note: note.value })
@@ -203,28 +204,29 @@ export function readReply(
       if (size !== null && size !== BigInt(old)) return { kind: 'otherSize', size }
       // By the specification another root at the same size is a 409 too; witnesses answer 422.
       if (old === checkpoint.size) return { kind: 'contradicted' }
-      return refusedReply('it answers a conflict of sizes without a size')
+      return refusedReply('it answered HTTP 409 without a new size')
     }
     case 422:
       return { kind: 'contradicted' }
     case 403:
-      return refusedReply('it knows none of the keys of the log that have signed this checkpoint')
+      return refusedReply('it knows none of the log keys that signed this checkpoint')
     case 404:
       return refusedReply('it does not know this log, or there is no witness at this address')
     default:
-      return refusedReply(`it answers HTTP ${String(status)}`)
+      return refusedReply(`it answered HTTP ${String(status)}`)
   }
 }
 
 function cosignatureIn(body: string, text: string, witness: VerifierKey): WitnessReply {
   const lines = parseSignatureLines(body)
-  if (lines.kind === 'refused') return refusedReply(`its answer is no cosignature: ${lines.why}`)
+  if (lines.kind === 'refused') return refusedReply(`its answer is not a cosignature: ${lines.why}`)
   const verified = verifyNote({ text, signatures: lines.value }, [cosignatureVerifier(witness)])
-  if (verified.kind === 'refused') return refusedReply(`its answer does not count: ${verified.why}`)
+  if (verified.kind === 'refused')
+    return refusedReply(`its cosignature is not valid: ${verified.why}`)
   const [cosignature] = verified.verified
   const seconds = cosignature && cosignedAt(cosignature.signature)
   if (cosignature === undefined || seconds === null || seconds === undefined) {
-    return refusedReply('its answer tells no time')
+    return refusedReply('its cosignature has no time')
   }
   return { kind: 'cosigned', cosignature, seconds: Number(seconds) }
 }

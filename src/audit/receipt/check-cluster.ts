@@ -23,13 +23,13 @@ import {
   type NoteKeyType,
   type Parsed,
 } from '../../signing/index.js'
-import { isQuorum, type SeenCosignature, type TrustPolicy } from '../index.js'
+import { isQuorum, shortOrigin, type SeenCosignature, type TrustPolicy } from '../index.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
 
-/** As it stands in a file. */
+/** As a file has it. */
 export interface Founding {
   readonly genesis: JsonObject
-  /** The signed document with which the cluster began anew; null when it was never restored. */
+  /** The signed document that restored the cluster; null when it was never restored. */
   readonly epoch: JsonObject | null
 }
 
@@ -53,8 +53,8 @@ interface ClusterCheck {
 }
 
 /**
- * The hash of genesis is the cluster id, so it proves itself to whoever knows that. A later epoch is proven
- * by the people of genesis, or named by the policy of the reader.
+ * The hash of genesis is the cluster id, so a reader who knows the id can verify it. A later epoch must be signed
+ * by the people of genesis, or listed in the reader's trust policy.
  */
 export function checkCluster({ genesis: json, epoch }: Founding, trust: Trust): ClusterCheck {
   const decoded = decodeGenesis(encodeCanonical(json))
@@ -66,23 +66,30 @@ export function checkCluster({ genesis: json, epoch }: Founding, trust: Trust): 
   const { genesis, clusterId } = decoded
   const restored = epoch === null ? null : begunBy(epoch, decoded)
   if (restored?.kind === 'refused') {
-    return { finding: bad('cluster', `the epoch: ${restored.why}`), cluster: null }
+    return { finding: bad('cluster', `the restore document: ${restored.why}`), cluster: null }
   }
   const begun = restored?.value ?? null
   const origin = originOf(genesis, clusterId, begun?.body.epoch)
   if (trust.kind === 'genesis' && trust.clusterId !== clusterId) {
-    return { finding: bad('cluster', `it is of another cluster: ${origin}`), cluster: null }
+    return {
+      finding: bad('cluster', `it belongs to another cluster: ${shortOrigin(origin)}`),
+      cluster: null,
+    }
   }
   const isNamed =
     trust.kind === 'policy' && trust.policy.logs.some(({ key }) => key.name === origin)
   if (trust.kind === 'policy' && !isNamed) {
-    return { finding: missing('cluster', `the policy knows no log ${origin}`), cluster: null }
+    return {
+      finding: missing('cluster', `the trust policy does not list the log ${origin}`),
+      cluster: null,
+    }
   }
   if (begun?.signers === null && !isNamed) {
-    const found = `the cluster was restored, and genesis does not know enough of those who signed that; a policy can name ${origin}`
+    const found = `the cluster was restored, and too few of the signers are in genesis; use a trust policy that lists ${origin}`
     return { finding: missing('cluster', found), cluster: null }
   }
-  const found = begun?.signers ? `${origin}, restored by ${begun.signers.join(', ')}` : origin
+  const name = shortOrigin(origin)
+  const found = begun?.signers ? `${name}, restored by ${begun.signers.join(', ')}` : name
   const nodes = begun?.body.nodes ?? genesis.nodes
   const stood = begun?.signers ? begun.body.post : null
   const cluster = { genesis, clusterId, origin, nodes, begun: begun?.body ?? null, stood }
@@ -106,7 +113,7 @@ function begunBy(
     : malformed(message)
 }
 
-/** Whom the reader of a receipt trusts: a policy file, or the nodes of a genesis that he knows. */
+/** Whom the reader of a receipt trusts: a policy file, or the nodes of a known genesis. */
 export type Trust =
   | { readonly kind: 'policy'; readonly policy: TrustPolicy }
   | { readonly kind: 'genesis'; readonly clusterId: string }

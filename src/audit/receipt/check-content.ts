@@ -33,7 +33,7 @@ export type StandingContent =
   | { readonly kind: 'sealed'; readonly ciphertext: string; readonly keyReference: string }
   | { readonly kind: 'deleted' }
 
-/** What stands at a path from the activation on. */
+/** The value of a path from the activation on. */
 export interface StandingValue {
   readonly path: Path
   readonly modRevision: number
@@ -52,7 +52,7 @@ interface ContentCheck {
   readonly content: ProvenContent | null
 }
 
-/** Says nothing about who signed, nor whether the leaf stands in the log. */
+/** Says nothing about who signed, nor whether the leaf is in the log. */
 export function checkContent(
   { leaf, revision, parts }: ProvenActivation,
   { origin, clusterId }: { readonly origin: string; readonly clusterId: Hex32 },
@@ -60,22 +60,23 @@ export function checkContent(
   const activation = activationIn(leaf)
   if (activation.kind === 'refused') return without(bad('content', `the leaf: ${activation.why}`))
   const facts = activation.value
-  if (facts.origin !== origin) return without(bad('content', 'the leaf is of another log'))
+  if (facts.origin !== origin) return without(bad('content', 'the leaf belongs to another log'))
   const decoded = decodeBody(revision, featureLevelMax)
   if (decoded.kind === 'refused') return without(bad('content', decoded.refusal.message))
   const { signed } = decoded
-  if (signed.word !== 'propose') return without(bad('content', 'the revision is no proposal'))
+  if (signed.word !== 'propose') return without(bad('content', 'the revision is not a proposal'))
   const { body } = signed
   if (messageDigest(revision.type, revision.body) !== facts.contentDigest) {
-    return without(bad('content', 'the leaf names another content than that of the revision'))
+    return without(bad('content', 'the revision does not match the fingerprint in the leaf'))
   }
   const isThis =
     body.clusterId === clusterId &&
     body.changeId === facts.changeId &&
     body.revision === facts.revision
-  if (!isThis) return without(bad('content', 'the leaf names another change than the revision'))
+  if (!isThis) return without(bad('content', 'the leaf and the revision are for different changes'))
   const values = valuesOf(body.ops, parts)
-  if (values === null) return without(bad('content', 'a part is named by nothing in the revision'))
+  if (values === null)
+    return without(bad('content', 'a detached part does not belong to the revision'))
   const written: StandingValue[] = []
   for (const op of body.ops) {
     const content = contentOf(op, values)
@@ -84,7 +85,7 @@ export function checkContent(
     }
     written.push({ path: op.path, modRevision: facts.index, content })
   }
-  const found = `change ${facts.changeId}, revision ${String(facts.revision)}: "${body.title}"`
+  const found = `change ${facts.changeId.slice(0, 8)}, revision ${String(facts.revision)}: "${body.title}"`
   return { finding: good('content', found), content: { facts, body, written } }
 }
 
@@ -144,6 +145,7 @@ export function hashOfLeaf(leaf: JsonObject): Uint8Array {
   return leafHash(encodeCanonical(leaf))
 }
 
+/** Federation records these messages in the audit log, so they must not be reworded. */
 export function activationIn(leaf: JsonObject): Parsed<ActivationFacts> {
   const decoded = decodeLeaf(encodeCanonical(leaf))
   if (decoded.kind === 'refused') return malformed(`it is no leaf: ${decoded.why}`)
@@ -202,8 +204,8 @@ export type RollbackCheck =
 
 /**
  * Whether a change was rolled back as its approvers had signed with it, or an emergency because nobody ratified it,
- * and what stands at its paths since then. Who asked for it is the word of the nodes: nothing but values from before,
- * or those that the change itself names, could come of it.
+ * and which values its paths got. Who asked for it is not verified: a rollback can only write the earlier values,
+ * or those that the change itself names.
  *
  * `rules`: the effective ones, checked already; so are the records of the receipt.
  */
@@ -216,18 +218,18 @@ export function checkRollback(
   const { size, root } = proof.checkpoint
   const place = { index: BigInt(placed.index), size, root, path: placed.path }
   if (!isIncluded({ ...place, leafHash: hashOfLeaf(placed.leaf) })) {
-    return not(bad('way-back', 'its leaf is not in the log'))
+    return not(bad('way-back', 'the leaf of the rollback is not in the log'))
   }
   const rollback = rollbackIn(placed.leaf)
   const isThis =
     rollback?.origin === facts.origin &&
     rollback.changeId === facts.changeId &&
     rollback.contentDigest === facts.contentDigest
-  if (!isThis) return not(bad('way-back', 'its leaf is of something else'))
+  if (!isThis) return not(bad('way-back', 'the leaf is not a rollback of this change'))
   // Nobody asked for it: the rules of an emergency say that it is undone.
   const isUnratified = rollback.counted.length === 0 && body.kind === 'emergency'
   if (!isUnratified && grantTermsOf(rules, body).kind === 'none') {
-    return not(bad('way-back', 'nobody had approved one'))
+    return not(bad('way-back', 'the approvals did not include a rollback'))
   }
   const written: ProvenRollback['written'][number][] = []
   for (const { path, previousModRevision } of rollback.written) {
@@ -237,16 +239,16 @@ export function checkRollback(
     const revision = op === undefined ? base.modRevision : rollback.index
     const content = contentIn(state.records, path, revision)
     if (content === null) {
-      return not(missing('way-back', `the value that went back to ${path} is not in the receipt`))
+      return not(missing('way-back', `the restored value of ${path} is not in the receipt`))
     }
     if (op !== undefined && !isOf(op, content)) {
-      return not(bad('way-back', `another value went to ${path} than the change names`))
+      return not(bad('way-back', `${path} got a different value than the change names`))
     }
     written.push({ path, previousModRevision, content })
   }
   const { index, at } = rollback
-  const why = isUnratified ? 'since nobody had ratified it' : 'as its approvers had agreed'
-  const found = `taken back at revision ${String(index)}, ${why}`
+  const why = isUnratified ? 'because nobody ratified it' : 'as approved in advance'
+  const found = `rolled back at revision ${String(index)}, ${why}`
   return {
     ...{ kind: 'proven', finding: good('way-back', found) },
     rollback: { index, at, written },

@@ -1,6 +1,6 @@
 /**
  * Whether the people who proposed and approved did so with their own keys, for exactly this, and whether
- * they suffice. That is for the functions to say by which the state machine decides.
+ * they suffice. It calls the same functions as the state machine.
  */
 import {
   decodeBody,
@@ -52,7 +52,8 @@ interface PeopleInput {
 export function checkPeople(input: PeopleInput): readonly ReceiptFinding[] {
   const { receipt, facts, body, past } = input
   const opened = past.opened(facts.changeId)
-  if (opened === undefined) return [missing('signatures', 'the record of the change is not there')]
+  if (opened === undefined)
+    return [missing('signatures', 'the record of the change is not in the receipt')]
   const authors = authorsOf(opened.authors, body, past)
   if (authors.kind === 'refused') return [missing('signatures', authors.why)]
   const finding =
@@ -61,7 +62,7 @@ export function checkPeople(input: PeopleInput): readonly ReceiptFinding[] {
   return [finding, checkRules(input)]
 }
 
-/** Everybody whose approval would be one of his own change. Refused when one of them is not known. */
+/** Everybody who cannot approve because the change is their own. Refused when one of them is not known. */
 function authorsOf(
   recorded: readonly Id[],
   { person, sponsor }: ProposeBody,
@@ -70,13 +71,13 @@ function authorsOf(
   const authors = new Set([...recorded, person, ...(sponsor === undefined ? [] : [sponsor])])
   for (const author of [...authors]) {
     const document = past.person(author)
-    if (document === undefined) return malformed(`who ${author} was is not in the receipt`)
+    if (document === undefined) return malformed(`the record of ${author} is not in the receipt`)
     if (document.sponsor !== undefined) authors.add(document.sponsor)
   }
   return parsed(authors)
 }
 
-/** A key that was revoked after the proposal does not take it back. */
+/** A key that was revoked after the proposal does not invalidate it. */
 function checkAuthor(
   revision: Envelope,
   { person }: ProposeBody,
@@ -99,7 +100,7 @@ function checkSignature(envelope: Envelope, person: Id, past: PastState): Receip
   }
   return isSignedWith(key, envelope)
     ? null
-    : bad('signatures', `the signature of ${person} does not verify`)
+    : bad('signatures', `the signature of ${person} is not valid`)
 }
 
 function isSignedWith({ publicKey }: PersonKey, envelope: Envelope): boolean {
@@ -147,7 +148,7 @@ function evaluateApprovals(
       return bad('signatures', `the approval of ${person} does not count: ${why.message}`)
   }
   const names = facts.counted.map(({ person }) => person).join(', ')
-  return good('signatures', `${body.person} proposed it; ${names} approved exactly this`)
+  return good('signatures', `proposed by ${body.person}, approved by ${names}`)
 }
 
 /** What the approval names. Refused when it is not the one that was counted. */
@@ -159,7 +160,7 @@ function decodeApproval(
   const decoded = decodeBody(envelope, featureLevelMax)
   if (decoded.kind === 'refused') return malformed(decoded.refusal.message)
   const { signed } = decoded
-  if (signed.word !== 'approve') return malformed(`what ${person} signed is no approval`)
+  if (signed.word !== 'approve') return malformed(`what ${person} signed is not an approval`)
   const isThis =
     signed.body.person === person &&
     signed.body.keyId === keyId &&
@@ -173,14 +174,14 @@ function checkRules({ receipt, facts, body, genesis, past }: PeopleInput): Recei
   const rules = rulesIn(receipt.rules)
   const text = new TextEncoder().encode(canonicalText(receipt.rules))
   if (rules === null || messageDigest(payloadType('rules'), text) !== facts.rulesDigest) {
-    return bad('rules', 'the leaf names other rules than those of the receipt')
+    return bad('rules', 'the rules in the receipt do not match the leaf')
   }
   const asked = checkTier({ risk: receipt.risk, ...{ facts, rules, genesis, past } })
   if (asked.kind === 'wrong') return asked.finding
   const { tier } = asked
   const unknown = seatGroups(rules, tier).find((group) => past.group(group) === undefined)
   if (unknown !== undefined) {
-    return missing('rules', `who was in the group ${unknown} is not in the receipt`)
+    return missing('rules', `the members of the group ${unknown} are not in the receipt`)
   }
   const { kind, ops } = body
   const author = past.person(body.person)?.kind ?? 'agent'
@@ -190,7 +191,7 @@ function checkRules({ receipt, facts, body, genesis, past }: PeopleInput): Recei
     floorNeed: floorOf(genesis.floor, { kind, paths: ops.map(({ path }) => path) }, author),
   })
   const filled = seats.filter(({ filledBy }) => filledBy !== undefined).length
-  const found = `${String(filled)} of ${String(seats.length)} seats filled; people beside the author: ${String(floor.have)}, needed: ${String(floor.need)}${asked.found}`
+  const found = `${String(filled)} of ${String(seats.length)} required approvals; approvers: ${String(floor.have)}, minimum: ${String(floor.need)}${asked.found}`
   return reached ? good('rules', found) : bad('rules', found)
 }
 
@@ -223,43 +224,43 @@ type TierCheck =
 /** Which risk tier the rules had to be held against, and whether the report that says so is an analyser's own. */
 function checkTier({ risk, facts, rules, genesis, past }: RiskInput): TierCheck {
   const { tier, riskDigest } = facts
-  const mismatch = `the leaf names the risk tier ${tier}, which the rules do not give`
+  const mismatch = `the risk tier ${tier} in the leaf does not match the rules`
   if (!termsOf(rules, genesis.defaults).asksRisk) {
     const isUnasked = tier === 'none' && riskDigest === 'none'
     return isUnasked ? { kind: 'ok', tier: 'low', found: '' } : wrong(bad('rules', mismatch))
   }
-  // No analyser spoke in time: then everything is asked.
+  // No analyser reported in time, so the top tier applies.
   if (riskDigest === 'none') {
-    const found = '; no risk report came, so the top tier was asked'
+    const found = '; no risk report, so risk tier high applied'
     return tier === 'high' ? { kind: 'ok', tier, found } : wrong(bad('rules', mismatch))
   }
   if (risk === null) return wrong(missing('rules', 'the risk report is not in the receipt'))
   if (messageDigest(risk.type, risk.body) !== riskDigest) {
-    return wrong(bad('rules', 'the leaf names another risk report than that of the receipt'))
+    return wrong(bad('rules', 'the risk report in the receipt does not match the leaf'))
   }
   const decoded = decodeBody(risk, featureLevelMax)
   if (decoded.kind === 'refused' || decoded.signed.word !== 'risk') {
-    return wrong(bad('rules', 'what the leaf names as risk report is none'))
+    return wrong(bad('rules', 'the risk report is malformed'))
   }
   const { body } = decoded.signed
   const isThis = body.changeId === facts.changeId && body.contentDigest === facts.contentDigest
   // The top tier is asked too when the analyser lost its key: no report can ask for more.
   if (!isThis || (body.tier !== tier && tier !== 'high')) {
-    return wrong(bad('rules', 'the risk report is of another change, or of another tier'))
+    return wrong(bad('rules', 'the risk report is for another change or another tier'))
   }
-  if (tier === 'high') return { kind: 'ok', tier, found: '; asked at risk tier high' }
+  if (tier === 'high') return { kind: 'ok', tier, found: '; risk tier high' }
   const unsigned = checkAnalyser(risk, body.person, past)
   if (unsigned !== null) return wrong(unsigned)
-  return { kind: 'ok', tier, found: `; asked at risk tier ${tier}` }
+  return { kind: 'ok', tier, found: `; risk tier ${tier}` }
 }
 
 function checkAnalyser(risk: Envelope, person: string, past: PastState): ReceiptFinding | null {
   const key = past.key(risk.keyId)
   if (key === undefined) return missing('rules', `the key of ${person} is not in the receipt`)
   if (key.person !== person || !key.uses.includes('analyse')) {
-    return bad('rules', `the risk report is signed by a key that may not analyse`)
+    return bad('rules', `the risk report is not signed by the key of an analyser`)
   }
-  return isSignedWith(key, risk) ? null : bad('rules', `the signature of ${person} does not verify`)
+  return isSignedWith(key, risk) ? null : bad('rules', `the signature of ${person} is not valid`)
 }
 
 function wrong(finding: ReceiptFinding): TierCheck {

@@ -90,7 +90,7 @@ export function checkReceipt(
   const { cluster, finding: founded } = checkCluster(receipt, trust)
   if (cluster === null) return reportOf([founded])
   if (receipt.proof.checkpoint.origin !== cluster.origin) {
-    return reportOf([bad('cluster', 'its log is that of another cluster')])
+    return reportOf([bad('cluster', 'its checkpoint belongs to another cluster')])
   }
   const { policy, findings: handedOver } = trustedNow(receipt, trust, cluster)
   const proven = checkProof(receipt.proof, policy, hashOfLeaf(receipt.leaf))
@@ -115,7 +115,7 @@ export function checkReceipt(
     return { ...reportOf(findings), cosignatures: proven.cosignatures, isUnwitnessed }
   }
   if (level === 'witnessed' && !isWitnessed) {
-    const found = 'the policy asks for no witness outside of the cluster'
+    const found = 'no external witness is required; use a trust policy that requires one'
     const report = reportOf([...findings, missing('cosignatures', found)])
     return { ...report, cosignatures: proven.cosignatures, isUnwitnessed: true }
   }
@@ -135,8 +135,8 @@ export function checkReceipt(
 }
 
 /**
- * Whose word counts for the log at the moment of this receipt, which is valid: whoever follows the log can
- * check its next checkpoints by them. Where it shows what stood at a restore, they are those who began then.
+ * The signers of the log at the time of this valid receipt. A follower of the log checks the next checkpoints
+ * against them. For a proof of restored values, they are the nodes that the restore began with.
  */
 export function signersOf(file: Receipt | StoodFile, trust: Trust): TrustPolicy | null {
   const { cluster } = checkCluster(file, trust)
@@ -144,7 +144,7 @@ export function signersOf(file: Receipt | StoodFile, trust: Trust): TrustPolicy 
   return cluster === null ? null : trustedNow({ members }, trust, cluster).policy
 }
 
-/** Null where the change stands, and where what comes before it is not proven. */
+/** Null if the change was not rolled back, or an earlier step has failed. */
 function checkRollbackOf(
   receipt: Receipt,
   content: ProvenContent | null,
@@ -194,18 +194,18 @@ function checkState({ state, proof }: Receipt, origin: string): ReceiptFinding {
   if (rootOfState === null || state.leaf['origin'] !== origin || !isIncluded(place)) {
     return bad(
       'state',
-      `the leaf that names the state is not entry ${String(state.index)} of the log`,
+      `the leaf with the state root is not entry ${String(state.index)} of the log`,
     )
   }
   if (BigInt(state.index) < proof.index) {
     return bad('state', 'the records are older than the activation')
   }
   const other = new MapExtract(rootOfState, state.nodes).missingOf(state.records)
-  if (other !== null) return bad('state', `the state does not hold this record: ${other}`)
+  if (other !== null) return bad('state', `this record is not in the state: ${other}`)
   const count = Object.keys(state.records).length
   return good(
     'state',
-    `${String(count)} records are in the state after entry ${String(state.index)}`,
+    `${String(count)} records match the state after entry ${String(state.index)}`,
   )
 }
 
@@ -260,7 +260,7 @@ export function checkReceiptFile(
   const findings =
     level === 'promised'
       ? ofPromise
-      : [...ofPromise, missing('cosignatures', 'it is promised by one node and certified by none')]
+      : [...ofPromise, missing('cosignatures', 'one node has promised it, but it is not certified')]
   const verdict = worstOf(findings)
   return {
     ...{
@@ -285,7 +285,7 @@ interface HandedOver {
 
 /**
  * From the nodes of genesis to those of today: each change of them is certified by a majority of the
- * nodes before it, so whoever knows genesis can follow.
+ * nodes before it, so genesis alone is enough to verify them.
  */
 function followMembers(
   members: readonly ProvenActivation[],
@@ -312,17 +312,17 @@ function followMembers(
     const proven = checkProof(step.proof, { ...policy, logs }, hashOfLeaf(step.leaf))
     const fault = proven.findings.find(({ verdict }) => verdict === proven.verdict)
     if (proven.verdict !== 'valid') return stopped(proven.verdict, fault?.found ?? '')
-    if (step.proof.index <= last) return stopped('invalid', 'it is older than the one before')
+    if (step.proof.index <= last) return stopped('invalid', 'it is older than the previous step')
     last = step.proof.index
     // Each leaf names the nodes after its entry, which may have activated the next step as well.
     if (content.facts.nodes === nodesDigest(nodes.values())) before = [...nodes.values()]
     else if (members[at + 1]?.leaf['ri'] !== step.leaf['ri']) {
-      return stopped('undecided', 'a change of the nodes before it is not in the receipt')
+      return stopped('undecided', 'an earlier change of the nodes is not in the receipt')
     }
   }
   const policy = policyOfNodes(origin, [...nodes.values()])
   if (members.length === 0) return { policy, findings: [] }
-  const found = `the nodes of genesis handed over to ${[...nodes.keys()].join(', ')}`
+  const found = `followed from genesis to ${[...nodes.keys()].join(', ')}`
   return { policy, findings: [good('members', found)] }
 }
 
@@ -336,7 +336,7 @@ function takeNode(nodes: Map<string, GenesisNode>, op: Op): void {
 
 /**
  * An emergency takes effect with fewer approvals than other changes: the report says so, and whether others
- * have stood behind it since. That is what the certified state says; their signatures are in the log. Null for any
+ * have ratified it since. That is what the certified state says; their signatures are in the log. Null for any
  * other change.
  */
 function checkRatification(
@@ -347,7 +347,7 @@ function checkRatification(
   const ratifiedBy = past.ratifiedBy(changeId)
   const found =
     ratifiedBy.length === 0
-      ? 'it was an emergency, which nobody had ratified when this receipt was made'
-      : `it was an emergency, and ${ratifiedBy.join(', ')} ratified it`
+      ? 'emergency change, not ratified when this receipt was made'
+      : `emergency change, ratified by ${ratifiedBy.join(', ')}`
   return { finding: good('ratification', found), ratifiedBy }
 }

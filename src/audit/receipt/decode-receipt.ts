@@ -1,6 +1,9 @@
 /**
  * From the bytes of a file to a receipt or a promise. They are read strictly: exactly their fields, each in its one
  * spelling.
+ *
+ * Federation reads excerpts with the same helpers and records their messages in the audit log. Do not reword
+ * them here: src/cli/audit/plain-reason.ts does that for people.
  */
 import {
   decodeCanonical,
@@ -78,8 +81,8 @@ function promiseIn(json: Json): NodePromise {
 
 function receiptIn(json: Json): Receipt {
   const given = plainIn(json, 'the receipt')
-  const [hasRisk, wentBack] = [Object.hasOwn(given, 'risk'), Object.hasOwn(given, 'takenBack')]
-  const more = [...(hasRisk ? ['risk'] : []), ...(wentBack ? ['takenBack'] : [])]
+  const [hasRisk, isRolledBack] = [Object.hasOwn(given, 'risk'), Object.hasOwn(given, 'takenBack')]
+  const more = [...(hasRisk ? ['risk'] : []), ...(isRolledBack ? ['takenBack'] : [])]
   const of = objectIn(json, 'the receipt', [...receiptFields, ...more, ...epochField(given)])
   return {
     ...activationIn(of, ''),
@@ -87,7 +90,7 @@ function receiptIn(json: Json): Receipt {
     rules: of('rules'),
     risk: hasRisk ? envelopeIn(of('risk'), 'risk') : null,
     state: stateIn(of('state')),
-    takenBack: wentBack ? placedIn(of('takenBack')) : null,
+    takenBack: isRolledBack ? placedIn(of('takenBack')) : null,
     genesis: plainIn(of('genesis'), 'genesis'),
     epoch: epochIn(given),
     members: listIn(of('members'), 'members').map((each) =>

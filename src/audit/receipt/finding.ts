@@ -6,7 +6,7 @@ type ReceiptStep =
   | 'cluster'
   /** The nodes of genesis have handed over to those of today. */
   | 'members'
-  /** A node has given its word. */
+  /** A node has signed a promise. */
   | 'promise'
   | 'log'
   | 'cosignatures'

@@ -1,7 +1,7 @@
 /**
- * What a node gives before the others have cosigned: its signed word that this leaf will stand in the log.
- * It proves nothing of the change. But a log that has another leaf in that place convicts the node, before
- * anybody who knows genesis.
+ * What a node gives before the others have cosigned: a signed promise that this leaf will be in the log.
+ * It does not prove the change. But if the log gets another leaf in that place, it is evidence against the
+ * node that anybody with genesis can verify.
  */
 import {
   canonicalText,
@@ -69,11 +69,13 @@ export function checkPromise(file: NodePromise, trust: Trust): PromiseReport {
   const { clusterId, nodes } = founded.cluster
   const place = placeIn(promise)
   if (place?.clusterId !== clusterId || place.leafHash !== toHex(hashOfLeaf(leaf))) {
-    return failed(bad('promise', 'what is promised is another leaf'))
+    return failed(bad('promise', 'the promise is for another leaf'))
   }
   const node = nodes.find(({ id }) => id === place.node)
   if (node === undefined)
-    return failed(missing('promise', `${place.node} is none of the nodes that it began with`))
+    return failed(
+      missing('promise', `${place.node} is not one of the nodes that the log began with`),
+    )
   const key = decodePublicKey(node.nodeKey)
   const isSigned = key.kind === 'ok' && verifyEnvelope(promise, key.publicKey)
   if (!isSigned) return failed(bad('promise', `${place.node} has not signed it`))

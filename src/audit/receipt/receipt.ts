@@ -23,7 +23,7 @@ interface SignedContent {
 
 /** A leaf of an activation, in a certified tree, with the content that it names. */
 export interface ProvenActivation extends SignedContent {
-  /** Canonical JSON, as it stands in the log. */
+  /** Canonical JSON, exactly as in the log. */
   readonly leaf: JsonObject
   readonly proof: ProofFile
 }

@@ -1,6 +1,6 @@
 /**
  * What a change had written before the cluster was restored, and what the restore wrote itself: its leaf is
- * in a log that has ended. But people have signed the whole state that the cluster began anew with.
+ * in a log that has ended. But people have signed the whole state that the cluster was restored to.
  */
 import type { Hex16, Path } from '../../approval/index.js'
 import { MapExtract } from '../index.js'
@@ -46,14 +46,15 @@ export function checkStood(file: StoodFile, trust: Trust): StoodReport {
   if (cluster === null) return { findings: [finding], entries: [] }
   const failed = (why: ReceiptFinding): StoodReport => ({ findings: [finding, why], entries: [] })
   const root = cluster.stood === null ? null : fromHex(cluster.stood)
-  if (root === null) return failed(missing('state', 'nobody known has signed the state of then'))
+  if (root === null)
+    return failed(missing('state', 'the restored state is not signed by people of genesis'))
   const extract = new MapExtract(root, file.nodes)
   const other = extract.missingOf(file.records)
-  if (other !== null) return failed(bad('state', `that state does not hold ${other}`))
+  if (other !== null) return failed(bad('state', `${other} is not in the restored state`))
   const entries = Object.entries(file.records).flatMap(([key, value]) =>
     key.startsWith('entry/') ? [value as unknown as StoodEntry] : [],
   )
   const paths = entries.map(({ path }) => path).join(', ')
-  const found = `people have restored the cluster with what stands at ${paths}`
+  const found = `the signed restore includes ${paths}`
   return { findings: [finding, good('state', found)], entries }
 }

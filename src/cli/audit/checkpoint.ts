@@ -14,6 +14,7 @@ import { parseNote } from '../../signing/index.js'
 import type { SignedCheckpoint } from '../../storage/index.js'
 import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../time.js'
+import { plainReason } from './plain-reason.js'
 
 /** `place`: where it was read, for the sentence. Throws CHECKPOINT_MALFORMED. */
 export function checkpointIn(bytes: Uint8Array, place: string): SignedCheckpoint {
@@ -40,7 +41,7 @@ export function accepted(
 }
 
 function malformedAt(place: string, why: string): CountersignError {
-  return new CountersignError('CHECKPOINT_MALFORMED', `${place}: ${why}.`)
+  return new CountersignError('CHECKPOINT_MALFORMED', `${place}: ${plainReason(why)}.`)
 }
 
 const words: Readonly<Record<Verdict, string>> = {
@@ -50,11 +51,14 @@ const words: Readonly<Record<Verdict, string>> = {
 }
 
 export function findingLine({ step, verdict, found }: Finding<string>): string {
-  return `  ${step.padEnd(12)}  ${words[verdict].padEnd(11)}  ${escapeLine(found)}`
+  const name = step === 'way-back' ? 'rollback' : step
+  // A valid finding may quote a title, which is shown as it was signed.
+  const text = verdict === 'valid' ? found : plainReason(found)
+  return `  ${name.padEnd(12)}  ${words[verdict].padEnd(11)}  ${escapeLine(text)}`
 }
 
 export function cosignatureLine({ witness, seconds }: SeenCosignature): string {
-  return `  ${escapeLine(displayName(witness))} saw it at ${timeText(Number(seconds) * 1000)}`
+  return `  ${escapeLine(displayName(witness))} cosigned at ${timeText(Number(seconds) * 1000)}`
 }
 
 export function cosignatureJson({ witness, seconds }: SeenCosignature) {
@@ -63,5 +67,5 @@ export function cosignatureJson({ witness, seconds }: SeenCosignature) {
 
 /** The first of the findings that gave the verdict, as part of a sentence. */
 export function reasonOf(verdict: Verdict, findings: readonly Finding<string>[]): string {
-  return findings.find((each) => each.verdict === verdict)?.found ?? ''
+  return plainReason(findings.find((each) => each.verdict === verdict)?.found ?? '')
 }

@@ -12,6 +12,7 @@ import {
   isSameHash,
   leafHash,
   rootOf,
+  shortOrigin,
   tileWidthMax,
   type ExportedLeaf,
   type ExportFormat,
@@ -24,6 +25,7 @@ import { readFailure } from '../../client/index.js'
 import { badInput } from '../failures.js'
 import { exportedLineBytesMax } from './limits.js'
 import type { LogSource } from './log-source.js'
+import { plainReason } from './plain-reason.js'
 
 const width = BigInt(tileWidthMax)
 /** Beyond it there are no dates (ECMAScript, time values). */
@@ -58,8 +60,11 @@ export async function* exportedLeaves(
       if (index < from) continue
       const decoded = decodeLeaf(bytes)
       if (decoded.kind === 'refused' || decoded.value.ts > latestMs) {
-        const why = decoded.kind === 'refused' ? decoded.why : 'its time is none'
-        throw badInput(`Entry ${String(index)} of ${origin} is no leaf of a cluster: ${why}.`)
+        const why =
+          decoded.kind === 'refused' ? plainReason(decoded.why) : 'its time is out of range'
+        throw badInput(
+          `Entry ${String(index)} of ${shortOrigin(origin)} is not a Countersign leaf: ${why}.`,
+        )
       }
       const fields = decoded.value
       const time = new Date(fields.ts).toISOString()
@@ -71,7 +76,7 @@ export async function* exportedLeaves(
   if (frontier.size === size && isSameHash(rootOf(frontier), root)) return
   throw new CountersignError(
     'CHECKPOINT_INVALID',
-    `The leaves of ${origin} do not give the root that was signed: what was exported proves nothing.`,
+    `The leaves of ${shortOrigin(origin)} do not match the signed root. Do not trust this export.`,
   )
 }
 
@@ -110,7 +115,10 @@ export class ExportFile {
     const [, index] = format.index.exec(line) ?? []
     if (index === undefined) {
       await handle.close()
-      throw badInput(`${file} does not end like an export of this format.`)
+      throw badInput(
+        `${file} does not end with a line of this export format.`,
+        'Use the same --format as before, or another file.',
+      )
     }
     await handle.truncate(size - length + end)
     return new ExportFile(handle, BigInt(index) + 1n)
@@ -127,7 +135,7 @@ export class ExportFile {
   }
 }
 
-const linesToldEach = 1000
+const linesPerReport = 1000
 
 /** The first and the last line of a file of JSON lines. Throws EXPORT_ALTERED with the line. */
 export async function checkExport(
@@ -143,15 +151,16 @@ export async function checkExport(
       // Behind the last leaf only, which the next line would show.
       if (text === '') continue
       const checked = checkJsonLine(text, last)
-      if (checked.kind === 'wrong') throw altered(file, `line ${String(number)}: ${checked.why}`)
+      if (checked.kind === 'wrong')
+        throw altered(file, `line ${String(number)}: ${plainReason(checked.why)}`)
       last = checked.line
       first ??= last
-      if (number % linesToldEach === 0) onChecked(number)
+      if (number % linesPerReport === 0) onChecked(number)
     }
   } catch (thrown) {
     throw thrown instanceof CountersignError ? thrown : readFailure(file, thrown)
   }
-  if (first === null || last === null) throw badInput(`${file} has no line.`)
+  if (first === null || last === null) throw badInput(`${file} is empty.`)
   return { first, last }
 }
 

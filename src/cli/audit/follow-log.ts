@@ -1,12 +1,19 @@
 /**
- * Following a log into a mirror, a round at a time: its checkpoint is judged by the policy, compared with
+ * Following a log into a mirror, a round at a time: its checkpoint is checked against the policy, compared with
  * what was shown before, and mirrored once all entries give its root. The root is computed from all
  * leaves: those of the mirror were hashed when they came, and the new ones now.
  *
- * A contradiction is an alarm (LOG_CONTRADICTED) and leaves a file with both checkpoints. That the log is
- * away is none, nor is a checkpoint that the policy does not accept.
+ * A contradiction is an alarm (LOG_CONTRADICTED) and leaves a file with both checkpoints. An unreachable
+ * log is not an alarm, nor is a checkpoint that the policy does not accept.
  */
-import { isSameHash, tileAt, tileWidthMax, type Tile, type TrustPolicy } from '../../audit/index.js'
+import {
+  isSameHash,
+  shortOrigin,
+  tileAt,
+  tileWidthMax,
+  type Tile,
+  type TrustPolicy,
+} from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { renderNote, sha256Hex, toHex, type Parsed } from '../../signing/index.js'
 import type { LogMirror, SignedCheckpoint, TileStore } from '../../storage/index.js'
@@ -70,7 +77,7 @@ async function currentCheckpoint(options: FollowOptions): Promise<SignedCheckpoi
         kind: 'roll-back',
         before: newest,
         seen,
-        found: `the log shows ${sizeOf(seen)} entries, and it has shown ${sizeOf(newest)}`,
+        found: `the log has shrunk from ${sizeOf(newest)} to ${sizeOf(seen)} entries`,
       })
     }
     await wait(backoffMs * 2 ** (attempt - 1), signal)
@@ -83,7 +90,7 @@ function refuseOtherLog({ held, pending }: LogMirror, seen: SignedCheckpoint, pl
   if (origin === undefined || origin === seen.checkpoint.origin) return
   throw new CountersignError(
     'CHECKPOINT_INVALID',
-    `${place} is of the log ${seen.checkpoint.origin}, and the mirror is of ${origin}.`,
+    `${place} belongs to the log ${seen.checkpoint.origin}, but the mirror holds ${origin}.`,
   )
 }
 
@@ -103,18 +110,18 @@ async function compare(options: FollowOptions, seen: SignedCheckpoint): Promise<
     kind: 'split-view',
     before: held,
     seen,
-    found: `the first ${String(size)} entries of the mirror give another root`,
+    found: `the first ${String(size)} entries of the mirror do not match the signed root`,
   })
 }
 
 function otherRoot(before: SignedCheckpoint, seen: SignedCheckpoint): Contradiction {
-  const found = `the log has signed two trees of ${sizeOf(seen)} entries`
+  const found = `the log has signed two different trees of ${sizeOf(seen)} entries`
   return { kind: 'other-root', before, seen, found }
 }
 
 /**
  * At first, full bundles that an interrupted run has left are taken as they are: if they are wrong, the
- * root says so. Only what was fetched anew, past all caches, is held against the log.
+ * root says so. Only what was fetched again, past all caches, is held against the log.
  */
 async function grow(
   options: FollowOptions,
@@ -155,7 +162,7 @@ async function fill(
     const other = known.findIndex((entry, at) => !isSameBytes(entry, bundle.value[at]))
     if (other >= 0) {
       const index = tile.index * BigInt(tileWidthMax) + BigInt(other)
-      return entriesOf(`entry ${String(index)} is another one than before`)
+      return entriesOf(`entry ${String(index)} has changed`)
     }
     const fresh = bundle.value.slice(known.length)
     await options.mirror.keepParts(await fetchParts(options.client, fresh))
@@ -169,12 +176,14 @@ async function fill(
     options.onFetched(store.head.size, size)
   }
   if (!isSameHash(store.head.root, root)) {
-    return entriesOf(`the entries of the log give the root ${toHex(store.head.root)}`)
+    return entriesOf(
+      `the entries do not match the signed root (they hash to ${toHex(store.head.root).slice(0, 8)})`,
+    )
   }
   if (doesPendingFit || pending === null) return null
   return {
     kind: 'split-view',
-    found: `the first ${sizeOf(pending)} entries do not give the root that was signed for them`,
+    found: `the first ${sizeOf(pending)} entries do not match the root that the log signed earlier`,
   }
 }
 
@@ -227,7 +236,7 @@ async function alarm(
   const file = await keepEvidence(mirror, contradiction, { url, timeMs: wallMs() })
   return new CountersignError(
     'LOG_CONTRADICTED',
-    `${seen.checkpoint.origin}: ${found}. The evidence is in ${file}.`,
+    `${shortOrigin(seen.checkpoint.origin)}: ${found}. The evidence is in ${file}.`,
     {
       details: {
         kind,

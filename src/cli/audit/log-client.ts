@@ -80,7 +80,7 @@ export class LogClient {
     const bytesMax = tileWidthMax * hashBytes
     const answer = await this.#get(path, bytesMax, false)
     if (answer.kind === 'bytes' && answer.bytes.length === bytesMax) return answer.bytes
-    throw unavailable(`${this.#options.url}/${path}`, 'the log does not have it whole')
+    throw unavailable(`${this.#options.url}/${path}`, 'this tile is missing or incomplete')
   }
 
   /** A detached part of a cluster's command; null when it is not kept there. Throws LOG_UNAVAILABLE. */
@@ -102,8 +102,8 @@ export class LogClient {
     const { entriesFrom } = answer
     if ((tile.index + 1n) * BigInt(tileWidthMax) <= entriesFrom) {
       const message =
-        `${this.#options.url} has removed what its leaves below ${String(entriesFrom)} say, by a decision ` +
-        'of its cluster (/sys/cluster/auditFrom). Whoever mirrored the log before still has it.'
+        `${this.#options.url} no longer keeps the leaves before ${String(entriesFrom)} ` +
+        '(/sys/cluster/auditFrom). Use a mirror that was made before they were removed.'
       throw new CountersignError('UNKNOWN_TILE', message, { details: { url: where, entriesFrom } })
     }
     if (!isLast) return null
@@ -185,7 +185,7 @@ async function readBounded(response: Response, bytesMax: number): Promise<Answer
   return { kind: 'bytes', bytes: new Uint8Array(Buffer.concat(parts)) }
 }
 
-/** A refusal (HTTP 4xx) is not taken back in the next seconds, but for these two. */
+/** A refusal (HTTP 4xx) will not change in the next seconds, except for these two. */
 function isWorthTrying(thrown: unknown): boolean {
   if (!(thrown instanceof BadStatus)) return true
   return thrown.status >= 500 || thrown.status === 429 || thrown.status === 408
@@ -193,7 +193,7 @@ function isWorthTrying(thrown: unknown): boolean {
 
 function failureOf(where: string, thrown: unknown): CountersignError {
   if (thrown instanceof DOMException && thrown.name === 'TimeoutError') {
-    return unavailable(where, 'it took too long', thrown)
+    return unavailable(where, 'the request timed out', thrown)
   }
   // fetch says "fetch failed", and what failed in the cause.
   const inner = thrown instanceof Error && thrown.cause instanceof Error ? thrown.cause : thrown
@@ -217,7 +217,7 @@ export function logAddress(text: string): string {
 
 /**
  * Detached parts of a cluster's commands, by digest: those that the leaves name and the log still has. It may have
- * deleted some of them: that is for whoever judges the leaves to say.
+ * deleted some of them: the replay reports that.
  */
 export async function fetchParts(
   client: Pick<LogClient, 'part'>,

@@ -10,7 +10,7 @@ import { fetchParts, LogClient } from './log-client.js'
 import { openMirror, type Mirror } from './mirror.js'
 
 export interface LogSource {
-  /** As it was served or mirrored; nobody has judged its signatures. */
+  /** As it was served or mirrored; its signatures are not verified yet. */
   readonly signed: SignedCheckpoint
   /** The entries of that tree, in order, a bundle at a time; `from` is the first bundle. */
   bundles(from?: bigint): AsyncIterable<readonly Uint8Array[]>

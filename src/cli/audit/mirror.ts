@@ -31,8 +31,8 @@ export async function openMirror(directory: string): Promise<Mirror> {
   const held = await readMirror(directory)
   if (held !== null) return { directory, ...held }
   throw badInput(
-    `${directory} holds no checkpoint, so it is no mirror of a log.`,
-    'A mirror is a folder with `checkpoint` and `tile/` (docs/audit.md).',
+    `${directory} is not a mirror of a log: it has no checkpoint.`,
+    'Make a mirror with `countersign audit monitor --once`.',
   )
 }
 
@@ -50,7 +50,7 @@ export async function rootAt(mirror: Source, size: bigint): Promise<Uint8Array> 
 
 /**
  * Each proof is verified against the checkpoint before it is handed out: a tile that has rotted gives a failure
- * here, and not to whoever receives the proof. Requires 0 < first <= second, and not above the size of the mirror.
+ * here, and not to the receiver of the proof. Requires 0 < first <= second, and not above the size of the mirror.
  */
 export async function consistencyIn(
   mirror: Source,
@@ -90,6 +90,6 @@ async function consistencyTo(
 function unfit({ directory }: Source) {
   return tilesDamaged(
     join(directory, 'tile'),
-    'does not give the root of the checkpoint; `countersign audit fsck` names the file',
+    'does not match the checkpoint; `countersign audit fsck` finds the damaged file',
   )
 }

@@ -1,4 +1,4 @@
-/** Tells a log to {@link LogReplay}, a bundle at a time, with the detached parts that it needs. */
+/** Feeds a log to {@link LogReplay}, a bundle at a time, with the detached parts that it needs. */
 import { decodeGenesis, isPath } from '../../approval/index.js'
 import { renderProofFile } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -15,10 +15,11 @@ import { documentBytesMax } from '../documents/read-text.js'
 import { badInput } from '../failures.js'
 import type { LogSource } from './log-source.js'
 import { inclusionIn, type Mirror } from './mirror.js'
+import { plainReason } from './plain-reason.js'
 
 interface Replayed {
   readonly replay: LogReplay
-  /** Why nobody can say yes; null: everything was judged, and is in order. */
+  /** Why the result is undecided; null: everything was verified. */
   readonly undecided: string | null
 }
 
@@ -64,7 +65,9 @@ async function replayUpTo(
 
 function failure({ index, why, ...values }: Difference): CountersignError {
   const details = { index, why, ...values }
-  return new CountersignError('REPLAY_DIFFERS', `Leaf ${String(index)}: ${why}.`, { details })
+  return new CountersignError('REPLAY_DIFFERS', `Leaf ${String(index)}: ${plainReason(why)}.`, {
+    details,
+  })
 }
 
 interface ProvenState {
@@ -74,7 +77,7 @@ interface ProvenState {
 }
 
 /**
- * What stood at a path after a leaf, out of a mirror: the log is judged again up to there. Requires index < size
+ * Proves the value of a path after a leaf, by replaying a mirror up to there. Requires index < size
  * of the mirror. Throws REPLAY_DIFFERS, REPLAY_UNDECIDED, INPUT_INVALID.
  */
 export async function proveState(
@@ -88,12 +91,15 @@ export async function proveState(
   },
 ): Promise<ProvenState> {
   const { path, index, genesis, onTaken } = wanted
-  if (!isPath(path)) throw badInput(`"${wanted.path}" is no path.`)
+  if (!isPath(path)) throw badInput(`"${wanted.path}" is not a valid path.`)
   const { machine, unjudged } = await replayUpTo(source, genesis, { last: Number(index), onTaken })
   const map = machine?.proveRecord(entryKey(path)) ?? null
   if (machine === null || map === null || unjudged !== null) {
-    const why = unjudged?.why ?? 'there is no state to prove it by'
-    throw new CountersignError('REPLAY_UNDECIDED', `Leaf ${String(index)} was not judged: ${why}.`)
+    const why = unjudged?.why ?? 'the replay has no state at that point'
+    throw new CountersignError(
+      'REPLAY_UNDECIDED',
+      `Leaf ${String(index)} could not be verified: ${why}.`,
+    )
   }
   const record = recordOf(machine.reads.get(path, 'tree'))
   const { path: way } = await inclusionIn(mirror, index, mirror.checkpoint.size)
@@ -101,10 +107,10 @@ export async function proveState(
   const leaf = await mirror.tiles.entry(index)
   const text = renderStateProof({ path, record, map, leaf, inclusion })
   if (text.length <= documentBytesMax) return { record, text }
-  throw badInput(`The value at ${path} is too large for a proof file of at most 1 MiB.`)
+  throw badInput(`The value at ${path} is too large. A proof file can have at most 1 MiB.`)
 }
 
-/** Without the standing of a key, which is shown with its document and is no part of it. */
+/** Without the status of a key, which is shown with its document and is no part of it. */
 function recordOf(view: EntryView | undefined): StateProof['record'] {
   if (view === undefined) return null
   const { path, content, createRevision, modRevision, changeId } = view

@@ -17,7 +17,7 @@ import { LogClient } from './log-client.js'
 export async function genesisOr(session: Session, file: string | undefined): Promise<Uint8Array> {
   if (file !== undefined) return readJsonBytes(session.resolve(file))
   const { genesisBytes } = await folderFor(session, '--genesis <file>')
-  session.output.note(`Trusted: ${escapeLine(path.join(session.directory, 'genesis.json'))}`)
+  session.output.note(`Trusting ${escapeLine(path.join(session.directory, 'genesis.json'))}`)
   return genesisBytes
 }
 
@@ -37,21 +37,21 @@ export async function policyOr(
   if (isOnline) {
     try {
       const { policy } = await trustedLog(session)
-      output.note(`Trusted: a majority of the nodes of today, by ${by}`)
+      output.note(`Trusting a majority of the current nodes, verified with ${by}`)
       return policy
     } catch (thrown) {
       const { code } = CountersignError.from(thrown)
       if (code !== 'UNREACHABLE' && code !== 'NODE_STARTING') throw thrown
     }
   }
-  output.note(`Trusted: a majority of the nodes that founded the cluster, by ${by}`)
+  output.note(`Trusting a majority of the founding nodes in ${by}`)
   return policyOfNodes(originOf(genesis, clusterId), genesis.nodes)
 }
 
 /** The log as a node of the folder's cluster serves it: the first that answers. */
 export async function servedLogOf(session: Session, signal: AbortSignal): Promise<string> {
   const { nodes } = await folderFor(session, 'the address of a log')
-  let away: unknown = usage('The cluster has no node to ask.', 'Name the address of a log.')
+  let away: unknown = usage('The cluster has no node to ask.', 'Give the address of a log.')
   for (const { status } of nodes) {
     const url = `http://${status}/tlog`
     try {

@@ -1,9 +1,10 @@
-/** `countersign audit verify` for a file that says what stood at a path. */
+/** `countersign audit verify` for state proofs and for the evidence of a diverged node. */
 import { decodeGenesis, type Genesis } from '../../approval/index.js'
 import {
   cosignatureVerifier,
   isSameHash,
   parseCheckpoint,
+  shortOrigin,
   type Finding,
   type ParsedCheckpoint,
   type ProofReport,
@@ -26,13 +27,14 @@ import {
   type StateProof,
 } from '../../state-machine/index.js'
 import { escapeLine } from '../terminal-text.js'
+import { plainReason } from './plain-reason.js'
 
 interface StateCheck {
   readonly proof: StateProof
   readonly report: ProofReport
 }
 
-/** Whether a file is one; anything else is for others to judge. */
+/** Whether a file is one; other verifiers take everything else. */
 export function looksLikeStateProof(bytes: Uint8Array): boolean {
   const head = new TextDecoder().decode(bytes.subarray(0, 100))
   return head.startsWith('{') && head.includes(`"${stateProofFormat}"`)
@@ -42,22 +44,22 @@ export function looksLikeStateProof(bytes: Uint8Array): boolean {
 export function checkStateFile(file: string, bytes: Uint8Array, policy: TrustPolicy): StateCheck {
   const parsed = parseStateProof(bytes)
   if (parsed.kind === 'refused') {
-    throw new CountersignError('PROOF_MALFORMED', `${file}: ${parsed.why}.`)
+    throw new CountersignError('PROOF_MALFORMED', `${file}: ${plainReason(parsed.why)}.`)
   }
   const proof = parsed.value
   return { proof, report: checkStateProof(proof, policy) }
 }
 
-/** What stood there, for people; only of a proof that is valid. */
+/** The value, for people; only of a proof that is valid. */
 export function provenStateLine({ path, record }: StateProof): string {
-  if (record === null) return `  ${escapeLine(path)}  nothing`
+  if (record === null) return `  ${escapeLine(path)}  did not exist`
   const { content, modRevision } = record
   const value = content.kind === 'sealed' ? 'a sealed value' : JSON.stringify(content.value)
-  return `  ${escapeLine(path)}  ${escapeLine(value)}, since entry ${String(modRevision)}`
+  return `  ${escapeLine(path)}  ${escapeLine(value)}, since revision ${String(modRevision)}`
 }
 
 /**
- * The evidence that a node leaves when it has made another audit log than its cluster, judged by genesis: a
+ * The evidence that a node leaves when it has made another audit log than its cluster, verified against genesis: a
  * majority of the nodes has signed one root, this node another one of the same size.
  */
 export interface DivergenceReport {
@@ -85,14 +87,14 @@ export function checkDivergence(bytes: Uint8Array, genesisBytes: Uint8Array): Di
   const say = (step: 'cluster' | 'node', verdict: Verdict, found: string): void => {
     findings.push({ step, verdict, found })
   }
-  const of = `${String(theirs.signers)} of ${String(verifiers.size)} nodes of genesis`
+  const of = `${String(theirs.signers)} of ${String(verifiers.size)} founding nodes`
   const size = String(theirs.checkpoint.size)
   if (theirs.why !== null) say('cluster', 'invalid', theirs.why)
   else if (2 * theirs.signers <= verifiers.size) say('cluster', 'undecided', `signed by ${of}`)
-  else say('cluster', 'valid', `${of} have signed one tree of ${size} leaves`)
+  else say('cluster', 'valid', `${of} signed one tree of ${size} leaves`)
   const verifier = verifiers.get(node)
   if (own === null || verifier === undefined) {
-    const why = own === null ? `${node} has not signed its tree` : `genesis knows no ${node}`
+    const why = own === null ? `${node} has not signed its tree` : `${node} is not in genesis`
     say('node', 'undecided', why)
   } else {
     const ours = checkNote(own, origin, [verifier])
@@ -100,7 +102,7 @@ export function checkDivergence(bytes: Uint8Array, genesisBytes: Uint8Array): Di
     if (ours.why !== null || ours.signers === 0) say('node', 'invalid', `${node} has not signed it`)
     else if (isSame || ours.checkpoint.size !== theirs.checkpoint.size) {
       say('node', 'invalid', 'the two trees do not contradict each other')
-    } else say('node', 'valid', `${node} has signed another one of ${size} leaves`)
+    } else say('node', 'valid', `${node} signed a different tree of ${size} leaves`)
   }
   const verdict = (['invalid', 'undecided'] as const).find((each) =>
     findings.some((finding) => finding.verdict === each),
@@ -154,7 +156,11 @@ function checkNote(
   if (parsed.kind === 'refused') throw malformed(parsed.why)
   const checkpoint = parsed.value
   if (checkpoint.origin !== origin) {
-    return { checkpoint, signers: 0, why: `it is of another log: ${checkpoint.origin}` }
+    return {
+      checkpoint,
+      signers: 0,
+      why: `it belongs to another log: ${shortOrigin(checkpoint.origin)}`,
+    }
   }
   const verified = verifyNote(note.value, verifiers)
   if (verified.kind === 'ok') return { checkpoint, signers: verified.verified.length, why: null }
@@ -162,5 +168,8 @@ function checkNote(
 }
 
 function malformed(why: string): CountersignError {
-  return new CountersignError('PROOF_MALFORMED', `The file is no evidence of a node: ${why}.`)
+  return new CountersignError(
+    'PROOF_MALFORMED',
+    `The file is not valid evidence of a diverged node: ${plainReason(why)}.`,
+  )
 }

@@ -1,5 +1,5 @@
 import { Option, type Command } from 'commander'
-import { exportFormats } from '../../audit/index.js'
+import { exportFormats, shortOrigin } from '../../audit/index.js'
 import { altered, chainAt, checkExport, exportedLeaves, ExportFile } from '../audit/export-log.js'
 import { servedLogOf } from '../audit/trust.js'
 import { openLogSource } from '../audit/log-source.js'
@@ -23,14 +23,14 @@ export function define(command: Command, open: OpenSession): void {
   command
     .argument(
       '[place]',
-      'a mirror of the log, or its address: http://<node>/tlog; else that of a node',
+      'mirror folder or log address, e.g. http://<node>/tlog (default: a node of the cluster)',
     )
-    .addOption(new Option('--format <name>', 'of the lines').choices(formats).default('jsonl'))
-    .option('--from <index>', 'the first leaf, from 0')
-    .option('--out <file>', 'appended to, behind its last whole line; else to stdout')
+    .addOption(new Option('--format <name>', 'output format').choices(formats).default('jsonl'))
+    .option('--from <index>', 'index of the first leaf to export (default: 0)')
+    .option('--out <file>', 'append new leaves to this file (default: stdout)')
     .option(
       '--check <file>',
-      'check JSON lines that were exported before; with a place, against it',
+      'check an earlier jsonl export; with [place], also compare it with the log',
     )
     .addHelpText('after', remarks)
     .action(async (place: string | undefined, options: Options) => {
@@ -41,13 +41,15 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-Each line has the index of its leaf, its hash and a chain over all hashes up to it, so that whoever
-collects the lines sees a gap. Exit 9 of --check: EXPORT_ALTERED, with the line.`
+Each line has the index and hash of its leaf, and a hash chain over all leaves
+so far. This lets a collector detect gaps. --check names the first line that is
+missing or altered, and exits with 9 (EXPORT_ALTERED).`
 
 async function write(session: Session, place: string | undefined, options: Options): Promise<void> {
   const { output, environment, resolve } = session
   const { format, out } = options
-  if (out === undefined && output.json) throw usage('With --json the lines need a file: add --out.')
+  if (out === undefined && output.json)
+    throw usage('With --json the export must go to a file.', 'Add --out <file>.')
   const first = indexIn(options.from ?? '0')
   const log = place ?? (await servedLogOf(session, new AbortController().signal))
   const source = await openLogSource(log, resolve)
@@ -59,7 +61,7 @@ async function write(session: Session, place: string | undefined, options: Optio
     const from = file?.next ?? first
     if (from > size) {
       throw badInput(
-        `The log has ${String(size)} leaves, and leaf ${String(from)} is to come next.`,
+        `Cannot export from leaf ${String(from)}: the log has only ${String(size)} leaves.`,
       )
     }
     for await (const leaves of exportedLeaves(source, from)) {
@@ -71,7 +73,7 @@ async function write(session: Session, place: string | undefined, options: Optio
     if (file === null) return
     const result = { origin, from: String(from), size: String(size), file: resolve(out ?? '') }
     output.result(result, () => [
-      `leaves ${String(from)} to ${String(size)} of ${escapeLine(origin)}: ${escapeLine(out ?? '')}`,
+      `leaves ${String(from)} to ${String(size)} of ${escapeLine(shortOrigin(origin))}: ${escapeLine(out ?? '')}`,
     ])
   } finally {
     await file?.close()
@@ -87,15 +89,15 @@ async function check(session: Session, place: string | undefined, name: string):
   if (place !== undefined) {
     const chain = await chainAt(await openLogSource(place, resolve), last.index)
     if (chain === null) throw altered(name, `leaf ${String(last.index)}: the log has no such leaf`)
-    if (chain !== last.chain) throw altered(name, 'its leaves are not those of the log')
+    if (chain !== last.chain) throw altered(name, 'its leaves do not match the log')
   }
   const result = { first: first.index, last: last.index, chain: last.chain, against: place ?? null }
   output.result(result, () => [
-    `${output.style.green('whole')}  ${escapeLine(name)}: leaves ${String(first.index)} to ${String(last.index)}, no gap, none altered`,
+    `${output.style.green('intact')}  ${escapeLine(name)}: leaves ${String(first.index)} to ${String(last.index)}, no gap, none altered`,
     `  chain  ${last.chain}`,
     place === undefined
-      ? '  whoever wrote every line anew is not seen: compare the chain, or name a mirror'
-      : `  they are the leaves of ${escapeLine(place)}`,
+      ? '  To detect a complete rewrite, give a mirror or a log address too.'
+      : `  the leaves match ${escapeLine(place)}`,
   ])
 }
 

@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { shortOrigin } from '../../audit/index.js'
 import { toHex } from '../../signing/index.js'
 import { checkTiles } from '../../storage/index.js'
 import { mirrorOr, policyOr } from '../audit/trust.js'
@@ -9,8 +10,8 @@ import { escapeLine } from '../terminal-text.js'
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('[mirror]', 'a mirror that `countersign audit monitor` keeps; else <dir>/mirror')
-    .option('--policy <file>', 'whom to trust (tlog-policy); else the nodes of genesis')
+    .argument('[mirror]', 'folder made by `countersign audit monitor` (default: <dir>/mirror)')
+    .option('--policy <file>', 'trust policy (default: a majority of the founding nodes)')
     .addHelpText('after', remarks)
     .action(async (named: string | undefined, options: { readonly policy?: string }) => {
       const session = open()
@@ -31,7 +32,7 @@ export function define(command: Command, open: OpenSession): void {
         cosignatures: cosignatures.map(cosignatureJson),
       }
       output.result(result, () => [
-        `${output.style.green('sound')}  ${escapeLine(directory)}: ${result.size} entries of ${escapeLine(result.origin)}`,
+        `${output.style.green('intact')}  ${escapeLine(directory)}: ${result.size} entries of ${escapeLine(shortOrigin(result.origin))}`,
         ...findings.map(findingLine),
         ...cosignatures.map(cosignatureLine),
       ])
@@ -39,5 +40,5 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-Every entry is hashed into its tile, every tile into the one above it, up to the root that the log has
-signed. The first thing that is wrong is named: exit 9, TILES_DAMAGED. Nothing is asked of any network.`
+Hashes every entry and tile, and compares the result with the signed root. Names
+the first damaged file and exits with 9 (TILES_DAMAGED). Works offline.`

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Command } from 'commander'
+import { shortOrigin } from '../../audit/index.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
 import { toHex } from '../../signing/index.js'
 import { LogMirror } from '../../storage/index.js'
@@ -26,32 +27,35 @@ export function define(command: Command, open: OpenSession): void {
   command
     .argument(
       '[url]',
-      'prefix of the log, under which are checkpoint and tile/; else that of a node',
+      'address of the log, e.g. http://<node>/tlog (default: a node of the cluster)',
     )
+    .option('--policy <file>', 'trust policy (default: a majority of the nodes of the cluster)')
     .option(
-      '--policy <file>',
-      'whom to trust (tlog-policy); else the nodes of the cluster material',
+      '--mirror <dir>',
+      'folder for the copy of the log (default: mirror in the cluster folder)',
     )
-    .option('--mirror <dir>', 'where entries and tiles are kept; else <dir>/mirror')
-    .option('--every <seconds>', 'between two looks, 60 if it is left out', countOption)
-    .option('--once', 'look once, and end')
+    .option('--every <seconds>', 'time between checks (default: 60)', countOption)
+    .option('--once', 'check once and exit')
     .addHelpText('after', remarks)
     .action(async (url: string | undefined, options: Options) => {
       if (options.once === true && options.every !== undefined) {
-        throw usage('--once and --every exclude each other.')
+        throw usage('Use either --once or --every, not both.')
       }
       if ((options.every ?? 0) > everySecondsMax) {
-        throw usage(`--every is at most ${everySecondsMax} seconds.`)
+        throw usage(`--every can be at most ${everySecondsMax} seconds.`)
       }
       await monitor(open(), url === undefined ? undefined : logAddress(url), options)
     })
 }
 
 const remarks = `
-Exit codes: 11 the log contradicts what it has shown, or its own entries: the evidence is in
-  <dir>/alarms/, and the monitor ends. 8 the log is away, 9 and 10 its checkpoint is not accepted: with
-  --once only; else it says so and looks again.
-With --json each event is one line; result.event is one of
+Exit codes:
+  11     the log contradicts itself; the evidence is in <mirror>/alarms/
+  8      the log is not reachable
+  9, 10  the trust policy does not accept the checkpoint
+Without --once, 8, 9 and 10 are only warnings, and the monitor tries again.
+
+With --json each event is one line. result.event is one of:
   started, fetching, grew, unchanged, unavailable, refused, stopped.`
 
 async function monitor(
@@ -81,7 +85,7 @@ async function monitor(
         }),
       })
     if (options.once === true) sayRound(output, await look())
-    else await lookAgainAndAgain(output, look, (options.every ?? 60) * 1000, signal)
+    else await checkRepeatedly(output, look, (options.every ?? 60) * 1000, signal)
   } catch (thrown) {
     if (!signal.aborted || thrown instanceof CountersignError) throw thrown
   } finally {
@@ -92,7 +96,7 @@ async function monitor(
 }
 
 /** Until it is interrupted, or something happens that the next look cannot cure. */
-async function lookAgainAndAgain(
+async function checkRepeatedly(
   output: Output,
   look: () => Promise<Round>,
   everyMs: number,
@@ -124,8 +128,8 @@ function sayStarted(output: Output, url: string, { directory, held }: LogMirror)
   const size = held === null ? null : String(held.checkpoint.size)
   output.result({ event: 'started', url, mirror: directory, origin, size }, () => [
     origin === null
-      ? `following ${escapeLine(url)} into a new mirror: what was before is not known`
-      : `following ${escapeLine(url)} from entry ${String(size)} of ${escapeLine(origin)}`,
+      ? `following ${escapeLine(url)} into a new mirror`
+      : `following ${escapeLine(url)} from entry ${String(size)} of ${escapeLine(shortOrigin(origin))}`,
   ])
 }
 

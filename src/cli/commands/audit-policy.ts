@@ -26,10 +26,10 @@ export function define(command: Command, open: OpenSession): void {
   command
     .option(
       '--genesis <file>',
-      'founding document of the cluster; else that of the cluster material',
+      'genesis.json of the cluster (default: the one in the cluster folder)',
     )
-    .option('--restore <file>', 'the signed document by which the cluster was last restored')
-    .option('--witness <vkey>', 'an external witness that must have cosigned; repeatable', gather)
+    .option('--restore <file>', 'signed document of the last restore')
+    .option('--witness <vkey>', 'verifier key of an external witness (repeatable)', gather)
     .addHelpText('after', remarks)
     .action(async ({ genesis: file, restore, witness: keys = [] }: Options) => {
       const session = open()
@@ -43,16 +43,20 @@ export function define(command: Command, open: OpenSession): void {
         begun?.nodes ?? genesis.nodes,
       )
       const policy = renderTrustPolicy(keys.length === 0 ? ofNodes : withOutsiders(ofNodes, keys))
-      // Two witnesses with one key, or one that is a node, are refused by whoever reads the file.
+      // Two witnesses with one key, or one that is a node, are refused by the parser.
       const read = parseTrustPolicy(new TextEncoder().encode(policy))
-      if (read.kind === 'refused') throw badInput(`This gives no policy: ${read.why}.`)
+      if (read.kind === 'refused')
+        throw badInput(`The trust policy would not be valid: ${read.why}.`)
       output.result({ policy }, () => policy.trimEnd().split('\n'))
     })
 }
 
 const remarks = `
-A majority of the nodes of genesis must have cosigned; with --witness a majority of those witnesses too.
-Nodes that came later are not in it: add their keys, or judge receipts by --genesis, which follows them.`
+The policy requires cosignatures from a majority of the founding nodes. With
+--witness it also requires a majority of the witnesses.
+
+Nodes that joined later are not listed. Add their keys to the file, or verify
+receipts with --genesis, which follows changes of the nodes.`
 
 /** Throws what is wrong with it, and NOT_APPROVED when genesis does not know enough of those who signed. */
 async function begunBy(

@@ -1,6 +1,11 @@
 import { writeFile } from 'node:fs/promises'
 import type { Command } from 'commander'
-import { renderProofFile, type ConsistencyProof, type InclusionProof } from '../../audit/index.js'
+import {
+  renderProofFile,
+  shortOrigin,
+  type ConsistencyProof,
+  type InclusionProof,
+} from '../../audit/index.js'
 import { toBase64, toHex } from '../../signing/index.js'
 import { genesisOr, mirrorOr } from '../audit/trust.js'
 import { consistencyIn, inclusionIn, openMirror, type Mirror } from '../audit/mirror.js'
@@ -22,25 +27,22 @@ interface Options {
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('[mirror]', 'a mirror that `countersign audit monitor` keeps; else <dir>/mirror')
-    .option('--index <n>', 'the entry to prove, from 0')
-    .option('--size <n>', 'in the tree as it was at this size; else as the mirror has it')
-    .option('--out <file>', 'where the .tlog-proof is written; else to stdout')
+    .argument('[mirror]', 'folder made by `countersign audit monitor` (default: <dir>/mirror)')
+    .option('--index <n>', 'prove that this entry is in the log (the first is 0)')
+    .option('--size <n>', 'use the tree of this size (default: the whole mirror)')
+    .option('--out <file>', 'write the proof to this file (default: stdout)')
     .option(
       '--consistency <sizes...>',
       'prove that the tree grew from the first size to the second',
     )
-    .option('--state <path>', 'prove what stood at this path after the entry of --index')
-    .option(
-      '--genesis <file>',
-      'for --state: the founding document; else that of the cluster material',
-    )
+    .option('--state <path>', 'prove the value that this path had after entry --index')
+    .option('--genesis <file>', 'genesis.json for --state (default: the one in the cluster folder)')
     .addHelpText('after', remarks)
     .action(async (directory: string | undefined, options: Options) => {
       const session = open()
       const { index, consistency } = options
       if ((index === undefined) === (consistency === undefined)) {
-        throw usage('One of --index and --consistency says what is to be proven.')
+        throw usage('Give either --index or --consistency.')
       }
       const mirror = await openMirror(mirrorOr(session, directory))
       if (options.state !== undefined) return proveStateAt(session, mirror, options)
@@ -50,9 +52,11 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-A proof file needs a signed checkpoint, and the mirror has that of its own size. With another --size
-the path and the root are printed: compare the root with a checkpoint that you hold. For --state the log is
-judged again up to that entry, as \`countersign audit replay\` does.`
+A proof file needs a signed checkpoint, and a mirror keeps only the latest one.
+With a smaller --size, the command prints the root and the proof hashes instead.
+Compare that root with a checkpoint that you have.
+
+--state replays the log up to that entry, like \`countersign audit replay\`.`
 
 async function proveStateAt(
   session: Session,
@@ -61,7 +65,7 @@ async function proveStateAt(
 ): Promise<void> {
   const { output, environment, resolve } = session
   if (indexText === undefined || size !== undefined) {
-    throw usage('--state takes --index, and no --size.')
+    throw usage('--state needs --index and cannot be used with --size.')
   }
   const index = parseNumber(indexText, '--index')
   const { origin, size: held } = mirror.checkpoint
@@ -69,7 +73,7 @@ async function proveStateAt(
   const { record, text } = await proveState(mirror, mirroredLog(mirror), {
     ...{ path, index, genesis: await genesisOr(session, genesis) },
     onTaken: (leaves) => {
-      output.progress(`${String(leaves)} leaves judged`)
+      output.progress(`${String(leaves)} leaves replayed`)
     },
   })
   const file = out === undefined ? null : resolve(out)
@@ -80,8 +84,10 @@ async function proveStateAt(
         .trimEnd()
         .split('\n')
         .map(environment.stdout.isTerminal ? escapeLine : String)
-    const what = record === null ? 'nothing' : `the value since entry ${String(record.modRevision)}`
-    return [`${what} at ${escapeLine(path)} after leaf ${String(index)}: ${escapeLine(out)}`]
+    const what = record === null ? 'did not exist' : `revision ${String(record.modRevision)}`
+    return [
+      `proof of ${escapeLine(path)} after leaf ${String(index)} (${what}): ${escapeLine(out)}`,
+    ]
   })
 }
 
@@ -97,7 +103,10 @@ async function proveEntry(
   if (index >= size) throw badInput(`The tree of ${String(size)} entries has no entry ${index}.`)
   const isHeld = size === checkpoint.size
   if (!isHeld && options.out !== undefined) {
-    throw usage(`The mirror has no checkpoint of size ${String(size)}, so there is no proof file.`)
+    throw usage(
+      `The mirror has no checkpoint of size ${String(size)}, so it cannot make a proof file.`,
+      'Leave out --size or --out.',
+    )
   }
   const proof = await inclusionIn(mirror, index, size)
   const file = isHeld ? renderProofFile({ index, path: proof.path, note }) : null
@@ -105,7 +114,7 @@ async function proveEntry(
   if (out !== null && file !== null) await write(out, file)
   output.result({ ...inclusionJson(mirror, proof), proof: file, file: out }, () => {
     if (options.out !== undefined) {
-      const place = `entry ${index} of ${size} of ${escapeLine(checkpoint.origin)}`
+      const place = `entry ${index} of ${size} of ${escapeLine(shortOrigin(checkpoint.origin))}`
       return [`${place}: ${escapeLine(options.out)}`]
     }
     if (file === null) return inclusionLines(mirror, proof)
@@ -122,17 +131,17 @@ async function proveGrowth(
 ): Promise<void> {
   const [firstText = '', secondText, ...more] = consistency
   if (more.length > 0 || size !== undefined || out !== undefined) {
-    throw usage('--consistency takes one size or two, and neither --size nor --out.')
+    throw usage('--consistency takes one or two sizes, and cannot be used with --size or --out.')
   }
   const first = sizeIn(mirror, firstText, '--consistency')
   const second =
     secondText === undefined ? mirror.checkpoint.size : sizeIn(mirror, secondText, '--consistency')
   if (first === 0n || first > second) {
-    throw badInput('A consistency proof leads from a size of at least 1 to one not smaller.')
+    throw badInput('The first size must be at least 1 and not larger than the second.')
   }
   const proof = await consistencyIn(mirror, first, second)
   output.result(consistencyJson(mirror, proof), () => [
-    `${escapeLine(mirror.checkpoint.origin)} grew from ${first} to ${second}`,
+    `${escapeLine(shortOrigin(mirror.checkpoint.origin))} grew from ${first} to ${second}`,
     `  root at ${first}  ${toBase64(proof.firstRoot)}`,
     `  root at ${second}  ${toBase64(proof.secondRoot)}`,
     ...proof.path.map(toBase64),
@@ -156,7 +165,7 @@ function inclusionJson(
 
 function inclusionLines({ checkpoint }: Mirror, { index, size, root, path }: InclusionProof) {
   return [
-    `entry ${String(index)} of ${String(size)} of ${escapeLine(checkpoint.origin)}`,
+    `entry ${String(index)} of ${String(size)} of ${escapeLine(shortOrigin(checkpoint.origin))}`,
     `  root at ${String(size)}  ${toBase64(root)}`,
     ...path.map(toBase64),
   ]

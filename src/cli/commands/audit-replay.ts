@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { shortOrigin } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { LogReplay } from '../../state-machine/index.js'
 import { toHex } from '../../signing/index.js'
@@ -17,9 +18,9 @@ export function define(command: Command, open: OpenSession): void {
   command
     .argument(
       '[place]',
-      'a mirror of the log, or its address: http://<node>/tlog; else that of a node',
+      'mirror folder or log address, e.g. http://<node>/tlog (default: a node of the cluster)',
     )
-    .option('--genesis <file>', 'what alone is trusted; else genesis.json of the cluster material')
+    .option('--genesis <file>', 'genesis.json to trust (default: the one in the cluster folder)')
     .addHelpText('after', remarks)
     .action(async (named: string | undefined, options: Options) => {
       const session = open()
@@ -40,22 +41,24 @@ export function define(command: Command, open: OpenSession): void {
         throw new CountersignError('REPLAY_UNDECIDED', message, { details: { ...result } })
       }
       output.result(result, () => [
-        `${output.style.green('valid')}  ${escapeLine(place)}: ${extentText(result)} of ${escapeLine(result.origin)}`,
+        `${output.style.green('valid')}  ${escapeLine(place)}: ${extentText(result)} in ${escapeLine(shortOrigin(result.origin))}`,
         ...linesOf(replay),
       ])
     })
 }
 
 const remarks = `
-The log is told to a state machine of its own, by its leaves alone: it checks every signature, decision
-and policy, and must come to the same leaves, states and tree. The first leaf that breaks the rules is
-named, with what stands there and what comes out: exit 9, REPLAY_DIFFERS. Exit 10, REPLAY_UNDECIDED:
-something is not at hand, and what hangs on it was not judged.`
+Replays the log in a new state machine and checks every signature, decision and
+policy. The replay must produce the same leaves, states and tree.
 
-/** Whoever restores a cluster can put anything into its state. */
+Exit codes:
+   9  REPLAY_DIFFERS: a leaf breaks the rules; the first one is named
+  10  REPLAY_UNDECIDED: data is missing, so not all leaves were verified`
+
+/** The people who restore a cluster can put anything into its state. */
 function whyUnfounded({ epoch }: LogReplay): string | null {
   if (epoch?.signers !== null) return null
-  return `the cluster was restored, and genesis does not know enough of those who signed epoch ${String(epoch.epoch)}`
+  return `the cluster was restored, and too few of the signers of epoch ${String(epoch.epoch)} are in genesis`
 }
 
 /** Sizes are uint64, which no JSON number holds: they are texts. */
@@ -79,25 +82,25 @@ function resultOf({ signed }: LogSource, replay: LogReplay, undecided: string | 
 }
 
 function extentText({ judged, size }: ReturnType<typeof resultOf>): string {
-  return judged === size ? `all ${size} leaves judged` : `${judged} of ${size} leaves judged`
+  return judged === size ? `all ${size} leaves verified` : `${judged} of ${size} leaves verified`
 }
 
 function linesOf({ machine, unjudged, older, epoch }: LogReplay): readonly string[] {
   const lines: string[] = []
   if (epoch !== null) {
-    const by = epoch.signers?.join(', ') ?? 'people whom genesis does not know'
+    const by = epoch.signers?.join(', ') ?? 'people who are not in genesis'
     lines.push(`  the cluster was restored: epoch ${String(epoch.epoch)}, signed by ${by}`)
   }
   if (older !== null) {
     lines.push(
-      `  the cluster is older than its log: ${String(older.records)} records stood there at entry ${String(older.index)}.`,
-      '  They are the word of the nodes of that time; who approved them, this log cannot show',
+      `  the cluster is older than its log: ${String(older.records)} records existed at entry ${String(older.index)}.`,
+      '  The log cannot show who approved them.',
     )
   }
   if (unjudged !== null) {
     const { from, signatures, unknownKeys } = unjudged
     lines.push(
-      `  from leaf ${String(from)} on signatures only: ${String(signatures)} fit their command, ${String(unknownKeys)} are of unknown keys`,
+      `  from leaf ${String(from)} on, only signatures were checked: ${String(signatures)} valid, ${String(unknownKeys)} by unknown keys`,
     )
   }
   if (machine !== null) {

@@ -20,6 +20,7 @@ import {
   looksLikeStateProof,
   provenStateLine,
 } from '../audit/verify-file.js'
+import { plainReason } from '../audit/plain-reason.js'
 import { genesisOr, policyOr, readTrustPolicy } from '../audit/trust.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
@@ -43,17 +44,11 @@ interface File {
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument(
-      '<file>',
-      'a receipt, a .tlog-proof file, a proof of what stood at a path, or what a node left that differed',
-    )
-    .option('--policy <file>', 'logs, witnesses and quorum that are trusted (tlog-policy)')
-    .option(
-      '--genesis <file>',
-      'genesis.json of the cluster that is trusted; else that of the cluster material',
-    )
+    .argument('<file>', 'a receipt, a .tlog-proof file, a state proof, or diverged.json of a node')
+    .option('--policy <file>', 'trust policy: the logs and witnesses to trust')
+    .option('--genesis <file>', 'genesis.json to trust (default: the one in the cluster folder)')
     .addOption(levelOption())
-    .option('--leaf <file>', 'of a proof: the bytes of the entry, without which nothing is proven')
+    .option('--leaf <file>', 'the bytes of the entry; needed for a .tlog-proof file')
     .addHelpText('after', remarks)
     .action(async (name: string, options: Options) => {
       const session = open()
@@ -63,8 +58,13 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-Exit codes: 0 valid, 9 invalid, 10 cannot tell (something is missing), 8 not witnessed yet, 3 the file is
-  neither receipt nor proof, 2 what is trusted or the command line is wrong. Nothing is asked of any network.`
+Works offline. Exit codes:
+   0  valid
+   2  wrong command line, genesis.json or trust policy
+   3  the file is not a receipt or a proof
+   8  not witnessed yet
+   9  invalid
+  10  cannot tell: something is missing`
 
 function verifierOf(bytes: Uint8Array): typeof verifyProof {
   if (looksLikeStateProof(bytes)) return verifyState
@@ -76,8 +76,8 @@ async function verifyReceipt(session: Session, file: File, options: Options): Pr
   const { policy, genesis, level, leaf } = options
   if ((policy !== undefined && genesis !== undefined) || leaf !== undefined) {
     throw usage(
-      'A receipt is judged by whom you trust.',
-      'Add `--genesis genesis.json` or `--policy <file>`, one of them.',
+      'A receipt is verified with either --genesis or --policy, and without --leaf.',
+      'Use only `--genesis genesis.json` or only `--policy <file>`.',
     )
   }
   const trust =
@@ -99,7 +99,10 @@ async function verifyReceipt(session: Session, file: File, options: Options): Pr
 async function verifyDivergence(session: Session, { name, bytes }: File, options: Options) {
   const { policy, genesis, level, leaf } = options
   if ((policy ?? level ?? leaf) !== undefined) {
-    throw usage('What a node left that differed is judged by genesis.', 'Add `--genesis <file>`.')
+    throw usage(
+      'The evidence of a diverged node is verified with genesis.json alone.',
+      'Use only `--genesis <file>`.',
+    )
   }
   const { output } = session
   const report = checkDivergence(bytes, await genesisOr(session, genesis))
@@ -113,13 +116,13 @@ async function verifyDivergence(session: Session, { name, bytes }: File, options
   output.result(report, () => [
     `${output.style.green('valid')}  ${escapeLine(name)}`,
     ...lines,
-    `${escapeLine(report.node)} has signed another history than its cluster`,
+    `${escapeLine(report.node)} signed a different history than its cluster`,
   ])
 }
 
 async function verifyState(session: Session, file: File, options: Options): Promise<void> {
   const trusted = await trustedBy(session, options)
-  if (options.leaf !== undefined) throw usage('A state proof holds its leaf: leave out --leaf.')
+  if (options.leaf !== undefined) throw usage('A state proof includes its leaf. Leave out --leaf.')
   const { proof, report } = checkStateFile(session.resolve(file.name), file.bytes, trusted)
   const { path, record, leaf, inclusion } = proof
   const result = { ...resultOf(inclusion, report, leafHash(leaf)), path, record }
@@ -135,7 +138,10 @@ async function verifyProof(
   const { leaf } = options
   const proof = parseProofFile(bytes)
   if (proof.kind === 'refused') {
-    throw new CountersignError('PROOF_MALFORMED', `${session.resolve(name)}: ${proof.why}.`)
+    throw new CountersignError(
+      'PROOF_MALFORMED',
+      `${session.resolve(name)}: ${plainReason(proof.why)}.`,
+    )
   }
   const hash = leaf === undefined ? null : leafHash(await readJsonBytes(session.resolve(leaf)))
   const report = checkProof(proof.value, trusted, hash)
@@ -144,7 +150,10 @@ async function verifyProof(
 
 async function trustedBy(session: Session, { policy, genesis, level }: Options) {
   if (genesis !== undefined || level !== undefined) {
-    throw usage('A proof file is judged by a trust policy alone.', 'Add `--policy <file>`.')
+    throw usage(
+      'A proof file is verified with a trust policy, not with --genesis or --level.',
+      'Use `--policy <file>`.',
+    )
   }
   return policyOr(session, policy, { isOnline: false })
 }
@@ -204,6 +213,6 @@ function sentenceOf(
     findings,
   }: { readonly verdict: Verdict; readonly findings: readonly Finding<string>[] },
 ): string {
-  const what = verdict === 'invalid' ? 'is not valid' : 'cannot be judged'
+  const what = verdict === 'invalid' ? 'is not valid' : 'cannot be verified'
   return `${file} ${what}: ${reasonOf(verdict, findings)}.`
 }

@@ -16,10 +16,10 @@ interface Options {
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('<change>', 'its id, or the beginning of it')
-    .option('--out <file>', 'write the receipt there; else it is printed')
+    .argument('<change>', 'change id, or its first digits')
+    .option('--out <file>', 'write the receipt to this file (default: stdout)')
     .addOption(levelOption().default('certified'))
-    .option('--local', 'from whichever node is asked')
+    .option('--local', 'accept the answer of any node, even without a leader')
     .addHelpText('after', remarks)
     .action(async (text: string, { out, level, local }: Options) => {
       const session = open()
@@ -30,16 +30,16 @@ export function define(command: Command, open: OpenSession): void {
       const bytes = await client.receipt(changeId, { level, local: local === true })
       // A node may lie: what is handed on has been checked here. Genesis names no external witnesses.
       const least = level === 'promised' ? level : 'certified'
-      const name = out ?? `The receipt of ${changeId}`
+      const name = out ?? `The receipt of ${changeId.slice(0, 8)}`
       const checked = checkNamedFile({ name, bytes }, { kind: 'genesis', clusterId }, least)
       if (checked.report.verdict === 'invalid' && checked.failure !== null) throw checked.failure
       if (checked.failure !== null) {
-        output.warn(`By genesis alone it cannot be judged: ${escapeLine(checked.failure.message)}`)
+        output.warn(`${escapeLine(checked.failure.message)} It may need a trust policy.`)
       }
       if (out !== undefined) await write(session.resolve(out), bytes)
       const receipt = new TextDecoder().decode(bytes)
       output.result({ ...checked.result, receipt, file: out ?? null }, () => {
-        if (out !== undefined) return [`receipt of ${changeId}: ${escapeLine(out)}`]
+        if (out !== undefined) return [`receipt of ${changeId.slice(0, 8)}: ${escapeLine(out)}`]
         // Into a file it goes as it is, and on a terminal only so that nothing hides in it.
         const lines = receipt.trimEnd().split('\n')
         return environment.stdout.isTerminal ? lines.map(escapeLine) : lines
@@ -48,8 +48,9 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-A receipt proves to anybody, without the cluster, what the change wrote, who proposed it, who approved it
-and by which rules: countersign audit verify FILE --genesis genesis.json`
+A receipt proves what a change wrote, who proposed it, who approved it and under
+which rules. Anybody can verify it without the cluster:
+  countersign audit verify FILE --genesis genesis.json`
 
 async function write(file: string, bytes: Uint8Array): Promise<void> {
   try {

@@ -11,8 +11,8 @@ interface Options {
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('<service>', 'its name at /sys/services/')
-    .option('--out <file>', 'identity file; else <service>.identity')
+    .argument('<service>', 'name of the service under /sys/services/')
+    .option('--out <file>', 'identity file to write (default: <service>.identity)')
     .addHelpText('after', remarks)
     .action(async (service: string, { out }: Options) => {
       const session = open()
@@ -28,24 +28,25 @@ export function define(command: Command, open: OpenSession): void {
       await writeFile(documentFile, `${JSON.stringify(document, null, 2)}\n`)
       session.output.result({ service, recipient, identityFile, documentFile }, () => [
         `recipient of ${service}  ${recipient}`,
-        `  identity  ${identityFile} (secret: it stays where the service runs)`,
+        `  identity  ${identityFile} (secret: keep it on the machine of the service)`,
         `  document  ${documentFile}`,
       ])
       session.output.note(
-        'Next: somebody who may change services runs',
+        'Next, a person who can propose changes to services runs:',
         `  countersign propose --as <person> --set-file ${at}=${documentFile} --title "Seal values for ${service}"`,
         ...(before?.['recipient'] === undefined
           ? []
           : [
-              'and then: countersign sealed list. Keep the old identity until all is sealed again.',
+              'Then run `countersign sealed list`. Keep the old identity until every value is sealed again.',
             ]),
       )
     })
 }
 
 const remarks = `
-The files are those of age (age-encryption.org): the program age opens sealed values too.
-To keep an old identity beside a new one, put both into one file.`
+Identities and sealed values use the format of age (age-encryption.org), so the
+age program can open them too. To use an old and a new identity together, put
+both into one file.`
 
 /** An identity that is written over is lost, and with it what is sealed for it. */
 async function writeNew(file: string, text: string): Promise<void> {
@@ -54,6 +55,6 @@ async function writeNew(file: string, text: string): Promise<void> {
   } catch (thrown) {
     const isThere = thrown instanceof Error && 'code' in thrown && thrown.code === 'EEXIST'
     if (!isThere) throw thrown
-    throw badInput(`${file} exists already.`, 'Choose another file with --out.')
+    throw badInput(`${file} already exists.`, 'Choose another file with --out.')
   }
 }

@@ -3,7 +3,7 @@ import type { Service } from '../../approval/index.js'
 import type { OpenSession } from '../command-module.js'
 import { table } from '../columns.js'
 import { escapeLine } from '../terminal-text.js'
-import { evaluateStanding, type Standing } from '../sealing/check-standing.js'
+import { sealStatusOf, type SealStatus } from '../sealing/seal-status.js'
 
 interface Options {
   readonly for?: string
@@ -12,7 +12,7 @@ interface Options {
 export function define(command: Command, open: OpenSession): void {
   command
     .argument('[prefix]', 'a path, or a prefix ending in "/"', '/')
-    .option('--for <service>', 'only what is sealed for this service')
+    .option('--for <service>', 'only values sealed for this service')
     .action(async (prefix: string, { for: wanted }: Options) => {
       const { output, client: connect } = open()
       const client = await connect()
@@ -29,10 +29,10 @@ export function define(command: Command, open: OpenSession): void {
       )
       const values = entries.flatMap(({ path, modRevision, content }) => {
         if (content.kind !== 'sealed') return []
-        const standing = evaluateStanding(content.keyReference, recipients)
-        const isWanted = wanted === undefined || standing.services.includes(wanted)
+        const status = sealStatusOf(content.keyReference, recipients)
+        const isWanted = wanted === undefined || status.services.includes(wanted)
         return isWanted
-          ? [{ path, modRevision, keyReference: content.keyReference, ...standing }]
+          ? [{ path, modRevision, keyReference: content.keyReference, ...status }]
           : []
       })
       output.result({ prefix, values, revision }, () =>
@@ -46,25 +46,25 @@ export function define(command: Command, open: OpenSession): void {
           ]),
         ),
       )
-      if (values.length === 0) output.note('Nothing is sealed there.')
+      if (values.length === 0) output.note('No sealed values found.')
       const old = values.find(({ state }) => state === 'seal-again')
       if (old !== undefined) {
         const readers = old.services.map((name) => `--for ${name}`).join(' ')
         output.note(
-          'Seal again, for the recipients of today:',
+          'Seal these values again for the current recipients, for example:',
           `  countersign propose --as <person> --seal ${old.path} ${readers} --title "..."`,
         )
       }
     })
 }
 
-function stateText({ state, changed }: Standing): string {
+function stateText({ state, changed }: SealStatus): string {
   switch (state) {
     case 'current':
       return 'current'
     case 'seal-again':
       return `seal again: ${changed.join(', ')} changed`
     case 'unknown':
-      return 'its key is none of a service'
+      return 'external key'
   }
 }

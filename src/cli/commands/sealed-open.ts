@@ -13,7 +13,7 @@ interface Options {
 export function define(command: Command, open: OpenSession): void {
   command
     .argument('<path>', 'e.g. /prod/payments/token')
-    .option('--identity <file>', 'of the service; else $COUNTERSIGN_IDENTITY')
+    .option('--identity <file>', 'identity file of the service (default: $COUNTERSIGN_IDENTITY)')
     .addOption(provenOption())
     .action(async (path: string, { identity, proven }: Options) => {
       const session = open()
@@ -37,8 +37,8 @@ function textOf(bytes: Uint8Array): string {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)
   } catch {
     throw badInput(
-      'The secret is no text.',
-      'Open it with age: docs/security.md#sealed-values has the way.',
+      'The secret is binary, not UTF-8 text.',
+      'Open it with the age program: see docs/security.md#sealed-values.',
     )
   }
 }

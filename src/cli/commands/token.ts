@@ -15,4 +15,5 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-It is good for 5 minutes and proves who reads, nothing else: nobody can propose or approve with it.`
+The token is valid for 5 minutes, and only for reading. It cannot be used to
+propose or approve.`

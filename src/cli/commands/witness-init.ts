@@ -23,11 +23,11 @@ interface Options {
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('<folder>', 'where its key, configuration and state are to be; must not exist')
+    .argument('<folder>', 'new folder for its key, configuration and state')
     .requiredOption('--name <name>', 'name of its key, e.g. witness.example/w1')
-    .option('--listen <host:port>', 'where it is to listen', '127.0.0.1:7400')
-    .option('--log <vkey>', 'a log that it is to know, by its verifier key; repeatable', gather)
-    .option('--genesis <file>', 'genesis.json of a cluster that it is to know; repeatable', gather)
+    .option('--listen <host:port>', 'address to listen on', '127.0.0.1:7400')
+    .option('--log <vkey>', 'verifier key of a log to witness (repeatable)', gather)
+    .option('--genesis <file>', 'genesis.json of a cluster to witness (repeatable)', gather)
     .addHelpText('after', remarks)
     .action(async (folder: string, options: Options) => {
       const session = open()
@@ -77,7 +77,9 @@ export function define(command: Command, open: OpenSession): void {
       ])
       session.output.note(
         ...(clusters.length === 0 ? [] : forNodes(vkey, options.listen)),
-        ...(logs.size === 0 ? ['It knows no log yet: add them to the configuration.'] : []),
+        ...(logs.size === 0
+          ? ['No log is configured yet. Add one under `logs` in witness.yaml.']
+          : []),
         `Next: countersign witness --config ${config}`,
       )
     })
@@ -88,18 +90,19 @@ const configName = 'witness.yaml'
 const names = { keyFile: 'cosigner.key.pem', data: 'data' }
 
 const remarks = `
-The key is made here and nowhere else: it is this witness. Its state is made here too, once; without
-its state the key is worth nothing, and a witness that has lost it begins anew with another key.
-With --passphrase-file the key is sealed.
+Creates the key and the state of a witness. They belong together: if the state
+is lost, create a new witness with a new key. --passphrase-file encrypts the
+key.
 
---genesis makes it a witness of the audit log of that cluster, by the log keys of all its nodes. Give
-the verifier key to whoever runs the nodes: each has to name it in its configuration.`
+--genesis adds the audit log of a cluster, with the log keys of its founding
+nodes. Give the verifier key to the operators of the cluster. They add it to the
+configuration of every node.`
 
 /** What is to be done elsewhere before a cluster has its checkpoints cosigned here. */
 function forNodes(vkey: string, listen: string): readonly string[] {
   const witnesses = [{ key: vkey, url: `http://${listen}` }]
   return [
-    'In node.json of every node, with the address that nodes reach it at:',
+    'Add this to node.json of every node, with a URL that the nodes can reach:',
     `  "witnesses": ${JSON.stringify(witnesses)}`,
   ]
 }
@@ -109,6 +112,6 @@ function vkeyOf(name: string, key: () => Parameters<typeof encodeVerifierKey>[0]
     return encodeVerifierKey(key())
   } catch (thrown) {
     if (!(thrown instanceof RangeError)) throw thrown
-    throw badInput(`"${name}" cannot be the name of a key: no spaces, no "+".`)
+    throw badInput(`"${name}" is not a valid key name.`, 'Use a name without spaces and "+".')
   }
 }

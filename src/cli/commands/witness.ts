@@ -1,7 +1,12 @@
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import type { Command } from 'commander'
-import { cosignerKeyOf, type Submission, type WitnessAnswer } from '../../audit/index.js'
+import {
+  cosignerKeyOf,
+  shortOrigin,
+  type Submission,
+  type WitnessAnswer,
+} from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { listenOn } from '../../server/http/index.js'
 import { encodeVerifierKey, renderNote } from '../../signing/index.js'
@@ -17,10 +22,7 @@ import { createWitnessServer, WitnessService } from '../witness/server.js'
 export function define(command: Command, open: OpenSession): void {
   command
     // Not a required option of commander: that would be asked of `witness init` too.
-    .option(
-      '--config <file>',
-      'the witness.yaml that `countersign witness init` made; else ./witness.yaml',
-    )
+    .option('--config <file>', 'file made by `countersign witness init` (default: ./witness.yaml)')
     .addHelpText('after', remarks)
     .action(async (options: { readonly config?: string }) => {
       const session = open()
@@ -33,9 +35,12 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-It serves POST <prefix>/add-checkpoint and GET <prefix>/<hex sha256(origin)>/checkpoint over plain
-HTTP, says each cosignature on stdout, and stops on SIGTERM or SIGINT. Whoever keeps the log must
-not keep its witness.`
+Serves two routes over plain HTTP:
+  POST <prefix>/add-checkpoint
+  GET  <prefix>/<hex sha256(origin)>/checkpoint
+Prints each cosignature on stdout. Stops on SIGTERM or SIGINT.
+
+The operators of a log must not run its witness.`
 
 async function runWitness(session: Session, configFile: string): Promise<void> {
   const { output, environment, options } = session
@@ -89,11 +94,11 @@ async function runWitness(session: Session, configFile: string): Promise<void> {
 
 /**
  * A cosignature, or a checkpoint that the log has signed and that does not continue what is known: the
- * note is then printed whole, since it may convict the log.
+ * note is then printed whole, since it may be evidence against the log.
  */
 function say({ output }: Session, { old, note, checkpoint }: Submission, answer: WitnessAnswer) {
   const facts = { origin: checkpoint.origin, old: String(old), size: String(checkpoint.size) }
-  const sizes = `${escapeLine(facts.origin)}  ${facts.old} -> ${facts.size}`
+  const sizes = `${escapeLine(shortOrigin(facts.origin))}  ${facts.old} -> ${facts.size}`
   if (answer.status === 200)
     output.result({ event: 'cosigned', ...facts }, () => [`cosigned  ${sizes}`])
   if (answer.status === 422) {

@@ -1,6 +1,6 @@
 /**
  * A receipt out of a file, checked by what the reader trusts. The command line and the verifier that needs
- * no installation both say exactly what stands here.
+ * no installation both print what this file produces.
  */
 import { decodeGenesis } from '../../approval/index.js'
 import { parseTrustPolicy } from '../../audit/index.js'
@@ -17,6 +17,7 @@ import {
 } from '../../audit/receipt/index.js'
 import { toHex } from '../../signing/index.js'
 import { cosignatureJson, cosignatureLine, findingLine, reasonOf } from '../audit/checkpoint.js'
+import { plainReason } from '../audit/plain-reason.js'
 import { escapeLine, contentLine } from '../../client/review/index.js'
 import { timeText } from '../time.js'
 
@@ -52,7 +53,10 @@ export function checkNamedFile(
 ): FileCheck {
   const decoded = decodeReceiptFile(file.bytes)
   if (decoded.kind === 'refused') {
-    throw new CountersignError('PROOF_MALFORMED', `${file.name} is no receipt: ${decoded.why}.`)
+    throw new CountersignError(
+      'PROOF_MALFORMED',
+      `${file.name} is not a receipt: ${plainReason(decoded.why)}.`,
+    )
   }
   const report = checkReceiptFile(decoded.value, trust, level)
   const result = resultOf(decoded.value, report)
@@ -86,7 +90,7 @@ function placeOf(file: ReceiptFile) {
 }
 
 function promiseLine({ dueBy, leaf }: PromisedPlace): string {
-  return `  it shall be certified by ${timeText(dueBy)}: another entry ${String(leaf)} convicts the node`
+  return `  the node must have it certified as entry ${String(leaf)} by ${timeText(dueBy)}`
 }
 
 function changeLines(change: ProvenChange): string[] {
@@ -94,12 +98,12 @@ function changeLines(change: ProvenChange): string[] {
   return [
     '',
     `"${escapeLine(title)}" by ${author}, approved by ${approvers.join(', ')}`,
-    `in effect ${takenBack === undefined ? 'since' : 'from'} revision ${String(index)}, ${timeText(at)}`,
+    `active ${takenBack === undefined ? 'since' : 'from'} revision ${String(index)}, ${timeText(at)}`,
     ...written.map(({ path, content }) => `  ${path} = ${contentLine(content)}`),
     ...(takenBack === undefined
       ? []
       : [
-          `taken back at revision ${String(takenBack.index)}, ${timeText(takenBack.at)}`,
+          `rolled back at revision ${String(takenBack.index)}, ${timeText(takenBack.at)}`,
           ...takenBack.written.map(({ path, content }) => `  ${path} = ${contentLine(content)}`),
         ]),
   ]
@@ -110,7 +114,7 @@ function failureOf(name: string, report: FileReport, result: object): Countersig
   if (verdict === 'valid') return null
   const code: ErrorCode =
     verdict === 'invalid' ? 'PROOF_INVALID' : isUnwitnessed ? 'UNWITNESSED' : 'PROOF_UNDECIDED'
-  const what = verdict === 'invalid' ? 'is not valid' : 'proves nothing yet'
+  const what = verdict === 'invalid' ? 'is not valid' : 'cannot be verified'
   return new CountersignError(code, `${name} ${what}: ${reasonOf(verdict, findings)}.`, {
     details: { ...result },
   })

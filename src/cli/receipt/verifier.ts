@@ -10,12 +10,19 @@ import type { ReceiptLevel, Trust } from '../../audit/receipt/index.js'
 import { escapeLines } from '../../client/review/index.js'
 import { checkNamedFile, trustInGenesis, trustInPolicy } from './check-file.js'
 
-const help = `node verify.mjs RECEIPT --genesis genesis.json | --policy FILE [--level promised|certified|witnessed] [--json]
+const help = `Usage: node verify.mjs RECEIPT (--genesis genesis.json | --policy FILE)
+                       [--level promised|certified|witnessed] [--json]
 
-Judges a receipt of Countersign offline. Take genesis.json or the policy from somebody whom you trust, not
-from whoever gave you the receipt.
-Exit codes: 0 valid, 9 invalid, 10 cannot tell (something is missing), 8 not witnessed yet,
-  3 the file is no receipt, 2 the command line or what you trust is wrong.`
+Verifies a Countersign receipt offline. Get genesis.json or the trust policy
+from a source that you trust, not from the sender of the receipt.
+
+Exit codes:
+   0  valid
+   2  wrong command line, genesis.json or trust policy
+   3  the file is not a receipt
+   8  not witnessed yet
+   9  invalid
+  10  cannot tell: something is missing`
 
 function main(): number {
   const { values, positionals } = parsed()
@@ -31,7 +38,7 @@ function main(): number {
       : trustInGenesis(jsonBytes(read(genesis)))
   const { result, lines, failure } = checkNamedFile({ name, bytes: read(name) }, trust, level)
   if (json) console.log(JSON.stringify(result))
-  else console.log([failure === null ? 'valid' : 'NOT PROVEN', ...lines].join('\n'))
+  else console.log([failure === null ? 'valid' : 'NOT VERIFIED', ...lines].join('\n'))
   if (failure === null) return 0
   console.error(`${failure.code}: ${escapeLines(failure.message)}`)
   return errorTable[failure.code].exit

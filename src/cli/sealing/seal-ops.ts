@@ -24,17 +24,17 @@ export async function sealOps(
 ): Promise<readonly ProposedOp[]> {
   if (seal.length === 0 && names.length === 0) return []
   if (seal.length === 0 || names.length === 0) {
-    throw usage(
-      'A sealed value needs a path and its readers.',
-      'Write --seal <path> --for <service>.',
-    )
+    throw usage('--seal and --for must be used together.', 'Write --seal <path> --for <service>.')
   }
   const places = seal.map((text) => {
     const at = text.indexOf('=')
     return at < 0 ? { path: text } : { path: text.slice(0, at), from: text.slice(at + 1) }
   })
   if (places.filter(({ from }) => from === undefined || from === '-').length > 1) {
-    throw usage('Only one secret can come from stdin.', 'Name files: --seal <path>=<file>.')
+    throw usage(
+      'Only one secret can come from stdin.',
+      'Read the others from files: --seal <path>=<file>.',
+    )
   }
   const targets = await recipientsOf(await session.client(), [...new Set(names)])
   const ops: ProposedOp[] = []
@@ -58,8 +58,8 @@ export async function recipientsOf(
     throw badInput(
       service === undefined
         ? `There is no service ${name}.`
-        : `The service ${name} has no recipient.`,
-      `Where the service runs: countersign sealed key ${name}`,
+        : `The service ${name} has no recipient (public key for sealed values).`,
+      `On the machine of the service, run: countersign sealed key ${name}`,
     )
   })
 }
@@ -93,7 +93,8 @@ async function readSecret(
     }
     parts.push(part)
   }
-  if (size === 0) throw badInput('Nothing came from stdin.', 'Write `... < secret.txt`.')
+  if (size === 0)
+    throw badInput('The secret on stdin is empty.', 'Pipe it in, or use --seal <path>=<file>.')
   return secretIn(new Uint8Array(Buffer.concat(parts)))
 }
 
@@ -114,7 +115,7 @@ export async function readIdentities(
 ): Promise<string> {
   const file = option ?? environment.variables['COUNTERSIGN_IDENTITY']
   if (file !== undefined && file !== '') return readTextFile(resolve(file))
-  throw new CountersignError('USAGE', 'No identity opens the value.', {
+  throw new CountersignError('USAGE', 'An identity file is needed to open a sealed value.', {
     details: { next: 'Add --identity <file>, or set COUNTERSIGN_IDENTITY.' },
   })
 }

@@ -12,7 +12,7 @@ export async function readLogKeys(genesisFile: string): Promise<readonly string[
   const audit = createMachine(decoded.genesis, decoded.clusterId).audit()
   if (audit === null) {
     throw badInput(
-      `${genesisFile}: this cluster was founded below feature level 3, without an audit log.`,
+      `${genesisFile}: this cluster was founded without an audit log (before feature level 3).`,
       'Give the log keys of its nodes with --log.',
     )
   }

@@ -43,7 +43,7 @@ export async function readWitnessConfig(file: string): Promise<WitnessConfig> {
 
 /** Several keys of one log are several lines of `keys`; without `origin` it is the name of the first. */
 function logsOf(list: readonly Json[]): ReadonlyMap<string, WitnessedLog> {
-  if (list.length > logsMax) throw badInput(`A witness knows at most ${logsMax} logs.`)
+  if (list.length > logsMax) throw badInput(`A witness can have at most ${logsMax} logs.`)
   const logs = new Map<string, WitnessedLog>()
   for (const [at, each] of list.entries()) {
     const where = `logs[${String(at)}]`
@@ -52,8 +52,8 @@ function logsOf(list: readonly Json[]): ReadonlyMap<string, WitnessedLog> {
     const origin = fields.textOrNone('origin') ?? keys[0]?.name
     fields.end()
     if (keys.length === 0 || origin === undefined) throw badInput(`${where} has no keys.`)
-    if (!isOrigin(origin)) throw badInput(`${where}.origin cannot be the origin of a log.`)
-    if (logs.has(origin)) throw badInput(`${where}: ${origin} stands above already.`)
+    if (!isOrigin(origin)) throw badInput(`${where}.origin is not a valid log origin.`)
+    if (logs.has(origin)) throw badInput(`${where}: ${origin} is listed twice.`)
     logs.set(origin, { origin, keys })
   }
   return logs
@@ -63,7 +63,7 @@ export function logKeyOf(text: string, where: string): VerifierKey {
   const key = decodeVerifierKey(text)
   if (key.kind === 'refused') throw badInput(`${where}: ${key.why}.`)
   if (key.value.type === noteKeyTypes.ed25519) return key.value
-  throw badInput(`${where}: only keys of type 0x01 (Ed25519) sign checkpoints here.`)
+  throw badInput(`${where}: a log key must have type 0x01 (Ed25519).`)
 }
 
 export function listenOf(text: string): string {
@@ -73,5 +73,5 @@ export function listenOf(text: string): string {
 
 function prefixOf(text: string): string {
   if (/^(\/[A-Za-z0-9._~-]+)*$/.test(text)) return text
-  throw badInput(`prefix: "${text}" is not "/...", without a slash at the end.`)
+  throw badInput(`prefix: "${text}" must look like /w1, with no slash at the end.`)
 }

@@ -64,7 +64,8 @@ export function createWitnessServer(options: WitnessServerOptions): FastifyInsta
     async (request, reply) => {
       const checkpoint = service.checkpoint(request.params.hash)
       void reply.type(textType).header('cache-control', 'no-store')
-      if (checkpoint === null) return reply.code(404).send('nothing is cosigned of this log\n')
+      if (checkpoint === null)
+        return reply.code(404).send('no checkpoint of this log is cosigned\n')
       return reply.send(checkpoint)
     },
   )
@@ -94,14 +95,14 @@ interface WitnessOptions {
   readonly logs: ReadonlyMap<string, WitnessedLog>
   readonly state: WitnessState
   readonly wallMs: () => number
-  /** Told of every submission that was of a known log and signed by it. */
+  /** Called for every submission that was of a known log and signed by it. */
   readonly onAnswer: (submission: Submission, answer: WitnessAnswer) => void
 }
 
 /**
  * A witness at work: one submission at a time goes from the stored state through the decision to the disk, and
  * only then is its cosignature let out. So whatever happens in between, no second root and no smaller tree is ever
- * signed: a signature that got out stands in the state.
+ * signed: every signature that left is in the state.
  */
 export class WitnessService {
   readonly #options: WitnessOptions
@@ -169,10 +170,10 @@ export function originHash(origin: string): string {
 function recordOf(origin: string, note: string, cosigner: Cosigner): Witnessed {
   const record = witnessedOf(new TextEncoder().encode(note), cosigner)
   if (record.kind === 'ok' && record.value.origin === origin) return record.value
-  const why = record.kind === 'refused' ? record.why : 'it is of another log'
+  const why = record.kind === 'refused' ? record.why : 'it belongs to another log'
   throw new CountersignError(
     'WITNESS_STATE_LOST',
-    `The record of ${origin} cannot be trusted: ${why}. Is it the state of another key?`,
+    `The record of ${origin} cannot be trusted: ${why}. Does the data folder belong to another witness key?`,
     { details: { origin } },
   )
 }
@@ -182,6 +183,9 @@ function refuseSharedKey({ name, signer }: Cosigner, logs: WitnessOptions['logs'
   const own = cosignerKeyOf(name, signer)
   for (const { origin, keys } of logs.values()) {
     const shared = keys.some(({ publicKey }) => toHex(publicKey) === toHex(own.publicKey))
-    if (shared) throw badInput(`The key of the witness is a key of the log ${origin} too.`)
+    if (shared)
+      throw badInput(
+        `The witness key is also a key of the log ${origin}. A witness needs its own key.`,
+      )
   }
 }

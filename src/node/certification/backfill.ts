@@ -77,7 +77,7 @@ export class Backfill {
   async #fillAll(): Promise<void> {
     const { auditLog, log } = this.#ports
     const { gap } = auditLog
-    log.info({ from: gap?.from, to: gap?.to.size }, 'fetching the audit log that is missing here')
+    log.info({ from: gap?.from, to: gap?.to.size }, 'fetching missing leaves of the audit log')
     while (this.#hasWork) {
       let hasHelped = false
       for (const peer of this.#inContact()) {
@@ -86,7 +86,7 @@ export class Backfill {
       if (!hasHelped) await this.#pause.for(retryMs)
     }
     this.#isRunning = false
-    if (!this.#stopped) log.info({ size: auditLog.size }, 'the audit log is whole again')
+    if (!this.#stopped) log.info({ size: auditLog.size }, 'the audit log is complete again')
   }
 
   get #hasWork(): boolean {
@@ -108,9 +108,9 @@ export class Backfill {
       const { code, message } = CountersignError.from(thrown)
       if (code === 'FETCHED_DAMAGED' || code === 'MALFORMED_REQUEST') {
         this.#avoided.avoid(peer)
-        log.warn({ peer, code, reason: message }, 'leaves of a peer are wrong; others are asked')
+        log.warn({ peer, code, reason: message }, 'a peer sent wrong leaves; trying other peers')
       } else {
-        log.debug({ peer, code, reason: message }, 'a peer cannot give leaves now')
+        log.debug({ peer, code, reason: message }, 'a peer cannot send leaves now')
       }
     }
     return auditLog.gap?.from !== before
@@ -132,10 +132,10 @@ export class Backfill {
         portion.addHashes(answer.hashes)
         if (portion.bundleEnd <= machine.retention().from) continue
         // The peer may have applied a decision that this node has yet to hear of.
-        const message = `${peer} has no leaf ${String(portion.start)}, which has to be kept.`
+        const message = `${peer} no longer has leaf ${String(portion.start)}, which this node must keep.`
         throw new CountersignError('FETCH_GONE', message)
       }
-      if (answer.kind !== 'leavesProof') throw wrong('it answers something else')
+      if (answer.kind !== 'leavesProof') throw wrong('it sent an unexpected answer')
       const start = portion.start
       if (!(await this.#keep(start, portion.prove(answer.path)))) return
       portions += 1
@@ -163,7 +163,7 @@ export class Backfill {
 async function treeBefore(auditLog: AuditLogStore, size: number): Promise<Frontier> {
   const hashes = await auditLog.frontierAt(size)
   const frontier = hashes && frontierOf(BigInt(size), hashes)
-  invariant(frontier !== null, 'What stands before a gap is held.', { size })
+  invariant(frontier !== null, 'The leaves before a gap are stored.', { size })
   return frontier
 }
 
@@ -186,7 +186,7 @@ class Portion {
   constructor(before: Frontier, goal: TreePoint) {
     this.#tree = before
     const frontier = frontierOf(BigInt(goal.size), goal.frontier)
-    invariant(frontier !== null, 'The tree behind a gap is one.', { size: goal.size })
+    invariant(frontier !== null, 'The tree after a gap is valid.', { size: goal.size })
     this.#goal = { size: frontier.size, root: rootOf(frontier) }
   }
 
@@ -206,11 +206,11 @@ class Portion {
       this.#leaves.length === tileWidthMax ||
       this.#hashes.length > 0 ||
       this.#bytes > unprovenBytesMax + messageBytesMax
-    if (isTooMuch) throw wrong('it sends more than it proves')
+    if (isTooMuch) throw wrong('it sent too many leaves without a proof')
     const named = partsInLeaf(leaf.bytes)
     const parts = leaf.parts.map(detachedDigest)
     if (named.length !== parts.length || named.some((digest, at) => digest !== parts[at])) {
-      throw wrong(`leaf ${String(this.#tree.size)} has not the parts that it names`)
+      throw wrong(`leaf ${String(this.#tree.size)} does not have the parts that it names`)
     }
     this.#leaves.push(leaf)
     this.#bytes += bytesOf(leaf)
@@ -226,7 +226,7 @@ class Portion {
       Number(this.#goal.size - size),
     )
     if (this.#leaves.length + this.#hashes.length > 0 || count > room) {
-      throw wrong('it sends more than it proves')
+      throw wrong('it sent too many leaves without a proof')
     }
     this.#hashes = Array.from({ length: count }, (_, at) => hashIn(tile, at))
     for (const hash of this.#hashes) this.#tree = appendLeaf(this.#tree, hash)
@@ -236,9 +236,10 @@ class Portion {
   prove(path: readonly Uint8Array[]): Proved {
     const { size: second, root: secondRoot } = this.#goal
     const { size: first } = this.#tree
-    if (this.#leaves.length + this.#hashes.length === 0) throw wrong('it proves nothing')
+    if (this.#leaves.length + this.#hashes.length === 0)
+      throw wrong('it sent a proof without leaves')
     if (!isConsistent({ first, second, firstRoot: rootOf(this.#tree), secondRoot, path })) {
-      throw wrong(`the leaves up to ${String(first)} do not lead to the tree of this cluster`)
+      throw wrong(`the leaves up to ${String(first)} do not match the tree of this cluster`)
     }
     const proved = { leaves: this.#leaves, hashes: this.#hashes }
     this.#leaves = []
@@ -249,8 +250,5 @@ class Portion {
 }
 
 function wrong(why: string): CountersignError {
-  return new CountersignError(
-    'FETCHED_DAMAGED',
-    `The audit log of the peer is not to be used: ${why}.`,
-  )
+  return new CountersignError('FETCHED_DAMAGED', `The audit log of the peer was refused: ${why}.`)
 }

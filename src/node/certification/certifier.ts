@@ -131,7 +131,7 @@ export class Certifier {
     try {
       return await this.#ports.handOver.votersBefore(facts)
     } catch (thrown) {
-      this.#ports.log.warn({ err: thrown }, 'the audit log does not say who voted before')
+      this.#ports.log.warn({ err: thrown }, 'cannot read the previous voters from the audit log')
       return []
     }
   }

@@ -110,7 +110,10 @@ export class Cosigner {
     const root = await ownRootAt(this.#ports, size)
     if (root === null) return null
     if (last?.size === size && !isSameHash(last.root, root)) {
-      log.error({ size }, 'this node has signed another root of the audit log at this size')
+      log.error(
+        { size },
+        'not cosigning: this node already signed a different audit log of this size',
+      )
       return null
     }
     if (last?.size !== size) await signedTrees.replace(origin, { size, root })

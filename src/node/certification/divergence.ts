@@ -103,7 +103,10 @@ export class OtherTrees {
     this.#differing.set(from, signed)
     if (before === undefined) {
       const roots = { own: toBase64(own), other: toBase64(root) }
-      log.error({ code: 'DIVERGED', peer: from, size, ...roots }, 'a node has another audit log')
+      log.error(
+        { code: 'DIVERGED', peer: from, size, ...roots },
+        'a peer has a different audit log',
+      )
     }
     // Once for each size: the other one answers as well.
     if (before?.size !== size) answer(from, size)
@@ -191,27 +194,27 @@ interface CertifiedTree {
 export class Diverged extends CountersignError {
   readonly tree: CertifiedTree
   readonly divergence: Divergence
-  /** Then nothing is made anew before a person has looked. */
+  /** Then nothing is rebuilt before a person has looked. */
   readonly mayBeOnlyCopy: boolean
 
   constructor(tree: CertifiedTree, divergence: Divergence) {
     const { size } = tree
     const leaf = divergence.leaf?.index ?? null
     const where = leaf === null ? '' : ` Leaf ${String(leaf)} is the first that differs.`
-    const what = `A majority of the nodes has signed another audit log of ${String(size)} leaves than this node has made.`
-    const isTold = isToldTwice(tree, divergence)
-    const story = isTold
-      ? ' A majority had signed that of this node before: the others probably went back to older disks, and this may be the only copy of what they lost.'
+    const what = `The audit log of this node differs from the ${String(size)} leaves that a majority of the nodes signed.`
+    const mayBeOnlyCopy = differsInCertifiedPart(tree, divergence)
+    const story = mayBeOnlyCopy
+      ? ' A majority had signed the log of this node earlier. The other nodes were probably started from older disks. This may be the only copy of what they lost.'
       : ''
     super('DIVERGED', `${what}${where}${story}`, { details: { size, leaf } })
     this.tree = tree
     this.divergence = divergence
-    this.mayBeOnlyCopy = isTold
+    this.mayBeOnlyCopy = mayBeOnlyCopy
   }
 }
 
 /** Has a majority signed the leaf that differs as this node has it, too? */
-function isToldTwice({ size }: CertifiedTree, { before, leaf }: Divergence): boolean {
+function differsInCertifiedPart({ size }: CertifiedTree, { before, leaf }: Divergence): boolean {
   if (before === null) return false
   return before.size >= size || (leaf !== null && leaf.index < before.size)
 }
@@ -252,7 +255,10 @@ async function search({ tree }: Diverged, ports: LocatePorts): Promise<FirstDiff
       if (found !== null) return found
     } catch (thrown) {
       const { code, message } = CountersignError.from(thrown)
-      log.warn({ peer: id, code, reason: message }, 'no help to find the leaf that differs')
+      log.warn(
+        { peer: id, code, reason: message },
+        'a peer could not help to find the first leaf that differs',
+      )
     }
   }
   return null

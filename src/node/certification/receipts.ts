@@ -107,7 +107,7 @@ export class Receipts {
     })
     const bytes = new TextEncoder().encode(text)
     if (bytes.length <= receiptBytesMax) return bytes
-    throw new CountersignError('TOO_LARGE', 'The receipt is larger than one answer can be.', {
+    throw new CountersignError('TOO_LARGE', 'The receipt is larger than the limit of 4 MiB.', {
       details: { bytes: bytes.length, most: receiptBytesMax },
     })
   }
@@ -180,7 +180,7 @@ export class Receipts {
   #tooEarly(size: number, level: CosignedLevel): CountersignError {
     // What the nodes have not cosigned no witness was asked for.
     if (level === 'witnessed' && this.#latest(size, 'certified') !== null) {
-      const message = `No majority of external witnesses has cosigned the audit log up to leaf ${String(size)}.`
+      const message = `Not enough external witnesses have cosigned the audit log up to leaf ${String(size)}.`
       return new CountersignError('UNWITNESSED', message, { details: { size } })
     }
     const message = `Not enough nodes have cosigned the audit log up to leaf ${String(size)}.`
@@ -221,14 +221,14 @@ export class Receipts {
     if (verifyInclusion({ index: BigInt(index), size, leafHash: hash, path, root })) {
       return { leaf, path }
     }
-    const message = `What this node holds of the audit log does not prove leaf ${String(index)} in the tree of ${String(size)} leaves that was cosigned.`
+    const message = `The audit log of this node is damaged: leaf ${String(index)} does not match the cosigned tree of ${String(size)} leaves.`
     throw new CountersignError('TILES_DAMAGED', message, { details: { index, size: Number(size) } })
   }
 }
 
 function signedIn(text: string): Signed {
   const note = parseNote(new TextEncoder().encode(text))
-  invariant(note.kind === 'ok', 'A certified checkpoint is no signed note.')
+  invariant(note.kind === 'ok', 'A certified checkpoint is not a signed note.')
   const checkpoint = parseCheckpoint(note.value.text)
   invariant(checkpoint.kind === 'ok', 'A certified checkpoint cannot be read.')
   return { note: note.value, checkpoint: checkpoint.value }
@@ -263,7 +263,7 @@ export class PreviousValues {
       const [digest] = (body as { readonly parts: readonly string[] }).parts
       const part = await this.#auditLog.resource(`parts/${String(digest)}`)
       if (part === null) {
-        const message = 'This node does not hold the state with which the cluster began anew yet.'
+        const message = 'This node does not have the restored state in its audit log yet.'
         throw new CountersignError('UNKNOWN_TILE', message, { details: { index } })
       }
       parts.push(part)
@@ -302,8 +302,8 @@ function lackingLeaf(
 ): CountersignError {
   const why =
     index < entriesFrom
-      ? `any more: the cluster keeps what its leaves say from ${String(entriesFrom)} on`
-      : 'yet: it fetches it from the others'
-  const message = `This node does not hold leaf ${String(index)} of the audit log ${why}.`
+      ? `any more. The cluster keeps leaves from ${String(entriesFrom)} on`
+      : 'yet. It is fetching it from the other nodes'
+  const message = `This node does not have leaf ${String(index)} of the audit log ${why}.`
   return new CountersignError('UNKNOWN_TILE', message, { details: { index, entriesFrom } })
 }

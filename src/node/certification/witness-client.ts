@@ -119,7 +119,7 @@ export class WitnessClient {
     for (let attempt = 1; attempt <= attemptsMax; attempt++) {
       const path = await this.#pathFrom(old, checkpoint)
       if (path === null) {
-        this.#failed('this node does not hold all leaves of the certified tree')
+        this.#failed('this node does not have all leaves of the certified tree')
         return
       }
       const question = { old, path, checkpoint }
@@ -135,7 +135,7 @@ export class WitnessClient {
       }
       old = Number(reply.size)
     }
-    this.#failed('others submit to it at the same time')
+    this.#failed('other nodes are submitting to it at the same time')
   }
 
   /** Verified, so that a tile that has rotted here does not pass for a second history. */
@@ -219,7 +219,7 @@ export class WitnessClient {
     const found =
       kind === 'roll-back'
         ? `it has cosigned a tree of ${String(size)} leaves, which this cluster does not have`
-        : 'what it has cosigned is not the beginning of the tree of this cluster'
+        : 'it has cosigned a tree that is not consistent with this cluster'
     if (this.#alarm?.kind !== kind) {
       const seen = (await this.#latestOf(checkpoint))?.note ?? null
       this.#alarm = { kind, found, timeMs: clock.wallMs(), own: checkpoint.note, seen }

@@ -63,14 +63,11 @@ export function configuredWitnesses({
     const key = decodeVerifierKey(text)
     if (key.kind === 'refused') throw invalid(text, key.why)
     if (key.value.type !== noteKeyTypes.cosignature) {
-      throw invalid(
-        text,
-        'only keys of type 0x04 (Ed25519 cosignature) are those of witnesses here',
-      )
+      throw invalid(text, 'a witness key must have type 0x04 (Ed25519 cosignature)')
     }
     // Cosignatures are kept by name, and one key under two names is one witness.
     for (const one of [key.value.name, toHex(key.value.publicKey)]) {
-      if (known.has(one)) throw invalid(text, 'its name or its key is there twice')
+      if (known.has(one)) throw invalid(text, 'this name or key is listed twice')
       known.add(one)
     }
     return httpWitness(key.value, url)

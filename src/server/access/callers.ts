@@ -1,4 +1,4 @@
-/** Who asks: proved by a token that a registered key has signed. Nothing is kept but what was verified lately. */
+/** Identifies callers by a token that a registered key has signed. Only recently verified tokens are cached. */
 import {
   decodeReadToken,
   lengthInWords,
@@ -101,7 +101,7 @@ export class Callers {
       return
     }
     this.#refused[what] += 1
-    const message = `${person} does too much at once here. Wait ${String(waitMs)} ms.`
+    const message = `Too many requests from ${person}. Wait ${String(waitMs)} ms.`
     throw new CountersignError('RATE_LIMITED', message, { details: { retryAfterMs: waitMs } })
   }
 
@@ -113,9 +113,9 @@ export class Callers {
     const proved = this.#proved.get(token) ?? this.#prove(token)
     const nowMs = this.#wallMs()
     const leftMs = proved.notAfter - nowMs
-    if (leftMs <= 0) throw untimely(`its time was over ${lengthInWords(leftMs)} ago`, nowMs)
+    if (leftMs <= 0) throw untimely(`it expired ${lengthInWords(leftMs)} ago`, nowMs)
     if (leftMs > tokenLifeMsMax) {
-      throw untimely(`it is good for ${lengthInWords(leftMs)}, at most 10 minutes are taken`, nowMs)
+      throw untimely(`it is valid for ${lengthInWords(leftMs)}, and the limit is 10 minutes`, nowMs)
     }
     return proved
   }
@@ -127,17 +127,17 @@ export class Callers {
     const { body } = decoded
     if (body.clusterId !== this.#present.clusterId()) throw refused('it is for another cluster')
     if (body.audience !== this.#audience) {
-      throw refused(`it is for "${body.audience}", and this is "${this.#audience}"`)
+      throw refused(`its audience is "${body.audience}", but this server is "${this.#audience}"`)
     }
     const { person, keyId, notAfter } = body
     const proved = { person, keyId, notAfter }
     const document = valueAt(this.#present, `/sys/keys/${keyId}`) as PersonKey | undefined
     // Nothing can be proved of a key that nobody has registered, and nothing is given for it.
     if (document === undefined) return proved
-    if (document.person !== person) throw refused(`it is signed with no key of ${person}`)
+    if (document.person !== person) throw refused(`its key does not belong to ${person}`)
     const key = decodePublicKey(document.publicKey)
     if (key.kind === 'refused' || !verifyEnvelope(envelope, key.publicKey)) {
-      throw refused('its signature is not that of the key')
+      throw refused('its signature is not valid')
     }
     this.#proved.set(token, proved)
     const [oldest] = this.#proved.keys()
@@ -156,7 +156,7 @@ function envelopeIn(token: string) {
   try {
     json = JSON.parse(Buffer.from(token, 'base64url').toString()) as Json
   } catch {
-    throw refused('it is no JSON in base64url')
+    throw refused('it is not JSON in base64url')
   }
   const decoded = envelopeFromJson(json)
   if (decoded.kind === 'ok') return decoded.envelope
@@ -164,14 +164,14 @@ function envelopeIn(token: string) {
 }
 
 function refused(why: string): CountersignError {
-  return new CountersignError('TOKEN_REFUSED', `The token is not taken: ${why}.`)
+  return new CountersignError('TOKEN_REFUSED', `The token was refused: ${why}.`)
 }
 
-/** Whoever made it can compare his clock with this one, and make another. */
+/** Names the server's time, so that the caller can compare clocks and make another token. */
 function untimely(why: string, serverTimeMs: number): CountersignError {
   const shown = new Date(serverTimeMs).toISOString().replace(/\.\d+/, '')
-  const next = `Make a new one. If that is refused too, compare the clock of the machine that made it with this one: ${shown}.`
-  return new CountersignError('TOKEN_REFUSED', `The token is not taken: ${why}.`, {
+  const next = `Make a new token. If that is refused too, check the clock of the machine that made it. The server time is ${shown}.`
+  return new CountersignError('TOKEN_REFUSED', `The token was refused: ${why}.`, {
     details: { serverTimeMs, next },
   })
 }
@@ -190,7 +190,7 @@ export type Documents = Pick<PresentState, 'get' | 'list'>
 export interface ReaderIdentity {
   /** Null: reads what everybody may read. */
   readonly person: Id | null
-  /** Why somebody who signed reads as everybody does; null for others. Asked anew each time. */
+  /** Why somebody who signed reads as everybody does; null for others. Evaluated each time. */
   readonly notCounted: () => NotCounted | null
 }
 
@@ -214,14 +214,14 @@ function notCounted(documents: Documents, { person, keyId }: Claim): NotCounted 
   const short = keyId.slice(0, 8)
   if (key === undefined || owner === undefined) {
     return {
-      why: `The key ${short} of ${person} is not registered here`,
-      next: 'Ask somebody who may change people to register it.',
+      why: `The key ${short} of ${person} is not registered`,
+      next: 'Ask a person who can propose changes to people to register it.',
     }
   }
   if (owner.status !== 'active') {
     return {
       why: `${person} is ${owner.status}`,
-      next: 'Ask somebody who may change people whether that is right.',
+      next: 'If that is a mistake, ask a person who can propose changes to people.',
     }
   }
   if (key.status !== 'active') {

@@ -1,4 +1,4 @@
-/** Who asks, and what he may read (docs/security.md#read-access). */
+/** Who is calling, and what they may read (docs/security.md#read-access). */
 export {
   Callers,
   everybody,

@@ -14,7 +14,7 @@ interface Bucket {
 }
 
 /**
- * Token buckets by name. Full buckets are forgotten and the number of buckets is bounded, so that whoever invents
+ * Token buckets by name. Full buckets are forgotten and the number of buckets is bounded, so that invented
  * names cannot make the node grow.
  */
 export class RateLimit {
@@ -87,7 +87,7 @@ const noiseCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'INPUT_INVALID',
 ])
 
-/** Whoever forwards messages bears the noise in them, so he has to know it as the node behind him does. */
+/** A server that forwards messages is charged for the noise in them, so it must recognise noise as the node does. */
 export function isNoise(code: ErrorCode): boolean {
   return noiseCodes.has(code)
 }

@@ -1,5 +1,5 @@
 /**
- * A node or an edge as one reader has it. Whoever answers callers is given this port and no other, so a route
+ * A node or an edge as one reader has it. Request handlers get only this port, so a route
  * that is added later can hand out no more than those before it.
  */
 import {
@@ -227,15 +227,15 @@ function filled<Item, Place>(
 }
 
 /**
- * What a reader may see (docs/security.md#read-access), by the documents as they stand at this very moment: a path is
+ * What a reader may see (docs/security.md#read-access), by the current documents: a path is
  * closed once a document at `/sys/readers/` covers it, and then each that does has to name the reader.
- * `/sys/` is never closed: whoever judges a change, or a token, has to know by what.
+ * `/sys/` is never closed: it is needed to verify a change or a token.
  */
 interface ReadPermissions {
   /** No document closes anything to this reader. */
   readonly isWhole: boolean
   readonly sees: (path: Path) => boolean
-  /** Throws TOKEN_NEEDED, NOT_A_READER: the same whether anything stands there or not. */
+  /** Throws TOKEN_NEEDED, NOT_A_READER: the same whether the path exists or not. */
   readonly admit: (paths: readonly Path[]) => void
   /** The same for a change that would write these: it does not say which of them is closed. */
   readonly admitChange: (changeId: string, paths: readonly Path[]) => void
@@ -259,7 +259,7 @@ function permissionsOf(documents: Documents, reader: ReaderIdentity): ReadPermis
     },
     admitChange(changeId, paths) {
       if (paths.every(sees)) return
-      throw closed(`The change ${changeId}`, { person, problem }, { changeId })
+      throw closed(`change ${changeId.slice(0, 8)}`, { person, problem }, { changeId })
     },
   }
 }
@@ -270,9 +270,11 @@ function closed(
   details: Readonly<Record<string, string>>,
 ): CountersignError {
   if (person !== null) {
-    return new CountersignError('NOT_A_READER', `${what} is closed to ${person}.`, { details })
+    return new CountersignError('NOT_A_READER', `${person} is not allowed to read ${what}.`, {
+      details,
+    })
   }
-  const message = `${what} is closed to those who do not say who they are.`
+  const message = `Only named readers can read ${what}.`
   return problem === null
     ? new CountersignError('TOKEN_NEEDED', message, { details })
     : new CountersignError('TOKEN_NEEDED', `${message} ${problem.why}.`, {
@@ -284,8 +286,8 @@ const folder = '/sys/readers/'
 
 function closedTo(documents: Documents, person: Id | null): readonly ParsedGlob[] {
   const isActive = person !== null && isActivePerson(documents, person)
-  const standing = documents.list(folder, { limit: Number.MAX_SAFE_INTEGER }, 'tree')
-  return standing.flatMap(({ content }) => {
+  const lists = documents.list(folder, { limit: Number.MAX_SAFE_INTEGER }, 'tree')
+  return lists.flatMap(({ content }) => {
     if (content.kind !== 'value') return []
     const readers = content.value as unknown as Readers
     return isActive && isNamed(documents, readers, person) ? [] : parsedGlobs(readers.paths)

@@ -133,7 +133,11 @@ await t.test('nodes that lie together do not get past the signatures of people',
     ['a content', { body: { contentDigest: 'ab'.repeat(32) } }, /another content/],
     ['one approver', { body: alone('bob') }, /not counted/],
     ['others rules', { leaf: { rulesDigest: 'ab'.repeat(32) } }, /names rules/],
-    ['another risk', { body: { riskDigest: 'ab'.repeat(32) } }, /names the risk tier none/],
+    [
+      'another risk',
+      { body: { riskDigest: 'ab'.repeat(32) } },
+      /the risk tier none in the leaf does not match/,
+    ],
     [
       'bob for carol',
       { body: { counted: counted.map((c) => ({ ...c, person: 'bob' })) } },
@@ -378,7 +382,7 @@ await t.test('two changes of the nodes that take effect in one entry are followe
   t.match(report.findings[1], { step: 'members', verdict: 'valid', found: /node-4, node-5/ })
   for (const step of later.members) {
     const left = checkReceipt({ ...later, members: [step] }, moved.trust)
-    t.match(reason(left), /undecided: .*a change of the nodes before it is not in the receipt/)
+    t.match(reason(left), /undecided: .*an earlier change of the nodes is not in the receipt/)
   }
 })
 
@@ -407,7 +411,7 @@ await t.test(
     if (first === undefined || second === undefined) throw new Error('no steps')
     for (const members of [[second], [second, first]]) {
       const left = checkReceipt({ ...later, members }, moved.trust)
-      t.match(reason(left), /undecided: .*a change of the nodes before it is not in the receipt/)
+      t.match(reason(left), /undecided: .*an earlier change of the nodes is not in the receipt/)
     }
     t.equal(checkReceipt({ ...later, members: [first, first] }, moved.trust).verdict, 'invalid')
     const stolen = certifiedLie(later, {})

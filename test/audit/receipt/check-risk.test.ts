@@ -37,14 +37,11 @@ const risky = await certified('high', ['bob', 'carol', 'dave'])
 const { trust } = world
 
 await t.test('it carries the report that set the number of approvals', async (t) => {
-  t.match(rulesOf(low, trust), /^valid: 2 of 2 seats filled.*; asked at risk tier low$/)
-  t.match(rulesOf(risky, trust), /^valid: 3 of 3 seats filled.*; asked at risk tier high$/)
+  t.match(rulesOf(low, trust), /^valid: 2 of 2 required approvals.*; risk tier low$/)
+  t.match(rulesOf(risky, trust), /^valid: 3 of 3 required approvals.*; risk tier high$/)
   const silent = await certified('silent', ['bob', 'carol', 'dave'])
   t.equal(silent.risk, null)
-  t.match(
-    rulesOf(silent, trust),
-    /^valid: 3 of 3 .*no risk report came, so the top tier was asked$/,
-  )
+  t.match(rulesOf(silent, trust), /^valid: 3 of 3 .*no risk report, so risk tier high applied$/)
   const decoded = decodeReceiptFile(new TextEncoder().encode(renderReceipt(low)))
   t.match(decoded, { value: { receipt: { risk: low.risk } } }, 'it is in the file')
 })

@@ -17,7 +17,7 @@ await t.test('whether people stand behind it, and that it was undone', async (t)
   const [kept, undone] = [broken(world, { '/prod/a': 1 }), broken(world, { '/prod/b': 1 })]
   t.match(await found(kept), {
     change: { approvers: ['bob'], emergency: { ratifiedBy: [] } },
-    said: [/people beside the author: 1, needed: 1/, /nobody had ratified when/],
+    said: [/approvers: 1, minimum: 1/, /not ratified when/],
   })
   for (const by of ['carol', 'dave']) world.decide('ratify', by, kept)
   world.tick(minute)
@@ -27,6 +27,6 @@ await t.test('whether people stand behind it, and that it was undone', async (t)
   t.match(ratified.said, [/./, /carol, dave ratified it/])
   t.match(await found(undone), {
     change: { takenBack: { written: [{ path: '/prod/b', content: { kind: 'deleted' } }] } },
-    said: [/nobody had ratified/, /taken back at revision \d+, since nobody had ratified it/],
+    said: [/not ratified/, /rolled back at revision \d+, because nobody ratified it/],
   })
 })

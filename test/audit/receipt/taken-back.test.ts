@@ -89,16 +89,19 @@ await t.test('nothing of it can be altered or put elsewhere', async (t) => {
   const later = { ...back.leaf, ts: 1 }
   t.match(
     reason({ ...receipt, takenBack: { ...back, leaf: later } }),
-    'invalid: its leaf is not in the log',
+    'invalid: the leaf of the rollback is not in the log',
   )
   const { leaf, proof } = receipt
   const own = { leaf, index: Number(proof.index), path: proof.path }
-  t.match(reason({ ...receipt, takenBack: own }), 'invalid: its leaf is of something else')
+  t.match(
+    reason({ ...receipt, takenBack: own }),
+    'invalid: the leaf is not a rollback of this change',
+  )
   const kept = Object.entries(receipt.state.records).filter(
     ([key]) => !key.startsWith('write//prod/a@'),
   )
   const less = { ...receipt, state: { ...receipt.state, records: Object.fromEntries(kept) } }
-  t.match(reason(less), 'undecided: the value that went back to /prod/a is not in the receipt')
+  t.match(reason(less), 'undecided: the restored value of /prod/a is not in the receipt')
   const silent = proofsOf(world).open(
     new TextEncoder().encode(renderReceipt({ ...receipt, takenBack: null })),
   )

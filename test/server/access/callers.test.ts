@@ -18,7 +18,7 @@ function scene() {
 
 const tooMuch = {
   code: 'RATE_LIMITED',
-  message: /^alice does too much/,
+  message: /^Too many requests from alice/,
   details: { retryAfterMs: Number },
 }
 

@@ -13,7 +13,7 @@ await t.test('a witness has the key and the address of the configuration', async
 await t.test('what is no key of a witness, or is there twice, is refused', async (t) => {
   for (const [why, ...keys] of [
     [/a verifier key is/, 'w'],
-    [/only keys of type 0x04/, new ExampleLog(1).vkey],
+    [/must have type 0x04/, new ExampleLog(1).vkey],
     [/there twice/, key, key],
     [/there twice/, key, vkeyOf(exampleCosigner(1, 'another'))],
     [/there twice/, key, vkeyOf(exampleCosigner(2, 'witness.example/w1'))],

@@ -244,7 +244,7 @@ await t.test('a proof out of tiles that have rotted is no contradiction', async 
   image.leaves.consistency = async (from, to) =>
     (await consistency(from, to))?.map((hash) => hash.map((byte) => byte ^ 1)) ?? null
   await asking.pass(2000)
-  t.match(asking.facts, { problem: /does not hold all leaves/, alarm: null })
+  t.match(asking.facts, { problem: /does not have all leaves/, alarm: null })
 })
 
 const answering = (status: number, body: string): Partial<WitnessLink> => ({
@@ -263,7 +263,7 @@ await t.test(
       ['down', { submit: () => Promise.reject(new Error('refused')) }, /does not answer: refused/],
       ['no answer to the request', answering(502, '<html>'), /HTTP 502/],
       ['log unknown', answering(404, ''), /does not know this log/],
-      ['key unknown', answering(403, ''), /none of the keys/],
+      ['key unknown', answering(403, ''), /none of the log keys/],
       ['a conflict without a size', answering(409, ''), /./],
       ['no cosignature', answering(200, 'thanks\n'), /no cosignature/],
       [

@@ -1,7 +1,7 @@
-/** Whether those for whom a value is sealed still have the recipients that were taken then. */
+/** Whether the services of a sealed value still have the recipients that it was sealed for. */
 import { markOf, readSealedFor } from '../../approval/index.js'
 
-export interface Standing {
+export interface SealStatus {
   /** `unknown`: the reference names a key outside of the cluster. */
   readonly state: 'current' | 'seal-again' | 'unknown'
   readonly services: readonly string[]
@@ -9,10 +9,10 @@ export interface Standing {
   readonly changed: readonly string[]
 }
 
-export function evaluateStanding(
+export function sealStatusOf(
   keyReference: string,
   recipients: ReadonlyMap<string, string>,
-): Standing {
+): SealStatus {
   const sealedFor = readSealedFor(keyReference)
   if (sealedFor === null) return { state: 'unknown', services: [], changed: [] }
   const changed = sealedFor.filter(({ service, mark }) => {

@@ -1,0 +1,38 @@
+/**
+ * The state machine records some messages of `audit/` in the audit log (checkpoints, federation), so their
+ * wording there can never change. The command line rewords them here.
+ */
+import { plainWords } from '../../client/review/index.js'
+
+const rewordings: readonly (readonly [recorded: string | RegExp, plain: string])[] = [
+  // Checkpoints and proofs.
+  ['a checkpoint ends in a newline', 'the checkpoint does not end in a newline'],
+  ['the origin of a checkpoint is not one', 'the checkpoint has no valid origin line'],
+  ['a checkpoint has a size line', 'the checkpoint has no size line'],
+  ['is no decimal below 2^64', 'is not a decimal number below 2^64'],
+  ['is no 32 bytes in base64', 'is not 32 bytes in base64'],
+  ['is no hash of 32 bytes in base64', 'is not a 32-byte hash in base64'],
+  ['is not strict base64 of bytes', 'is empty or not strict base64'],
+  ['the policy knows no log', 'the trust policy does not list the log'],
+  [
+    /the path does not lead from the leaf as (entry \d+ of \d+) to the root/,
+    'the proof does not match the leaf as $1',
+  ],
+  // Leaves.
+  ['is missing or has another form', 'is missing or malformed'],
+  ['its number is not below that of its entry', 'its field k is not less than its field n'],
+  ['it says that something else happened:', 'it is not an activation, its type is'],
+  ['it had no room for what it would say', 'its body was too large and was replaced by a hash'],
+  ['its body has not the form of an activation', 'its body is not a valid activation'],
+  // The JSON of a receipt.
+  [/\bis no (object|index of a leaf)\b/, 'is not an $1'],
+  [/\bis no (leaf|text|list)\b/, 'is not a $1'],
+  ['holds no hashes', 'is not a list of 32-byte hashes'],
+  ['has a field ', 'has an unknown field '],
+]
+
+/** Why a file or a leaf was refused, as part of a sentence. Any other text comes back as it is. */
+export function plainReason(why: string): string {
+  const own = rewordings.reduce((text, [recorded, plain]) => text.replace(recorded, plain), why)
+  return plainWords(own)
+}
