@@ -112,7 +112,7 @@ const medium = 3
 const success = 1
 const failure = 2
 
-/** OCSF 1.3.0, class 3004: Entity Management. What it has no field for stands in `unmapped`. */
+/** OCSF 1.3.0, class 3004: Entity Management. Everything else goes into `unmapped`. */
 function ocsfLine(leaf: ExportedLeaf, productVersion: string): string {
   const { fields, index, leafHash, chain, treeSize } = leaf
   const { type, subj, actor, ts, origin, body } = fields
@@ -199,7 +199,7 @@ function syslogLine(leaf: ExportedLeaf): string {
   const priority = facility * 8 + (type === 'refused' ? warning : notice)
   const element = Object.entries({ index, leafHash, chain, treeSize, subj, actor })
   const data = element.map(([name, value]) => `${name}="${valueText(String(value))}"`).join(' ')
-  // Whose log it is stands for the host: every node of the cluster has the same one.
+  // The origin takes the place of the host: every node of the cluster has the same one.
   const host = origin.slice(0, hostNameMax)
   const head = `<${String(priority)}>1 ${time} ${host} countersign - ${type}`
   return `${head} [${elementId} ${data}] ${oneLine(sentenceOf(fields))}`
@@ -217,7 +217,7 @@ export interface ExportFormat {
   readonly line: (leaf: ExportedLeaf, productVersion: string) => string
   /**
    * Finds the index of the leaf in a line, so that an export goes on behind it. No value can pretend to
-   * be it: each format escapes a character that stands here.
+   * be it: each format escapes a character of this pattern.
    */
   readonly index: RegExp
 }

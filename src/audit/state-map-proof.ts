@@ -59,7 +59,7 @@ export function verifyAbsence(root: Uint8Array, key: string, proof: MapProof): b
   return leadsTo(root, kh, mapLeafHash(found.keyHash, found.recordHash), levels)
 }
 
-/** From the end of the way up; null: nothing stands there. */
+/** From the end of the way up; null: the key is absent. */
 function leadsTo(
   root: Uint8Array,
   kh: Uint8Array,
@@ -229,7 +229,7 @@ export class InnerInput {
     this.#length += hashBytes
   }
 
-  /** The hash, and the input begins anew. */
+  /** The hash, and the input is reset. */
   take(): Uint8Array {
     return sha256(this.#end())
   }
@@ -239,7 +239,7 @@ export class InnerInput {
     sha256Into(target, at, this.#end())
   }
 
-  /** The node itself, of which {@link innerHash} is the hash; the input begins anew. */
+  /** The node itself, of which {@link innerHash} is the hash; the input is reset. */
   takeNode(): Uint8Array {
     return this.#end().slice(1)
   }

@@ -1,6 +1,6 @@
 /**
  * The state map: a sparse Merkle map from record keys to record hashes. Its root names the whole state,
- * and proves of any one key what stands there, or that nothing does. The root follows from the records
+ * and proves the record of any key, or that there is none. The root follows from the records
  * alone, not from the order in which they came.
  */
 import { hashBytes, isSameHash } from './merkle/hash.js'

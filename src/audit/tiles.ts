@@ -138,7 +138,7 @@ export function encodeBundle(entries: readonly Uint8Array[]): Uint8Array {
 }
 
 /**
- * Entry `at` of a bundle; null when the bytes end before it does. Nothing else of the bundle is judged:
+ * Entry `at` of a bundle; null when the bytes end before it does. Nothing else of the bundle is checked:
  * the leaf hash tells whether this is the entry.
  */
 export function entryIn(bundle: Uint8Array, at: number): Uint8Array | null {

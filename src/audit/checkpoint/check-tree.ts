@@ -151,7 +151,7 @@ const refused = (why: string): TreeVerdict => ({ kind: 'refused', why })
 export type Growth = 'same' | 'grown' | 'smaller' | 'other-root' | 'other-history' | 'unproven'
 
 /**
- * How the tree `now` stands to one that was seen before. `read` gives its hashes, and is asked for the same ones,
+ * How the tree `now` relates to one that was seen before. `read` gives its hashes, and is asked for the same ones,
  * whatever they are. They need no trust: what does not lead to the signed root is noticed, and then nothing is
  * said about the past.
  */

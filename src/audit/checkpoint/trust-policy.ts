@@ -2,7 +2,7 @@
  * Trust policies, C2SP tlog-policy: which logs are known, which witnesses, and which of them must have
  * cosigned a checkpoint for it to count. Not to be confused with the approval policies of a cluster.
  *
- * The file is octets: bytes above 0x7F may stand in names and comments and mean nothing but
+ * The file is octets: bytes above 0x7F may appear in names and comments and mean nothing but
  * themselves. So it is read as Latin-1, where a character is a byte, and names are compared as such.
  */
 import { textBytes } from '../../base/text.js'
@@ -70,7 +70,7 @@ export function parseTrustPolicy(file: Uint8Array): Parsed<TrustPolicy> {
 /** Whether the quorum is reached when exactly these witnesses (names of the policy) have cosigned. */
 export function isQuorum(policy: TrustPolicy, cosigned: ReadonlySet<string>): boolean {
   const reached = new Set(cosigned)
-  // A group names only what stands before it, so one pass in the order of the file is enough.
+  // A group names only what is defined before it, so one pass in the order of the file is enough.
   for (const [name, { threshold, members }] of policy.groups) {
     if (members.filter((member) => reached.has(member)).length >= threshold) reached.add(name)
   }

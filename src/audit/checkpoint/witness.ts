@@ -92,7 +92,7 @@ export function parseSubmission(bytes: Uint8Array): Parsed<Submission> {
   return parsed({ old, path, note: note.value, checkpoint: checkpoint.value })
 }
 
-/** The checks stand in the order of the specification: the first that fails is the answer. */
+/** The checks run in the order of the specification: the first that fails is the answer. */
 export function answerSubmission(
   { old, path, note, checkpoint }: Submission,
   { log, stored, cosigner, seconds }: WitnessContext,

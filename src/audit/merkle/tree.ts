@@ -64,7 +64,7 @@ function foldRight(hashes: readonly Uint8Array[]): Uint8Array {
 }
 
 /**
- * The tree of leaves that come one by one, for whoever holds signed roots against it in the order of
+ * The tree of leaves that come one by one, for comparing signed roots with it in the order of
  * their sizes. A leaf is hashed into the tree once, however many roots are asked for.
  */
 export class GrowingTree {

@@ -22,7 +22,7 @@ export interface ConsistencyProof {
   readonly path: readonly Uint8Array[]
 }
 
-/** The leaf stands at this index of the tree with this root. */
+/** The leaf is at this index of the tree with this root. */
 export function isIncluded(proof: InclusionProof): boolean {
   return verifyInclusion(proof) && verifyInclusionByShape(proof)
 }
@@ -65,7 +65,7 @@ export const verifyInclusion: VerifyInclusion = (proof) => {
 
 /**
  * RFC 9162, 2.1.4.2. False for any input that is not of the right form, and for `first` = 0: from an
- * empty tree there is nothing to prove, and whoever accepts that says so in another place.
+ * empty tree there is nothing to prove, and the witness has its own rule for that.
  */
 export const verifyConsistency: VerifyConsistency = (proof) => {
   const { first, second, firstRoot, secondRoot } = proof

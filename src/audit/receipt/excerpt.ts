@@ -1,6 +1,6 @@
 /**
  * What of a receipt another cluster asks for (src/state-machine/federation/): that the change was approved and certified, and
- * where it stands there now. The cluster knows nodes and people by itself, so genesis, rules and the records of
+ * its current state there. The cluster already knows the nodes and people, so genesis, rules and the records of
  * people stay behind. It is a third of a receipt.
  */
 import { MapExtract, recordHashHex } from '../index.js'

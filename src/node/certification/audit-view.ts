@@ -1,4 +1,4 @@
-/** The audit log as others see it: what is certified, and how this node stands with it. */
+/** The audit log as others see it: what is certified, and the status of this node's copy. */
 import { cosignedAt } from '../../audit/index.js'
 import { parseNote, renderNote, type Note, type NoteSignature } from '../../signing/index.js'
 import type { AuditFacts, CertifiedCheckpoint, Machine } from '../../state-machine/index.js'
@@ -86,7 +86,7 @@ interface FreshNotePorts {
 
 /**
  * The certified checkpoint as this node shows it. Its cosignatures say when the nodes saw that tree as the latest;
- * where nothing new is certified for long, the node has it cosigned again. So whoever asks can tell a cluster at
+ * where nothing new is certified for long, the node has it cosigned again. So a reader can tell a cluster at
  * rest from a view of the past that somebody keeps showing.
  */
 export class FreshNote {
@@ -162,7 +162,7 @@ function withNewer(note: string, newer: readonly NoteSignature[]): string {
   return renderNote({ text, signatures: [...kept, ...newer] })
 }
 
-/** It was judged when it was applied. */
+/** It was verified when it was applied. */
 function read(note: string): Note {
   const parsed = parseNote(new TextEncoder().encode(note))
   return parsed.kind === 'ok' ? parsed.value : { text: '', signatures: [] }

@@ -146,7 +146,7 @@ export class Backfill {
     }
   }
 
-  /** False when this node's own store has failed: it has told whoever ends the node. */
+  /** False when this node's own store has failed: the store has reported that, and the node is stopping. */
   async #keep(from: number, { leaves, hashes }: Proved): Promise<boolean> {
     const { auditLog } = this.#ports
     try {
@@ -221,11 +221,11 @@ class Portion {
   addHashes(tile: Uint8Array): void {
     const count = tile.length / hashBytes
     const { size } = this.#tree
-    const room = Math.min(
+    const countMax = Math.min(
       tileWidthMax - (Number(size) % tileWidthMax),
       Number(this.#goal.size - size),
     )
-    if (this.#leaves.length + this.#hashes.length > 0 || count > room) {
+    if (this.#leaves.length + this.#hashes.length > 0 || count > countMax) {
       throw wrong('it sent too many leaves without a proof')
     }
     this.#hashes = Array.from({ length: count }, (_, at) => hashIn(tile, at))

@@ -141,7 +141,7 @@ export class Certifier {
 const genesisRevision = 1
 
 /**
- * Who voted when the last certified tree was made, if the nodes have changed since. Whoever follows the cluster
+ * Who voted when the last certified tree was made, if the nodes have changed since. A verifier that follows the cluster
  * from outside knows those, and learns of the new ones from a tree that a majority of the old ones has cosigned.
  */
 export class HandOver {

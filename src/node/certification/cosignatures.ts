@@ -190,7 +190,7 @@ interface CosignRules {
   /** Voters that must cosign. */
   readonly quorum: number
   /**
-   * The voters before the last change of the nodes, while no checkpoint covers it; else none. Whoever
+   * The voters before the last change of the nodes, while no checkpoint covers it; else none. A verifier that
    * knows only them can follow the change when a majority of them has cosigned too.
    */
   readonly votersBefore: ReadonlyMap<NodeId, VerifierKey>
@@ -213,7 +213,7 @@ export class CosignRound {
     this.#rules = rules
   }
 
-  /** Whoever is asked, this node perhaps among them. */
+  /** The nodes that are asked, perhaps including this one. */
   get nodes(): readonly NodeId[] {
     const { voters, votersBefore } = this.#rules
     return [...new Set([...voters.keys(), ...votersBefore.keys()])]

@@ -2,7 +2,7 @@
  * The audit log of this node beside what others have signed. All nodes make the same leaves, so another
  * root at the same size means that a state, a log or a program is not what it should be. If a majority has
  * signed the other root, this node is the wrong one and must not go on. If none has, nobody can tell yet:
- * it is said, the other node is told too, and both go on.
+ * it is logged, the other node is notified, and both go on.
  */
 import type { Logger } from 'pino'
 import {
@@ -32,7 +32,7 @@ interface OtherTreesPorts {
   readonly machine: Pick<Machine, 'audit' | 'membership'>
   readonly auditLog: Pick<AuditLogStore, 'rootAt'>
   readonly log: Logger
-  /** Sends this node's own signed root to whoever has signed another one. */
+  /** Sends this node's own signed root to a peer that signed another one. */
   readonly answer: (to: NodeId, size: number) => void
   /** Asks another node for its signed root. */
   readonly ask: (to: NodeId, size: number) => void
@@ -74,7 +74,7 @@ export class OtherTrees {
     }
   }
 
-  /** What was applied stands in the audit log of this node. */
+  /** What was applied is in the audit log of this node. */
   async stored(): Promise<void> {
     const certified = this.#certified
     if (certified === null) return

@@ -105,7 +105,7 @@ export class NodeAudit {
     if (batchesOf(events).length > 0) this.#certifier.awaited()
   }
 
-  /** What was applied stands in the audit log of this node. */
+  /** What was applied is in the audit log of this node. */
   stored(): void {
     this.#cosigner.leavesStored()
     this.#otherTrees.stored().catch(this.#parts.failed)

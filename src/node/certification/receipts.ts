@@ -196,7 +196,7 @@ export class Receipts {
     return { leaf, proof, revision, parts }
   }
 
-  /** Whoever knew the nodes before can follow by the first checkpoint after they changed. */
+  /** A verifier that knows the previous nodes needs the first checkpoint after they changed. */
   async #firstCovering(leaf: number): Promise<Signed> {
     const known = this.#covering.get(leaf)
     if (known !== undefined) return known

@@ -114,7 +114,7 @@ export class WitnessClient {
   async #ask(checkpoint: SubmittedCheckpoint): Promise<void> {
     const { link, node } = this.#options
     const { size } = checkpoint
-    // Whoever does not lead expects that the leader has been here.
+    // A follower expects that the leader has already submitted this size.
     let old = node.leads() && this.#last !== null ? this.#last.size : size
     for (let attempt = 1; attempt <= attemptsMax; attempt++) {
       const path = await this.#pathFrom(old, checkpoint)
@@ -294,7 +294,7 @@ export class WitnessedCheckpoints {
     this.#needed = Math.floor(witnesses / 2) + 1
   }
 
-  /** Of the same text again: its nodes may have cosigned it anew. */
+  /** Of the same text again: its nodes may have cosigned it again. */
   submitted(checkpoint: SubmittedCheckpoint): void {
     const known = this.#find(checkpoint.text)
     const others = this.#kept.filter((each) => each !== known)

@@ -1,6 +1,6 @@
 /**
  * Has the certified checkpoints of the cluster cosigned by its external witnesses. Every node asks for
- * itself, since a witness signs the same checkpoint for whoever sends it; the leader goes first and the
+ * itself, since a witness signs the same checkpoint for any sender; the leader goes first and the
  * others follow, so that mostly one of them has to prove anything, and takes over when it is gone.
  */
 import type { Clock, WitnessFacts } from '../ports/index.js'

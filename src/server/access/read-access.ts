@@ -171,7 +171,7 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
     },
     healing: () => reads.healing(),
     preview(command) {
-      // It tells how the change stands that the message names, whoever has signed it.
+      // A preview reveals the state of the change that the message names, no matter who signed it.
       const changeId = changeNamedIn(command)
       if (changeId !== undefined) admitChange(changeId)
       const preview = reads.preview(command)
@@ -199,7 +199,7 @@ const lookedThroughMin = 256
 
 /**
  * A page as long as it was asked for: a shorter one would be taken for the last. It is longer when several
- * stand at the place of its last item, since the next one begins behind that place.
+ * share the place of its last item, since the next one begins behind that place.
  */
 function filled<Item, Place>(
   limit: number,
