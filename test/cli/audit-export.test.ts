@@ -78,7 +78,10 @@ await t.test('what cannot be exported is said', async (t) => {
   const { url, exporting, file } = await served(t, small.note)
   t.match(await exporting(), { exit: 2, stderr: /Add the address of a log/ })
   t.match(await exporting(url, '--from', 'x'), { exit: 2, stderr: /is not an index/ })
-  t.match(await exporting(url, '--from', '9999'), { exit: 2, stderr: /leaf 9999 is to come/ })
+  t.match(await exporting(url, '--from', '9999'), {
+    exit: 2,
+    stderr: /Cannot export from leaf 9999/,
+  })
   t.match(await exporting(url, '--json'), { exit: 2, stdout: /Add --out/ })
   await writeFile(file, 'my diary\n')
   t.match(await exporting(url, '--out', 'out'), {

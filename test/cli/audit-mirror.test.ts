@@ -100,7 +100,7 @@ await t.test('fsck says what it has found sound', async (t) => {
   const ran = await audit('fsck mirror --policy policy')
   t.equal(ran.exit, 0, ran.stderr)
   t.same(ran.stdout.trimEnd().split('\n'), [
-    'sound  mirror: 600 entries of example.com/log',
+    'intact  mirror: 600 entries of example.com/log',
     '  log           good         signed by the log example.com/log',
     '  cosignatures  good         cosigned by w (quorum "w")',
     '  w cosigned at 2023-11-14 22:13:20Z',

@@ -397,7 +397,7 @@ await t.test('the command: what it says and how it ends', async (t) => {
   one.show(600, fork)
   const third = await monitor()
   t.equal(third.exit, 11)
-  t.match(third.stderr, /error LOG_CONTRADICTED: .*two trees of 600 entries.*alarms/)
+  t.match(third.stderr, /error LOG_CONTRADICTED: .*two different trees of 600 entries.*alarms/)
   for (const argv of [['ftp://x'], ['http://x?a=b'], ['http://x', '--every', '5']]) {
     const ran = await run(
       ['audit', 'monitor', ...argv, '--policy', 'policy', '--mirror', 'm', '--once'],

@@ -40,7 +40,7 @@ await t.test('a log in order comes out as it stands', async (t) => {
   t.equal(result['logTime'], world.machine.logTime)
   t.same(result['changesByState'], world.machine.status().changesByState)
   const said = await replay()
-  t.match(said.stdout, /valid .* all 31 leaves judged of example\//)
+  t.match(said.stdout, /valid .* all 31 leaves verified in example\//)
 })
 
 await t.test('the same out of a mirror', async (t) => {

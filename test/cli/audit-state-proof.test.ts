@@ -54,7 +54,7 @@ await t.test('a value, an older one, and none', async (t) => {
     t.equal(record?.content.value ?? null, value, `after leaf ${String(index)}`)
   }
   const said = await cli('verify', 'proof.json', '--policy', 'policy')
-  t.match(said.stdout, /\/prod\/a {2}nothing/)
+  t.match(said.stdout, /\/prod\/a {2}did not exist/)
 })
 
 await t.test('what a key of genesis is has a proof too, without its standing', async (t) => {
@@ -87,7 +87,7 @@ await t.test('whatever is changed in the file, it proves nothing', async (t) => 
 
 await t.test('what cannot be proved is said', async (t) => {
   t.match(await prove(last + 1), { exit: 2, stderr: /has no entry/ })
-  t.match(await prove(last, 'no path'), { exit: 2, stderr: /is no path/ })
+  t.match(await prove(last, 'no path'), { exit: 2, stderr: /is not a valid path/ })
   const without = await cli('proof', 'mirror', '--state', '/prod/a', '--index', '1')
   t.match(without, { exit: 2, stderr: /--genesis/ })
 })

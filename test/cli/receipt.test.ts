@@ -15,7 +15,8 @@ import { run } from './terminal.js'
 
 const world = new ReceiptWorld()
 world.tick(minute)
-const changeId = world.activated({ '/prod/limit': 25 }, { title: 'Raise the limit' })
+const changeId = 'b634dc4bee5098af36caa39eda6757e2'
+world.activated({ '/prod/limit': 25 }, { changeId, title: 'Raise the limit' })
 const receipt = new TextDecoder().decode(await world.receiptBytes(changeId))
 const genesis = new TextDecoder().decode(encodeCanonical(world.genesis as unknown as Json))
 const other = new ReceiptWorld({ genesis: { name: 'other' } })

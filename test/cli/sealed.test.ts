@@ -35,7 +35,7 @@ await t.test('a service gets a recipient, and an identity that nobody writes ove
   const made = await cs(['sealed', 'key', 'shop'])
   t.equal(made.exit, 0, made.stderr)
   t.equal((await stat(at('shop.identity'))).mode & 0o777, 0o600)
-  t.match((await cs(['sealed', 'key', 'shop'])).stderr, /exists already/)
+  t.match((await cs(['sealed', 'key', 'shop'])).stderr, /already exists/)
   await carry(['--set-file', '/sys/services/shop=shop.service.json'])
 })
 

@@ -79,7 +79,7 @@ await t.test(
     await writeFile(at('old.json'), encodeCanonical(old as unknown as Json))
     const named = ['witness', 'init', 'c', '--name', 'witness.example/c', '--genesis']
     const refused = await cs(...named, 'old.json', '--json')
-    t.match(refused.json.error, { code: 'INPUT_INVALID', message: /below feature level 3/ })
+    t.match(refused.json.error, { code: 'INPUT_INVALID', message: /before feature level 3/ })
     const ran = await cs(...named, 'genesis.json', '--listen', '10.0.0.9:7400')
     t.equal(ran.exit, 0, ran.stderr)
     const { logs } = await readWitnessConfig(at('c', 'witness.yaml'))
@@ -126,7 +126,10 @@ await t.test('a configuration that is wrong says where', async (t) => {
     [/unknown is not a known field/, { ...good, unknown: 1 }],
     [/logs\[0\] has no keys/, { ...good, logs: [{ keys: [] }] }],
     [/logs\[0\]\.keys/, { ...good, logs: [{ keys: ['x'] }] }],
-    [/cannot be the origin/, { ...good, logs: [{ origin: 'cosignature/v1', keys: [log.vkey] }] }],
+    [
+      /is not a valid log origin/,
+      { ...good, logs: [{ origin: 'cosignature/v1', keys: [log.vkey] }] },
+    ],
     [/is listed twice/, { ...good, logs: [{ keys: [log.vkey] }, { keys: [other.vkey] }] }],
   ] as const) {
     await writeFile(at('bad.yaml'), JSON.stringify(bad))

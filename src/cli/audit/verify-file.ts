@@ -54,8 +54,8 @@ export function checkStateFile(file: string, bytes: Uint8Array, policy: TrustPol
 export function provenStateLine({ path, record }: StateProof): string {
   if (record === null) return `  ${escapeLine(path)}  did not exist`
   const { content, modRevision } = record
-  const value = content.kind === 'sealed' ? 'a sealed value' : JSON.stringify(content.value)
-  return `  ${escapeLine(path)}  ${escapeLine(value)}, since revision ${String(modRevision)}`
+  const value = content.kind === 'sealed' ? '(sealed)' : JSON.stringify(content.value)
+  return `  ${escapeLine(path)} = ${escapeLine(value)}  (since revision ${String(modRevision)})`
 }
 
 /**

@@ -130,7 +130,7 @@ await t.test('nodes that lie together do not get past the signatures of people',
     counted: counted.filter((c) => c['person'] === name),
   })
   const lies: readonly (readonly [string, Lie, RegExp])[] = [
-    ['a content', { body: { contentDigest: 'ab'.repeat(32) } }, /another content/],
+    ['a content', { body: { contentDigest: 'ab'.repeat(32) } }, /does not match the fingerprint/],
     ['one approver', { body: alone('bob') }, /not counted/],
     ['others rules', { leaf: { rulesDigest: 'ab'.repeat(32) } }, /names rules/],
     [
@@ -197,14 +197,14 @@ await t.test('nodes that lie together do not get past the signatures of people',
           'entry//sys/groups/operators': documentOf('/sys/groups/operators', { members: ['bob'] }),
         },
       },
-      /1 of 2 seats/,
+      /1 of 2 required approvals/,
     ],
     [
       'no record of the change',
       { records: { [`change/${changeId}`]: null } },
       /record of the change/,
     ],
-    ['no group', { records: { 'entry//sys/groups/operators': null } }, /group operators is not/],
+    ['no group', { records: { 'entry//sys/groups/operators': null } }, /group operators are not/],
   ]
   for (const [name, lie, why] of lies) {
     const report = checkReceipt(certifiedLie(receipt, lie), trust)
@@ -239,7 +239,7 @@ await t.test('people, keys and groups count as they were, whatever became of the
   past.certify()
   t.equal(
     reason(checkReceipt(await past.receipt(first), past.trust)),
-    'valid: example/' + past.clusterId,
+    'valid: example/' + past.clusterId.slice(0, 8),
   )
   const own = checkReceipt(await past.receipt(left), past.trust)
   t.equal(own.verdict, 'valid', `bob agreed to his own leave: ${reason(own)}`)

@@ -48,7 +48,10 @@ await t.test('it carries the report that set the number of approvals', async (t)
 
 await t.test('without the report, or with another, it proves nothing', (t) => {
   t.match(rulesOf({ ...low, risk: null }, trust), /^undecided: the risk report is not/)
-  t.match(rulesOf({ ...low, risk: risky.risk }, trust), /^invalid: .*another risk report/)
+  t.match(
+    rulesOf({ ...low, risk: risky.risk }, trust),
+    /^invalid: the risk report .* does not match the leaf/,
+  )
   const { risk } = low
   if (risk === null) throw new Error('there is no report')
   const signature = risk.signature.toReversed()

@@ -24,7 +24,7 @@ await t.test('whether people stand behind it, and that it was undone', async (t)
   world.tick(day)
   const ratified = await found(kept)
   t.same(ratified.change?.emergency, { ratifiedBy: ['carol', 'dave'] })
-  t.match(ratified.said, [/./, /carol, dave ratified it/])
+  t.match(ratified.said, [/./, /ratified by carol, dave/])
   t.match(await found(undone), {
     change: { takenBack: { written: [{ path: '/prod/b', content: { kind: 'deleted' } }] } },
     said: [/not ratified/, /rolled back at revision \d+, because nobody ratified it/],

@@ -57,7 +57,7 @@ await t.test('what a receipt or a snapshot still needs stays', async (t) => {
   const root = await store.rootAt(100)
   if (evidence === null || root === null) throw new Error('the hashes are there')
   const stated = { size: 100, root, post: new Uint8Array(32) }
-  const refused = { kind: 'refused', why: 'the last leaf of 100 is not kept any more' }
+  const refused = { kind: 'refused', why: 'the last leaf of 100 is no longer kept' }
   t.same(checkTree(stated, evidence, null), refused, 'nobody vouches for so old a snapshot')
 })
 

@@ -14,9 +14,9 @@ await t.test('what is no key of a witness, or is there twice, is refused', async
   for (const [why, ...keys] of [
     [/a verifier key is/, 'w'],
     [/must have type 0x04/, new ExampleLog(1).vkey],
-    [/there twice/, key, key],
-    [/there twice/, key, vkeyOf(exampleCosigner(1, 'another'))],
-    [/there twice/, key, vkeyOf(exampleCosigner(2, 'witness.example/w1'))],
+    [/listed twice/, key, key],
+    [/listed twice/, key, vkeyOf(exampleCosigner(1, 'another'))],
+    [/listed twice/, key, vkeyOf(exampleCosigner(2, 'witness.example/w1'))],
   ] as const) {
     const witnesses = keys.map((each) => ({ key: each, url }))
     t.throws(() => configuredWitnesses({ witnesses }), { code: 'CONFIG_INVALID', message: why })

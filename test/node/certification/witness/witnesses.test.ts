@@ -265,7 +265,7 @@ await t.test(
       ['log unknown', answering(404, ''), /does not know this log/],
       ['key unknown', answering(403, ''), /none of the log keys/],
       ['a conflict without a size', answering(409, ''), /./],
-      ['no cosignature', answering(200, 'thanks\n'), /no cosignature/],
+      ['no cosignature', answering(200, 'thanks\n'), /not a cosignature/],
       [
         'of another key',
         { submit: (question, signal) => other.link.submit(question, signal) },
