@@ -1,6 +1,6 @@
 /**
  * `npm run incident-demo`: three changes go live side by side, one of them breaks the shop. The nodes notice by
- * themselves, name the change, and take it back; people get a report. Exit code 0 only when it came out so.
+ * themselves, name the change, and roll it back; people get a report. Exit code 0 only when it came out so.
  * `-- --html FILE` says where the page about the incident goes.
  */
 import { readFile, writeFile } from 'node:fs/promises'
@@ -37,7 +37,7 @@ const innocent = [
   { title: 'Mails in batches', setting: '/prod/mail/work_ms=30' },
 ]
 
-/** Each service has a signal and a policy of its own; its changes may go back when that goes wrong. */
+/** Each service has a signal and a policy of its own; its changes may be rolled back when that signal is bad. */
 function governedDocuments(): Readonly<Record<string, Json>> {
   const documents: Record<string, Json> = {}
   for (const name of services) {
@@ -96,7 +96,7 @@ async function play(stage: Stage, ports: readonly number[], ends: (() => void)[]
   await stage.carry('First settings', { [waitForPayments]: 1000, '/prod/payments/work_ms': 20 })
   await stage.carry('How the application is watched', governedDocuments())
 
-  narrator.scene('a shop, its payments and its mails run, and people use them')
+  narrator.scene('three services run under load: shop, payments and mail')
   const application = new Application(stage.directory)
   ends.push(() => {
     application.stop()
@@ -110,18 +110,16 @@ async function play(stage: Stage, ports: readonly number[], ends: (() => void)[]
     const directory = path.join(stage.directory, `prometheus-${n + 1}`)
     ends.push(isReal ? await startPrometheus(port, urls, directory) : startStandIn(port, urls))
   }
-  narrator.report(
-    `each node asks ${isReal ? 'a Prometheus' : 'a stand-in for Prometheus'} of its own`,
-  )
+  narrator.report(`each node queries its own ${isReal ? 'Prometheus' : 'stand-in for Prometheus'}`)
   application.use(shop, 50)
   await stage.until(
     'every node to have samples',
     () => Promise.all(stage.cluster.file.nodes.map((node) => client.signals(node.client))),
     (answers) => answers.every(({ signals }) => signals.every(({ state }) => state === 'fresh')),
   )
-  narrator.expect(application.failures.length === 0, 'HEALTHY', 'everybody is served')
+  narrator.expect(application.failures.length === 0, 'HEALTHY', 'no request fails')
 
-  narrator.scene('three changes go live side by side')
+  narrator.scene('three changes go live at the same time')
   const [guilty = '', ...others] = await Promise.all(
     [bad, ...innocent].map((change) => goLive(stage, change)),
   )
@@ -138,12 +136,12 @@ async function play(stage: Stage, ports: readonly number[], ends: (() => void)[]
     () => stateOf(guilty),
     (state) => state === 'ROLLED_BACK',
   )
-  narrator.expect(true, 'ROLLED_BACK', `"${bad.title}", by the word of two nodes`)
+  narrator.expect(true, 'ROLLED_BACK', `"${bad.title}", blamed by two nodes`)
   const states = await Promise.all(others.map(stateOf))
   narrator.expect(
     states.every((state) => state === 'ACTIVE'),
     states.join(', '),
-    'the other two stay',
+    'the other two changes stay active',
   )
   await stage.until(
     'the shop to recover',
@@ -158,7 +156,7 @@ async function play(stage: Stage, ports: readonly number[], ends: (() => void)[]
     `${seconds.toFixed(1)} s after the first of ${application.failures.length} failed requests`,
   )
 
-  narrator.scene('what people find')
+  narrator.scene('the incident report')
   const show = ['incident', 'show', guilty, '--dir', stage.directory]
   narrator.typed(`countersign incident show ${guilty.slice(0, 8)}`)
   for (const line of (await runProgram(show)).stdout.trimEnd().split('\n')) narrator.report(line)
@@ -166,7 +164,7 @@ async function play(stage: Stage, ports: readonly number[], ends: (() => void)[]
   narrator.expect(page.code === 0, 'REPORT', path.resolve(options.html))
 }
 
-narrator.scene('three nodes found a cluster, each with a detector')
+narrator.scene('a cluster of three nodes starts, each with a detector')
 const ends: (() => void)[] = []
 try {
   const ports = [await freePort(), await freePort(), await freePort()]

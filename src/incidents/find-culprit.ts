@@ -1,4 +1,4 @@
-/** Which of the changes that took effect a signal goes wrong by; nobody, when that cannot be told. */
+/** Which of the active changes made a signal go bad; none, when that is unclear. */
 import { blame, type SuspectVerdict } from './blame/blame.js'
 import type { Call, Series } from './blame/incident.js'
 import type { Sickness, SignalAlert, SignalState } from './signal-alert.js'
@@ -33,8 +33,8 @@ const freshIntervals = 3
 const freshMs = 10_000
 
 /**
- * Of those against whom nothing speaks the only one, or the only one that took effect just before. Two of the
- * same moment are not told apart: a healthy change that goes back is harm too, and the bad one would stay.
+ * Blames the only change that is not ruled out, or the only one that took effect just before. Of two at the same
+ * moment neither is blamed: rolling back a healthy change does harm too, and the bad one would stay.
  */
 export function findCulprit(alert: SignalAlert, context: BlameContext): Culprit {
   const { signal } = context
@@ -46,16 +46,19 @@ export function findCulprit(alert: SignalAlert, context: BlameContext): Culprit 
   const freshSince = began - freshIntervals * signal.intervalMs - freshMs
   const fresh = suspects.filter(({ at }) => at >= freshSince)
   const [only, another] = fresh.length > 0 ? fresh : suspects
-  if (only === undefined) return nobody('no change that may be taken back can have done it')
+  if (only === undefined) return nobody('no change that can be rolled back explains it')
   if (another !== undefined) {
     const latest = suspects.findLast(({ triggers }) => triggers.includes(signal.name))
-    return nobody(`it may be any of ${suspects.length} changes`, latest?.changeId ?? null)
+    return nobody(`any of ${suspects.length} changes may be the cause`, latest?.changeId ?? null)
   }
   const { changeId, triggers } = only
   if (fresh.length === 0 && !explainsAll(only)) {
-    return nobody(`more is sick than ${changeId} explains, which is older`)
+    return nobody(`${changeId.slice(0, 8)} is not recent and does not explain all bad signals`)
   }
-  if (!triggers.includes(signal.name)) return nobody(`${changeId} did it, and is not watched by it`)
+  if (!triggers.includes(signal.name))
+    return nobody(
+      `${changeId.slice(0, 8)} is the likely cause, but this signal cannot roll it back`,
+    )
   const ranking = rank(alert, context, vetoes)
   const scoreOf = (id: string): number => ranking.find((one) => one.id === id)?.score ?? 0
   const others = suspects.filter((one) => one !== only).map((one) => scoreOf(one.changeId))
@@ -69,7 +72,8 @@ export function findCulprit(alert: SignalAlert, context: BlameContext): Culprit 
       score,
       lead: Math.max(0, score - Math.max(0, ...others)),
     },
-    why: others.length > 0 ? 'only it took effect just before' : 'no other change can have done it',
+    why:
+      others.length > 0 ? 'no other change took effect just before' : 'no other change explains it',
   }
 }
 
@@ -101,7 +105,7 @@ export interface Suspected {
   readonly at: number
   /** Services that read what it wrote; empty when nothing says so. */
   readonly services: readonly string[]
-  /** Signals by which it may be taken back now. */
+  /** Signals by which it may be rolled back now. */
   readonly triggers: readonly string[]
 }
 
@@ -132,8 +136,8 @@ const togetherMs = 5 * 60_000
 
 /**
  * Who cannot have done it. A bad change makes the service sick that reads it, and those that depend on that
- * one: whoever leaves a sick signal unexplained, or is well itself, is innocent. Where services are not
- * described, the signals that watch a change stand for those that it can make sick.
+ * one: a change that leaves a bad signal unexplained, or whose own service is healthy, is innocent.
+ * Where services are not described, the signals that watch a change stand for those that it can make sick.
  */
 function evaluateSuspects(
   alert: SignalAlert,
@@ -192,7 +196,7 @@ function vetoOf(
   if (!isDescribed(change, around)) {
     return sick.some(({ name }) => triggers.includes(name))
       ? undefined
-      : 'nothing that watches it is sick'
+      : 'all signals that watch it are healthy'
   }
   // A service does not make those sick that it calls.
   const deeper = sick.find(
@@ -201,16 +205,18 @@ function vetoOf(
       services.some((one) => dependsOn(one, of)) &&
       !services.some((one) => dependsOn(of, one)),
   )
-  if (deeper !== undefined) return `${deeper.service}, which it depends on, is sick too`
+  if (deeper !== undefined) return `${deeper.service}, which it depends on, is unhealthy too`
   const unexplained = sick.find(
     (one) => one.confirmed !== null && isDescribed(change, one) && !explains(change, one, around),
   )
   if (unexplained !== undefined) {
-    return `${unexplained.service} is sick, and does not depend on ${services.join(' or ')}`
+    return `${unexplained.service} is unhealthy and does not depend on ${services.join(' or ')}`
   }
   const own = signals.filter(({ service: of }) => services.includes(of))
   const areSick = own.some(({ name }) => sick.some((one) => one.name === name))
-  return own.length === 0 || areSick ? undefined : `${services.join(' and ')} is well`
+  return own.length === 0 || areSick
+    ? undefined
+    : `${services.join(' and ')} ${services.length === 1 ? 'is' : 'are'} healthy`
 }
 
 /** One bad sample may be chance; two of them, also of different signals, are not. */
@@ -241,12 +247,12 @@ function outdone(
     const all = sickOf(other)
     return all.length > own.length && own.every((one) => all.includes(one))
   })
-  return worse && `more of what watches ${worse.changeId} is sick`
+  return worse && `${worse.changeId.slice(0, 8)} explains more of the bad signals`
 }
 
 /** How often this cluster's blame was right. */
 interface BlameRecord {
-  /** Blamed changes that people then took back. */
+  /** Blamed changes that people then rolled back. */
   readonly right: number
   /** Those that they left as they were. */
   readonly wrong: number
@@ -267,7 +273,7 @@ interface Occasion {
 
 /**
  * What a node may do about a change that it blames: people have allowed some of it beforehand. Null: people are
- * notified, and nothing more. What a node has learned by itself takes a change back only once this
+ * notified, and nothing more. Anomaly detection rolls a change back only once this
  * cluster has seen it to be right: docs/rollback.md.
  */
 export function chooseAction(occasion: Occasion): 'rollback' | 'freeze' | null {

@@ -72,7 +72,7 @@ export function silenceOf(
     since: last + intervalMs,
     confirmed: last + 2 * intervalMs,
     latest: nowMs,
-    why: `no source has given a sample for ${Math.round((nowMs - last) / 1000)} s`,
+    why: `no source has sent a sample for ${Math.round((nowMs - last) / 1000)} s`,
   }
 }
 
@@ -202,11 +202,11 @@ export function unitsAlertOf(
 
 function sentenceOf({ verdict, units, shift, usual }: UnitsFound, unit: string): string {
   if (verdict === 'silent') {
-    return `nothing is heard any more of the units that have the change, while ${units.without} others are heard`
+    return `the units with the change stopped reporting, while ${units.without} others still report`
   }
   const way = shift > 0 ? 'more' : 'less'
-  const usually = `a unit usually has ${shown(usual)}`
-  return `the ${units.with} units that have the change have ${shown(Math.abs(shift))} ${unit} ${way} than before, beside ${units.without} others; ${usually}`
+  const usually = `the usual value per unit is ${shown(usual)}`
+  return `the ${units.with} units with the change measure ${shown(Math.abs(shift))} ${unit} ${way} than before, compared with ${units.without} others; ${usually}`
 }
 
 const shown = (value: number): string => String(Number(value.toPrecision(3)))

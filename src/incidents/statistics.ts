@@ -167,7 +167,7 @@ function normalTail(z: number): number {
   return (Math.exp((-z * z) / 2) / Math.sqrt(2 * Math.PI)) * sum
 }
 
-/** Where a value stands in, or would go into, numbers that rise. */
+/** The position that a value has, or would get, in ascending numbers. */
 export function placeOf(value: number, rising: readonly number[]): number {
   let [low, high] = [0, rising.length]
   while (low < high) {

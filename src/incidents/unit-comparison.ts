@@ -53,7 +53,7 @@ const roundsMin = 3
 const pastMin = 20
 /** Only the latest ones count, so that harm that comes late is not hidden by the hours before it. */
 const roundsCompared = 12
-/** Of what is usual: what is certain but smaller is no reason to take a change back. */
+/** Of what is usual: what is certain but smaller is no reason to roll a change back. */
 const shareMin = 0.1
 /** Beyond the usual range of the gap (Tukey's outer fence): a gap that always wandered says nothing. */
 const spreadsMin = 3

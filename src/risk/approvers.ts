@@ -30,14 +30,14 @@ function blocked(gap: ApprovalGap, where: string, coolOff: string): Finding {
   const what =
     authors === 'everybody'
       ? `no change to ${where} can be approved`
-      : `changes to ${where} that ${listed(authors, 'or')} proposes cannot be approved (those of ${listed(free, 'and')} can)`
-  const able = approvers.length === 0 ? 'nobody' : `only ${listed(approvers, 'and')}`
+      : `changes to ${where} by ${listed(authors, 'or')} cannot be approved (changes by ${listed(free, 'or')} can)`
+  const able = approvers.length === 0 ? 'Nobody' : `Only ${listed(approvers, 'and')}`
   return {
     ruleId: 'people.approvals-blocked',
     severity: authors === 'everybody' ? 'high' : 'medium',
-    message: `${when} ${what}: ${needed(need)}, and ${able} can approve until then.${waitingText(waiting, coolOff)}`,
+    message: `${when}, ${what}. ${needed(need)} ${able} can approve until then.${waitingText(waiting, coolOff)}`,
     advice:
-      'Add the new person or key first, and take the old one out once the new one counts. Propose what cannot wait before this takes effect.',
+      'Add the new person or key first. Remove the old one when the new one counts. Make urgent changes before this one takes effect.',
   }
 }
 
@@ -45,18 +45,18 @@ function tight({ approvers, need }: ApprovalGap, where: string): Finding {
   return {
     ruleId: 'people.approvals-tight',
     severity: 'low',
-    message: `Changes to ${where} will have no approver to spare: ${needed(need)}, and only ${listed(approvers, 'and')} are left, the author among them.`,
+    message: `Changes to ${where} will have no spare approver. ${needed(need)} Only ${listed(approvers, 'and')} are left, and an author cannot approve.`,
     advice: 'Add one more approver, so that one of them can be away.',
   }
 }
 
 function needed(need: readonly Line[]): string {
   const lines = need.filter(({ count }) => count > 0)
-  const one = lines.length === 1 && lines[0]?.count === 1
-  return `${listed(
-    lines.map(({ count, group }) => `${String(count)} of ${group}`),
-    'and',
-  )} ${one ? 'is' : 'are'} needed beside the author`
+  const each = lines.map(
+    ({ count, group }) =>
+      `${String(count)} ${count === 1 ? 'approval' : 'approvals'} from ${group}`,
+  )
+  return `A change needs ${listed(each, 'and')}.`
 }
 
 /** ` The new key of bob counts ...`; empty when nobody waits. */

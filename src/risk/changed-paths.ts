@@ -15,7 +15,7 @@ export function checkExtent({ edits }: Pick<Subject, 'edits'>): readonly Finding
       ruleId: 'extent.many-paths',
       severity: count > veryManyPaths ? 'high' : 'medium',
       message: `It changes ${String(count)} paths at once.`,
-      advice: 'Propose it in parts that can be understood, and taken back, one by one.',
+      advice: 'Split it into smaller changes. They are easier to review and to roll back.',
     })
   }
   for (const { path, before, after } of edits) {
@@ -24,8 +24,8 @@ export function checkExtent({ edits }: Pick<Subject, 'edits'>): readonly Finding
       ruleId: 'extent.removes',
       severity: 'low',
       path,
-      message: 'It removes a value that stands there now.',
-      advice: 'Make sure that whoever reads it has a default, or does not run any more.',
+      message: 'It deletes an existing value.',
+      advice: 'Check that every service that still reads it has a default.',
     })
   }
   return findings
@@ -51,7 +51,7 @@ export function recallEarlierChanges({
     ruleId: 'history.ended-badly',
     severity: 'low',
     path,
-    message: `${changeId.slice(0, 8)} changed this path${more.length === 0 ? '' : ` and ${more.length} more of this change`} on ${utcText(activatedAt)} and ${outcome === 'blamed' ? 'was blamed for an incident' : 'was taken back'}`,
-    advice: `See \`countersign show ${changeId.slice(0, 8)}\`, and watch the same things this time.`,
+    message: `${changeId.slice(0, 8)} changed this path${more.length === 0 ? '' : ` (and ${more.length} more)`} on ${utcText(activatedAt)} and ${outcome === 'blamed' ? 'was blamed for an incident' : 'was rolled back'}`,
+    advice: `Check what went wrong then: \`countersign incident show ${changeId.slice(0, 8)}\`.`,
   }))
 }

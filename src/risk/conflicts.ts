@@ -9,7 +9,7 @@ import {
 import { utcText } from './utc-text.js'
 
 /**
- * Where this change and other open ones stand in each other's way, whatever the order in which they become
+ * Where this change and other open ones conflict, whatever the order in which they become
  * active. `invariants` are sentences about several values; one is reported here when this change breaks it
  * only together with others.
  */
@@ -41,8 +41,8 @@ function staleEdits({
       ruleId: 'conflict.stale-base',
       severity: 'high',
       path,
-      message: 'the value has changed since the change was written',
-      advice: 'Revise the change: `countersign revise` takes the current values as its base.',
+      message: 'somebody changed this value first',
+      advice: 'Run `countersign revise` to base the change on the current value.',
     }))
 }
 
@@ -54,8 +54,8 @@ function waitsForItself(change: OpenChange, dependencies: Dependencies): readonl
     {
       ruleId: 'conflict.dependency-cycle',
       severity: 'high',
-      message: `it can never become active, because these wait for each other: ${names.join(' -> ')}`,
-      advice: 'Revise one of them without its `dependsOn`, or put them into one change.',
+      message: `it can never become active, because these changes depend on each other: ${names.join(' -> ')}`,
+      advice: 'Remove `dependsOn` from one of them, or merge them into one change.',
     },
   ]
 }
@@ -68,8 +68,9 @@ function meetingFinding(change: OpenChange, { other, same, nested }: Meeting): F
       ruleId: 'conflict.nested-path',
       severity: 'low',
       ...place,
-      message: `${nameOf(other)} writes above or below this path${andMore(nested)}`,
-      advice: 'Look at both together: a reader of the upper path may expect the lower one in it.',
+      message: `${nameOf(other)} writes a parent or child of this path${andMore(nested)}`,
+      advice:
+        'Review both changes together. A service that reads the parent path may expect the child in it.',
     }
   }
   const waits = change.dependsOn.includes(other.changeId)
@@ -78,11 +79,11 @@ function meetingFinding(change: OpenChange, { other, same, nested }: Meeting): F
     severity: waits ? 'high' : 'medium',
     ...place,
     message: waits
-      ? `this change waits for ${nameOf(other)}, which writes the same path${andMore(same)}, and will then be stale`
+      ? `this change depends on ${nameOf(other)}, which writes the same path${andMore(same)} and will make it stale`
       : `${nameOf(other)} writes the same path${andMore(same)}: the first to become active makes the other stale`,
     advice: waits
       ? 'Revise this change once the other one is active.'
-      : 'Agree on one value and withdraw one of them, or revise the later one once the first is active.',
+      : 'Withdraw one of the two, or revise the second once the first is active.',
   }
 }
 
@@ -115,9 +116,9 @@ function breaksTogether(
         ruleId: 'conflict.joint-invariant',
         severity: 'high',
         ...(path === undefined ? {} : { path }),
-        message: `each holds alone, but after ${[...active].map(nameOf).join(', ')} this change breaks: ${invariant.sentence}`,
+        message: `together with ${[...active].map(nameOf).join(', ')}, this change breaks a constraint: ${invariant.sentence}`,
         advice:
-          'Choose values that hold with both, or revise this change once the other is active.',
+          'Choose values that work with both changes, or revise this change once the other is active.',
       },
     ]
   })
@@ -128,7 +129,7 @@ function nameOf({ changeId, title }: OpenChange): string {
 }
 
 function andMore(paths: readonly string[]): string {
-  return paths.length > 1 ? ` and ${paths.length - 1} more of this change` : ''
+  return paths.length > 1 ? ` (and ${paths.length - 1} more)` : ''
 }
 
 /** A change by what it writes. */
@@ -201,22 +202,28 @@ function bakesBeside(
     const { same: [same] = [], nested: [nested] = [] } = meetings.get(change) ?? {}
     if (same !== undefined) {
       return [
-        bakeFinding(change, same, 'wrote this path', 'It becomes active after that by itself.'),
+        bakeFinding(
+          change,
+          same,
+          'wrote this path',
+          'This change waits for the end of that bake. You need not do anything.',
+        ),
       ]
     }
     if (nested !== undefined)
-      return [bakeFinding(change, nested, 'wrote above or below this path', wait)]
+      return [bakeFinding(change, nested, 'wrote a parent or child of this path', wait)]
     const relation = invariants.find(
       ({ reads }) =>
         reads.some((path) => own.has(path)) && reads.some((path) => change.paths.includes(path)),
     )
     const path = relation?.reads.find((read) => own.has(read))
     if (relation === undefined || path === undefined) return []
-    return [bakeFinding(change, path, `wrote what must go with it (${relation.sentence})`, wait)]
+    return [bakeFinding(change, path, `wrote a related value (${relation.sentence})`, wait)]
   })
 }
 
-const wait = 'Wait until then, so that it can be told which of the two does harm.'
+const wait =
+  'Wait for the end of that bake. Otherwise it is hard to tell which change caused a problem.'
 
 function bakeFinding(
   { changeId, title, until }: BakingChange,
@@ -224,12 +231,12 @@ function bakeFinding(
   what: string,
   advice: string,
 ): Finding {
-  const end = until === undefined ? 'its bake has just begun' : `until ${utcText(until)}`
+  const end = until === undefined ? 'has just started baking' : `is baking until ${utcText(until)}`
   return {
     ruleId: 'conflict.bake',
     severity: 'low',
     path,
-    message: `${changeId.slice(0, 8)} (${title}) ${what} and is still watched, ${end}`,
+    message: `${changeId.slice(0, 8)} (${title}) ${what} and ${end}`,
     advice,
   }
 }

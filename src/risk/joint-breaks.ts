@@ -44,7 +44,7 @@ export function jointBreak(
     for (const writer of writers) {
       for (const one of dependencies.closureOf(writer) ?? []) active.add(one)
     }
-    // Also when one of them waits for this change: then it stands there twice.
+    // Also when one of them waits for this change: then it is listed twice.
     if (!areApart([...active, change])) continue
     if (smallest !== null && smallest.size <= active.size) continue
     if (!invariant.holds(afterChanges(configuration, active))) continue

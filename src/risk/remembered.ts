@@ -17,5 +17,5 @@ export function remembered<Result>(compute: (text: string) => Result): (text: st
 }
 
 const lengthMax = 200
-/** More than one subject has; after that it begins anew. */
+/** More than one subject has; after that it starts again. */
 const knownMax = 50_000

@@ -9,7 +9,7 @@ interface Outlook {
   readonly chancePpm: number
   /** Past changes that it was learned from. */
   readonly labels: number
-  /** SHA-256: whoever has the log can learn the same model again. */
+  /** SHA-256: anybody with the log can learn the same model again. */
   readonly modelDigest: string
   /** What raised or lowered it most; thousandths of the logarithm of the odds. */
   readonly reasons: readonly Reason[]
@@ -30,11 +30,11 @@ export interface RiskReport {
   readonly scorePpm: number
   /** The gravest first. */
   readonly findings: readonly Finding[]
-  /** Findings that had no room. */
+  /** Findings beyond the limit. */
   readonly omitted: number
   readonly reasons: readonly Reason[]
   readonly wayBack: {
-    /** Paths that a rollback sets to what stands there now. */
+    /** Paths that a rollback sets back to their current values. */
     readonly restores: number
     /** Paths that it cannot restore. */
     readonly stays: readonly string[]

@@ -17,8 +17,7 @@ interface RollbackPlan {
   /** What these steps leave as it is. */
   readonly stays: readonly { readonly path: string; readonly why: 'one-way' | 'written-since' }[]
   /**
-   * Later changes that build on this one. Whoever rolls them back first, in this order, can roll back
-   * all of it.
+   * Later changes that build on this one. Roll them back first, in this order, to roll back all of it.
    */
   readonly first: readonly string[]
   /** Whether the steps restore everything, and nothing builds on it. */
@@ -28,7 +27,7 @@ interface RollbackPlan {
 }
 
 interface Since {
-  /** As it stands now, with the change in it. */
+  /** The current one, with the change in it. */
   readonly configuration: ConfigurationView
   /** What became active after the change, in this order. */
   readonly later: readonly PastChange[]
@@ -104,9 +103,9 @@ export function previewRollback(
     ruleId: 'way-back.one-way',
     severity: 'medium',
     path,
-    message: 'a service says that this value cannot go back, so a rollback leaves it as it is',
+    message: 'a service lists this path in `oneWay`, so a rollback will not restore it',
     advice:
-      'Try it elsewhere first, and put nothing into the same change that must be able to go back.',
+      'Test it in another environment first. Put values that may need a rollback into a separate change.',
   }))
   return { plan, findings }
 }

@@ -1,6 +1,6 @@
 /**
  * What is analysed: a change before it goes live, beside the configuration that it would change, the
- * changes that are open with it, and those that were made before. Plain data, handed in by whoever has it,
+ * changes that are open with it, and those that were made before. Plain data, passed in by the caller,
  * so that the same subject always gives the same findings.
  */
 import type { ApprovalGap } from '../approval/index.js'
@@ -9,15 +9,15 @@ import { canonicalText, compareCodeUnits, type Json } from '../signing/index.js'
 /** One path that a change writes. */
 export interface Edit {
   readonly path: string
-  /** Undefined: nothing stands there. */
+  /** Undefined: the path has no value. */
   readonly before: Json | undefined
   /** Undefined: the change deletes it. */
   readonly after: Json | undefined
 }
 
-/** The configuration as it stands without the change. */
+/** The configuration without the change. */
 export interface ConfigurationView {
-  /** Undefined when nothing stands there. */
+  /** Undefined when the path has no value. */
   valueAt(path: string): Json | undefined
   /** Everything below a path that ends with `/`, in the order of the paths. */
   under(prefix: string): Iterable<readonly [path: string, value: Json]>

@@ -24,11 +24,11 @@ const noSamples: Samples = { signal: '', direction: 'either', series: [] }
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('<service>', 'the one that is sick, by its document at /sys/services/')
-    .option('--at <moment>', 'when the alert was raised; else now')
-    .option('--within <time>', 'how long before that a change may have taken effect', '1d')
-    .option('--samples <file>', 'what was measured: docs/rollback.md shows the form')
-    .option('--local', 'answer from whichever node is asked; may be old')
+    .argument('<service>', 'the unhealthy service, as named under /sys/services/')
+    .option('--at <moment>', 'when the alert was raised (default: now)')
+    .option('--within <time>', 'how far back to look for changes', '1d')
+    .option('--samples <file>', 'measurements of the signal; see docs/rollback.md for the format')
+    .option('--local', 'read from any node, without a majority; may be out of date')
     .action(async (service: string, options: Options) => {
       const { output, client: connect, resolve, environment } = open()
       const to =
@@ -80,23 +80,25 @@ export function define(command: Command, open: OpenSession): void {
         () =>
           ranked.flatMap(({ changeId, title, state, scorePpm, votes, vetoes }) => [
             `${output.style.bold(changeId.slice(0, 8))}  ${(scorePpm / 1_000_000).toFixed(2)}  ${escapeLine(title)}${
-              state === 'ROLLED_BACK' ? '  (taken back since)' : ''
+              state === 'ROLLED_BACK' ? '  (rolled back)' : ''
             }`,
             ...votes.map(({ reason }) => `  ${escapeLine(reason)}`),
-            ...vetoes.map((reason) => `  not this one: ${escapeLine(reason)}`),
+            ...vetoes.map((reason) => `  ruled out: ${escapeLine(reason)}`),
           ]),
       )
       if (!services.byName.has(service)) {
-        output.note(`Nothing describes ${escapeLine(service)}: only times were looked at.`)
+        output.note(
+          `/sys/services/${escapeLine(service)} does not exist, so the ranking cannot use the call graph.`,
+        )
       }
       if (changes.length === 0) {
         output.note(`No change took effect between ${timeText(from)} and ${timeText(to)}.`)
       } else if (culprit === undefined) {
-        output.note('No change stands out: take the order as a hint of where to look first.')
+        output.note('No change is a clear cause. Use the ranking as a hint where to look first.')
       }
     })
     .addHelpText('after', remarks)
 }
 
 const remarks = `
-Looks at the latest ${String(changesMax)} changes that took effect. It only tells; nothing is taken back.`
+Ranks the latest ${String(changesMax)} changes that took effect. It does not roll anything back.`

@@ -17,7 +17,7 @@ interface Options {
   readonly system?: string
 }
 
-/** A finding and where it stands; a key that is set twice has two lines. */
+/** A finding and its place in the file; a key that is set twice has two lines. */
 interface Place extends Finding {
   readonly lines: readonly number[]
 }
@@ -26,17 +26,20 @@ export function define(command: Command, open: OpenSession): void {
   command
     .argument(
       '<file>',
-      'a configuration: properties, INI, TOML, YAML, JSON, Hadoop XML, "name value"',
+      'a configuration file: properties, INI, TOML, YAML, JSON, Hadoop XML, "name value"',
     )
-    .option('--valid <dir>', 'files of the same system that are known to be good')
-    .option('--system <name>', 'what the file belongs to, for the output alone')
+    .option('--valid <dir>', 'a folder with known-good files of the same system')
+    .option('--system <name>', 'the name of the system; only a label in the output')
     .addHelpText('after', remarks)
     .action(async (name: string, options: Options) => {
       const { output, resolve } = open()
       const checkedFile = resolve(name)
       const file = readConfiguration(checkedFile, await readTextFile(checkedFile))
       if (file.settings.length === 0) {
-        throw badInput(`${name} holds no settings.`, 'docs/risk.md says which formats are read.')
+        throw badInput(
+          `${name} contains no settings.`,
+          'See docs/risk.md for the supported formats.',
+        )
       }
       const known =
         options.valid === undefined
@@ -45,7 +48,7 @@ export function define(command: Command, open: OpenSession): void {
       if (known.odd.length > 0) {
         const some = known.odd.slice(0, 3).map(escapeLine).join(', ')
         const more = known.odd.length > 3 ? ` and ${String(known.odd.length - 3)} more` : ''
-        output.warn(`lines were left out that are no settings, in ${some}${more}`)
+        output.warn(`skipped lines that are not settings in ${some}${more}`)
       }
       const found = checkSettings(file.settings, known.files)
       const findings = placesOf(file, [...found, ...excusedFindings(file, known, found)])
@@ -69,19 +72,19 @@ export function define(command: Command, open: OpenSession): void {
       output.note(...findings.flatMap((finding) => linesOf(finding, output.remarkStyle)))
       throw new CountersignError(
         'VALUES_DOUBTFUL',
-        `${title}: ${String(new Set(doubtful.map(({ path: key }) => key)).size)} of ${String(file.settings.length)} settings are doubtful.`,
+        `${title}: ${String(new Set(doubtful.map(({ path: key }) => key)).size)} of ${String(file.settings.length)} settings look wrong.`,
         { details: result },
       )
     })
 }
 
 const remarks = `
-Learns from the files in --valid what each key takes, and adds what holds in any system: ports, addresses,
-units, file modes. Nothing is asked of any network.
+Learns the usual values of each key from the files in --valid. Also applies general rules for ports, addresses,
+units and file modes. Works offline.
 
-Exit codes: 0 nothing doubtful, 1 some values are, 2 the command line or a file cannot be used.`
+Exit codes: 0 no problems, 1 some values look wrong, 2 invalid command line or file.`
 
-/** What holds in any system, and a known-good file has it otherwise: to be seen, since that file may be wrong. */
+/** Findings of the general rules that a known-good file overrules. They are shown, because that file may be wrong. */
 function excusedFindings(
   file: ConfigurationFile,
   known: KnownGood,
@@ -97,7 +100,7 @@ function excusedFindings(
     const { path: key, severity } = finding
     if (key === undefined || severity === 'low' || found.has(key) || wasAccepted(key)) return []
     const advice =
-      'Let through, because a known-good file has such a value here. Make sure that it is right there.'
+      'Accepted, because a known-good file has a similar value for this key. Check that file too.'
     return [{ ...finding, severity: 'low', advice }]
   })
 }
@@ -116,14 +119,13 @@ function basisText(result: {
   const { settings, knownGood, compared } = result
   const all = `${String(settings)} settings`
   if (knownGood === 0) {
-    return `${all}, judged only by what holds in any system; --valid <dir> tells what each takes`
+    return `${all}, checked with general rules only; add --valid <dir> to compare with known-good files`
   }
   const files = knownGood === 1 ? 'one known-good file' : `${String(knownGood)} known-good files`
-  if (compared === 0)
-    return `${all}, none known from ${files}: judged only by what holds in any system`
+  if (compared === 0) return `${all}, none found in ${files}; checked with general rules only`
   return compared === settings
-    ? `${all}, all known from ${files}`
-    : `${all}, ${String(compared)} known from ${files}; the others are judged only by what holds in any system`
+    ? `${all}, all compared with ${files}`
+    : `${all}, ${String(compared)} compared with ${files}; the rest checked with general rules only`
 }
 
 function placesOf(file: ConfigurationFile, findings: readonly Finding[]): readonly Place[] {

@@ -29,14 +29,14 @@ export function define(command: Command, open: OpenSession): void {
   command
     .argument('<file>', 'measurements of one signal: time,value, or an export in CSV or JSON')
     .addOption(
-      new Option('--direction <way>', 'which way is bad')
+      new Option('--direction <way>', 'which direction is bad')
         .choices(['up', 'down', 'either'])
         .default('either'),
     )
-    .option('--unit <name>', 'of the values, for the output alone')
-    .option('--series <name>', 'the column or series to judge, where a file has several')
-    .option('--any', 'alert at any suspicious sample')
-    .option('--beside <file>', 'the same signal of those who have not the change')
+    .option('--unit <name>', 'the unit of the values; only a label in the output')
+    .option('--series <name>', 'the column or series to use, if the file has several')
+    .option('--any', 'alert on every suspicious sample')
+    .option('--beside <file>', 'compare with the same signal from units without the change')
     .addHelpText('after', remarks)
     .action(async (file: string, options: Options) => {
       const { output, resolve } = open()
@@ -73,7 +73,9 @@ export function define(command: Command, open: OpenSession): void {
       }
       output.result(result, () => [
         `${escapeLine(file)}: ${samples.length} samples, ${alerts.length === 1 ? '1 alert' : `${alerts.length} alerts`}`,
-        ...(detector.learning ? ['It takes 150 samples to know a signal; there were fewer.'] : []),
+        ...(detector.learning
+          ? ['Too few samples: the detector needs 150 to learn a signal.']
+          : []),
         ...alerts.flatMap(({ verdict, at }) => linesOf(verdict, at, samples, unit)),
         ...(comparison === null ? [] : [comparisonLine(comparison, unit)]),
       ])
@@ -81,8 +83,8 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-Says when a node that watched this signal would have raised an alert, and why: try it on an incident that you
-remember, and on a quiet month. Nothing is asked of any network.`
+Shows when and why a node would have raised an alert for this signal. Try it on a past incident and on a quiet
+month. Works offline.`
 
 function linesOf(
   verdict: Verdict,
@@ -110,8 +112,8 @@ const valuesOf = (samples: readonly Sample[]): readonly number[] =>
   samples.map(({ value }) => value)
 
 function comparisonLine({ verdict, shift, p, counted }: Comparison, unit: string): string {
-  const sides = `${counted.with} samples beside ${counted.without}`
-  if (verdict === 'no data') return `\nbeside the others: too few samples (${sides})`
+  const sides = `${counted.with} samples with the change, ${counted.without} without`
+  if (verdict === 'no data') return `\ncomparison: too few samples (${sides})`
   const typical = `${shift > 0 ? '+' : ''}${Number(shift.toPrecision(3))}${unit === '' ? '' : ` ${unit}`}`
-  return `\nbeside the others: ${verdict}, typically ${typical} (chance of that without a cause: ${p.toPrecision(1)}; ${sides})`
+  return `\ncomparison: ${verdict}, typically ${typical} (p = ${p.toPrecision(1)}; ${sides})`
 }

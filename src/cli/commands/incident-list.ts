@@ -14,8 +14,8 @@ interface Options {
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .option('--limit <count>', 'at most so many, newest first', countOption, 50)
-    .option('--local', 'answer from whichever node is asked; may be old')
+    .option('--limit <count>', 'the maximum number of incidents, newest first', countOption, 50)
+    .option('--local', 'read from any node, without a majority; may be out of date')
     .action(async ({ limit, local }: Options) => {
       const { output, client, environment } = open()
       const { value, revision } = await (
@@ -23,7 +23,7 @@ export function define(command: Command, open: OpenSession): void {
       ).listIncidents({ limit, local: local === true })
       output.result({ incidents: plainJson(value), revision }, () =>
         table(
-          ['CHANGE', 'STATE', 'SIGNAL', 'NOTICED', 'AFTER', 'BACK AFTER', 'TITLE'],
+          ['CHANGE', 'STATE', 'SIGNAL', 'DETECTED', 'TO DETECT', 'TO RESTORE', 'TITLE'],
           value.map((incident) => [
             incident.changeId.slice(0, 8),
             incidentStateText(incident.state, output.style),
@@ -32,11 +32,11 @@ export function define(command: Command, open: OpenSession): void {
             tookText(incident.timeToDetectMs),
             tookText(incident.timeToRestoreMs),
             environment.stdout.isTerminal
-              ? cut(escapeLine(incident.title), Math.max(20, output.columns - 70))
+              ? cut(escapeLine(incident.title), Math.max(20, output.columns - 74))
               : escapeLine(incident.title),
           ]),
         ),
       )
-      if (value.length === 0) output.note('No change was blamed or taken back.')
+      if (value.length === 0) output.note('No incidents: no change was blamed or rolled back.')
     })
 }

@@ -15,9 +15,9 @@ interface Options {
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('<change>', 'the change that it is about: its id, or the beginning of it')
-    .option('--html <file>', 'write a page there that needs nothing else, to hand on')
-    .option('--local', 'answer from whichever node is asked; may be old')
+    .argument('<change>', 'the id of the change, or its first digits')
+    .option('--html <file>', 'write the report as a self-contained HTML file')
+    .option('--local', 'read from any node, without a majority; may be out of date')
     .action(async (text: string, { html, local }: Options) => {
       const session = open()
       const { output, environment, resolve } = session
@@ -48,7 +48,7 @@ export function define(command: Command, open: OpenSession): void {
               style: output.style,
               nowMs: environment.wallMs(),
             })
-          : [`incident of ${changeId}: ${escapeLine(html)}`],
+          : [`Wrote the report of incident ${changeId.slice(0, 8)} to ${escapeLine(html)}.`],
       )
     })
 }

@@ -21,7 +21,7 @@ export function define(command: Command, open: OpenSession): void {
         rows.map(({ name, views }) => rowOf(name, views, output.style)),
       ),
     )
-    if (names.length === 0) output.note('No signal is described at /sys/signals/.')
+    if (names.length === 0) output.note('No signals are defined under /sys/signals/.')
     for (const { address, error } of answers) {
       if (error !== undefined) output.warn(`${escapeLine(address)}: ${escapeLine(error.message)}`)
     }
@@ -61,7 +61,7 @@ function rowOf(name: string, views: readonly NodeView[], style: Style): string[]
 
 /** The worst that a node says. */
 function stateText(views: readonly NodeView[], style: Style): string {
-  if (views.some(isFailing)) return style.red('FAILING: critical, and no data')
+  if (views.some(isFailing)) return style.red('FAILING: critical signal without data')
   const states = new Set(views.map(({ signal }) => signal.state))
   const worst = (['missing', 'partial', 'waiting'] as const).find((state) => states.has(state))
   if (worst === undefined) return style.green('fresh')

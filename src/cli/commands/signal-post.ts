@@ -14,9 +14,9 @@ interface Options {
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('<name=value...>', 'signals and what was measured just now')
-    .option('--source <id>', 'the source; else the one of the signal that names you')
-    .option('--unit <name>', 'the process or host that it is of, where the source tells them apart')
+    .argument('<name=value...>', 'signals and their current values')
+    .option('--source <id>', 'the source to post to (default: the one that lists you in posters)')
+    .option('--unit <name>', 'the process or host that was measured, if the source has units')
     .action(async (given: readonly string[], { source, unit }: Options) => {
       const session = open()
       const { signer } = await session.signer()
@@ -54,7 +54,7 @@ export function define(command: Command, open: OpenSession): void {
             ...(error === undefined ? { outcomes: [...outcomes] } : { error: failureJson(error) }),
           })),
         },
-        () => [`taken by ${String(taken.length)} of ${String(answers.length)} nodes`],
+        () => [`accepted by ${String(taken.length)} of ${String(answers.length)} nodes`],
       )
       for (const { address, outcomes, error } of answers) {
         const why = error === undefined ? reasonsOf(outcomes) : error.message
@@ -69,7 +69,7 @@ function parse(text: string): { readonly signal: string; readonly value: number 
   if (equals > 0 && value !== '' && Number.isFinite(Number(value))) {
     return { signal: text.slice(0, equals), value: Number(value) }
   }
-  throw usage(`"${text}" is not a signal with a number, such as error-rate=0.5.`)
+  throw usage(`"${text}" is not in the form name=number, such as error-rate=0.5.`)
 }
 
 async function sourceFor(client: CountersignClient, name: string, person: string): Promise<string> {
@@ -83,16 +83,22 @@ async function sourceFor(client: CountersignClient, name: string, person: string
   const [only] = own
   if (only !== undefined && own.length === 1) return only.id
   if (only === undefined) {
-    throw new CountersignError('NOT_A_POSTER', `No source of ${name} names ${person}.`)
+    throw new CountersignError(
+      'NOT_A_POSTER',
+      `No source of ${name} lists ${person} in \`posters\`.`,
+    )
   }
-  throw badInput(`Several sources of ${name} name ${person}.`, 'Say which one with --source.')
+  throw badInput(
+    `Several sources of ${name} list ${person} in \`posters\`.`,
+    'Choose one with --source.',
+  )
 }
 
 const reasons = {
   taken: '',
-  old: 'it has a newer sample',
-  soon: 'it takes one sample an interval',
-  untimely: 'its clock and yours differ too much',
+  old: 'the node already has a newer sample',
+  soon: 'too soon: a node accepts one sample per interval',
+  untimely: 'your clock and the clock of the node differ too much',
 } as const
 
 function reasonsOf(outcomes: readonly (keyof typeof reasons)[]): string {

@@ -35,9 +35,9 @@ function linesOf(heard: readonly ListSignalsResponse[], style: Style): string[] 
   if (first === undefined) return []
   const { name, direction, critical, intervalMs } = first.signal
   const bad =
-    direction === 'either' ? 'bad when it leaves its way' : `bad when it goes ${direction}`
+    direction === 'either' ? 'bad when it goes up or down' : `bad when it goes ${direction}`
   return [
-    `${style.bold(escapeLine(name))}: ${bad}, every ${String(intervalMs / 1000)} s${critical ? ', critical: no data is a failure' : ''}`,
+    `${style.bold(escapeLine(name))}: ${bad}, every ${String(intervalMs / 1000)} s${critical ? ', critical (missing data counts as a failure)' : ''}`,
     '',
     ...table(
       ['NODE', 'SOURCE', 'KIND', 'STATE', 'LATEST', 'AGE', `LAST ${String(columns)} INTERVALS`],

@@ -18,7 +18,7 @@ export async function recentChanges(
   local: boolean,
 ): Promise<readonly ChangeView[]> {
   const { value: listed } = await client.listChanges({
-    // One that was taken back since is the likeliest of all.
+    // One that was rolled back since is the most likely cause.
     states: ['ACTIVE', 'ROLLED_BACK'],
     limit: changesMax,
     local,
@@ -102,6 +102,6 @@ function parse(text: string, file: string): Json {
   try {
     return JSON.parse(text) as Json
   } catch {
-    throw badInput(`${file} is not JSON.`, 'docs/rollback.md shows such a file.')
+    throw badInput(`${file} is not JSON.`, 'See docs/rollback.md for the format.')
   }
 }

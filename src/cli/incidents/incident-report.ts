@@ -1,4 +1,5 @@
-/** An incident for a terminal: what happened when, what the detectors saw, and where it is proved. */
+/** An incident for a terminal: what happened when, what the detectors saw, and where the audit log has it. */
+import { plainWords } from '../../client/review/index.js'
 import { sparkline, type Evidence, type EvidenceSource } from '../../incidents/index.js'
 import {
   describeTimeline,
@@ -31,20 +32,20 @@ export function incidentLines(
     ...fact('began', `${timeText(began)} (${distanceText(began, nowMs)})`),
     ...(incident.timeToDetectMs === undefined
       ? []
-      : fact('noticed', `after ${tookText(incident.timeToDetectMs)}`)),
+      : fact('detected', `after ${tookText(incident.timeToDetectMs)}`)),
     ...(incident.timeToRestoreMs === undefined
       ? []
-      : fact('taken back', `after ${tookText(incident.timeToRestoreMs)}`)),
+      : fact('rolled back', `after ${tookText(incident.timeToRestoreMs)}`)),
     ...obstacleLines(incident),
     '',
     ...table(
-      ['TIME', 'AFTER', 'INDEX', 'WHAT'],
+      ['TIME', 'AFTER', 'INDEX', 'EVENT'],
       describeTimeline(incident).map(({ at, index, text }) => [
         ...[timeText(at), relativeText(at, began)],
         ...[index === undefined ? '-' : String(index), escapeLine(text)],
       ]),
     ),
-    ...(omitted === 0 ? [] : [style.dim(`and ${String(omitted)} more words of detectors`)]),
+    ...(omitted === 0 ? [] : [style.dim(`and ${String(omitted)} more detector reports`)]),
     ...detections.flatMap((one) => ['', ...evidenceLines(one)]),
     ...auditLines(incident),
   ]
@@ -53,10 +54,10 @@ export function incidentLines(
 function obstacleLines({ state, obstacle, inTheWay }: IncidentView): string[] {
   if (state === 'rolled-back') return []
   return [
-    ...(obstacle === '' ? [] : fact('stays since', escapeLine(obstacle))),
+    ...(obstacle === '' ? [] : fact('no rollback', escapeLine(plainWords(obstacle)))),
     ...(inTheWay.length === 0
       ? []
-      : fact('take back', `${inTheWay.map((id) => id.slice(0, 8)).join(', ')} first`)),
+      : fact('roll back', `${inTheWay.map((id) => id.slice(0, 8)).join(', ')} first`)),
   ]
 }
 
@@ -66,7 +67,7 @@ function evidenceLines({ detection, evidence }: ReadDetection): string[] {
   return [
     `${escapeLine(node)}: ${escapeLine(trigger)} from ${sources.map(escapeLine).join(', ')} (signed by ${escapeLine(person)})`,
     ...(why === '' ? [] : [`  ${escapeLine(why)}`]),
-    ...(blamed === '' ? [] : [`  this change: ${escapeLine(blamed)}`]),
+    ...(blamed === '' ? [] : [`  why this change: ${escapeLine(blamed)}`]),
     ...evidence.sources.flatMap(({ id, samples }) =>
       samples.length === 0
         ? []
@@ -84,21 +85,21 @@ function auditLines({ changeId, leaves, state }: IncidentView): string[] {
   if (leaves === undefined) return []
   const { activated, takenBack, last } = leaves
   const places = [
-    ...(activated === undefined ? [] : [`leaf ${String(activated)} has its activation`]),
-    ...(takenBack === undefined ? [] : [`leaf ${String(takenBack)} the way back`]),
-    ...(last === takenBack ? [] : [`leaf ${String(last)} is the latest about it`]),
+    ...(activated === undefined ? [] : [`activation in leaf ${String(activated)}`]),
+    ...(takenBack === undefined ? [] : [`rollback in leaf ${String(takenBack)}`]),
+    ...(last === takenBack ? [] : [`latest event in leaf ${String(last)}`]),
   ]
   const proof = `countersign receipt ${changeId.slice(0, 8)}`
   return [
     '',
     `Audit log: ${places.join(', ')}.`,
-    `Proof for others: ${proof}${state === 'rolled-back' ? ', which tells that it was taken back' : ''}`,
+    `Get a receipt${state === 'rolled-back' ? ' that shows the rollback' : ''}: ${proof}`,
   ]
 }
 
 /**
- * An incident as one file that a browser shows without a network: for the review afterwards, and for whoever
- * has no access to the cluster. Everything from the cluster is put in as text.
+ * An incident as one file that a browser shows without a network: for the review afterwards, and for people
+ * without access to the cluster. Everything from the cluster is put in as text.
  */
 export function incidentPage(incident: IncidentView, detections: readonly ReadDetection[]): string {
   const { changeId, title, state, timeToDetectMs, timeToRestoreMs, endedAt } = incident
@@ -107,8 +108,8 @@ export function incidentPage(incident: IncidentView, detections: readonly ReadDe
     ['Change', changeId],
     ['State', state],
     ['Began', timeText(began)],
-    ['Noticed after', tookText(timeToDetectMs)],
-    ['Taken back after', tookText(timeToRestoreMs)],
+    ['Detected after', tookText(timeToDetectMs)],
+    ['Rolled back after', tookText(timeToRestoreMs)],
   ] as const
   const steps = describeTimeline(incident).map(({ at, index, text }) => [
     ...[timeText(at), relativeText(at, began)],
@@ -124,12 +125,12 @@ export function incidentPage(incident: IncidentView, detections: readonly ReadDe
 <style>${css}</style>
 <h1>${escaped(title)}</h1>
 <dl>${facts.map(([name, value]) => `<dt>${name}<dd>${escaped(value)}`).join('')}</dl>
-<h2>What happened</h2>
-<table><tr><th>Time<th>After<th>Log index<th>What
+<h2>Timeline</h2>
+<table><tr><th>Time<th>After<th>Log index<th>Event
 ${steps.map((cells) => `<tr>${cells.map((cell) => `<td>${escaped(cell)}`).join('')}`).join('\n')}
 </table>
 <h2>What the detectors saw</h2>
-${detections.length === 0 ? '<p>People noticed it.' : detections.map((one) => detectionPart(one, marks)).join('\n')}
+${detections.length === 0 ? '<p>No detector reported this incident.' : detections.map((one) => detectionPart(one, marks)).join('\n')}
 </html>
 `
 }
@@ -167,7 +168,7 @@ function plot({ id, samples }: EvidenceSource, unit: string, marks: Marks): stri
   const moments = [
     [marks.activatedAt, 'took effect', 'end', margin - 8],
     [marks.began, 'went bad', 'start', margin - 8],
-    [marks.endedAt, 'over', 'start', height - 8],
+    [marks.endedAt, 'ended', 'start', height - 8],
   ] as const
   const lines = moments.flatMap(([at, name, anchor, textY]) =>
     at === null || at < first || at > last

@@ -29,14 +29,14 @@ export async function readSamples(file: string, wanted?: string): Promise<readon
   if (more.length === 0) return one.samples
   throw badInput(
     `${file} has ${String(found.length)} series: ${names.slice(0, 300)}.`,
-    'Name one with --series, or leave one column of values in the file. A number with a decimal comma stands in quotes.',
+    'Choose one with --series, or keep only one column of values. Put numbers with a decimal comma in quotes.',
   )
 }
 
 export async function readSeries(file: string, text?: string): Promise<readonly MeasuredSeries[]> {
   const tables = await readTables(text ?? (await readSamplesText(file)), file)
   const series = tables.flatMap((table) => seriesOf(table))
-  if (series.length === 0) throw badInput(`${file} holds no samples.`)
+  if (series.length === 0) throw badInput(`${file} contains no samples.`)
   return withOwnNames(series)
 }
 
@@ -70,8 +70,8 @@ function seriesOf(table: Table): readonly MeasuredSeries[] {
   const long = rows.findIndex((cells) => cells.slice(width).some((cell) => cell !== ''))
   if (long >= 0) {
     throw badInput(
-      `${placeOf(long)}: there are more cells than ${names.length === 0 ? 'in the first line' : 'columns have names'}.`,
-      'Put a number with a decimal comma in quotes, or divide the columns by semicolons.',
+      `${placeOf(long)}: this line has more cells than ${names.length === 0 ? 'the first line' : 'the header'}.`,
+      'Put numbers with a decimal comma in quotes, or separate the columns with semicolons.',
     )
   }
   const columnAt = (at: number): Column => ({
@@ -96,7 +96,7 @@ function seriesOf(table: Table): readonly MeasuredSeries[] {
     const odd = others.find(({ cells }) => cells.some((cell) => !isMissing(cell)))
     // Says which cell is none.
     if (odd !== undefined) readNumbers(odd, decimal)
-    throw badInput(`${placeOf(0)}: there is no value beside the time.`, 'Write time,value.')
+    throw badInput(`${placeOf(0)}: there is a time, but no value.`, 'Write time,value.')
   }
   return values.flatMap((column) => {
     const numbers = readNumbers(column, decimal)
@@ -123,7 +123,7 @@ function seriesOf(table: Table): readonly MeasuredSeries[] {
   })
 }
 
-/** Several sources in one series would be judged as one signal that jumps. */
+/** Several sources in one series would look like one signal that jumps. */
 function refuseMixed(
   rows: readonly number[],
   times: readonly number[],
@@ -145,8 +145,8 @@ function refuseMixed(
   const [row, before] = first
   const lineBefore = placeOf(before).replace(/^.*, (?=\w+ \d+$)/, '')
   throw badInput(
-    `${placeOf(row)}: "${cells[row] ?? ''}" has another value in ${lineBefore}.`,
-    'Save one series alone, or name each in a column "series". If the seconds are missing, save the times with them.',
+    `${placeOf(row)}: "${cells[row] ?? ''}" has a different value in ${lineBefore}.`,
+    'Export only one series, or add a column "series" with their names. If the times have no seconds, export them with seconds.',
   )
 }
 
@@ -189,7 +189,7 @@ function beginOf({ columns, rows, placeOf }: Table): {
   const hasNumber = (cells: readonly string[]) =>
     cells.length > 1 &&
     cells.some((cell) => cell !== '' && !isMissing(cell) && looksLikeValue(cell))
-  // What stands between the names and the first time, or has a number and no time, is a broken sample.
+  // A row between the header and the first time, or with a number and no time, is a broken sample.
   const odd =
     named >= 0 ? named + 1 : rows.slice(0, first < 0 ? rows.length : first).findIndex(hasNumber)
   if (odd >= 0 && odd < rows.length && odd !== first) {
@@ -233,7 +233,7 @@ function timeColumn(columns: readonly Column[], names: readonly string[]): TimeC
   const time = columns[at] ?? { cells: [], placeOf: () => '' }
   if (other !== undefined && candidates !== fitting) {
     const both = `"${names[at] ?? first(at)}" and "${names[other] ?? first(other)}"`
-    throw badInput(`${time.placeOf(0)}: ${both} are both times.`, 'Leave one of them in the file.')
+    throw badInput(`${time.placeOf(0)}: ${both} are both times.`, 'Keep only one time column.')
   }
   const clock = /^\d{1,2}:\d\d(:\d\d([.,]\d+)?)?( ?[ap]m)?$/i
   const clockAt = isDay(first(at))

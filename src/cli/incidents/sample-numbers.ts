@@ -19,7 +19,7 @@ function writtenAs(cell: string): Written | undefined {
   return isNumber ? { digits, exponent, unit: unit.trim() } : undefined
 }
 
-/** What stands where nothing was measured. An infinite quantile is no measurement either. */
+/** Placeholders for a missing sample. An infinite quantile is no measurement either. */
 export const isMissing = (cell: string): boolean =>
   /^(|-+|nan|null|nil|none|n\/?a|#n\/a|undefined|missing|no data|[+-]?inf(inity)?)$/i.test(cell)
 
@@ -39,7 +39,7 @@ export function readNumbers(
     if (found !== undefined) return found
     throw badInput(
       `${placeOf(row)}: "${cell.slice(0, 60)}" is not a number.`,
-      'Write the number, or nothing where nothing was measured.',
+      'Write a number, or leave the cell empty for a missing sample.',
     )
   })
   const decimal = decimalOf({ cells, placeOf }, written, usual)
@@ -55,8 +55,8 @@ export function readNumbers(
     const cell = cells[row] ?? ''
     throw factor === undefined
       ? badInput(
-          `${placeOf(row)}: "${cell}" is in another unit than the values before it ("${unit}").`,
-          'Write all of them in one unit.',
+          `${placeOf(row)}: "${cell}" has a different unit from the values before it ("${unit}").`,
+          'Use one unit for all values.',
         )
       : badInput(`${placeOf(row)}: "${cell}" is not a number.`, 'Write it as 1234.5.')
   })
@@ -99,8 +99,8 @@ function decimalOf(
   if (hasPlain && endsWithZero) return sign === ',' ? '.' : ','
   const cell = cells[row] ?? ''
   throw badInput(
-    `${placeOf(row)}: "${cell}" may be ${cell.replace(sign, '')} or ${cell.replace(sign, '.')}: nothing in this column tells.`,
-    'Write it without a sign between thousands, and with a point before the fraction: 1234.0.',
+    `${placeOf(row)}: "${cell}" is ambiguous: it may be ${cell.replace(sign, '')} or ${cell.replace(sign, '.')}.`,
+    'Use a decimal point and no thousands separator: 1234.0.',
   )
 }
 

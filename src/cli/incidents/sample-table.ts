@@ -12,7 +12,7 @@ export interface Table {
   readonly columns?: readonly string[]
   readonly rows: readonly (readonly string[])[]
   readonly placeOf: (row: number) => string
-  /** What usually stands before the fraction of a number in such a file, if that is known. */
+  /** The usual decimal separator in such a file, if that is known. */
   readonly decimal?: '.' | ','
 }
 
@@ -34,7 +34,7 @@ async function readCsv(text: string, file: string): Promise<Table> {
     records = bare.includes('"') ? parse(bare, options) : recordsOf(bare, delimiter)
   } catch (error) {
     if (!(error instanceof CsvError)) throw error
-    throw badInput(`${file}: ${error.message}.`, 'Close the quotes, or leave them out.')
+    throw badInput(`${file}: ${error.message}.`, 'Close the quotes, or remove them.')
   }
   const rows: string[][] = []
   const places: number[] = []

@@ -48,7 +48,7 @@ export function readTimes({ cells, placeOf }: Column): readonly number[] {
   const times = parts.map((each, row) => {
     const at = momentOf(each, order)
     if (at !== undefined) return at
-    throw badInput(`${placeOf(row)}: "${cells[row] ?? ''}" is a day or a time that does not exist.`)
+    throw badInput(`${placeOf(row)}: "${cells[row] ?? ''}" is a date or time that does not exist.`)
   })
   return parts.some(({ zone, clock }) => zone === undefined && clock !== undefined)
     ? inOrder(times)
@@ -75,19 +75,19 @@ const isPlainIso = (cell: string): boolean =>
   (cell.slice(8, 10) <= '28' || new Date(cell).getUTCDate() === Number(cell.slice(8, 10)))
 
 export function noTime(place: string, cell: string): Error {
-  const what = cell === '' ? 'there is no time' : `there is no time: "${cell.slice(0, 60)}" is none`
+  const what = cell === '' ? 'the time is missing' : `"${cell.slice(0, 60)}" is not a time`
   const shortened = /^\d+([.,]\d+)?e\+?\d+$/i.test(cell)
   const dayNumber = /^[2-7]\d{4}([.,]\d+)?$/.test(cell)
   if (/^##+$/.test(cell)) {
     return badInput(
       `${place}: ${what}.`,
-      'A spreadsheet writes this where a column is too narrow: make it wider, and save it again.',
+      'A spreadsheet writes this when a column is too narrow. Widen the column and save again.',
     )
   }
   return badInput(
     `${place}: ${what}.`,
     shortened || dayNumber
-      ? 'A spreadsheet wrote the time as a number: give the column a date format, and save it again.'
+      ? 'A spreadsheet wrote the time as a number. Give the column a date format and save again.'
       : 'Write ISO 8601, such as 2026-03-04T09:00:00Z, or seconds since 1970.',
   )
 }
@@ -226,7 +226,7 @@ function orderOf({ cells, placeOf }: Column, parts: readonly Parts[]): Order {
   const dateText = (month: number, day: number) =>
     [String(year), String(month).padStart(2, '0'), String(day).padStart(2, '0')].join('-')
   throw badInput(
-    `${placeOf(row)}: "${cells[row] ?? ''}": is the day written first, or the month?`,
+    `${placeOf(row)}: "${cells[row] ?? ''}" is ambiguous: the day or the month may come first.`,
     `Write ISO 8601: ${[
       ...(second <= 12 ? [dateText(second, first)] : []),
       ...(first <= 12 ? [dateText(first, second)] : []),
@@ -252,7 +252,7 @@ function orderByMidnight(parts: readonly Parts[]): Order | undefined {
 
 const hour = 3_600_000
 
-/** The hour that comes twice when clocks are set back: the second time is told by what stands before it. */
+/** The hour that comes twice when clocks are set back: the row before tells which of the two is meant. */
 function inOrder(times: readonly number[]): readonly number[] {
   const isNewestFirst = (times[0] ?? 0) > (times.at(-1) ?? 0)
   const read = isNewestFirst ? times.toReversed() : [...times]

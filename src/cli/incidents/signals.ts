@@ -1,4 +1,4 @@
-/** Every node has collected by itself: all of them are asked. */
+/** Each node collects its own samples, so all nodes are asked. */
 import { CountersignError } from '../../base/errors.js'
 import type {
   ListSignalsResponse,
@@ -48,7 +48,7 @@ export function answersJson(answers: readonly NodeAnswer[]): readonly object[] {
   }))
 }
 
-/** While a change goes out in stages: how the units that have it fare beside those that have not. */
+/** During a staged rollout: the units with the change compared with those without it. */
 export function comparedLines(heard: readonly ListSignalsResponse[], style: Style): string[] {
   const rows = heard.flatMap(({ nodeId, signals }) =>
     signals.flatMap((signal) =>
@@ -64,15 +64,7 @@ export function comparedLines(heard: readonly ListSignalsResponse[], style: Styl
     ),
   )
   if (rows.length === 0) return []
-  const headings = [
-    'NODE',
-    'SOURCE',
-    'CHANGE',
-    'STAGE',
-    'UNITS WITH IT',
-    'WITHOUT',
-    'THOSE WITH IT',
-  ]
+  const headings = ['NODE', 'SOURCE', 'CHANGE', 'STAGE', 'UNITS WITH', 'WITHOUT', 'RESULT']
   return ['', ...table(headings, rows)]
 }
 
@@ -82,18 +74,16 @@ function verdictText(
   style: Style,
 ): string {
   const way = shift < 0 ? 'less' : 'more'
-  const difference = `${valueText(Math.abs(shift), unit)} ${way} than before, usual are ${valueText(usual, unit)}`
+  const difference = `${valueText(Math.abs(shift), unit)} ${way} than before (usual: ${valueText(usual, unit)})`
   switch (verdict) {
     case 'worse':
-      return style.red(`are worse: ${difference}`)
+      return style.red(`worse: ${difference}`)
     case 'silent':
-      return style.red('are not heard any more')
+      return style.red('stopped reporting')
     case 'no difference':
-      return style.green(`are as well as the others, after ${String(rounds)} intervals`)
+      return style.green(`no difference after ${String(rounds)} intervals`)
     case 'no data':
-      return style.yellow(
-        units.with === 0 ? 'do not exist, as far as this signal knows' : 'cannot be judged yet',
-      )
+      return style.yellow(units.with === 0 ? 'no known unit has the change' : 'not enough data yet')
   }
 }
 

@@ -1,4 +1,4 @@
-/** A risk report for people: how risky, why, what to do about it, and whether there is a way back. */
+/** A risk report for people: how risky, why, what to do about it, and what a rollback would restore. */
 import type { Tier } from '../../approval/index.js'
 import { openReport } from '../../client/index.js'
 import type { ChangeView, RiskReportView } from '../../state-machine/index.js'
@@ -19,15 +19,17 @@ export function riskLines(change: ChangeView, style: Style): string[] {
   if (view === undefined) {
     if (!isOpen || change.tier === 'none') return []
     return [
-      'Risk: no report yet. Wait a moment: an approval signed now will not count once it comes.',
+      'Risk: no report yet. Wait a moment: an approval signed before the report will not count.',
     ]
   }
-  const late = view.counts ? '' : ', came after the timeout and asks for nothing'
+  const late = view.counts ? '' : '; it came too late and does not change the required approvals'
   const head = `Risk: ${tierText(view.tier, style)} (by ${escapeLine(view.person)}${late})`
   const report = readReport(openReport(view).report)
   return [
     head,
-    ...(report === null ? ['  its reasons are not at hand'] : reportLines(report, style)),
+    ...(report === null
+      ? ['  the details of the report are not available']
+      : reportLines(report, style)),
   ]
 }
 
@@ -47,13 +49,13 @@ export function previewLines(json: Json, style: Style): string[] {
   return [`Risk: ${tierText(report.tier, style)}`, ...reportLines(report, style)]
 }
 
-/** The gravest finding about the change as it is now. */
+/** The most severe finding about the change as it is now. */
 export function worstFinding(change: ChangeView): Finding | undefined {
   const view = shownReport(change)
   return view === undefined ? undefined : worstIn(openReport(view).report)
 }
 
-/** The gravest finding of a report; they stand in that order. */
+/** The most severe finding of a report, which lists it first. */
 export function worstIn(json: Json | undefined): Finding | undefined {
   return readReport(json)?.findings[0]
 }
@@ -69,14 +71,14 @@ function reportLines(report: RiskReport, style: Style): string[] {
   return [
     ...findings.flatMap((finding) => findingLines(finding, style)),
     ...(omitted === 0 ? [] : [`  and ${String(omitted)} more`]),
-    ...(findings.length === 0 ? ['  nothing was found'] : []),
+    ...(findings.length === 0 ? ['  no findings'] : []),
     ...reasons.map(({ meaning, logOddsMilli }) => {
       const way = logOddsMilli > 0 ? 'raises' : 'lowers'
       return style.dim(`  ${way} the learned risk: ${escapeLine(meaning)}`)
     }),
     stays.length === 0
       ? `  rollback: restores ${paths(restores)}`
-      : `  rollback: restores ${paths(restores)}, not ${stays.map(escapeLine).join(', ')}`,
+      : `  rollback: restores ${paths(restores)}, but not ${stays.map(escapeLine).join(', ')}`,
   ]
 }
 

@@ -1,5 +1,6 @@
-/** Where a change stands that goes out in stages: whom it has reached, and when it moves on. */
+/** The progress of a staged rollout, and the rollback that is approved with a change. */
 import type { Stage } from '../../approval/index.js'
+import { plainWords } from '../../client/review/index.js'
 import type {
   ChangeView,
   EntryRollout,
@@ -21,21 +22,21 @@ export function rolloutText(
   options: Options,
 ): string {
   const { state, share } = rollout
-  if (state === 'everywhere') return 'has reached everybody'
-  const some = share === 0 ? 'units with its labels' : `${String(share)} % of the units`
+  if (state === 'everywhere') return 'has reached all units'
+  const some = share === 0 ? 'the units with its labels' : `${String(share)} % of the units`
   return `has reached ${some} (${placeText(rollout)}); ${nextText(rollout, options)}`
 }
 
-/** What stands at a path beside the value that is on its way to it. */
+/** A note for a path whose new value is still being rolled out. */
 export function comingText(rollout: EntryRollout, has: number): string {
   const { changeId, modRevision } = rollout
   const change = `change ${changeId.slice(0, 8)}, ${placeText(rollout)}`
   return has === modRevision
-    ? `others do not have it yet: ${change}`
-    : `revision ${String(modRevision)} is on its way: ${change}`
+    ? `not all units have this value yet: ${change}`
+    : `revision ${String(modRevision)} is being rolled out: ${change}`
 }
 
-/** A line for each stage, and what is in the way of the next one. The plan alone is told with the content. */
+/** A line for each stage, and what blocks the next one. A plan that has not started is shown with the content. */
 export function rolloutLines(
   { rollout, explanation }: Pick<ChangeView, 'rollout' | 'explanation'>,
   options: Options,
@@ -47,7 +48,7 @@ export function rolloutLines(
   // The first hold is the pause itself, and of that the view tells more.
   const holds = isOver ? [] : explanation.blocked.slice(paused === undefined ? 0 : 1)
   return [
-    `Goes out in stages: ${nextText(rollout, options)}`,
+    `Staged rollout: ${nextText(rollout, options)}`,
     ...plan.map((each, at) => {
       const begun = moves.find((move) => move.stage === at)
       const isNow = begun !== undefined && at === stage && !isOver
@@ -59,18 +60,18 @@ export function rolloutLines(
     ...(paused === undefined ? [] : [`  ${style.yellow(pauseText(paused, options))}`]),
     ...holds.map(
       ({ code, message }) =>
-        `  ${style.yellow('held back')}: ${escapeLine(message)} ${style.dim(`(${escapeLine(code)})`)}`,
+        `  ${style.yellow('on hold')}: ${escapeLine(plainWords(message))} ${style.dim(`(${escapeLine(code)})`)}`,
     ),
     ...(asked.length === 0
       ? []
-      : [`  asked to ${paused === undefined ? 'pause' : 'resume'} it so far: ${names(asked)}`]),
+      : [`  ${paused === undefined ? 'pause' : 'resume'} requested by ${names(asked)}`]),
   ]
 }
 
 /** Whom a stage adds. */
 export function stageText(stage: Stage): string {
   if ('share' in stage) {
-    return stage.share === 100 ? 'everybody' : `${String(stage.share)} % of the units`
+    return stage.share === 100 ? 'all units' : `${String(stage.share)} % of the units`
   }
   const labels = stage.labels.map(({ name, value }) => `${name}=${value}`)
   return `units with ${escapeLine(labels.join(' and '))}`
@@ -84,22 +85,22 @@ function nextText(
   { state, stage, stages, until }: RolloutSummary & { readonly until?: number },
   { style, nowMs }: Options,
 ): string {
-  const what = stage + 1 < stages ? 'moves on' : 'is over'
+  const what = stage + 1 < stages ? 'next stage' : 'ends'
   switch (state) {
     case 'planned':
-      return 'begins when it is active'
+      return 'starts when the change is active'
     case 'running':
-      if (until === undefined) return `${what} when this stage has been watched`
-      if (until <= nowMs) return `${what} with the next Tick`
+      if (until === undefined) return `${what} after this stage has baked`
+      if (until <= nowMs) return `${what} any moment now`
       return `${what} ${distanceText(until, nowMs)} (${timeText(until)})`
     case 'held':
-      return style.yellow('held back')
+      return style.yellow('on hold')
     case 'paused':
       return style.yellow('paused')
     case 'everywhere':
-      return 'everybody has it'
+      return 'complete'
     case 'ended':
-      return 'it was taken back before it had reached everybody'
+      return 'rolled back before it reached all units'
   }
 }
 
@@ -110,7 +111,7 @@ function pauseText(
   const when = distanceText(at, nowMs)
   return emergency === undefined
     ? `paused ${when} by ${names(by)}`
-    : `paused ${when}: the emergency ${emergency.slice(0, 8)} has written over it`
+    : `paused ${when}: emergency change ${emergency.slice(0, 8)} overwrote it`
 }
 
 function names(people: readonly string[]): string {
@@ -124,79 +125,77 @@ interface Shown {
   readonly isStaged: boolean
 }
 
-/** The way back that people sign together with a change: what it does, who may use it, and until when. */
+/** The rollback that is approved with a change: what it does, who may use it, and until when. */
 export function rollbackLines(
-  way: RollbackView | undefined,
+  rollback: RollbackView | undefined,
   { style, nowMs, isStaged }: Shown,
 ): string[] {
-  if (way === undefined) return []
-  const { state, steps, stays, until, forMs, asked, first, expectedMs } = way
+  if (rollback === undefined) return []
+  const { state, steps, stays, until, forMs, asked, first, expectedMs } = rollback
   if (state === 'none') {
     // A cluster below feature level 5 has nothing to say about it.
-    return way.why === 'level' ? [] : [`${byAnotherChange}${whyNone(way.why)}`]
+    return rollback.why === 'level' ? [] : [`${byAnotherChange}${whyNone(rollback.why)}`]
   }
   const before = firstLines(first)
   if (state === 'closed') {
     // Most changes have none, and nobody asks for it.
     if (forMs === 0) return before
-    return [`${byAnotherChange} (${escapeLine(way.why)})`, ...before]
+    return [`${byAnotherChange} ${escapeLine(plainWords(rollback.why))}`, ...before]
   }
   const length = lengthText(forMs / 1000)
   const head =
     state === 'planned'
       ? isStaged
-        ? `approved with it: until everybody has had it for ${length}`
-        : `approved with it: for ${length} from then on`
+        ? `pre-approved until ${length} after the change reaches all units`
+        : `pre-approved for ${length} after activation`
       : until === undefined
-        ? `open now: until everybody has had it for ${length}`
-        : `open now: ${distanceText(until, nowMs)} it is over (${timeText(until)})`
+        ? `available until ${length} after the change reaches all units`
+        : `available until ${timeText(until)} (${distanceText(until, nowMs)})`
   return [
-    `Rollback, ${head}`,
+    `Rollback: ${head}`,
     ...steps.map(({ path, does }) => `  ${doing[does]} ${escapeLine(path)}`),
-    ...stays.map((path) => `  ${style.yellow('leaves')} ${escapeLine(path)} as it is`),
-    ...whoLines(way),
-    ...(asked.length === 0 ? [] : [`  asked so far: ${names(asked)}`]),
+    ...stays.map((path) => `  ${style.yellow('does not restore')} ${escapeLine(path)}`),
+    ...whoLines(rollback),
+    ...(asked.length === 0 ? [] : [`  requested by ${names(asked)}`]),
     ...(expectedMs === undefined || expectedMs < 1000
       ? []
-      : [`  takes up to ${lengthText(expectedMs / 1000)}, by the past ones`]),
+      : [`  recent rollbacks usually took up to ${lengthText(expectedMs / 1000)}`]),
     ...before,
   ]
 }
 
-/** Whose word it takes. */
+/** Who has to request the rollback. */
 export function whoLines({ by, people }: Pick<RollbackView, 'by' | 'people'>): string[] {
   const rules = by.map(({ policy, rule, lines }) => {
     const each = lines.map(({ count, group }) => `${String(count)} of ${escapeLine(group)}`)
     return `${each.join(' or ')} (${escapeLine(policy)}/${escapeLine(rule)})`
   })
-  const now = people.length === 0 ? 'nobody now' : names(people)
-  return [`  by ${rules.join(', and ')}: ${now}`]
+  const able = people.length === 0 ? 'nobody at the moment' : names(people)
+  return [`  by ${rules.join(', and ')}; can request it: ${able}`]
 }
 
 const byAnotherChange = 'To undo this, a new change has to be approved.'
 
 const doing = {
-  restores: 'restores what stood before at',
-  deletes: 'deletes again',
-  writes: 'writes what the change names at',
+  restores: 'restores',
+  deletes: 'deletes',
+  writes: 'writes the planned value to',
 } as const
 
 const reasons: Readonly<Record<string, string>> = {
-  author: 'its author wants no rollback',
-  delay: 'what it names itself loosens rules, and that has to wait',
-  'one-way': 'nothing that it writes can go back',
+  author: 'The author turned the rollback off.',
+  delay: 'Its rollback plan weakens a rule, and that needs a delay.',
+  'one-way': 'All of its paths are one-way.',
 }
 
 /** Most changes have no rollback, since their rules or their kind give none: that needs no reason here. */
 const usual: ReadonlySet<string> = new Set(['rules', 'bake', 'node'])
 
 function whyNone(why: string): string {
-  return usual.has(why) ? '' : ` (${reasons[why] ?? escapeLine(why)})`
+  return usual.has(why) ? '' : ` ${reasons[why] ?? `(${escapeLine(why)})`}`
 }
 
 function firstLines(first: readonly string[]): string[] {
   if (first.length === 0) return []
-  return [
-    `  builds on it, to be rolled back before: ${first.map((id) => id.slice(0, 8)).join(', ')}`,
-  ]
+  return [`  roll back these later changes first: ${first.map((id) => id.slice(0, 8)).join(', ')}`]
 }

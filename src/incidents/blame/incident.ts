@@ -86,7 +86,7 @@ export interface Onset {
 const usualInterval = 60_000
 
 /**
- * The series that show the symptom: how the alerted service does, or, when nobody measures that, how it fares with
+ * The series that show the symptom: how the alerted service does, or, when nobody measures that, how it does with
  * those that it calls.
  */
 export function symptomSeries(

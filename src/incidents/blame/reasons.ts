@@ -1,16 +1,16 @@
-/** Reasons of votes and vetoes in words: who is called at night reads these and decides. */
+/** Reasons of votes and vetoes in words, for the person on call. */
 import type { Place } from './localise.js'
 
-export const notBegun = 'it had not begun when the alert was raised'
+export const notBegun = 'it went live after the alert'
 
 export const tooLate = (by: number): string =>
   `the symptom began ${duration(by)} before this change`
 
 export const sameWithout = (lacking: number): string =>
-  `units without it show the same (${percent(lacking)} of them)`
+  `units without it have the same symptom (${percent(lacking)} of them)`
 
 export const underWay = (since: number): string =>
-  `its rollout had been under way for ${duration(since)} when the alert was raised`
+  `its rollout started ${duration(since)} before the alert`
 
 export const wentLive = (ago: number): string => `it went live ${duration(ago)} before the alert`
 
@@ -25,8 +25,8 @@ export const beginsIn = (places: readonly Place[], share: number): string =>
   `${percent(share)} of the symptom begins in ${places.map(({ service }) => service).join(' and ')}`
 
 export function sickUnits(having: number, lacking: number, silent: number): string {
-  const unheard = silent === 0 ? '' : `, ${silent} of them not heard of since`
-  return `units that have it are worse off: ${percent(having)} are sick${unheard}; of the others ${percent(lacking)}`
+  const unheard = silent === 0 ? '' : ` (${silent} stopped reporting)`
+  return `${percent(having)} of the units with it are unhealthy${unheard}, and ${percent(lacking)} of the others`
 }
 
 const percent = (share: number): string => `${Math.round(share * 100)} %`

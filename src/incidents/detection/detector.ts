@@ -1,6 +1,6 @@
 /**
- * Notices that a signal is as it never was. It gets one sample at a time and knows nothing but the past; the
- * same samples give the same verdicts on every machine. Why so: docs/decisions/041.
+ * Detects anomalies in a signal. It gets one sample at a time and knows nothing but the past; the
+ * same samples give the same verdicts on every machine. docs/rollback.md has the design notes.
  */
 import type { Direction, Sample } from '../statistics.js'
 import {

@@ -24,30 +24,30 @@ export interface Verdict extends Alarm {
 
 const subjects: Readonly<Record<Aspect, string>> = {
   value: 'the value',
-  level: `the level of ${levelSamples} samples`,
-  'long-level': `the level of ${longLevelSamples} samples`,
-  shift: `the shift of the level within ${levelSamples} samples`,
-  unrest: `the usual step between ${levelSamples} samples`,
+  level: `the mean of ${levelSamples} samples`,
+  'long-level': `the mean of ${longLevelSamples} samples`,
+  shift: `the shift of the mean within ${levelSamples} samples`,
+  unrest: `the jitter of ${levelSamples} samples`,
 }
 
-/** A verdict in words, for people who are woken by it: "the value is 98.2 ms, and the nearest ever seen 61.4 ms: ..." */
+/** A verdict in words, for the person on call: "the value is 98.2 ms, the closest seen before is 61.4 ms ..." */
 export function explain({ why, suspicious }: Verdict, unit = ''): string {
   const shown = (value: number): string =>
     `${String(Number(value.toPrecision(3)))}${unit === '' ? '' : ` ${unit}`}`
-  const lasting = `; ${suspicious === 1 ? '1 of the latest samples is' : `${suspicious} of the latest samples are`} so`
+  const lasting = `; ${suspicious === 1 ? '1 recent sample is' : `${suspicious} recent samples are`} bad`
   switch (why.kind) {
     case 'usual':
       return 'as usual'
     case 'missing':
       return 'there is no sample'
     case 'beyond':
-      return `the value is ${shown(why.seen)}, the threshold ${shown(why.threshold)}${lasting}`
+      return `the value is ${shown(why.seen)}, the threshold is ${shown(why.threshold)}${lasting}`
     case 'unlike': {
       const distance =
         why.deviations === null
-          ? 'the signal never moved before'
-          : `${Number(Math.abs(why.deviations).toPrecision(2))} usual deviations apart, which happens once in ${roughly(why.onceIn)} samples`
-      return `${subjects[why.aspect]} is ${shown(why.seen)}, the nearest ever seen ${shown(why.nearest)}: ${distance}${lasting}`
+          ? 'the signal was constant until now'
+          : `${Number(Math.abs(why.deviations).toPrecision(2))} times the usual noise away, expected once in ${roughly(why.onceIn)} samples`
+      return `${subjects[why.aspect]} is ${shown(why.seen)}, the closest seen before is ${shown(why.nearest)} (${distance})${lasting}`
     }
   }
 }

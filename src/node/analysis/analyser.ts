@@ -1,8 +1,8 @@
 /**
- * Judges proposed changes while this node leads, and puts a signed report of each into the log. It takes no
+ * Analyses proposed changes while this node leads, and puts a signed report of each into the log. It takes no
  * part in what the state machine decides: without it the top tier applies after the timeout.
  *
- * After a change of leader the next one judges what is open with its own key, and may find it riskier.
+ * After a change of leader the next one analyses what is open with its own key, and may find it riskier.
  */
 import { randomBytes } from 'node:crypto'
 import type { Logger } from 'pino'
@@ -43,7 +43,7 @@ interface AnalyserOptions {
 export class Analyser {
   readonly #options: AnalyserOptions
   readonly #service: OwnService
-  /** Changes with a revision that this key has not judged, and since when; in that order. */
+  /** Changes with a revision that this key has not analysed, and since when; in that order. */
   readonly #wanted = new Map<string, number>()
   /** Those of an earlier leader's time that somebody has reported on. */
   #again: ReadonlySet<string> = new Set()
@@ -138,10 +138,10 @@ export class Analyser {
     ) {
       return null
     }
-    const isJudged = change.reports.some(
+    const isAnalysed = change.reports.some(
       ({ revision, envelope }) => revision === change.revision && envelope.keyId === key.keyId,
     )
-    const subject = isJudged ? undefined : machine.reads.subject(changeId)
+    const subject = isAnalysed ? undefined : machine.reads.subject(changeId)
     if (subject === undefined) return null
     try {
       return this.#signed(person, change, await assess(subject))
@@ -179,10 +179,13 @@ export class Analyser {
       const result = await submit(command)
       // Refused, it closed or was revised in the meantime.
       const code = result.kind === 'refused' ? result.refusal.code : undefined
-      log.debug({ changeId, ...(code && { code }) }, 'the analyser has spoken')
+      log.debug({ changeId, ...(code && { code }) }, 'risk report submitted')
       return true
     } catch (thrown) {
-      log.debug({ changeId, code: CountersignError.from(thrown).code }, 'a risk report was lost')
+      log.debug(
+        { changeId, code: CountersignError.from(thrown).code },
+        'could not submit a risk report; will try again',
+      )
       this.#want(changeId)
       return false
     }

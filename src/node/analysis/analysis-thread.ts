@@ -1,6 +1,6 @@
 /**
  * Analyses changes in a thread of its own: that may take longer than a follower waits for its leader, and
- * whoever proposes chooses what is analysed.
+ * the author of a change chooses what is analysed.
  */
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
@@ -61,7 +61,9 @@ export class AnalysisThread {
       return ((await once(thread, 'message', { signal })) as [Answer])[0]
     } catch (cause) {
       await this.#end()
-      throw new CountersignError('INTERNAL', 'The analysis of a change did not end.', { cause })
+      throw new CountersignError('INTERNAL', 'The risk analysis of a change did not finish.', {
+        cause,
+      })
     } finally {
       thread.unref()
     }
@@ -71,7 +73,7 @@ export class AnalysisThread {
   async #open(): Promise<Worker> {
     const url = new URL('./analysis-worker.js', import.meta.url)
     const thread = new Worker(url, { workerData: this.#version })
-    // Whoever waits hears of it, too; without a listener it would end the node.
+    // The waiting caller gets the error too; without a listener it would end the node.
     thread.on('error', () => {
       if (this.#thread === thread) this.#thread = undefined
     })
@@ -93,10 +95,12 @@ const scansOfThreadMax = 1000
 const scanPatienceMs = 5000
 
 /**
- * Looks for secrets of well-known form in the values of a change, with the rules of secretlint
- * (docs/decisions/037-secretlint.md). In a thread of its own, for two reasons: its patterns meet text of
- * strangers and may take long, and the node must not miss a heartbeat for it; and the library keeps 11 kB
- * of measurements a call for ever, so the thread is replaced from time to time.
+ * Looks for secrets of well-known form in the values of a change. The rules are secretlint's, because a list of
+ * token formats goes stale unless somebody maintains it (version 11: later ones need Node 22).
+ *
+ * It runs in its own thread, for two reasons. Its patterns can be slow on hostile text, and the node must not miss
+ * a heartbeat. And the library leaks 11 kB of measurements per call, so the thread is replaced from time to time.
+ * A scan that does not finish is an error, because "no findings" would be untrue.
  */
 export class SecretScanner {
   #thread: Worker | undefined
@@ -143,7 +147,7 @@ export class SecretScanner {
       return ((await answer) as [readonly Hit[]])[0]
     } catch (cause) {
       await this.close()
-      throw new CountersignError('INTERNAL', 'The search for secrets in a change did not end.', {
+      throw new CountersignError('INTERNAL', 'The scan for secrets in a change did not finish.', {
         cause,
       })
     } finally {

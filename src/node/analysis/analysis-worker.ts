@@ -21,5 +21,5 @@ parentPort?.on('message', ({ subject, secrets }: Question) => {
   }
 })
 
-// Ready: whoever waits does not count the time until here.
+// Ready: the caller's timeout starts here.
 parentPort?.postMessage({})

@@ -1,5 +1,5 @@
 /**
- * Which services read what, for the reports on changes. Whoever watches may say his name, and may watch any node; only
+ * Which services read what, for the reports on changes. A watcher may give its name, and may watch any node; only
  * the leader looks at changes. So each node tells the leader from time to time who watches it.
  */
 import type { NodeId } from '../../raft/index.js'
@@ -10,9 +10,9 @@ import type { LeadershipRecord } from '../engine/leadership.js'
 import { covers } from '../engine/watch-hub.js'
 import type { Clock, Consumer, NodePort, Peers } from '../ports/index.js'
 
-const tellEveryMs = 5_000
+const reportEveryMs = 5_000
 /** What was said counts while two further words may get lost. */
-const countsForMs = 3 * tellEveryMs
+const countsForMs = 3 * reportEveryMs
 /** Of one node. A report that names hundreds of services says no more than one that names fifty. */
 export const consumersMax = 500
 
@@ -34,7 +34,7 @@ export class Consumers {
   }
 
   start(): void {
-    this.#cancel = this.#options.clock.after(tellEveryMs, () => {
+    this.#cancel = this.#options.clock.after(reportEveryMs, () => {
       this.#report()
       this.start()
     })

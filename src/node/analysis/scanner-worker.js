@@ -1,5 +1,5 @@
 /**
- * The thread that runs secretlint. Plain JavaScript, because it is loaded as it stands, in tests and when
+ * The thread that runs secretlint. Plain JavaScript, because it is loaded unchanged, in tests and when
  * built. Asked with a text, it answers with places and kinds, never with a secret.
  */
 import { parentPort } from 'node:worker_threads'
@@ -15,5 +15,5 @@ parentPort.on('message', async (content) => {
   parentPort.postMessage(messages.map(({ range, messageId }) => ({ at: range[0], messageId })))
 })
 
-// Ready: whoever waits does not count the time until here.
+// Ready: the caller's timeout starts here.
 parentPort.postMessage([])

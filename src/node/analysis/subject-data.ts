@@ -26,7 +26,7 @@ const weightMax = 2_000_000
 
 export function dataOf({ configuration, ...subject }: Subject): SubjectData {
   let left = weightMax
-  const hasRoom = (weight: number): boolean => {
+  const hasSpace = (weight: number): boolean => {
     if (weight > left) return false
     left -= weight
     return true
@@ -34,12 +34,12 @@ export function dataOf({ configuration, ...subject }: Subject): SubjectData {
   const values = new Map<string, Json>()
   const take = (path: string, value: Json | undefined): void => {
     if (value === undefined || values.has(path)) return
-    if (hasRoom(weightOf(value, left))) values.set(path, value)
+    if (hasSpace(weightOf(value, left))) values.set(path, value)
   }
   const takeUnder = (prefix: string): void => {
     for (const [path, value] of configuration.under(prefix)) take(path, value)
   }
-  const fits = (change: Pick<OpenChange, 'edits'>): boolean => hasRoom(weightOfChange(change))
+  const fits = (change: Pick<OpenChange, 'edits'>): boolean => hasSpace(weightOfChange(change))
   // The newest first.
   const open = subject.open.toReversed().filter(fits).toReversed()
   const history = subject.history.toReversed().filter(fits).toReversed()
@@ -51,7 +51,7 @@ export function dataOf({ configuration, ...subject }: Subject): SubjectData {
   const beside = history.filter(({ edits }) => edits.some(({ path }) => written.has(path)))
   const touched = [subject, ...beside].flatMap(({ edits }) => edits.map(({ path }) => path))
   for (const path of [...named, ...touched]) take(path, configuration.valueAt(path))
-  // What an open change would replace stands there now.
+  // An open change would replace the current value.
   for (const { edits } of open) for (const { path, before } of edits) take(path, before)
   for (const prefix of new Set([...written].flatMap((path) => [topOf(path), parentOf(path)]))) {
     takeUnder(prefix)
@@ -71,7 +71,7 @@ function weightOf(value: Json | undefined, enough: number): number {
   return weight
 }
 
-/** The same changes stand beside each that is judged. */
+/** Every analysis sees the same other changes. */
 const weighed = new WeakMap<readonly Edit[], number>()
 
 function weightOfChange({ edits }: Pick<OpenChange, 'edits'>): number {
@@ -143,7 +143,7 @@ function firstAtOrAfter(paths: readonly string[], prefix: string): number {
   return low
 }
 
-/** A service may give a number by the path where it stands. */
+/** A service may give a number by its path. */
 function pathsIn(value: Json): readonly string[] {
   if (typeof value === 'string') return value.startsWith('/') ? [value] : []
   if (typeof value !== 'object' || value === null) return []
@@ -163,13 +163,13 @@ interface Delta<Thing> {
   readonly numbers: Uint32Array
   /** Those that are new. */
   readonly news: Named<Thing>
-  /** The number of the first of them; zero: forget what was told before. */
+  /** The number of the first of them; zero: forget what was sent before. */
   readonly from: number
 }
 
 /**
- * What two threads both have, so that it is sent once: most of a subject is what it was for the last one. Whoever
- * tells gives each thing a number, and the other one keeps the things by their numbers.
+ * What two threads both have, so that it is sent once: most of a subject is what it was for the last one. The
+ * sender gives each thing a number, and the receiver keeps the things by their numbers.
  */
 export class DeltaSender<Thing> {
   readonly #weigh: (thing: Thing) => number
@@ -178,13 +178,13 @@ export class DeltaSender<Thing> {
   #weight = 0
   #next = 0
 
-  /** Once more than `weightMax` was told, both sides begin anew. */
+  /** Once more than `weightMax` was sent, both sides start again. */
   constructor(weigh: (thing: Thing) => number, weightMax: number) {
     this.#weigh = weigh
     this.#weightMax = weightMax
   }
 
-  /** What is the same object as before was told already: nobody may alter one. */
+  /** What is the same object as before was sent already: nobody may alter one. */
   send(things: Named<Thing>): Delta<Thing> {
     if (this.#weight > this.#weightMax) {
       this.#known.clear()
@@ -209,13 +209,15 @@ export class DeltaSender<Thing> {
 export class DeltaReceiver<Thing> {
   #things: (readonly [name: string, thing: Thing])[] = []
 
-  /** The same things as were told, and the same objects as the last time. */
+  /** The same things as were sent, and the same objects as the last time. */
   hear({ numbers, news, from }: Delta<Thing>): Named<Thing> {
     if (from === 0) this.#things = []
     for (const named of news) this.#things.push(named)
     return Array.from(numbers, (number) => {
       const named = this.#things[number]
-      invariant(named !== undefined, 'a thread was told of what it never heard', { number })
+      invariant(named !== undefined, 'a delta refers only to things that were sent before', {
+        number,
+      })
       return named
     })
   }

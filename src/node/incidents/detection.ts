@@ -55,7 +55,7 @@ export function detectionOf(detection: Detection): {
   }
 }
 
-/** What a detector shows with its word, for people: the numbers, the sentence, the picture, the ranking. */
+/** What a detector attaches to its report, for people: the numbers, the sentence, the picture, the ranking. */
 interface Evidence {
   readonly node: string
   readonly signal: { readonly name: string; readonly unit: string }
@@ -96,7 +96,7 @@ interface Moment {
 }
 
 /**
- * What blame is told beside the alert: who reads what, who calls whom, and how all signals are. One moment, as the
+ * What blame needs apart from the alert: who reads what, who calls whom, and how all signals are. One moment, as the
  * services of the cluster are described then: made once for all signals that are bad.
  */
 export class BlameContexts {
@@ -146,7 +146,10 @@ export class BlameContexts {
     })
     return culprit.changeId !== null || changes.length === this.#changes.length
       ? culprit
-      : { ...culprit, why: `units without the change suffer alike; else ${culprit.why}` }
+      : {
+          ...culprit,
+          why: `units without the staged change are just as unhealthy; apart from that change, ${culprit.why}`,
+        }
   }
 
   #reachedBy(service: string): ReadonlyMap<string, number> {

@@ -132,12 +132,12 @@ export class Healer {
     const topic = topicOf(word)
     // Log time may lag: a word that still counts would be refused.
     this.#keepQuiet(topic, agreementMs + logTimeBehindMaxMs)
-    const told = { about: word.node, action: word.action, why: health.why }
+    const fields = { about: word.node, action: word.action, why: health.why }
     if (mode === 'watch') {
-      log.warn(told, 'a node should be helped; this one is told to sign nothing')
+      log.warn(fields, 'would report on the health of a node, but response.mode is watch')
       return
     }
-    log.warn(told, 'a node should be helped')
+    log.warn(fields, 'reporting on the health of a node')
     const evidence = { format: 1, node: nodeId, health } as unknown as Json
     const part = encodeDetached(evidence, randomBytes(16).toString('hex'))
     const body = {
@@ -157,16 +157,16 @@ export class Healer {
     const topic = this.#unheard.refused(event.messageDigest)
     if (topic === undefined) return
     const { code } = event.refusal
-    this.#options.log.info({ ...topic, code }, 'the word of this detector was refused')
+    this.#options.log.info({ ...topic, code }, 'the report of this detector was refused')
     // Said before a restart, and nearly out of date.
     if (code === 'REPLAYED') this.#keepQuiet(topic, logTimeBehindMaxMs)
   }
 
-  /** What is found from now on is news: whoever was isolated may be released, and isolated again. */
+  /** What is found from now on is news: an isolated node may be released, and isolated again. */
   #acted({ activation }: Extract<MachineEvent, { kind: 'activated' }>): void {
     const { mode, node } = activation
     const { nodeId, log } = this.#options
-    log.warn({ about: node, mode, itself: node === nodeId }, 'detectors agree about a node')
+    log.warn({ about: node, mode, itself: node === nodeId }, 'the autopilot acted on a node')
     for (const topic of this.#quietUntil.keys()) {
       if (topic.startsWith(`${node ?? ''} `)) this.#quietUntil.delete(topic)
     }
@@ -213,7 +213,7 @@ export interface Finding {
 
 /**
  * What the detector of a node has to say about the nodes of the cluster, from what it finds now. It leaves out what
- * would be refused, and what may pass by itself: a restart is no sickness.
+ * would be refused, and what may be temporary: a restart is not a fault.
  */
 export function wordsAboutNodes(view: HealingView, finding: Finding): readonly NodeWord[] {
   const { autopilot, isAutomationOn, isolated, voters } = view
@@ -286,7 +286,7 @@ function release(
   return { node, action: 'release', symptoms: [], away: [], outcome, health }
 }
 
-/** What people did, and what replaced a node, is judged once, when it had time to help. */
+/** What people did, and what replaced a node, is evaluated once, when it had time to help. */
 function reviews(
   { episodes, isolated, logTime }: HealingView,
   { health: all, nowMs }: Finding,

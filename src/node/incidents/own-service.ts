@@ -21,7 +21,7 @@ import { readKey } from '../membership/identity.js'
 import type { Clock, Peers, Statement } from '../ports/index.js'
 import { statementBytesMax, statementsInWindowMax, statementWindowMs } from './limits.js'
 
-/** By then what was not committed is made anew. */
+/** By then what was not committed is signed again. */
 const notAfterMs = 60 * 60 * 1000
 
 interface OwnServiceOptions {
@@ -53,7 +53,10 @@ export class OwnService {
     const document = content?.kind === 'value' ? (content.value as { person?: Json }) : {}
     if (typeof document.person === 'string') return document.person
     if (!this.#hasWarned) {
-      log.warn({ keyId: key.keyId }, 'the cluster does not know this key of a service of the node')
+      log.warn(
+        { keyId: key.keyId },
+        'the analyser or detector key of this node is not registered; add it with `countersign person add`',
+      )
     }
     this.#hasWarned = true
     return null
@@ -175,7 +178,7 @@ export class StatementRelay {
     this.#options = options
   }
 
-  /** It may get lost: whoever has said it looks for it in the state, and repeats it. */
+  /** It may get lost: the sender looks for it in the state, and repeats it. */
   pass(statement: Statement): void {
     const { leads, leader } = this.#options.leadership()
     if (leads) this.#submit(statement)
@@ -187,22 +190,22 @@ export class StatementRelay {
     if (!this.#options.leadership().leads) return
     const why = this.#refuse(from, statement)
     if (why === null) this.#submit(statement)
-    else this.#options.log.debug({ peer: from, why }, 'a statement of a peer was not taken')
+    else this.#options.log.debug({ peer: from, why }, 'ignored a statement from a peer')
   }
 
   #refuse(from: NodeId, { envelope, detached }: Statement): string | null {
     const word = payloadWord(envelope.type)
     // An `ack` makes the key of a new detector count; it says nothing about anybody else.
-    if (word !== 'detect' && word !== 'ack') return 'it is no word of a detector'
+    if (word !== 'detect' && word !== 'ack') return 'it is not a detector report'
     const bytes = detached.reduce((sum, part) => sum + part.length, envelope.body.length)
-    if (bytes > statementBytesMax) return `it has ${bytes} bytes`
+    if (bytes > statementBytesMax) return `it is too large (${bytes} bytes)`
     const nowMs = this.#options.clock.monotonicMs()
     if (nowMs - this.#window.sinceMs >= statementWindowMs) {
       this.#window = { sinceMs: nowMs, taken: new Map() }
     }
     const taken = (this.#window.taken.get(from) ?? 0) + 1
     this.#window.taken.set(from, taken)
-    return taken > statementsInWindowMax ? 'there are too many' : null
+    return taken > statementsInWindowMax ? 'the peer sends too many' : null
   }
 
   #submit({ envelope, detached }: Statement): void {
@@ -210,10 +213,13 @@ export class StatementRelay {
     submit({ kind: 'submit', envelope, detached }).then(
       (result) => {
         const code = result.kind === 'refused' ? result.refusal.code : undefined
-        log.debug({ type: envelope.type, ...(code && { code }) }, 'a detector has spoken')
+        log.debug({ type: envelope.type, ...(code && { code }) }, 'detector report submitted')
       },
       (thrown: unknown) => {
-        log.debug({ code: CountersignError.from(thrown).code }, 'the word of a detector was lost')
+        log.debug(
+          { code: CountersignError.from(thrown).code },
+          'could not submit a detector report',
+        )
       },
     )
   }

@@ -1,7 +1,7 @@
 /**
- * Watches what bakes. This node judges every signal by itself, from samples of its own; when one goes wrong and
+ * Watches the changes that are baking. This node checks every signal on its own samples; when one goes bad and
  * a change is to blame, it signs that. Whether anything follows is for the state machine: it counts how many
- * nodes say so, and uses the way back that people have approved with the change.
+ * nodes say so, and uses the rollback that people have approved with the change.
  */
 import type { Logger } from 'pino'
 import type { LiveChange, Machine, MachineEvent } from '../../state-machine/index.js'
@@ -43,18 +43,18 @@ interface ResponderOptions {
   readonly nodeId: string
   readonly clusterId: string
   readonly key: Signer
-  /** `watch`: it signs nothing, and tells what it would have signed. */
+  /** `watch`: it signs nothing, and logs what it would have signed. */
   readonly mode: 'act' | 'watch'
   readonly machine: Pick<Machine, 'reads' | 'status'>
   readonly node: Pick<NodePort, 'onApplied'> & { pass(statement: Statement): void }
   readonly signals: Pick<SignalsPort, 'list' | 'samplesOf' | 'onSample' | 'roundsOf' | 'readerOf'>
-  /** So long the word of a node counts in this cluster. */
+  /** How long the report of a node counts in this cluster. */
   readonly agreementMs: number
   readonly clock: Clock
   readonly log: Pick<Logger, 'info' | 'warn'>
 }
 
-interface Told {
+interface Situation {
   readonly changes: readonly LiveChange[]
   readonly scene: BlameContexts
 }
@@ -67,15 +67,15 @@ export class Responder implements ResponsePort {
   readonly #canaries: CanaryWatch
   /** When a change took effect here, by the clock that samples are held against. */
   readonly #tookEffect = new Map<string, number>()
-  /** Changes that cannot be taken back any more: somebody has written there since. */
+  /** Changes that cannot be rolled back any more: somebody has written there since. */
   readonly #closed = new Set<string>()
   /** Signals about which there is nothing to be said before that time. */
   readonly #quietUntil = new Map<string, number>()
   /** By signal. */
   readonly #findings = new Map<string, SignalFinding>()
   #signedCount = 0
-  /** When the latest change was taken back. */
-  #wentBackAt = Number.NEGATIVE_INFINITY
+  /** When the latest change was rolled back. */
+  #rolledBackAt = Number.NEGATIVE_INFINITY
   readonly #subscriptions: Subscription[] = []
   #cancel: () => void = () => undefined
 
@@ -133,9 +133,9 @@ export class Responder implements ResponsePort {
     const nowMs = clock.monotonicMs()
     const changes = this.#liveChanges()
     const byUnits = this.#canaries.look(changes, signals.list(), clock.wallMs())
-    const told = new Set(byUnits.map(({ facts }) => facts.name))
+    const compared = new Set(byUnits.map(({ facts }) => facts.name))
     const seen = this.#watches.look(clock.wallMs())
-    const all = [...byUnits, ...seen.bad.filter(({ facts }) => !told.has(facts.name))]
+    const all = [...byUnits, ...seen.bad.filter(({ facts }) => !compared.has(facts.name))]
     for (const signal of this.#findings.keys()) {
       if (!all.some(({ facts }) => facts.name === signal)) this.#findings.delete(signal)
     }
@@ -161,7 +161,7 @@ export class Responder implements ResponsePort {
     return false
   }
 
-  #respond(person: string, bad: BadSignal, { changes, scene }: Told): void {
+  #respond(person: string, bad: BadSignal, { changes, scene }: Situation): void {
     const { machine, signals, mode, log, agreementMs, nodeId: node } = this.#options
     const { facts, alert } = bad
     const { name: signal } = facts
@@ -181,20 +181,24 @@ export class Responder implements ResponsePort {
         isConflict: this.#closed.has(change.changeId),
         mayFreeze: change.mayFreeze,
       })
-    const told = { signal, why: alert.why, changeId: culprit.changeId, blamed: culprit.why }
-    this.#findings.set(signal, { ...told, since: alert.since, action: action ?? null })
+    const finding = { signal, why: alert.why, changeId: culprit.changeId, blamed: culprit.why }
+    this.#findings.set(signal, { ...finding, since: alert.since, action: action ?? null })
     if (change === undefined || action == null) {
       this.#keepQuiet(signal, secondLookMs)
-      if (isNews) log.warn(told, 'a signal that is watched went wrong: people have to look')
+      if (isNews)
+        log.warn(
+          finding,
+          'a watched signal is bad and this node cannot act on it; investigate with `countersign signal show`',
+        )
       return
     }
     // Log time may lag: a word that still counts would be refused.
     this.#keepQuiet(signal, agreementMs + logTimeBehindMaxMs)
     if (mode === 'watch') {
-      log.warn({ ...told, action }, 'a change is blamed; this node is told to sign nothing')
+      log.warn({ ...finding, action }, 'would blame a change, but response.mode is watch')
       return
     }
-    log.warn({ ...told, action }, 'a change is blamed')
+    log.warn({ ...finding, action }, 'a change is blamed')
     this.#signedCount += 1
     const { body, evidence } = detectionOf({
       ...{ node, bad, samples, changes, culprit, change, action },
@@ -227,7 +231,7 @@ export class Responder implements ResponsePort {
     switch (event.kind) {
       case 'activated': {
         const { changeId, mode } = event.activation
-        if (mode === 'rollback') this.#wentBackAt = this.#options.clock.wallMs()
+        if (mode === 'rollback') this.#rolledBackAt = this.#options.clock.wallMs()
         else if (mode !== 'freeze') this.#took(changeId)
         break
       }
@@ -256,11 +260,11 @@ export class Responder implements ResponsePort {
     }
   }
 
-  /** A change went back: what was sick by then, or became so shortly after, has time to recover. */
+  /** After a rollback, a signal that was bad by then, or went bad shortly after, has time to recover. */
   #mayRecover({ since }: SignalAlert): boolean {
     const { clock, agreementMs } = this.#options
-    const isAftermath = since <= this.#wentBackAt + aftermathMs
-    return isAftermath && clock.wallMs() < this.#wentBackAt + agreementMs
+    const isAftermath = since <= this.#rolledBackAt + aftermathMs
+    return isAftermath && clock.wallMs() < this.#rolledBackAt + agreementMs
   }
 
   #refused({ messageDigest, refusal }: Extract<MachineEvent, { kind: 'refused' }>): void {
@@ -268,7 +272,7 @@ export class Responder implements ResponsePort {
     if (topic === undefined) return
     this.#options.log.info(
       { ...topic, code: refusal.code },
-      'the word of this detector was refused',
+      'the report of this detector was refused',
     )
     if (refusal.code === 'ROLLBACK_CONFLICT' && !this.#closed.has(topic.changeId)) {
       this.#closed.add(topic.changeId)

@@ -146,7 +146,7 @@ interface Question {
 
 /**
  * While a change goes out in stages: holds the units that have it against those that have not, by every signal that
- * may take it back and tells its units apart (docs/rollback.md).
+ * may roll it back and tells its units apart (docs/rollback.md).
  */
 export class CanaryWatch {
   readonly #signals: Pick<SignalsPort, 'roundsOf' | 'readerOf'>
@@ -213,7 +213,7 @@ export class CanaryWatch {
     // Silence has no chance that could be named, and 0 is for changes that are only suspected.
     const chance = Math.max(...bad.map(({ found }) => found.p))
     const score = Math.max(1, Math.round(1_000_000 * (1 - chance)))
-    const why = 'units that have it are worse off than those that have not'
+    const why = 'units with the change do worse than units without it'
     const culprit = { changeId, why, suspected: null, ranking: [], score, lead: score }
     return {
       bad: { facts, alert, isRuleOfPeople: true, byUnits: { culprit, compared } },

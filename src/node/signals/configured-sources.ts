@@ -21,12 +21,16 @@ export async function configuredSources({
   const tokens: { readonly source: string; readonly digest: Buffer }[] = []
   const seen = new Set<string>()
   for (const { source, url, user, secretFile } of signals) {
-    if (seen.has(source)) throw invalid(source, 'it is there twice')
+    if (seen.has(source)) throw invalid(source, 'it is listed twice')
     seen.add(source)
     const secret = secretFile === undefined ? null : await readSecret(source, secretFile)
     if (url !== undefined) prometheus.set(source, prometheusAt(url, authorizationOf(user, secret)))
     else if (secret !== null) tokens.push({ source, digest: digestOf(secret) })
-    else throw invalid(source, 'it needs a url, or the secretFile with the token of its exporters')
+    else
+      throw invalid(
+        source,
+        'it needs a url (Prometheus) or a secretFile with a token (OpenTelemetry)',
+      )
   }
   return {
     prometheus,
@@ -55,7 +59,7 @@ async function readSecret(source: string, file: string): Promise<string> {
   const secret = (text.split('\n')[0] ?? '').trim()
   // Printable ASCII: what a header can carry.
   if (/^[\x21-\x7e]{1,1024}$/.test(secret)) return secret
-  throw invalid(source, `${file} does not begin with a line of 1 to 1024 printable characters`)
+  throw invalid(source, `${file} must have 1 to 1024 printable characters on its first line`)
 }
 
 const digestOf = (secret: string): Buffer => createHash('sha256').update(secret).digest()

@@ -1,4 +1,4 @@
-/** One source of one signal as this node has heard it. Whoever brings samples, they are judged here. */
+/** One source of one signal as this node has heard it. Samples of every kind of source are checked here. */
 import {
   durationMs,
   type Reader,
@@ -25,7 +25,7 @@ export class Feed {
   readonly units: UnitRounds | null
   readonly #sinceMs: number
   #series = new Series(samplesKeptMax)
-  /** When the source said last that its latest sample still stands. */
+  /** When the source said last that its latest sample is still current. */
   #confirmedAt = Number.NEGATIVE_INFINITY
   #problem: { readonly why: string; readonly atMs: number } | null = null
 
@@ -191,12 +191,12 @@ interface Kept {
   last: number
 }
 
-/** A unit that is a little late still stands in the round; what it said longer ago is no news. */
+/** A unit that is a little late still counts in the round; what it said longer ago is no news. */
 const intervalsCarried = 2
 
 /**
  * What each unit of one source measured, interval by interval: a round. The value of the signal is the total of a
- * round, so that whoever looks at the signal alone sees what it always saw.
+ * round, so that code that looks at the signal alone sees what it always saw.
  */
 export class UnitRounds {
   readonly #total: SourceUnits['total']

@@ -19,5 +19,5 @@ export const pullUnitsBytesMax = 512 * 1024
 /** That one source tells apart; of all sources together, which then have 20 MB when every ring is full. */
 export const unitsOfSourceMax = 1000
 export const unitsMax = 20_000
-/** Ten minutes at five seconds. What was before a change is kept by whoever compares. */
+/** Ten minutes at five seconds. What was before a change is kept by the comparison. */
 export const roundsKeptMax = 120

@@ -59,7 +59,7 @@ function sampleOf(point: MetricPoint, last: MetricPoint | null): Sample | null {
       return rateOf(atMs, value, isSpan(startMs, atMs) ? startMs : last?.atMs)
     case 'total': {
       if (last === null) return null
-      // Counted anew since a restart: what came before it was never told.
+      // The counter started again at a restart: what came before it was never reported.
       if (startMs > last.atMs && isSpan(startMs, atMs)) return rateOf(atMs, value, startMs)
       const isReset = value < last.value
       return rateOf(atMs, isReset ? value : value - last.value, last.atMs)
@@ -83,7 +83,7 @@ export class UnitReaders {
   readonly #query: string
   readonly #by: string
   readonly #patienceMs: number
-  /** The one that spoke last stands last. */
+  /** Ordered by their latest report. */
   readonly #readers = new Map<string, { readonly reader: MetricReader; readonly atMs: number }>()
 
   constructor(query: string, by: string, patienceMs: number) {
@@ -101,7 +101,7 @@ export class UnitReaders {
     const unit = point.attributes.get(this.#by) ?? ''
     const reader =
       this.#readers.get(unit)?.reader ?? new MetricReader(this.#query, this.#patienceMs)
-    if (unit === '' || !reader.means(point) || !this.#hasRoom(unit, point)) return null
+    if (unit === '' || !reader.means(point) || !this.#hasSpace(unit, point)) return null
     this.#readers.delete(unit)
     this.#readers.set(unit, { reader, atMs: point.atMs })
     const read = reader.read(point)
@@ -111,7 +111,7 @@ export class UnitReaders {
   }
 
   /** A new one takes the place of one that is silent, never of one that speaks. */
-  #hasRoom(unit: string, { atMs }: MetricPoint): boolean {
+  #hasSpace(unit: string, { atMs }: MetricPoint): boolean {
     const [oldest] = this.#readers
     if (this.#readers.has(unit) || this.#readers.size < unitsOfSourceMax) return true
     if (oldest === undefined || atMs - oldest[1].atMs <= this.#patienceMs) return false

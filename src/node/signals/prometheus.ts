@@ -15,14 +15,14 @@ export type PulledValue =
   | { readonly kind: 'sample'; readonly sample: Sample }
   /** Of a query that gives a value for each unit. */
   | { readonly kind: 'round'; readonly round: HeardRound }
-  /** It still stands on a scrape that was a sample before. */
+  /** It is still based on a scrape that was a sample before. */
   | { readonly kind: 'same' }
   | { readonly kind: 'problem'; readonly why: string }
 
 interface Asked {
   /** The label of units; undefined: the query gives one value. */
   readonly by?: string | undefined
-  /** What was scraped for this query so far. Whoever asks tells it which values became samples. */
+  /** What was scraped for this query so far. The caller tells it which values became samples. */
   readonly scrapes: ScrapeWatch
 }
 
@@ -112,26 +112,28 @@ function measured(value: PulledValue, { times }: Scraped, scrapes: ScrapeWatch):
 export function readAnswer(status: number, text: string, by?: string): PulledValue {
   const answer = parsed(text)
   if (answer === undefined) {
-    return problem(`it answers HTTP ${String(status)} and no JSON: is this a Prometheus?`)
+    return problem(`the answer (HTTP ${String(status)}) is not JSON: is this a Prometheus server?`)
   }
   if (answer?.status !== 'success') {
     const error = answer?.error
-    return problem(typeof error === 'string' ? error.slice(0, 200) : `it answers HTTP ${status}`)
+    return problem(
+      typeof error === 'string' ? error.slice(0, 200) : `Prometheus answers HTTP ${status}`,
+    )
   }
   // Not so `infos`: they doubt the query, often wrongly, and all data is there.
   const [warning] = Array.isArray(answer.warnings) ? (answer.warnings as readonly unknown[]) : []
   if (typeof warning === 'string') {
-    return problem(`it has only a part of the data: ${warning.slice(0, 200)}`)
+    return problem(`Prometheus has only partial data: ${warning.slice(0, 200)}`)
   }
   const { resultType, result } = answer.data ?? {}
   if (resultType === 'scalar') return sampleIn(result)
   if (resultType !== 'vector' || !Array.isArray(result)) {
-    return problem('the query gives no single value: aggregate it')
+    return problem('the query does not return a single value: aggregate it')
   }
-  if (result.length === 0) return problem('the query finds nothing')
+  if (result.length === 0) return problem('the query returns no data')
   if (by !== undefined) return roundIn(result as readonly Series[], by)
   if (result.length > 1) {
-    return problem(`the query finds ${String(result.length)} series, not one: aggregate them`)
+    return problem(`the query returns ${String(result.length)} series, not one: aggregate them`)
   }
   return sampleIn((result[0] as Series)?.value)
 }
@@ -162,7 +164,7 @@ type Series = {
 function roundIn(result: readonly Series[], by: string): PulledValue {
   const units = new Map<string, UnitValue>()
   let at = 0
-  let fault: PulledValue = problem('its answer holds no value')
+  let fault: PulledValue = problem('the answer contains no value')
   for (const series of result) {
     const labels = Object.entries(series?.metric ?? {}).flatMap(([name, value]) =>
       typeof value === 'string' ? [{ name, value }] : [],
@@ -170,7 +172,7 @@ function roundIn(result: readonly Series[], by: string): PulledValue {
     const unit = labels.find(({ name }) => name === by)?.value ?? ''
     if (unit === '') return problem(`a series has no label ${by}: write "by (${by})"`)
     if (units.has(unit))
-      return problem(`several series are of ${unit.slice(0, 100)}: aggregate them`)
+      return problem(`several series belong to the unit ${unit.slice(0, 100)}: aggregate them`)
     const read = sampleIn(series?.value)
     if (read.kind !== 'sample') {
       fault = read
@@ -186,7 +188,7 @@ function roundIn(result: readonly Series[], by: string): PulledValue {
 function sampleIn(pair: unknown): Exclude<PulledValue, { readonly kind: 'round' }> {
   const [seconds, text] = Array.isArray(pair) ? (pair as readonly unknown[]) : []
   if (typeof seconds !== 'number' || typeof text !== 'string') {
-    return problem('its answer holds no value')
+    return problem('the answer contains no value')
   }
   const value = Number(text)
   if (text === '' || !Number.isFinite(value)) return problem(`the value is ${text.slice(0, 20)}`)
@@ -257,13 +259,13 @@ export class Pull {
     const question = new AbortController()
     this.#question = question
     const cancel = clock.after(timeoutMs, () => {
-      question.abort(new Error(`${String(timeoutMs / 1000)} s are over`))
+      question.abort(new Error(`timeout after ${String(timeoutMs / 1000)} s`))
     })
     let value: PulledValue
     try {
       value = await link.ask(query, question.signal, { by, scrapes: this.#scrapes })
     } catch (thrown) {
-      value = { kind: 'problem', why: `it does not answer: ${reasonOf(thrown)}` }
+      value = { kind: 'problem', why: `Prometheus does not answer: ${reasonOf(thrown)}` }
     } finally {
       cancel()
     }
@@ -283,7 +285,7 @@ interface Target {
 }
 
 /**
- * Tells whether a value of Prometheus is a new sample. One scrape stands behind many answers, and counts once: a
+ * Tells whether a value of Prometheus is a new sample. One scrape is behind many answers, and counts once: a
  * value is new when every target behind it was scraped again since the last sample.
  */
 export class ScrapeWatch {

@@ -142,7 +142,10 @@ export class Signals implements SignalsPort {
       reads.list(prefix, { limit: signalsMax + 1 }),
     )
     if (entries.length > signalsMax) {
-      log.warn({ collected: signalsMax }, 'there are more signals than a node collects')
+      log.warn(
+        { collected: signalsMax },
+        'too many signals are defined; only the first ones are collected',
+      )
     }
     const nowMs = this.#nowMs()
     const watched = entries.slice(0, signalsMax).flatMap(({ content }) => {
@@ -261,8 +264,8 @@ export class Signals implements SignalsPort {
   #heard(signal: Signal, feed: Feed, why: string | null): void {
     if (!feed.heard(why, this.#nowMs())) return
     const facts = { signal: signal.name, source: feed.source.id }
-    if (why === null) this.#options.log.info(facts, 'the source of a signal works again')
-    else this.#options.log.warn({ ...facts, why }, 'the source of a signal gives no value')
+    if (why === null) this.#options.log.info(facts, 'a signal source works again')
+    else this.#options.log.warn({ ...facts, why }, 'a signal source returns no value')
   }
 
   #postedTo(
@@ -276,14 +279,14 @@ export class Signals implements SignalsPort {
       throw new CountersignError('UNKNOWN_SIGNAL', `There is ${what}.`)
     }
     if (feed.source.posters?.includes(person) !== true) {
-      const message = `${person} is not named in \`posters\` of source ${id} of ${name}.`
+      const message = `${person} is not listed in \`posters\` of source ${id} of ${name}.`
       throw new CountersignError('NOT_A_POSTER', message)
     }
     if ((unit === undefined) === (feed.units === null)) return { signal: watched.signal, feed }
     const message =
       unit === undefined
-        ? `Source ${id} of ${name} tells units apart: say which one measured this.`
-        : `Source ${id} of ${name} has no \`units\`: say the value of all together.`
+        ? `Source ${id} of ${name} has \`units\`. Name the unit of the sample (--unit).`
+        : `Source ${id} of ${name} has no \`units\`. Post one total value, without a unit.`
     throw new CountersignError('BODY_INVALID', message, { details: { field: 'unit' } })
   }
 
@@ -292,16 +295,16 @@ export class Signals implements SignalsPort {
   }
 }
 
-const severalSeries = 'several series fit the query: name more attributes'
-const tooMany = 'it has more units than a node keeps: those that came last are left out'
-const otherClock = 'its clock and that of this node differ too much'
+const severalSeries = 'several series match the query: add more attributes'
+const tooMany = 'the source has too many units: the newest ones are ignored'
+const otherClock = 'the clocks of the source and this node differ too much'
 const notConfigured = (id: string): string =>
   `\`signals\` in the configuration of this node has no url for the source ${id}`
 
 /**
- * Who posted these samples? A service whose key the cluster knows, judged by the state that this node has applied:
+ * Who posted these samples? A service whose key the cluster knows, checked against the state that this node has applied:
  * the leader is not asked, because watching must go on without one. Throws what the message or its signer is
- * refused for. That the service may post is judged by signal.
+ * refused for. That the service may post is checked for each signal.
  */
 function checkPost(
   envelope: Envelope,
@@ -317,19 +320,22 @@ function checkPost(
   const entry = reads.get(`/sys/keys/${body.keyId}`)
   const key = valueOf(entry) as PersonKey | undefined
   if (key?.person !== body.person) {
-    throw refused('UNKNOWN_KEY', `${body.person} has no key ${body.keyId}.`)
+    throw refused('UNKNOWN_KEY', `${body.person} has no key ${body.keyId.slice(0, 8)}.`)
   }
   const publicKey = rawPublicKey(fromBase64(key.publicKey) ?? new Uint8Array(0))
   if (publicKey === null || !verifyEnvelope(envelope, publicKey)) {
-    throw refused('BAD_SIGNATURE', 'The samples do not have the signature of this key.')
+    throw refused('BAD_SIGNATURE', 'The signature of the samples does not match this key.')
   }
   if (key.status === 'revoked')
     throw refused('KEY_REVOKED', `The key of ${body.person} is revoked.`)
   if (entry?.key?.state === 'pending') {
-    throw refused('KEY_PENDING', `The key of ${body.person} has not acknowledged the log yet.`)
+    throw refused(
+      'KEY_PENDING',
+      `The key of ${body.person} is not acknowledged yet. Run \`countersign key ack --as ${body.person}\`.`,
+    )
   }
   if (!key.uses.includes('detect')) {
-    throw refused('KEY_USE', 'Samples are signed by a key of use `detect`.')
+    throw refused('KEY_USE', 'Samples must be signed with a key that has the use `detect`.')
   }
   const person = valueOf(reads.get(`/sys/people/${body.person}`)) as Person | undefined
   if (person?.status !== 'active') {

@@ -44,13 +44,14 @@ const namedMax = 5
 
 function blastRadiusFindings({ readers, dependants }: BlastRadius): readonly Finding[] {
   if (readers.length === 0) return []
-  const reach = dependants.length === 0 ? '' : `; ${named(dependants)} depend on them`
+  const reach = dependants.length === 0 ? '' : `; also affects their callers: ${named(dependants)}`
   return [
     {
       ruleId: 'impact.blast-radius',
       severity: readers.length + dependants.length >= manyServices ? 'medium' : 'low',
       message: `read by ${named(readers)}${reach}`,
-      advice: 'Have somebody look who knows these services, and watch them after the activation.',
+      advice:
+        'Ask somebody who knows these services for a review. Watch them once the change is active.',
     },
   ]
 }
@@ -79,7 +80,7 @@ function bottlenecks(
   return findings.map((finding) => (path === undefined ? finding : { ...finding, path }))
 }
 
-/** Whether the load depends on what stands there. */
+/** Whether the load depends on this value. */
 function isAmountOf({ byName }: Services): (edit: Edit) => boolean {
   const paths = new Set<string>()
   for (const service of byName.values()) for (const path of amountPaths(service)) paths.add(path)
@@ -133,14 +134,14 @@ function flagsOf(loads: Loads): ReadonlyMap<string, Flag> {
 
 function* ofService(name: string, load: ServiceLoad): Iterable<Flag> {
   const { utilisation = 0, amplification, arrivalsPerSecond, recovers } = load
-  const arrivals = `${arrivalsPerSecond.toFixed(0)} requests a second`
+  const arrivals = `${arrivalsPerSecond.toFixed(0)} requests per second`
   if (utilisation >= 1) {
     yield {
       ruleId: 'load.overloaded',
       severity: 'high',
       measure: utilisation,
-      message: `${name} cannot do ${arrivals}: its queue grows without end`,
-      advice: 'Give it more servers or less work before this change.',
+      message: `${name} cannot handle ${arrivals}: its queue keeps growing`,
+      advice: 'Add servers or reduce its load first.',
     }
     return
   }
@@ -149,8 +150,8 @@ function* ofService(name: string, load: ServiceLoad): Iterable<Flag> {
       ruleId: 'load.busy',
       severity: 'medium',
       measure: utilisation,
-      message: `${name} is busy for ${(100 * utilisation).toFixed(0)} % of its time with ${arrivals}`,
-      advice: 'Leave it some room: a fifth more load can double the waiting.',
+      message: `${name} is ${(100 * utilisation).toFixed(0)} % busy at ${arrivals}`,
+      advice: 'Add capacity. 20 % more load can double the waiting time.',
     }
   }
   if (!recovers) {
@@ -158,8 +159,8 @@ function* ofService(name: string, load: ServiceLoad): Iterable<Flag> {
       ruleId: 'load.no-recovery',
       severity: 'high',
       measure: 1,
-      message: `${name} does not come back by itself after an outage: retries alone keep it overloaded`,
-      advice: 'Retry less, or give up retries while most calls fail.',
+      message: `${name} would not recover from an outage: retries alone keep it overloaded`,
+      advice: 'Retry less often, or stop retrying while most calls fail.',
     }
   }
   if (amplification > amplificationMax) {
@@ -167,8 +168,8 @@ function* ofService(name: string, load: ServiceLoad): Iterable<Flag> {
       ruleId: 'load.retries',
       severity: 'medium',
       measure: amplification,
-      message: `retries make ${amplification.toFixed(1)} times the requests that ${name} would have`,
-      advice: 'Retry in one layer only, and wait longer before the first time.',
+      message: `retries multiply the requests to ${name} by ${amplification.toFixed(1)}`,
+      advice: 'Retry in one layer only, and wait longer before the first retry.',
     }
   }
 }
@@ -178,8 +179,8 @@ function smallPool(name: string, callee: string, underWay: number, pool: number)
     ruleId: 'load.small-pool',
     severity: 'medium',
     measure: underWay / pool,
-    message: `${name} has ${underWay.toFixed(1)} calls to ${callee} under way on average, and a pool of ${pool}`,
-    advice: 'Make the pool larger than that, with room for bursts.',
+    message: `${name} has ${underWay.toFixed(1)} concurrent calls to ${callee} on average, but a pool of ${pool}`,
+    advice: 'Make the pool larger, with a margin for bursts.',
   }
 }
 
@@ -193,7 +194,6 @@ function lateTimeout(
     severity: 'medium',
     measure: innerMs / outerMs,
     message: `${callee} waits ${innerMs} ms for ${last}, but ${caller} gives up on ${callee} after ${outerMs} ms`,
-    advice:
-      'Let each timeout be shorter than that of the caller: what comes later is work for nobody.',
+    advice: 'Make the inner timeout shorter than the outer one. A later answer is wasted work.',
   }
 }

@@ -22,7 +22,7 @@ export interface ServiceLoad {
   readonly responseMs: number | null
   /** Arrivals, with those that retries add, to arrivals without them. */
   readonly amplification: number
-  /** Whether it comes back by itself after everything was too late for a while. */
+  /** Whether it recovers after everything was too late for a while. */
   readonly recovers: boolean
   readonly calls: readonly CallLoad[]
 }

@@ -21,7 +21,7 @@ export function responseOf({ arrivals, servers, workMs }: Queue): Delay | null {
   const offered = arrivals * workMs
   if (offered >= servers) return null
   const waits = erlangC(servers, offered)
-  // Whoever waits, waits for an exponential time.
+  // The waiting time of a queued request is exponential.
   const waitMs = workMs / (servers - offered)
   return {
     mean: workMs + waits * waitMs,

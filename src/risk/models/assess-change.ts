@@ -1,6 +1,6 @@
 /**
  * The learned risk of a change: what the changes before it, and how they ended, say about this one. A pure
- * function of the subject, so that whoever has the log can compute it again.
+ * function of the subject, so that anybody with the log can compute it again.
  */
 import { invariant } from '../../base/invariant.js'
 import { encodeCanonical, sha256Hex, type Json } from '../../signing/index.js'
@@ -35,7 +35,7 @@ interface ChangeAssessment {
 
 const featureOrder: readonly FeatureName[] = [...changeFeatures, ...configurationFeatures]
 
-/** Older ones say little of today, and every assessment learns anew from all of them. */
+/** Older ones say little of today, and every assessment learns from all of them again. */
 const historyMax = 1000
 /** A change that was active for so long without an incident is taken as good. */
 const quietMs = 7 * 24 * 60 * 60 * 1000
@@ -108,7 +108,7 @@ function modelJson(part: unknown): Json {
   return Object.fromEntries(Object.entries(part).map(([name, inner]) => [name, modelJson(inner)]))
 }
 
-/** What stands for a model in a report: the same examples give the same one. */
+/** Identifies a model in a report: the same examples give the same one. */
 export function modelDigest(model: object): string {
   return sha256Hex(encodeCanonical(modelJson(model)))
 }

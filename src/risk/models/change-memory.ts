@@ -124,7 +124,7 @@ interface Shape {
   readonly size: number
 }
 
-/** Whoever learns from the same past again hands in the same files. */
+/** Learning from the same past again passes in the same files. */
 const shapes = new WeakMap<readonly TouchedFile[], Shape>()
 
 function shapeOf(files: readonly TouchedFile[]): Shape {

@@ -72,7 +72,7 @@ export class ConfigurationMemory {
   }
 }
 
-/** What a change is by itself, whatever was before it. */
+/** The features of a change that do not depend on its past. */
 interface Diff {
   readonly files: readonly TouchedFile[]
   readonly services: readonly string[]
@@ -80,7 +80,7 @@ interface Diff {
   readonly jump: number
 }
 
-/** The same past stands beside each change that is analysed. */
+/** A cache: every analysis sees the same past. */
 const diffs = new WeakMap<readonly Edit[], Diff>()
 
 function diffOf({ edits }: ConfigurationChange): Diff {
@@ -125,7 +125,7 @@ function badShare(ends: { readonly count: number; readonly bad: number } | undef
 
 /**
  * What lines are to a file, leaves are to a value: the parts that change one by one. Every scalar with the names
- * above it; of a text, every line. How often each stands there, without the place in a list, so that one
+ * above it; of a text, every line. How often each occurs, without the place in a list, so that one
  * inserted item is one difference.
  */
 function leavesOf(value: Json | undefined): ReadonlyMap<string, number> {
@@ -154,7 +154,7 @@ function leavesBeyond(
   return beyond
 }
 
-/** The largest step of a number that stands in both, in orders of magnitude (base e). */
+/** The largest step of a number that occurs in both, in orders of magnitude (base e). */
 function largestJump(before: Json | undefined, after: Json | undefined): number {
   if (typeof before === 'number' && typeof after === 'number') {
     return Math.abs(magnitude(after) - magnitude(before))

@@ -2,5 +2,5 @@
 export { assessChange, assessDeployment, type DeploymentAssessment } from './assess-change.js'
 export type { ChangeFeature, Features, Reason } from './features.js'
 
-// For whoever reads changes from elsewhere, such as a clone.
+// For code that reads changes from elsewhere, such as a clone.
 export { ChangeMemory, type PastTouch, type TouchedFile } from './change-memory.js'

@@ -1,6 +1,6 @@
 /**
  * Learns from changes as they happen. Each is estimated first and learned from later, when its label is ripe:
- * whoever learns from labels that nobody had yet looks better than he is (Cabral 2019). The estimates from before
+ * a model that learns from labels that nobody had yet looks better than it is (Cabral 2019). The estimates from before
  * the labels were known also say how to calibrate the model.
  */
 import { sigmoid } from './portable-math.js'

@@ -1,6 +1,6 @@
 /**
  * Exponential and logarithm out of the four basic operations. IEEE 754 fixes these to the last bit, while
- * `Math.exp` and `Math.log` differ between builds of V8. So whoever fits a model again on the same
+ * `Math.exp` and `Math.log` differ between builds of V8. So anybody who fits a model again on the same
  * examples gets the same bytes on any machine, and can compare the digest.
  */
 

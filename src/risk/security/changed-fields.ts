@@ -110,7 +110,7 @@ function wordsOf(name: string): readonly string[] {
 interface FindingWords {
   readonly rule: string
   readonly severity: Severity
-  /** What the new value does: `takes in every address`. */
+  /** What the new value does: `allows every address`. */
   readonly what: string
   readonly advice: string
 }
@@ -129,7 +129,7 @@ const shownMax = 4
 const charactersMax = 60
 
 function shown(values: readonly Scalar[] | undefined): string {
-  if (values === undefined) return '(nothing)'
+  if (values === undefined) return '(not set)'
   const said = values.slice(0, shownMax).map(saidOf).join(', ')
   const more = values.length - shownMax
   return more > 0 ? `${said} and ${more} more` : said === '' ? '(empty)' : said
@@ -138,7 +138,7 @@ function shown(values: readonly Scalar[] | undefined): string {
 /** Reports are read by more people than the value: a secret in a list of names stays there. */
 function saidOf(value: Scalar): string {
   const text = String(value)
-  if (looksRandom(text)) return '(a random text)'
+  if (looksRandom(text)) return '(a random string)'
   return text.length > charactersMax ? `${text.slice(0, charactersMax)}...` : text
 }
 

@@ -9,7 +9,7 @@ import {
 import { findSwitchedOff } from './switched-off.js'
 import { findWidening } from './widening.js'
 
-/** A token of a well-known form that stands in a new value: `node/` looks for them with secretlint. */
+/** A token of a well-known form in a new value: `node/` looks for them with secretlint. */
 export interface KnownSecret {
   readonly path: string
   /** What it is: `GitHub token`. Never the token itself. */
@@ -35,10 +35,10 @@ export function findSecurityFaults(
 }
 
 const advice =
-  'Seal it for the services that need it (`propose --seal`), or write here where it is kept. Count this one as known: replace it.'
+  'Treat this secret as leaked and replace it. Seal the new one (`propose --seal`), or store only a reference to it.'
 
 function knownSecret({ path, what }: KnownSecret): Finding {
-  const message = `the new value holds a secret in plain text: ${what}`
+  const message = `the new value contains a secret in plain text: ${what}`
   return { ruleId: 'security.secret', severity: 'high', path, message, advice }
 }
 
@@ -51,7 +51,7 @@ function findSecret(field: ChangedField): Finding | null {
   const place = inside === '' ? 'the new value' : inside
   const texts = after.filter(isSpelledOut)
   if (isNamedSecret(field) && texts.some((text) => text.length >= secretLengthMin)) {
-    const message = `${place} is named like a secret and stands in plain text`
+    const message = `${place} is named like a secret and is in plain text`
     return { ruleId: 'security.secret', severity: 'high', path, message, advice }
   }
   // Public keys, and signatures by those who hold them.
@@ -60,7 +60,7 @@ function findSecret(field: ChangedField): Finding | null {
     const run = randomRun(text)
     if (run === undefined) continue
     const measure = `${run.length} characters, ${run.bits.toFixed(1)} bits each`
-    const message = `${place} holds a text as random as a key (${measure})`
+    const message = `${place} contains a random string that looks like a key (${measure})`
     return { ruleId: 'security.random-text', severity: 'medium', path, message, advice }
   }
   return null

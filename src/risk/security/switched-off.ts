@@ -26,9 +26,16 @@ const protecting: readonly (readonly [subject: Subject, words: readonly string[]
 
 const names: Readonly<Record<Subject, string>> = {
   tls: 'turns encryption off',
-  certificate: 'turns the check of the other side off',
-  authentication: 'lets in who has not shown who he is',
+  certificate: 'turns certificate verification off',
+  authentication: 'turns authentication off',
   protection: 'turns a protection off',
+}
+
+const weakened: Readonly<Record<Subject, string>> = {
+  tls: 'encryption',
+  certificate: 'certificate verification',
+  authentication: 'authentication',
+  protection: 'a protection',
 }
 
 /** Nouns of the unprotected state: `insecure: true`. */
@@ -70,8 +77,8 @@ function weakerProtection(field: ChangedField): Finding | null {
   return finding(field, {
     rule: `security.${subject}-off`,
     severity: off ? 'high' : 'medium',
-    what: off ? names[subject] : `asks for less than before (${subject})`,
-    advice: 'Leave it on, and mend what it complains about.',
+    what: off ? names[subject] : `weakens ${weakened[subject]}`,
+    advice: 'Keep it on. If it causes errors, fix their cause.',
   })
 }
 
@@ -107,8 +114,8 @@ function olderProtocol(field: ChangedField): Finding | null {
   return finding(field, {
     rule: 'security.old-protocol',
     severity: 'high',
-    what: 'takes a protocol that is broken (RFC 8996)',
-    advice: 'Ask for TLS 1.2 at least.',
+    what: 'allows an insecure protocol version (RFC 8996)',
+    advice: 'Require TLS 1.2 or newer.',
   })
 }
 
@@ -132,7 +139,7 @@ function plainScheme(field: ChangedField): Finding | null {
     rule: 'security.tls-off',
     severity: 'high',
     what: names.tls,
-    advice: `Stay with ${before}://.`,
+    advice: `Keep ${before}://.`,
   })
 }
 

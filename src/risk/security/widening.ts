@@ -1,5 +1,5 @@
 /**
- * Who and what is let in, as a lattice: a list of networks, names or rights stands above another when it
+ * Who and what is let in, as a lattice: a list of networks, names or rights is above another when it
  * takes in everything that the other does. A change that moves up is a widening; one that moves aside
  * (another network in the place of the old one) is no finding here.
  */
@@ -29,8 +29,8 @@ function widerMode(field: ChangedField): Finding | null {
   return finding(field, {
     rule: 'security.wider-mode',
     severity: everyone || gained > 0o777 ? 'high' : 'medium',
-    what: everyone ? 'lets every user of the machine write' : 'gives rights to more users',
-    advice: 'Give the rights to the one user or group that needs them.',
+    what: everyone ? 'lets every user of the machine write' : 'gives permissions to more users',
+    advice: 'Give the permissions only to the user or group that needs them.',
   })
 }
 
@@ -80,8 +80,8 @@ function widerNetwork(field: ChangedField): Finding | null {
   return finding(field, {
     rule: 'security.wider-network',
     severity: severityOfNetworks(after, all),
-    what: all ? 'takes in every address' : 'takes in more addresses than before',
-    advice: 'Name the networks that need it.',
+    what: all ? 'allows every address' : 'allows more addresses than before',
+    advice: 'Allow only the networks that need access.',
   })
 }
 
@@ -102,8 +102,8 @@ function widerNames(field: ChangedField): Finding | null {
   return finding(field, {
     rule: 'security.wider-access',
     severity: all ? 'high' : 'medium',
-    what: all ? 'takes in everybody, or every right' : 'takes in more than before',
-    advice: 'Name those who need it, and the least right that does.',
+    what: all ? 'allows everybody or everything' : 'allows more than before',
+    advice: 'List only those who need access, with the fewest permissions that work.',
   })
 }
 

@@ -43,7 +43,7 @@ function atPath(finding: Finding, edits: readonly Edit[]): Finding {
 const failed = (past: PastChange): boolean =>
   past.outcome === 'rolled-back' || past.outcome === 'blamed'
 
-/** What stands now, and what stood before and did no harm. Each value that was set counts once. */
+/** The current values, and past ones that did no harm. Each value that was set counts once. */
 function acceptedValues({ edits, configuration, history }: Subject): readonly Setting[] {
   const accepted: Setting[] = []
   const take = (settings: readonly Setting[]): void => {
@@ -71,7 +71,7 @@ function acceptedValues({ edits, configuration, history }: Subject): readonly Se
   return accepted
 }
 
-/** The same past stands beside each change that is analysed. */
+/** A cache: every analysis sees the same past. */
 const writtenBefore = new WeakMap<readonly Edit[], readonly Setting[]>()
 
 function writtenBy({ edits }: PastChange): readonly Setting[] {
@@ -91,8 +91,8 @@ function checkKind({ path, before, after }: Edit): readonly Finding[] {
       ruleId: 'values.kind',
       severity: 'medium',
       path,
-      message: `becomes a ${typeof after}, and was a ${typeof before}`,
-      advice: 'Write it in the form that it had, unless its readers changed.',
+      message: `changes type from ${typeof before} to ${typeof after}`,
+      advice: 'Keep the old type, unless the services that read it expect the new one.',
     },
   ]
 }
@@ -113,8 +113,8 @@ function checkFailedBefore(
     ruleId: 'values.failed-before',
     severity: 'high',
     path,
-    message: `${shownValue({ name: path, text: after.get(path) ?? '' })} was set by ${changeId}, which ${outcome === 'blamed' ? 'was blamed for an incident' : 'was rolled back'}`,
-    advice: 'Read what happened then; say in the description what is different now.',
+    message: `${shownValue({ name: path, text: after.get(path) ?? '' })} was already set by change ${changeId.slice(0, 8)}, which ${outcome === 'blamed' ? 'was blamed for an incident' : 'was rolled back'}`,
+    advice: `Check what went wrong then: \`countersign incident show ${changeId.slice(0, 8)}\`. Say in your reason what is different now.`,
   }))
 }
 
@@ -143,8 +143,8 @@ function checkCoChanges({ edits: now, history, configuration }: Subject): readon
       ruleId: 'values.missing-change',
       severity: 'low',
       path,
-      message: `changed together with ${names.join(', ')} in ${String(first[1])} of ${String(withIt.length)} changes, and does not now`,
-      advice: 'Look whether those have to follow.',
+      message: `changed together with ${names.join(', ')} in ${String(first[1])} of ${String(withIt.length)} changes, but not in this one`,
+      advice: 'Check whether those paths must change too.',
     }
   })
 }
@@ -221,8 +221,8 @@ export function findDeprecatedNames({
           message: `${place === '' ? 'this key' : place} is deprecated (schema ${name})`,
           advice:
             replacedBy === undefined
-              ? 'Ask those who keep the schema what to write instead.'
-              : `Write ${replacedBy} instead.`,
+              ? 'Ask the owners of the schema what to use instead.'
+              : `Use ${replacedBy} instead.`,
         }))
     }),
   )

@@ -18,7 +18,7 @@ export function checkNeighbours(subject: Subject): readonly Finding[] {
   return [...past].flatMap(([parent, changes]) => checkBelow(subject, parent, changes))
 }
 
-/** The same past stands beside each change that is analysed. */
+/** A cache: every analysis sees the same past. */
 const parents = new WeakMap<readonly Edit[], ReadonlyMap<string, readonly Edit[]>>()
 
 function byParent(edits: readonly Edit[]): ReadonlyMap<string, readonly Edit[]> {
@@ -116,7 +116,7 @@ const isOff = ({ text, note = '' }: Setting): boolean =>
 const isBelow = (name: string, stem: string): boolean =>
   name.startsWith(stem) && /^[._-]/.test(name.slice(stem.length))
 
-/** Whoever sets a key expects something of it. `usual`: switches that are off beside such keys elsewhere. */
+/** A key that is set should have an effect. `usual`: switches that are off beside such keys elsewhere. */
 export function checkIdle(
   settings: readonly Setting[],
   usual: ReadonlySet<string>,
@@ -128,7 +128,7 @@ export function checkIdle(
       // Files that list every key with its default are full of what only looks alike.
       severity: isDescribed ? 'medium' : 'low',
       path: by.name,
-      message: `is ${by.text}, so nothing comes of ${names.join(', ')}`,
-      advice: 'Switch it on, or leave out what it governs.',
+      message: `is ${by.text}, so ${names.join(', ')} ${names.length === 1 ? 'has' : 'have'} no effect`,
+      advice: 'Turn it on, or remove the settings that depend on it.',
     }))
 }

@@ -46,17 +46,21 @@ function checkByDescription({ text, note = '' }: Setting): 'listed' | Misfit | u
   if (choices === undefined) return undefined
   return choices.toLowerCase().includes(text.toLowerCase())
     ? 'listed'
-    : misfit('choice', 'is not among the values that the description names', 'Write one of them.')
+    : misfit(
+        'choice',
+        'is not one of the values that its description lists',
+        'Use one of those values.',
+      )
 }
 
 /** A word that is none of those that were accepted, where it is likely that there are no others. */
 function choiceMisfit(text: string, accepted: readonly string[]): Misfit | undefined {
   const choices = [...new Set(accepted)].sort(compareCodeUnits)
   if (choices.length === 0 || !choices.every(isWord)) return undefined
-  const fault = (advice: string) => misfit('choice', 'was never accepted here', advice)
+  const fault = (advice: string) => misfit('choice', 'is not a known value of this key', advice)
   const meant = choices.find((word) => isSlipOf(word, text) || isCutFrom(word, text))
   if (meant !== undefined) return fault(`Did you mean ${meant}?`)
-  const known = `Write one of those that were: ${choices.join(', ')}.`
+  const known = `Known values: ${choices.join(', ')}.`
   if (!choices.some((word) => styleOf(word) === styleOf(text))) return fault(known)
   const times = new Map<string, number>()
   for (const word of accepted) times.set(word, (times.get(word) ?? 0) + 1)
@@ -90,11 +94,11 @@ function rangeMisfit(
   const known = accepted.flatMap((value) => amountOf(readValue(value)) ?? [])
   const least = Math.min(...known)
   if (amount < (least >= 1 && known.length > 0 ? 0 : codeMin)) {
-    return misfit('range', 'is below zero', 'Write a number from 0 on.')
+    return misfit('range', 'is negative', 'Use 0 or more.')
   }
   if (reading.kind === 'int' && amount > Math.max(int32Max, ...known) && narrow.has(form)) {
     const advice = 'Check the unit and the number of digits.'
-    return misfit('range', 'does not fit into 32 bits, as most systems hold it', advice)
+    return misfit('range', 'does not fit into a 32-bit integer, which most systems use', advice)
   }
   return magnitudeMisfit(amount, known)
 }

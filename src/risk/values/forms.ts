@@ -37,7 +37,11 @@ const misfitsByForm: Readonly<Record<Form, (text: string) => Misfit | undefined>
   switch: (text) =>
     readSwitch(text) !== undefined || /^[01]$/.test(text)
       ? undefined
-      : misfit('type', 'is neither on nor off', 'Write true or false, as the system spells them.'),
+      : misfit(
+          'type',
+          'is not a boolean',
+          'Use true or false, or the words that this system has for them.',
+        ),
   count: (text) => quantity(text, ['int']),
   number: (text) => quantity(text, ['int', 'fraction', 'percentage']),
   // Without a unit, times are counted in whole ones.
@@ -57,12 +61,12 @@ const misfitsByForm: Readonly<Record<Form, (text: string) => Misfit | undefined>
   permissions: (text) =>
     fileMode.test(text)
       ? undefined
-      : misfit('range', 'is no file mode', 'Write it in octal, each digit from 0 to 7: 0750.'),
+      : misfit('range', 'is not a file mode', 'Write it in octal, each digit from 0 to 7: 0750.'),
   class: (text) =>
     eachOf(text, (item) =>
       /^[a-z][\w.$-]*$/i.test(item) && !/^[A-Z0-9]+_[A-Z0-9_]+$/.test(item)
         ? undefined
-        : misfit('type', 'is no name of a class', 'Write the full name: org.example.Name.'),
+        : misfit('type', 'is not a class name', 'Write the full name: org.example.Name.'),
     ),
   'full class': (text) =>
     eachOf(text, (item) =>
@@ -77,11 +81,11 @@ const misfitsByForm: Readonly<Record<Form, (text: string) => Misfit | undefined>
   'log level': (text) =>
     logLevel.test(text)
       ? undefined
-      : misfit('choice', 'is no level of logging', 'Write one that the system knows: info, warn.'),
+      : misfit('choice', 'is not a log level', 'Use a level such as info or warn.'),
   'tls version': (text) =>
     tlsVersions.test(text)
       ? undefined
-      : misfit('choice', 'is no version of TLS', 'Write TLSv1.2 or TLSv1.3.'),
+      : misfit('choice', 'is not a TLS version', 'Write TLSv1.2 or TLSv1.3.'),
 }
 
 const fileMode =
@@ -112,10 +116,10 @@ function quantity(text: string, kinds: readonly Reading['kind'][]): Misfit | und
   switch (reading.kind) {
     case 'odd-measure': {
       const advice = 'Use a unit that the system documents, or none.'
-      return misfit('unit', `has the unit "${reading.unit}", which is none`, advice)
+      return misfit('unit', `has an unknown unit, "${reading.unit}"`, advice)
     }
     case 'measure':
-      return misfit('unit', 'has a unit where a bare number stands', 'Write the number alone.')
+      return misfit('unit', 'has a unit, but this key takes a plain number', 'Remove the unit.')
     case 'fraction':
       return misfit('type', 'is not a whole number', 'Write a whole number.')
     default:
@@ -132,7 +136,9 @@ function portMisfit(text: string): Misfit | undefined {
   const advice = `Write a whole number from 0 to ${String(portMax)}.`
   if (!/^-?\d+$/.test(text)) return misfit('type', 'is not a port', advice)
   const port = Number(text)
-  return port < 0 || port > portMax ? misfit('range', 'is outside of the ports', advice) : undefined
+  return port < 0 || port > portMax
+    ? misfit('range', 'is outside the port range', advice)
+    : undefined
 }
 
 /** `[address:][published:]port[/protocol]`, each side one port or a range of them. */
@@ -168,12 +174,12 @@ function hostMisfit(text: string): Misfit | undefined {
   const [host = '', port = '', ...more] = authority.split(':')
   if (more.length > 0) return undefined
   if (/[^\w.*-]/.test(host)) {
-    return misfit('address', 'names no host', 'Write a host name or an IP address.')
+    return misfit('address', 'is not a valid host', 'Write a host name or an IP address.')
   }
   const labels = host.split('.')
   if (/^\d+$/.test(labels.at(-1) ?? '') && !(labels.length === 4 && labels.every(isOctet))) {
     const advice = 'Write four numbers from 0 to 255, joined by dots.'
-    return misfit('address', 'is no IPv4 address', advice)
+    return misfit('address', 'is not an IPv4 address', advice)
   }
   return port === '' ? undefined : portMisfit(port)
 }
@@ -187,16 +193,16 @@ function urlMisfit(text: string): Misfit | undefined {
   // `file:/tmp/x`, `unix:///run/x` and a path on the same host name no host.
   return /^([a-z][a-z0-9+.-]*:)?\/(\/\/)?[^/\s]|^\/$/i.test(text)
     ? undefined
-    : misfit('address', 'is no URL', 'Write it with scheme and host: https://host:port/path.')
+    : misfit('address', 'is not a URL', 'Write it with scheme and host: https://host:port/path.')
 }
 
 function pathMisfit(text: string): Misfit | undefined {
   const place = text.replace(/^[a-z][a-z0-9+.-]*:\/\/+/i, '/')
   if (place.includes('//')) {
-    return misfit('path', 'has an empty part between slashes', 'Write each slash once.')
+    return misfit('path', 'has a double slash', 'Remove the extra slash.')
   }
   return place.includes('/') && place.includes('\\')
-    ? misfit('path', 'mixes / and \\', 'Write one kind of separator.')
+    ? misfit('path', 'mixes / and \\', 'Use one kind of separator.')
     : undefined
 }
 

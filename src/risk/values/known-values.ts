@@ -88,7 +88,7 @@ const byKinds: readonly (readonly [Form, readonly Reading['kind'][]])[] = [
 
 /**
  * What a name says about its value, in any system: `.port` holds a port, `-timeout-ms` a time, whatever
- * stands before it. Undefined when the name says nothing, which is often.
+ * comes before it. Undefined when the name says nothing, which is often.
  */
 export function formByName(name: string): Form | undefined {
   const words = headOf(wordsOf(name))
@@ -142,7 +142,7 @@ const list = (words: string): ReadonlySet<string> => new Set(words.split(' '))
 /** They tie the word behind them to the one before; `in.ms` and `of.threads` say what is counted. */
 const joining = list('per as for by with before after from')
 
-/** Words that say that a number stands there, and nothing about what it counts. */
+/** Words that say that the value is a number, and nothing about what it counts. */
 const bounds = list('max maximum min minimum limit softlimit hardlimit num number')
 
 /** Words that tell a value from its neighbours. `gb` is a size after another word of size only: `en-GB`. */

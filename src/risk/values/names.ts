@@ -4,7 +4,7 @@ import type { Finding } from '../subject.js'
 
 /**
  * New names that differ from a known one by a slip in one word. A word that other known names have is no
- * slip: `set.size` stands beside `sets.size` on purpose.
+ * slip: `set.size` exists beside `sets.size` on purpose.
  */
 export function checkNames(names: readonly string[], known: Iterable<string>): readonly Finding[] {
   const knownNames = [...new Set(known)].sort(compareCodeUnits)
@@ -20,8 +20,8 @@ export function checkNames(names: readonly string[], known: Iterable<string>): r
       ruleId: 'values.name',
       severity: 'medium',
       path: name,
-      message: `is no known name, and nearly ${meant}`,
-      advice: `Write ${meant}, if that is meant.`,
+      message: 'is not a known key',
+      advice: `Did you mean ${meant}?`,
     }
   })
 }

@@ -41,7 +41,7 @@ export function describedChoices(note: string): string | undefined {
   )?.[1]
 }
 
-/** The number itself stands there: "-1 for no limit". */
+/** The description mentions this number: "-1 for no limit". */
 export function mentionsNumber(note: string, text: string): boolean {
   const at = note.indexOf(text)
   return (
@@ -75,7 +75,7 @@ export function describesOff(note: string, text: string): boolean {
 
 const secret = /pass(word|wd|phrase)?(?![a-z])|secret|token|credential|private|api.?key/i
 
-/** Whether the key, or what stands in its value, is nothing to show or to compare with. */
+/** Whether the key, or its value, is a secret that must not be shown or compared. */
 export function isSecret({ name, text }: Pick<Setting, 'name' | 'text'>): boolean {
   return secret.test(name) || secret.test(text)
 }
@@ -83,7 +83,7 @@ export function isSecret({ name, text }: Pick<Setting, 'name' | 'text'>): boolea
 /** The value in a finding: short, and never a secret. */
 export function shownValue(setting: Pick<Setting, 'name' | 'text'>): string {
   if (isSecret(setting)) return 'The value'
-  // Who logs in stands before the host: `redis://:password@host`.
+  // Credentials come before the host: `redis://:password@host`.
   const line = setting.text.replace(/\s+/g, ' ').replace(/:\/\/[^/@]*@/g, '://…@')
   return line.length > lengthMax ? `${line.slice(0, lengthMax)}…` : line
 }
