@@ -43,7 +43,7 @@ await t.test('what is known of services and times makes an order, and no culprit
   t.match(stdout, new RegExp(`^${search.slice(0, 8)}  0\\.\\d\\d  some$`, 'm'))
   t.match(stdout, 'shop calls a service that it touches')
   t.ok(stdout.indexOf(search.slice(0, 8)) < stdout.indexOf(mail.slice(0, 8)))
-  t.match(stderr, 'No change stands out')
+  t.match(stderr, 'No change is a clear cause')
 })
 
 await t.test('with what was measured it names the one', async (t) => {
@@ -65,21 +65,18 @@ await t.test('a change that was taken back since is still a suspect', async (t) 
   const back = String(json.result['changeId'])
   for (const person of ['bob', 'carol']) await cs(`approve ${back} --as ${person} --json`)
   const { stdout } = await cs(`blame shop ${alert}`)
-  t.match(
-    stdout,
-    new RegExp(`^${mail.slice(0, 8)}  0\\.\\d\\d  some  \\(taken back since\\)$`, 'm'),
-  )
+  t.match(stdout, new RegExp(`^${mail.slice(0, 8)}  0\\.\\d\\d  some  \\(rolled back\\)$`, 'm'))
 })
 
 await t.test(
   'a moment without changes, an unknown service and a wrong file are said',
   async (t) => {
     const { stderr } = await cs('blame attic --at 2020-01-01T00:00:00Z')
-    t.match(stderr, 'Nothing describes attic: only times were looked at.')
+    t.match(stderr, '/sys/services/attic does not exist, so the ranking cannot use the call graph.')
     t.match(stderr, 'No change took effect between 2019-12-31')
     for (const [file, wrong] of [
       ['broken.json', 'series[0].samples[0] must be'],
-      ['shop.yaml', 'holds no samples'],
+      ['shop.yaml', 'contains no samples'],
     ] as const) {
       const { exit, json } = await cs(`blame shop --samples ${file} --json`)
       t.equal(exit, 2)

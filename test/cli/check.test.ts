@@ -153,8 +153,11 @@ await t.test('a file is judged beside those that are known to be good', async (t
   const doubtful = ['check', 'doubtful.conf', '--system', 'queue', '--valid', 'good']
   const said = await run(doubtful, { workingDirectory })
   t.equal(said.exit, 1)
-  t.match(said.stderr, 'line 2  sync: evrysec was never accepted here\n    Did you mean everysec?')
-  t.match(said.stderr, 'VALUES_DOUBTFUL: doubtful.conf (queue): 2 of 3 settings are doubtful')
+  t.match(
+    said.stderr,
+    'line 2  sync: evrysec is not a known value of this key\n    Did you mean everysec?',
+  )
+  t.match(said.stderr, 'VALUES_DOUBTFUL: doubtful.conf (queue): 2 of 3 settings look wrong')
 
   const { json } = await run([...doubtful, '--json'], { workingDirectory })
   t.match(json.error, {
@@ -184,10 +187,10 @@ await t.test('it says what it could compare, and what a known-good file excuses'
       return stdout
     })
   const excused = await of('next.properties --valid good')
-  t.match(excused, 'sound  next.properties: 2 settings, all known from one known-good file')
-  t.match(excused, /server\.port: 70001 is outside of the ports\n +Let through/)
-  t.match(await of('other.properties --valid good'), /^nothing found .*none known from one/)
-  t.match(await of('other.properties'), /^nothing found .*only by what holds in any system/)
+  t.match(excused, 'sound  next.properties: 2 settings, all compared with one known-good file')
+  t.match(excused, /server\.port: 70001 is outside the port range\n +Accepted, because/)
+  t.match(await of('other.properties --valid good'), /^nothing found .*none found in one/)
+  t.match(await of('other.properties'), /^nothing found .*checked with general rules only/)
 })
 
 await t.test('the label of the system changes no verdict', async (t) => {

@@ -36,7 +36,7 @@ await t.test('says when, why and how it looked', async (t) => {
   t.match(stdout, 'latency.csv: 400 samples, 1 alert')
   t.match(
     stdout,
-    /^2026-01-01T00:31:50.000Z {2}the value is [89]\d\.?\d? ms, the nearest ever seen 5/m,
+    /^2026-01-01T00:31:50.000Z {2}the value is [89]\d\.?\d? ms, the closest seen before is 5/m,
   )
   t.match(stdout, /▁▇|▁█|▂▇|▂█/)
   const { json } = await run([...argv, '--json'], { workingDirectory })
@@ -57,9 +57,9 @@ await t.test('compares those who have a change with those who have not', async (
   const of = (file: string, beside: string) =>
     run(['detect', file, '--beside', beside], { workingDirectory })
   const { stdout } = await of('slow.csv', 'quiet.csv')
-  t.match(stdout, 'It takes 150 samples to know a signal; there were fewer.')
-  t.match(stdout, /beside the others: high, typically \+40 .*30 samples beside 29/)
-  t.match((await of('quiet.csv', 'quiet.csv')).stdout, 'beside the others: pass, typically 0')
+  t.match(stdout, 'Too few samples: the detector needs 150 to learn a signal.')
+  t.match(stdout, /comparison: high, typically \+40 .*30 samples with the change, 29 without/)
+  t.match((await of('quiet.csv', 'quiet.csv')).stdout, 'comparison: pass, typically 0')
 })
 
 await t.test('a file that holds no samples is refused', async (t) => {
@@ -68,5 +68,5 @@ await t.test('a file that holds no samples is refused', async (t) => {
   t.equal(odd.exit, 2)
   t.match(odd.stderr, 'INPUT_INVALID')
   t.match(odd.stderr, /odd\.csv, line 2: there is no time/)
-  t.match((await run(['detect', 'empty.csv'], { workingDirectory })).stderr, 'holds no samples')
+  t.match((await run(['detect', 'empty.csv'], { workingDirectory })).stderr, 'contains no samples')
 })

@@ -52,7 +52,7 @@ await t.test('one tells what happened when, what was seen, and where it is prove
   t.match(stdout, /taken back, by the word of detector-1, detector-2\n/)
   t.match(stdout, /the nearest ever seen 1 1\/s\n/)
   t.match(stdout, /▁▁███ {2}1 to 9/)
-  t.match(stdout, /leaf \d+ has its activation, leaf \d+ the way back/)
+  t.match(stdout, /activation in leaf \d+, rollback in leaf \d+/)
   const { result } = (await cs(`incident show ${changeId} --json`)).json
   t.match(result, { incident: { state: 'rolled-back' }, evidence: [{ unit: '1/s' }, {}] })
   t.match((await cs(`incident show ${'ee'.repeat(16)}`)).stderr, /UNKNOWN_INCIDENT/)

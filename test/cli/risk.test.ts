@@ -27,7 +27,7 @@ const told = [
   '    Close it.',
   '  and 2 more',
   '  raises the learned risk: changes on this path',
-  '  rollback: restores 1 path, not /prod/b',
+  '  rollback: restores 1 path, but not /prod/b',
 ]
 
 const risk = { high: { need: [{ count: 2, group: 'operators' }] } }
@@ -40,7 +40,7 @@ function proposed(): { readonly world: World; readonly changeId: string } {
   return { world, changeId: world.propose({ by: 'alice' }).changeId }
 }
 
-await t.test('tier, findings with advice, and the way back', (t) => {
+await t.test('tier, findings with advice, and the rollback', (t) => {
   const { world, changeId } = proposed()
   t.match(riskLines(world.change(changeId), plainStyle), [/^Risk: no report yet/])
   t.equal(riskJson(world.change(changeId)), null)
@@ -60,8 +60,11 @@ await t.test('a report that came too late is shown as such', (t) => {
   world.tick(2 * minute)
   world.report('analyser', changeId, 'low')
   const [head, ...rest] = riskLines(world.change(changeId), plainStyle)
-  t.match(head, /^Risk: low \(by analyser, came after the timeout and asks for nothing\)$/)
-  t.same(rest, ['  its reasons are not at hand'])
+  t.match(
+    head,
+    /^Risk: low \(by analyser; it came too late and does not change the required approvals\)$/,
+  )
+  t.same(rest, ['  the details of the report are not available'])
   t.end()
 })
 

@@ -185,7 +185,7 @@ await t.test('samples of one moment are told apart, or refused', async (t) => {
   ])
   await t.rejects(named(`time,x,count\n${lines(...counts)}`), {
     code: 'INPUT_INVALID',
-    message: /line 3: .*2026-03-04T09:00:00Z" has another value in line 2/,
+    message: /line 3: .*2026-03-04T09:00:00Z" has a different value in line 2/,
   })
   t.same(await named(`time,value\n${lines('1', '1')}`), [['value', 1, 1]], 'the same twice')
   // Monitoring systems write a moment twice now and then.
@@ -230,9 +230,12 @@ await t.test('the hour that comes twice when clocks are set back', async (t) => 
 
 await t.test('what may mean two things, or nothing, is refused by its line', async (t) => {
   const refused: readonly (readonly [string, RegExp])[] = [
-    ['Date,Value\n3/4/2026,5\n4/4/2026,5\n', /line 2: "3\/4\/2026": is the day written first/],
+    [
+      'Date,Value\n3/4/2026,5\n4/4/2026,5\n',
+      /line 2: "3\/4\/2026" is ambiguous: the day or the month/,
+    ],
     ['time;value\n2026-03-04;1.234\n2026-03-05;2.345\n', /line 2: "1\.234" may be 1234 or 1\.234/],
-    ['time,value\n2026-03-04T09:00:00Z,63,5\n', /line 2: there are more cells/],
+    ['time,value\n2026-03-04T09:00:00Z,63,5\n', /line 2: this line has more cells/],
     ['1772614800,63,5\n1772614810,64,5\n', /has 2 series: "column 2", "column 3"/],
     ['time,p50,p99\n2026-03-04,1,2\n', /has 2 series: "p50", "p99"/],
     ['time,value\n2026-03-04,1\n2026-03-05,slow\n', /line 3: "slow" is not a number/],
@@ -245,7 +248,7 @@ await t.test('what may mean two things, or nothing, is refused by its line', asy
     ['1772614800,5\n1772614810000,6\n', /line 2: there is no time/],
     ['time,value\n"2026-03-04,1\n', /Quote Not Closed/],
     ['{"a": 1', /is not JSON/],
-    ['{"data": {"result": []}}', /holds no samples/],
+    ['{"data": {"result": []}}', /contains no samples/],
   ]
   for (const [content, message] of refused) {
     await t.rejects(read(content), { code: 'INPUT_INVALID', message }, content)

@@ -75,7 +75,7 @@ await t.test('list: the latest of all nodes, and a failure where one hears nothi
   const { stdout, stderr } = await cs('signal list')
   t.same(stdout.trimEnd().split('\n'), [
     'SIGNAL  BAD WHEN  LATEST     AGE     NODES   STATE',
-    'errors  up        3.142 1/s  4s ago  1 of 2  FAILING: critical, and no data',
+    'errors  up        3.142 1/s  4s ago  1 of 2  FAILING: critical signal without data',
   ])
   t.match(stderr, /c:1: c:1 refuses/)
   t.match((await cs('signal list --json')).json.result, {
@@ -88,20 +88,23 @@ await t.test('list: the latest of all nodes, and a failure where one hears nothi
 
 await t.test('show: each node and source, with its past and what went wrong', async (t) => {
   const lines = (await cs('signal show errors')).stdout.trimEnd().split('\n')
-  t.equal(lines[0], 'errors: bad when it goes up, every 5 s, critical: no data is a failure')
+  t.equal(
+    lines[0],
+    'errors: bad when it goes up, every 5 s, critical (missing data counts as a failure)',
+  )
   t.match(lines[3], /^node-1 {2}prom +prometheus, 20 units {2}fresh +3.142 1\/s {2}4s ago +▁▄█$/)
   t.match(lines[4], /^node-2 {2}prom +prometheus +FAILING/)
   t.equal(lines[5], 'node-2, prom: it does not answer: refused')
-  t.match(lines[7], /^NODE +SOURCE +CHANGE +STAGE +UNITS WITH IT +WITHOUT +THOSE WITH IT$/)
+  t.match(lines[7], /^NODE +SOURCE +CHANGE +STAGE +UNITS WITH +WITHOUT +RESULT$/)
   t.match(
     lines[8],
-    /^node-1 +prom +5c1f09aa +1 +2 +18 +are worse: 1.25 1\/s more than before, usual are 0.5 1\/s$/,
+    /^node-1 +prom +5c1f09aa +1 +2 +18 +worse: 1.25 1\/s more than before \(usual: 0.5 1\/s\)$/,
   )
 })
 
 await t.test('post: one message for every node', async (t) => {
   const ran = await cs('signal post errors=0.25 latency=12 --source probe --as alice')
-  t.equal(ran.stdout, 'taken by 2 of 3 nodes\n', ran.stderr)
+  t.equal(ran.stdout, 'accepted by 2 of 3 nodes\n', ran.stderr)
   t.equal(posted.length, 2)
   t.equal(posted[0], posted[1])
   t.match(JSON.parse(posted[0] ?? ''), {
@@ -115,8 +118,8 @@ await t.test('post: one message for every node', async (t) => {
   t.match(JSON.parse(posted.at(-1) ?? ''), { samples: [{ unit: 'payments-7', value: 0.25 }] })
   outcomes = ['soon']
   const soon = await cs('signal post errors=1 --source probe --as alice')
-  t.match(soon.stdout, /taken by 0 of 3/)
-  t.match(soon.stderr, /a:1: it takes one sample an interval/)
+  t.match(soon.stdout, /accepted by 0 of 3/)
+  t.match(soon.stderr, /a:1: too soon: a node accepts one sample per interval/)
   const json = async (line: string) => (await cs(`${line} --as alice --json`)).json.error.code
   t.equal(await json('signal post errors'), 'USAGE')
   t.equal(await json('signal post errors=many'), 'USAGE')

@@ -74,8 +74,8 @@ await t.test('whoever reviews it reads whom it reaches when', async (t) => {
   const { stdout } = await cs(`preview --as alice --set /prod/x=1 --title x ${plan}`)
   t.match(stdout, / goes out to +10 % of the units for 5m\n/)
   t.match(stdout, / then to +units with region=eu for 10m\n/)
-  t.match(stdout, / then to +everybody for 15m\n/)
-  t.match(stdout, /Rollback, approved with it: until everybody has had it for 15m\n/)
+  t.match(stdout, / then to +all units for 15m\n/)
+  t.match(stdout, /Rollback: pre-approved until 15m after the change reaches all units\n/)
 })
 
 await t.test('each reader sees what it has, and what is on its way', async (t) => {
@@ -84,9 +84,9 @@ await t.test('each reader sees what it has, and what is on its way', async (t) =
   t.equal(await value(`--unit ${other}`), '20')
   t.equal(await value(), '20', 'nobody in particular gets it at last')
   const { stderr } = await cs(`get /prod/pool --unit ${other}`)
-  t.match(stderr, new RegExp(`revision \\d+ is on its way: change ${short}, stage 1 of 3`))
+  t.match(stderr, new RegExp(`revision \\d+ is being rolled out: change ${short}, stage 1 of 3`))
   t.match((await cs('list /prod/')).stderr, `/prod/pool: revision`)
-  t.match((await cs('history /prod/pool')).stdout, /others do not have it yet/)
+  t.match((await cs('history /prod/pool')).stdout, /not all units have this value yet/)
   const told = async (unit: string) =>
     (await cs(`watch /prod/ --after 0 --unit ${unit}`)).stdout.match(/pool = \d+/g)
   t.same(await told(first), ['pool = 20', 'pool = 40'])
@@ -109,7 +109,7 @@ await t.test('whoever may take it back holds it, and lets it go on', async (t) =
   t.match((await cs(`get /prod/pool --unit ${other}`)).stdout, '20')
   pass(10 * minute)
   t.match((await cs('get /prod/pool')).stdout, '40')
-  t.match((await cs(`show ${id}`)).stdout, 'Goes out in stages: everybody has it')
+  t.match((await cs(`show ${id}`)).stdout, 'Staged rollout: complete')
   const late = await json(`stage pause ${id} --as bob`)
   t.match(late.error, { code: 'TRANSITION_NOT_ALLOWED' })
 })

@@ -67,22 +67,22 @@ function linesOf(rollout: RolloutView, ...blocked: readonly Refusal[]): string[]
 
 await t.test('a rollout says whom it has reached, and when it moves on', async (t) => {
   t.same(linesOf(running), [
-    'Goes out in stages: moves on in 9m (2026-12-17 12:09:00Z)',
+    'Staged rollout: next stage in 9m (2026-12-17 12:09:00Z)',
     '  done 10 % of the units for 5m, since revision 20 (2026-12-17 11:54:00Z)',
     '  now  units with region=eu for 10m, since revision 31 (2026-12-17 11:59:00Z)',
-    '  -    everybody for 15m',
+    '  -    all units for 15m',
   ])
   const place = 'has reached 10 % of the units (stage 2 of 3)'
   const { until: _until, ...begun } = running
   const cases: readonly (readonly [view: RolloutView, text: string])[] = [
-    [running, `${place}; moves on in 9m (2026-12-17 12:09:00Z)`],
-    [begun, `${place}; moves on when this stage has been watched`],
-    [{ ...running, until: nowMs }, `${place}; moves on with the next Tick`],
+    [running, `${place}; next stage in 9m (2026-12-17 12:09:00Z)`],
+    [begun, `${place}; next stage after this stage has baked`],
+    [{ ...running, until: nowMs }, `${place}; next stage any moment now`],
     [{ ...running, state: 'paused' }, `${place}; paused`],
-    [{ ...running, state: 'everywhere', stage: 2 }, 'has reached everybody'],
+    [{ ...running, state: 'everywhere', stage: 2 }, 'has reached all units'],
     [
       { ...running, share: 0, state: 'ended' },
-      'has reached units with its labels (stage 2 of 3); it was taken back before it had reached everybody',
+      'has reached the units with its labels (stage 2 of 3); rolled back before it reached all units',
     ],
   ]
   for (const [view, text] of cases) t.equal(rolloutText(view, options), text)
@@ -97,17 +97,20 @@ await t.test('a paused one says who has paused it, and who wants it to go on', a
   const freeze = refusal('FROZEN', 'A freeze covers a path of the change.')
   t.same(linesOf(paused, pause, freeze).slice(4), [
     '  paused 30s ago by dave',
-    '  held back: A freeze covers a path of the change. (FROZEN)',
-    '  asked to resume it so far: erin',
+    '  on hold: A freeze covers a path of the change. (FROZEN)',
+    '  resume requested by erin',
   ])
   const emergency = { at: nowMs, by: [], emergency: 'abcdef0123456789' }
   t.match(linesOf({ ...paused, paused: emergency, asked: [] }).slice(4), [
-    '  paused now: the emergency abcdef01 has written over it',
+    '  paused now: emergency change abcdef01 overwrote it',
   ])
 })
 
 await t.test('an entry says what is on its way, or who does not have it yet', async (t) => {
   const rollout = { changeId: 'abcdef0123456789', modRevision: 20, stage: 0, stages: 3, share: 10 }
-  t.equal(comingText(rollout, 7), 'revision 20 is on its way: change abcdef01, stage 1 of 3')
-  t.equal(comingText(rollout, 20), 'others do not have it yet: change abcdef01, stage 1 of 3')
+  t.equal(comingText(rollout, 7), 'revision 20 is being rolled out: change abcdef01, stage 1 of 3')
+  t.equal(
+    comingText(rollout, 20),
+    'not all units have this value yet: change abcdef01, stage 1 of 3',
+  )
 })

@@ -48,14 +48,14 @@ function blamed(changes: readonly Suspected[], signals: readonly SignalState[] =
 
 await t.test('the only one, or the only one that took effect just before', (t) => {
   const table = [
-    [[change('a', 10)], 'a', /no other change/],
-    [[change('a', 39), change('b', 39, { triggers: [] })], 'a', /no other change/],
-    [[change('a', 45)], null, /no change that may be taken back/],
-    [[change('a', 45), change('b', 39)], 'b', /no other change/],
+    [[change('a', 10)], 'a', /no other change explains it/],
+    [[change('a', 39), change('b', 39, { triggers: [] })], 'a', /no other change explains it/],
+    [[change('a', 45)], null, /no change that can be rolled back/],
+    [[change('a', 45), change('b', 39)], 'b', /no other change explains it/],
     [[change('a', 39), change('b', 20)], 'a', /just before/],
     [[change('a', 38), change('b', 39)], null, /any of 2 changes/],
     [[change('a', 20), change('b', 10)], null, /any of 2 changes/],
-    [[], null, /no change that may be taken back/],
+    [[], null, /no change that can be rolled back/],
   ] as const
   for (const [changes, changeId, why] of table) {
     t.match(blamed(changes), { changeId, why }, JSON.stringify(changes))
@@ -71,8 +71,16 @@ await t.test('the other signals clear those who cannot have done it', (t) => {
     well.map((one) => (names.includes(one.service) ? state(one.service, 40) : one))
   const all = [shop, cart, stock, mail] as readonly Suspected[]
   const table = [
-    [sick(), 'shop', { mail: /shop is sick, and does not depend on mail/, cart: /cart is well/ }],
-    [sick('cart'), 'cart', { shop: /cart, which it depends on, is sick/, stock: /stock is well/ }],
+    [
+      sick(),
+      'shop',
+      { mail: /shop is unhealthy and does not depend on mail/, cart: /cart is healthy/ },
+    ],
+    [
+      sick('cart'),
+      'cart',
+      { shop: /cart, which it depends on, is unhealthy/, stock: /stock is healthy/ },
+    ],
     [sick('cart', 'stock'), 'stock', { cart: /stock, which it depends on/ }],
     [sick('cart', 'stock', 'mail'), null, {}],
   ] as const
@@ -97,11 +105,14 @@ await t.test('where services are not described, what watches a change stands for
   const stock = watched('stock', 20, 'shop-errors', 'stock-errors')
   const shop = watched('shop', 39, 'shop-errors')
   t.match(blamed([cart, stock], signals), { changeId: 'cart' }, 'more of what watches it is sick')
-  t.match(blamed([stock], signals), { changeId: null, why: /more is sick than stock explains/ })
+  t.match(blamed([stock], signals), {
+    changeId: null,
+    why: /stock is not recent and does not explain all/,
+  })
   t.match(blamed([shop], signals), { changeId: 'shop' }, 'it took effect just before')
   t.match(blamed([watched('cart', 39, 'cart-errors')], signals), {
     changeId: null,
-    why: /cart did it, and is not watched/,
+    why: /cart is the likely cause, but this signal cannot roll it back/,
   })
   t.end()
 })

@@ -24,7 +24,7 @@ await t.test('a symptom begins, is confirmed, becomes an alert, and ends', (t) =
   t.match(after([0, 9]), { since: 2000, confirmed: null, alert: null })
   t.match(after([0, 9, 9]), {
     ...{ since: 2000, confirmed: 3000, latest: 3000 },
-    alert: 'the value is 9 1/s, the threshold 0.5 1/s; 2 of the latest samples are so',
+    alert: 'the value is 9 1/s, the threshold is 0.5 1/s; 2 recent samples are bad',
   })
   t.match(after([9, 9, 9, 9, 0, 9, 0, 0]), { since: 1000, confirmed: 2000, latest: 6000 })
   t.equal(after([9, 9, 0, 0, 0]), null, 'the latest are fine')
@@ -74,7 +74,7 @@ await t.test('silence counts when all sources have gone silent, and one was hear
   t.equal(silenceOf([silent(30_000), source('b')], now), null)
   t.match(silenceOf([silent(20_000), silent(30_000)], now), {
     ...{ since: 35_000, confirmed: 40_000, latest: 60_000 },
-    why: 'no source has given a sample for 30 s',
+    why: 'no source has sent a sample for 30 s',
   })
   t.end()
 })

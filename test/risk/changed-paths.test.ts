@@ -28,10 +28,7 @@ await t.test('what became of earlier changes of the same paths', (t) => {
       message,
     ])
   t.same(say({ '/a': 9, '/b': 9, '/d': 9, '/e': 9 }), [
-    [
-      '/a',
-      'a2a2a2a2 changed this path and 1 more of this change on 2026-02-28 23:59 UTC and was taken back',
-    ],
+    ['/a', 'a2a2a2a2 changed this path (and 1 more) on 2026-02-28 23:59 UTC and was rolled back'],
     ['/d', 'a3a3a3a3 changed this path on 2026-02-28 23:59 UTC and was blamed for an incident'],
   ])
   t.same(say({ '/a': 2, '/e': 4 }), [], 'the very value is said by values.failed-before')

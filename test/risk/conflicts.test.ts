@@ -40,7 +40,7 @@ await t.test('paths that meet', (t) => {
     configuration: zeros,
     open: [change('2', { '/a': 2 })],
   })
-  t.match(waiting, [{ severity: 'high', message: /will then be stale/ }])
+  t.match(waiting, [{ severity: 'high', message: /will make it stale/ }])
   t.end()
 })
 
@@ -160,12 +160,12 @@ await t.test(
       ])
         .filter(({ ruleId }) => ruleId === 'conflict.bake')
         .map(({ path, message }) => `${path ?? ''} ${message}`)
-    const watched = 'and is still watched, until 2026-01-05 14:30 UTC'
+    const watched = 'and is baking until 2026-01-05 14:30 UTC'
     t.same(found({ '/a': 1 }), [`/a 2 (two) wrote this path ${watched}`])
     t.same(found({ '/c': 1 }), [
-      `/c 2 (two) wrote what must go with it (b and c go together) ${watched}`,
+      `/c 2 (two) wrote a related value (b and c go together) ${watched}`,
     ])
-    t.match(found({ '/d/e': 1 }), [/^.d.e 3 .three. wrote above or below this path/])
+    t.match(found({ '/d/e': 1 }), [/^.d.e 3 .three. wrote a parent or child of this path/])
     t.same(found({ '/e': 1 }), [])
 
     const paths = fc.uniqueArray(fc.constantFrom<string>('/a', '/b', '/c', '/d', '/d/e'), {

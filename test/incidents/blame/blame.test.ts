@@ -62,9 +62,7 @@ await t.test('a change after the symptom began is not the one', async (t) => {
   t.same(vetoesOf(late, 'shop'), ['the symptom began 3 minutes before this change'])
   t.equal(blame(late).culprit, undefined)
   t.equal(blame(late).lead, 0)
-  t.same(vetoesOf(shop([change('shop', 31)], series), 'shop'), [
-    'it had not begun when the alert was raised',
-  ])
+  t.same(vetoesOf(shop([change('shop', 31)], series), 'shop'), ['it went live after the alert'])
 })
 
 await t.test('nor is one without which units are just as sick', async (t) => {
@@ -75,7 +73,7 @@ await t.test('nor is one without which units are just as sick', async (t) => {
   ]
   const suspects = [change('shop', 27, ['new'])]
   t.same(vetoesOf(shop(suspects, units(true)), 'shop'), [
-    'units without it show the same (100 % of them)',
+    'units without it have the same symptom (100 % of them)',
   ])
   const { culprit, ranking } = blame(shop(suspects, units(false)))
   t.equal(culprit, 'change-shop')
@@ -91,7 +89,7 @@ await t.test('units that are never heard of again speak against their change', a
   const suspects = [change('search', 26, ['new']), change('cart', 26, ['new'])]
   const { ranking } = blame(shop(suspects, [...series, heard]))
   t.equal(ranking[0]?.id, 'change-cart')
-  t.match(ranking[0]?.votes.at(-1)?.reason, '1 of them not heard of since')
+  t.match(ranking[0]?.votes.at(-1)?.reason, '(1 stopped reporting)')
 })
 
 await t.test('with activation times alone it ranks, and names nobody', async (t) => {

@@ -17,7 +17,7 @@ await t.test('an alert in words and as a picture', async (t) => {
   t.equal(alert.at, 1002 * intervalMs)
   t.match(
     explain(alert, 'ms'),
-    /^the value is [89]\d(\.\d)? ms, the nearest ever seen 5\d(\.\d)? ms: \d\d usual deviations apart, which happens once in more than a million samples; 3 of the latest samples are so$/,
+    /^the value is [89]\d(\.\d)? ms, the closest seen before is 5\d(\.\d)? ms \(\d\d times the usual noise away, expected once in more than a million samples\); 3 recent samples are bad$/,
   )
   const [course = '', mark = ''] = sparkline(samples.slice(970), alert.at).split('\n')
   t.match(course, /^[▁▂]{30}[▇█]{30} {2}4\d(\.\d)? to \d\d(\.\d)?$/)
@@ -31,15 +31,15 @@ await t.test('every kind of verdict has words', async (t) => {
   t.equal(told({ kind: 'missing' }), 'there is no sample')
   t.equal(
     told({ kind: 'beyond', seen: 7.25, threshold: 5 }, 2),
-    'the value is 7.25, the threshold 5; 2 of the latest samples are so',
+    'the value is 7.25, the threshold is 5; 2 recent samples are bad',
   )
   t.equal(
     told({ kind: 'unlike', aspect: 'shift', seen: 5, nearest: 1, deviations: 4.04, onceIn: 2345 }),
-    'the shift of the level within 12 samples is 5, the nearest ever seen 1: 4 usual deviations apart, which happens once in 2,000 samples; 1 of the latest samples is so',
+    'the shift of the mean within 12 samples is 5, the closest seen before is 1 (4 times the usual noise away, expected once in 2,000 samples); 1 recent sample is bad',
   )
   t.match(
     told({ kind: 'unlike', aspect: 'value', seen: 8, nearest: 7, deviations: null, onceIn: 1e9 }),
-    /the signal never moved before/,
+    /the signal was constant until now/,
   )
 })
 

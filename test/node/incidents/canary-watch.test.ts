@@ -92,7 +92,7 @@ await t.test('harm where the change is, and nowhere else', async (t) => {
   fleet.begin(0)
   const found = fleet.pass(30)
   t.equal(found?.after, 3)
-  t.match(found?.why, /^prom: the \d units that have the change have (29|3\d)(\.\d)? 1\/s more/)
+  t.match(found?.why, /^prom: the \d units with the change measure (29|3\d)(\.\d)? 1\/s more/)
   t.match(fleet.watch.facts(), [{ changeId, signal: 'errors', stage: 0, verdict: 'worse' }])
   t.notOk(fleet.watch.isInnocent(changeId, 'errors', fleet.now - 3 * second))
 })
@@ -122,7 +122,7 @@ await t.test('silence of those that have it', async (t) => {
   fleet.begin(0)
   t.equal(fleet.pass(5), undefined)
   fleet.harm = (unit) => (has(unit, 0) ? null : 0)
-  t.match(fleet.pass(5), { after: 3, why: /nothing is heard any more/, isBlamed: true })
+  t.match(fleet.pass(5), { after: 3, why: /stopped reporting/, isBlamed: true })
 })
 
 await t.test('the last stage leaves nobody to compare with', async (t) => {

@@ -14,8 +14,8 @@ await t.test('a bad change goes back as soon as two nodes have seen enough', (t)
   t.same(scene.said(changeId), ['detector-1 rollback', 'detector-2 rollback'])
   const part = decodeDetached(scene.passed[0]?.detached[0] ?? new Uint8Array())
   t.match(part.kind === 'ok' && part.value, {
-    ...{ node: 'node-1', signal: 'errors', blamed: 'no other change can have done it' },
-    why: 'prom: the value is 9 1/s, the threshold 0.5 1/s; 2 of the latest samples are so',
+    ...{ node: 'node-1', signal: 'errors', blamed: 'no other change explains it' },
+    why: 'prom: the value is 9 1/s, the threshold is 0.5 1/s; 2 recent samples are bad',
     sources: [{ id: 'prom', picture: /█.*0 to 9\n *▲$/ }],
     ranking: [{ changeId, votes: [/^it went live/] }],
   })
@@ -30,7 +30,10 @@ await t.test('what was bad before is not the fault of the change', (t) => {
   t.equal(scene.world.state(changeId), 'ACTIVE')
   t.same(
     scene.lines,
-    nodes.map((node) => `${node}: -: a signal that is watched went wrong: people have to look`),
+    nodes.map(
+      (node) =>
+        `${node}: -: a watched signal is bad and this node cannot act on it; investigate with \`countersign signal show\``,
+    ),
   )
   t.end()
 })
@@ -152,7 +155,7 @@ await t.test('told to watch, they sign nothing', (t) => {
   t.same([scene.said(changeId), scene.passed], [[], []])
   t.match(
     scene.lines,
-    nodes.map((node) => `${node}: rollback: a change is blamed; this node is told to sign nothing`),
+    nodes.map((node) => `${node}: rollback: would blame a change, but response.mode is watch`),
   )
   t.end()
 })

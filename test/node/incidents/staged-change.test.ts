@@ -86,6 +86,6 @@ await t.test('an outage of all units is not its fault', (t) => {
   shop.outage = 100
   shop.pass(20)
   t.same([shop.scene.world.state(changeId), shop.scene.said(changeId)], ['ACTIVE', []])
-  t.match(shop.scene.lines, [/people have to look/])
+  t.match(shop.scene.lines, [/this node cannot act on it/])
   t.end()
 })

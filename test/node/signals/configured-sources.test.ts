@@ -24,7 +24,7 @@ await t.test('servers to ask, and the tokens of exporters', async (t) => {
 await t.test('what cannot be used is refused at the start', async (t) => {
   const refuses = (signals: Parameters<typeof configuredSources>[0]['signals'], message: RegExp) =>
     t.rejects(configuredSources({ signals }), { code: 'CONFIG_INVALID', message })
-  await refuses([{ source: 'a' }], /source a: it needs a url, or the secretFile/)
+  await refuses([{ source: 'a' }], /source a: it needs a url \(Prometheus\) or a secretFile/)
   await refuses([{ source: 'a', secretFile: file('none') }], /cannot be read/)
   await refuses([{ source: 'a', secretFile: file('empty') }], /printable/)
   await refuses([{ source: 'a', secretFile: file('spaced') }], /printable/)

@@ -33,7 +33,10 @@ await t.test('exactly one number, or why there is none', (t) => {
     [vector([1, 'NaN']), /the value is NaN/],
     [vector([1, '+Inf']), /the value is \+Inf/],
     [vector(null), /no value/],
-    [{ status: 'success', data: { resultType: 'matrix', result: [] } }, /no single value/],
+    [
+      { status: 'success', data: { resultType: 'matrix', result: [] } },
+      /not return a single value/,
+    ],
     [{ status: 'error', error: 'parse error' }, /parse error/],
     [{ ...vector([1, '7']), warnings: ['store-2 is away'] }, /part of the data: store-2 is away/],
     [{ ...vector([1, '7']), warnings: [], infos: ['PromQL info: might not be a counter'] }, 7],
@@ -80,7 +83,10 @@ await t.test('a value for each unit, or why there is none', (t) => {
   t.match(say(read('instance', idle)), /the value is NaN/)
   t.match(say(read('instance')), /finds nothing/)
   t.match(say(read('pod', a)), /no label pod: write "by \(pod\)"/)
-  t.match(say(read('instance', a, { ...a, metric: { instance: 'a' } })), /several series are of a/)
+  t.match(
+    say(read('instance', a, { ...a, metric: { instance: 'a' } })),
+    /several series belong to the unit a/,
+  )
   t.end()
 })
 
@@ -232,7 +238,7 @@ await t.test('a real Prometheus, where one is installed', async (t) => {
   t.equal(await ask('1 + 1'), 2)
   t.match(await ask('nothing_of_this_name'), /finds nothing/)
   t.match(await ask('{job="self"}'), /series, not one/)
-  t.match(await ask('up[1m]'), /no single value/)
+  t.match(await ask('up[1m]'), /not return a single value/)
   t.match(await ask('sum('), /parse error/)
   t.match(await ask('vector(0) / 0'), /value is NaN/)
   const byInstance = { by: 'instance', scrapes: new ScrapeWatch() }

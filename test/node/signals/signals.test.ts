@@ -132,10 +132,14 @@ await t.test('Prometheus is asked at the pace of the signal, one question at a t
   await pass(5000)
   await pass(12_000)
   t.equal(scene.asked.length, 3, 'nothing piles up behind a slow answer')
-  release({ kind: 'problem', why: 'the query finds nothing' })
+  release({ kind: 'problem', why: 'the query returns no data' })
   await settle()
   t.match(scene.signals.list(), [
-    { state: 'missing', failing: true, sources: [{ problem: 'the query finds nothing' }, {}, {}] },
+    {
+      state: 'missing',
+      failing: true,
+      sources: [{ problem: 'the query returns no data' }, {}, {}],
+    },
   ])
   scene.answer = () => Promise.reject(new Error('fetch failed', { cause: new Error('refused') }))
   await pass(5000)
@@ -153,10 +157,10 @@ await t.test('Prometheus is asked at the pace of the signal, one question at a t
   await pass(5000)
   t.match(scene.signals.list(), [{ state: 'partial', failing: false }])
   t.same(scene.lines, [
-    'the query finds nothing',
+    'the query returns no data',
     'it does not answer: refused',
     'it does not answer: 5 s are over',
-    'the source of a signal works again',
+    'a signal source works again',
   ])
   const count = scene.asked.length
   await scene.put({ ...errors, sources: errors.sources.slice(1) })
@@ -181,7 +185,7 @@ await t.test('a source that is scraped seldom is heard all the time', async (t) 
     t.match(signals.list(), [{ state: 'fresh', sources: [{ heardAt: Number }] }])
   }
   t.same(scene.values('prom'), [1])
-  scene.answer = () => Promise.resolve({ kind: 'problem', why: 'the query finds nothing' })
+  scene.answer = () => Promise.resolve({ kind: 'problem', why: 'the query returns no data' })
   for (let i = 0; i < 4; i++) {
     clock.pass(5000)
     await settle()
@@ -286,5 +290,5 @@ await t.test('exporters of OpenTelemetry feed the sources of their token', async
     sources: [{ id: 'collector', kind: 'otlp', query: 'http.server.requests' }],
   })
   exporter?.take(exported('export-2.bin'), 'protobuf')
-  t.match(scene.signals.list()[0]?.sources[0]?.problem, /several series fit/)
+  t.match(scene.signals.list()[0]?.sources[0]?.problem, /several series match/)
 })

@@ -74,7 +74,7 @@ await t.test('who reads a path, and who depends on those', (t) => {
     {
       ruleId: 'impact.blast-radius',
       severity: 'low',
-      message: 'read by db; api, web depend on them',
+      message: 'read by db; also affects their callers: api, web',
     },
   ])
   t.end()
@@ -91,7 +91,7 @@ await t.test('a value that the load depends on', (t) => {
     /^late-timeout: api waits 500 ms for db, but web gives up on api after 400 ms/,
   ])
   t.match(rulesOf({ '/prod/api/pool': 2 }), [/^small-pool: api has \d\.\d calls to db/])
-  t.match(rulesOf({ '/prod/api/retries': 3 }), [/^no-recovery: db does not come back/])
+  t.match(rulesOf({ '/prod/api/retries': 3 }), [/^no-recovery: db would not recover/])
   const slower = {
     name: 'db',
     reads: [],

@@ -66,7 +66,7 @@ await t.test('members of an object are keys too', async (t) => {
   t.same(
     checkValues(subject).map(({ path, message }) => [path, message]),
     [
-      ['/prod/pay/pool', 'ports: 80,99999 is outside of the ports'],
+      ['/prod/pay/pool', 'ports: 80,99999 is outside the port range'],
       ['/prod/pay/pool', 'min: 9 is more than /prod/pay/pool.max, which is 5'],
       ['/prod/pay/pool', 'max: 5 is less than /prod/pay/pool.min, which is 9'],
     ],

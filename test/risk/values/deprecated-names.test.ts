@@ -25,7 +25,7 @@ await t.test('a deprecated name that a change sets or alters', (t) => {
   t.same(say('/prod/a', { timeout: 5 }, undefined), [])
   t.same(say('/other/a', undefined, { timeout: 5 }), [])
   t.same(say('/prod/old', 1, 2), [
-    'this key is deprecated (schema old). Ask those who keep the schema what to write instead.',
+    'this key is deprecated (schema old). Ask the owners of the schema what to use instead.',
   ])
   t.same(findDeprecatedNames({ configuration: viewOf({}), edits: [] }), [])
   t.end()
