@@ -132,13 +132,17 @@ await t.test('the documents of docs/rollback.md are good', (t) => {
     const parsed = parseYaml(text)
     return parsed.kind === 'ok' ? parsed.value : null
   })
-  const [signal, policy, units] = documents
+  const [signal, policy, group, sources, units, autopilot, ...more] = documents
   const put = (at: string, value: Json = null) =>
     decodeDocument({ action: 'put', path: at, value }).kind
   t.equal(put('/sys/signals/error-rate', signal), 'ok')
-  t.equal(put('/sys/signals/error-rate', { ...(signal as object), ...(units as object) }), 'ok')
-  t.equal(put('/sys/policies/prod', policy), 'ok')
-  t.equal(put('/sys/cluster/autopilot', documents.at(-1)), 'ok')
+  for (const part of [sources, units]) {
+    t.equal(put('/sys/signals/error-rate', { ...(signal as object), ...(part as object) }), 'ok')
+  }
+  t.equal(put('/sys/policies/payments', policy), 'ok')
+  t.equal(put('/sys/groups/detectors', group), 'ok')
+  t.equal(put('/sys/cluster/autopilot', autopilot), 'ok')
+  t.same(more, [])
   t.end()
 })
 

@@ -23,17 +23,17 @@ export async function evaluateDrill(): Promise<Section> {
       ...([String(of.wrong), String(of.frozen), of.median, of.p95] as const),
     ] as const
   return {
-    title: 'drill: nodes that watch changes and take them back, in virtual time',
+    title: 'drill: nodes that watch changes and roll them back, in virtual time',
     protocol: [
       'Three or five nodes with the real intake of samples, detectors and state machine; samples every 5 s (test/drill/).',
       `${seeds.length} incidents of each kind, in each up to three innocent changes at about the same time. Half of the clusters describe their services.`,
       `Precision ${precision.toFixed(3)} (95 %: ${sayBetween(between)}), recall ${recall.toFixed(3)}.`,
-      `In ${healthy.windows} healthy windows, each with a change that goes live, ${takenBack} were taken back.`,
+      `In ${healthy.windows} healthy windows, each with a change that goes live, ${takenBack} were rolled back.`,
     ],
     tables: [
       {
         caption:
-          'changes taken back, incidents frozen instead; from the first bad sample until the guilty one is back, in intervals of 5 s',
+          'changes rolled back, incidents frozen instead; time from the first bad sample to the rollback, in intervals of 5 s',
         columns: ['kind', 'incidents', 'guilty', 'innocent', 'frozen', 'median', 'p95'],
         rows: [...[...byKind].map(([kind, of]) => row(kind, figuresOf(of))), row('all', all)],
         digits: 2,
