@@ -67,6 +67,6 @@ await t.test('a file that holds no samples is refused', async (t) => {
   const odd = await run(['detect', 'odd.csv'], { workingDirectory })
   t.equal(odd.exit, 2)
   t.match(odd.stderr, 'INPUT_INVALID')
-  t.match(odd.stderr, /odd\.csv, line 2: there is no time/)
+  t.match(odd.stderr, /odd\.csv, line 2: "yesterday" is not a time/)
   t.match((await run(['detect', 'empty.csv'], { workingDirectory })).stderr, 'contains no samples')
 })

@@ -148,7 +148,7 @@ await t.test('units that a dashboard changes, and a zero without one', async (t)
   }
   t.same(await values('512 MiB/s', '1.5 GiB/s', '1 TiB/s'), [512, 1536, 1048576])
   t.same(await values('0', '1.20 ms', '0', '2 s'), [0, 1.2, 0, 2000])
-  await t.rejects(values('5', '1.20 ms'), { message: /another unit/ })
+  await t.rejects(values('5', '1.20 ms'), { message: /different unit/ })
 })
 
 const named = async (content: string) =>
@@ -234,18 +234,21 @@ await t.test('what may mean two things, or nothing, is refused by its line', asy
       'Date,Value\n3/4/2026,5\n4/4/2026,5\n',
       /line 2: "3\/4\/2026" is ambiguous: the day or the month/,
     ],
-    ['time;value\n2026-03-04;1.234\n2026-03-05;2.345\n', /line 2: "1\.234" may be 1234 or 1\.234/],
+    [
+      'time;value\n2026-03-04;1.234\n2026-03-05;2.345\n',
+      /line 2: "1\.234" is ambiguous: it may be 1234 or 1\.234/,
+    ],
     ['time,value\n2026-03-04T09:00:00Z,63,5\n', /line 2: this line has more cells/],
     ['1772614800,63,5\n1772614810,64,5\n', /has 2 series: "column 2", "column 3"/],
     ['time,p50,p99\n2026-03-04,1,2\n', /has 2 series: "p50", "p99"/],
     ['time,value\n2026-03-04,1\n2026-03-05,slow\n', /line 3: "slow" is not a number/],
-    ['time,value\n2026-02-30,1\n', /line 2: "2026-02-30" is a day or a time that does not exist/],
-    ['time,value\n2026-03-04,1\nTotal,1\n', /line 3: there is no time: "Total"/],
-    ['time,value\n\n46085.375,1\n', /line 3: there is no time: "46085\.375"/],
-    ['0,5\n1,6\n', /line 1: there is no time/],
-    ['time,value\n2026-03-04,1\n########,2\n', /line 3: there is no time: "########" is none/],
-    ['time,value\n2026-03-04,1\n#REF!,2\n', /line 3: there is no time: "#REF!"/],
-    ['1772614800,5\n1772614810000,6\n', /line 2: there is no time/],
+    ['time,value\n2026-02-30,1\n', /line 2: "2026-02-30" is a date or time that does not exist/],
+    ['time,value\n2026-03-04,1\nTotal,1\n', /line 3: "Total" is not a time/],
+    ['time,value\n\n46085.375,1\n', /line 3: "46085\.375" is not a time/],
+    ['0,5\n1,6\n', /line 1: "0" is not a time/],
+    ['time,value\n2026-03-04,1\n########,2\n', /line 3: "########" is not a time/],
+    ['time,value\n2026-03-04,1\n#REF!,2\n', /line 3: "#REF!" is not a time/],
+    ['1772614800,5\n1772614810000,6\n', /line 2: "1772614810000" is not a time/],
     ['time,value\n"2026-03-04,1\n', /Quote Not Closed/],
     ['{"a": 1', /is not JSON/],
     ['{"data": {"result": []}}', /contains no samples/],

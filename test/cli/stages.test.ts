@@ -12,7 +12,7 @@ const eu = { name: 'region', value: 'eu' }
 await t.test('a stage is whom it reaches, and for how long alone', async (t) => {
   const cases: readonly (readonly [text: string, stage: Stage, shown: string])[] = [
     ['10%:5m', { share: 10, bake: '5m' }, '10 % of the units'],
-    ['100%:15m', { share: 100, bake: '15m' }, 'everybody'],
+    ['100%:15m', { share: 100, bake: '15m' }, 'all units'],
     ['region=eu:1h30m', { labels: [eu], bake: '1h30m' }, 'units with region=eu'],
     [
       'region=eu,tier=web:10m',

@@ -48,7 +48,7 @@ export function define(command: Command, open: OpenSession): void {
               style: output.style,
               nowMs: environment.wallMs(),
             })
-          : [`Wrote the report of incident ${changeId.slice(0, 8)} to ${escapeLine(html)}.`],
+          : [`Wrote the report of incident ${changeId.slice(0, 8)} to ${escapeLine(html)}`],
       )
     })
 }

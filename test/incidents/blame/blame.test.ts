@@ -79,7 +79,7 @@ await t.test('nor is one without which units are just as sick', async (t) => {
   t.equal(culprit, 'change-shop')
   t.match(
     ranking[0]?.votes.find(({ kind }) => kind === 'units')?.reason,
-    '100 % are sick; of the others 0 %',
+    '100 % of the units with it are unhealthy, and 0 % of the others',
   )
 })
 

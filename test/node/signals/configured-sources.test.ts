@@ -29,5 +29,5 @@ await t.test('what cannot be used is refused at the start', async (t) => {
   await refuses([{ source: 'a', secretFile: file('empty') }], /printable/)
   await refuses([{ source: 'a', secretFile: file('spaced') }], /printable/)
   const twice = { source: 'a', url: 'http://h' }
-  await refuses([twice, twice], /there twice/)
+  await refuses([twice, twice], /listed twice/)
 })

@@ -28,8 +28,8 @@ await t.test('exactly one number, or why there is none', (t) => {
   const rows: readonly (readonly [unknown, number | RegExp])[] = [
     [vector([1700000000.123, '0.25']), 0.25],
     [{ status: 'success', data: { resultType: 'scalar', result: [1, '7'] } }, 7],
-    [vector(), /finds nothing/],
-    [vector([1, '1'], [1, '2']), /finds 2 series/],
+    [vector(), /returns no data/],
+    [vector([1, '1'], [1, '2']), /returns 2 series/],
     [vector([1, 'NaN']), /the value is NaN/],
     [vector([1, '+Inf']), /the value is \+Inf/],
     [vector(null), /no value/],
@@ -38,7 +38,7 @@ await t.test('exactly one number, or why there is none', (t) => {
       /not return a single value/,
     ],
     [{ status: 'error', error: 'parse error' }, /parse error/],
-    [{ ...vector([1, '7']), warnings: ['store-2 is away'] }, /part of the data: store-2 is away/],
+    [{ ...vector([1, '7']), warnings: ['store-2 is away'] }, /partial data: store-2 is away/],
     [{ ...vector([1, '7']), warnings: [], infos: ['PromQL info: might not be a counter'] }, 7],
     [{}, /HTTP 200/],
     [null, /HTTP 200/],
@@ -48,7 +48,7 @@ await t.test('exactly one number, or why there is none', (t) => {
     if (typeof expected === 'number') t.equal(said, expected)
     else t.match(said, expected)
   }
-  t.match(say(readAnswer(502, '<html>')), /HTTP 502 and no JSON/)
+  t.match(say(readAnswer(502, '<html>')), /\(HTTP 502\) is not JSON/)
   t.match(readAnswer(200, JSON.stringify(vector([1700000000.123, '1']))), {
     sample: { at: 1_700_000_000_123 },
   })
@@ -81,7 +81,7 @@ await t.test('a value for each unit, or why there is none', (t) => {
   const idle = { metric: { instance: 'c' }, value: [1.5, 'NaN'] }
   t.match(read('instance', idle, a), { round: { units: [{ reader: { unit: 'a' } }] } })
   t.match(say(read('instance', idle)), /the value is NaN/)
-  t.match(say(read('instance')), /finds nothing/)
+  t.match(say(read('instance')), /returns no data/)
   t.match(say(read('pod', a)), /no label pod: write "by \(pod\)"/)
   t.match(
     say(read('instance', a, { ...a, metric: { instance: 'a' } })),
@@ -208,10 +208,10 @@ async function runPrometheus(t: Test, targets: readonly string[]): Promise<strin
     ],
     { stdio: 'ignore' },
   )
-  const isAbsent = await Promise.race([
-    once(child, 'spawn').then(() => false),
-    once(child, 'error').then(() => true),
-  ])
+  const isAbsent = await once(child, 'spawn').then(
+    () => false,
+    () => true,
+  )
   if (isAbsent) {
     t.comment('prometheus is not here: on Debian, apt-get install prometheus')
     return null
@@ -236,7 +236,7 @@ await t.test('a real Prometheus, where one is installed', async (t) => {
   await until('vector(7)', 7)
   await until('up{job="self"}', 1)
   t.equal(await ask('1 + 1'), 2)
-  t.match(await ask('nothing_of_this_name'), /finds nothing/)
+  t.match(await ask('nothing_of_this_name'), /returns no data/)
   t.match(await ask('{job="self"}'), /series, not one/)
   t.match(await ask('up[1m]'), /not return a single value/)
   t.match(await ask('sum('), /parse error/)

@@ -143,7 +143,7 @@ await t.test('Prometheus is asked at the pace of the signal, one question at a t
   ])
   scene.answer = () => Promise.reject(new Error('fetch failed', { cause: new Error('refused') }))
   await pass(5000)
-  t.match(scene.signals.list()[0]?.sources[0], { problem: 'it does not answer: refused' })
+  t.match(scene.signals.list()[0]?.sources[0], { problem: 'Prometheus does not answer: refused' })
   scene.answer = (signal) =>
     new Promise((_, reject) => {
       signal.onabort = () => {
@@ -152,14 +152,16 @@ await t.test('Prometheus is asked at the pace of the signal, one question at a t
     })
   await pass(5000)
   await pass(5000)
-  t.match(scene.signals.list()[0]?.sources[0], { problem: 'it does not answer: 5 s are over' })
+  t.match(scene.signals.list()[0]?.sources[0], {
+    problem: 'Prometheus does not answer: timeout after 5 s',
+  })
   scene.answer = () => Promise.resolve(valueAt(scene.clock.wallMs(), 2))
   await pass(5000)
   t.match(scene.signals.list(), [{ state: 'partial', failing: false }])
   t.same(scene.lines, [
     'the query returns no data',
-    'it does not answer: refused',
-    'it does not answer: 5 s are over',
+    'Prometheus does not answer: refused',
+    'Prometheus does not answer: timeout after 5 s',
     'a signal source works again',
   ])
   const count = scene.asked.length

@@ -82,15 +82,15 @@ await t.test('who reads a path, and who depends on those', (t) => {
 
 await t.test('a value that the load depends on', (t) => {
   t.same(rulesOf({ '/prod/web/load': 160_000 }), [])
-  t.match(rulesOf({ '/prod/web/load': 210_000 }), [/^busy: db is busy for 84 %/])
+  t.match(rulesOf({ '/prod/web/load': 210_000 }), [/^busy: db is 84 % busy/])
   t.match(rulesOf({ '/prod/web/load': 300_000 }), [
-    /^overloaded: db cannot do 600 requests/,
+    /^overloaded: db cannot handle 600 requests/,
     /^small-pool/,
   ])
   t.match(rulesOf({ '/prod/web/timeout_ms': 400 }), [
     /^late-timeout: api waits 500 ms for db, but web gives up on api after 400 ms/,
   ])
-  t.match(rulesOf({ '/prod/api/pool': 2 }), [/^small-pool: api has \d\.\d calls to db/])
+  t.match(rulesOf({ '/prod/api/pool': 2 }), [/^small-pool: api has \d\.\d concurrent calls to db/])
   t.match(rulesOf({ '/prod/api/retries': 3 }), [/^no-recovery: db would not recover/])
   const slower = {
     name: 'db',

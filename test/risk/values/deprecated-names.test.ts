@@ -18,7 +18,7 @@ await t.test('a deprecated name that a change sets or alters', (t) => {
     findDeprecatedNames({ configuration, edits: [{ path, before, after }] }).map(
       ({ message, advice }) => `${message}. ${advice}`,
     )
-  const named = 'timeout is deprecated (schema limits). Write timeout_ms instead.'
+  const named = 'timeout is deprecated (schema limits). Use timeout_ms instead.'
   t.same(say('/prod/a', undefined, { timeout: 5 }), [named])
   t.same(say('/prod/a', { timeout: 5 }, { timeout: 6 }), [named])
   t.same(say('/prod/a', { timeout: 5 }, { timeout: 5, other: 1 }), [], 'stood there before')
