@@ -167,11 +167,11 @@ export function rollbackLines(
 /** Who has to request the rollback. */
 export function whoLines({ by, people }: Pick<RollbackView, 'by' | 'people'>): string[] {
   const rules = by.map(({ policy, rule, lines }) => {
-    const each = lines.map(({ count, group }) => `${String(count)} of ${escapeLine(group)}`)
+    const each = lines.map(({ count, group }) => `${String(count)} from ${escapeLine(group)}`)
     return `${each.join(' or ')} (${escapeLine(policy)}/${escapeLine(rule)})`
   })
   const able = people.length === 0 ? 'nobody at the moment' : names(people)
-  return [`  by ${rules.join(', and ')}; can request it: ${able}`]
+  return [`  needs ${rules.join(', and ')}; can request it: ${able}`]
 }
 
 const byAnotherChange = 'To undo this, a new change has to be approved.'
