@@ -17,7 +17,7 @@ export interface CommandRow {
 
 export type CommandRows = Readonly<Record<string, CommandRow>>
 
-/** A command that signs one word about changes. `option`: flag and meaning of the remark that travels with it. */
+/** A command that signs a decision about changes. `option`: flag and description of its comment. */
 const decision =
   (word: DecisionWord, option?: readonly [flag: string, meaning: string], remark = '') =>
   async (): Promise<CommandModule> => {
@@ -41,15 +41,15 @@ const personEdit = (name: PersonEditName) => async (): Promise<CommandModule> =>
 }
 
 const emergencyRemark = `
-An emergency takes effect with few approvals. Others have to stand behind it within the time that its rule
-gives, or it is undone. \`countersign status\` names those that wait.`
+An emergency change takes effect with fewer approvals. Others must ratify it within the time that its rule sets,
+or it is rolled back. \`countersign status\` lists the emergencies that wait.`
 const pauseRemark = `
-Whoever has the change keeps it, and nobody else gets it until \`stage resume\`. It takes the word of those who
-may take the change back; \`rollback\` does that.`
+Readers that already have the change keep it. No others get it until \`stage resume\`.
+To undo the change, use \`rollback\`. Pausing needs the same people as a rollback.`
 
 const setUp: CommandRows = {
   init: {
-    summary: 'make the material of a new cluster: CA, certificates, keys, genesis',
+    summary: 'create a new cluster: CA, certificates, keys, genesis file',
     examples: [
       'init',
       'init --example',
@@ -59,27 +59,27 @@ const setUp: CommandRows = {
     load: () => import('./commands/init.js'),
   },
   genesis: {
-    summary: 'show what the cluster was founded with, and the short code that everybody compares',
+    summary: 'show the genesis file and its short code, to compare with others',
     examples: ['genesis', 'genesis /var/lib/countersign/node-1/genesis.json'],
     load: () => import('./commands/genesis.js'),
   },
   up: {
-    summary: 'run the nodes of this directory in one terminal',
+    summary: 'run all nodes of the cluster folder in one terminal',
     examples: ['up', 'up node-1 node-2'],
     load: () => import('./commands/up.js'),
   },
   node: {
-    summary: 'run one node in this process; add, replace, remove, list nodes',
+    summary: 'run one node; add, replace, move, remove or list nodes',
     examples: ['node --config .countersign/nodes/node-1/node.json'],
     load: () => import('./commands/node.js'),
     commands: {
       add: {
-        summary: 'make the material of a new node and propose it as a member',
+        summary: 'create the files of a new node and propose it as a member',
         examples: ['node add node-4 --as alice --peer 10.0.0.14:7100'],
         load: () => import('./commands/node-add.js'),
       },
       replace: {
-        summary: 'propose a new node in the place of another, in one change',
+        summary: 'propose to replace a node with a new one, in one change',
         examples: ['node replace node-2 --as alice --with node-6 --peer 10.0.0.16:7100'],
         load: () => import('./commands/node-replace.js'),
       },
@@ -92,12 +92,12 @@ const setUp: CommandRows = {
         load: () => import('./commands/node-move.js'),
       },
       remove: {
-        summary: 'propose that a node is no member any more',
+        summary: 'propose to remove a node from the cluster',
         examples: ['node remove node-4 --as alice'],
         load: () => import('./commands/node-remove.js'),
       },
       list: {
-        summary: 'the nodes by the approved documents, and what each says of itself',
+        summary: 'list the approved nodes and the role that each reports',
         examples: ['node list'],
         load: () => import('./commands/node-list.js'),
       },
@@ -115,27 +115,27 @@ const setUp: CommandRows = {
     load: () => import('./commands/top.js'),
   },
   transfer: {
-    summary: 'hand leadership over to another node, for maintenance of the leader',
+    summary: 'make another node the leader, e.g. before maintenance',
     examples: ['transfer --to node-2'],
     load: () => import('./commands/transfer.js'),
   },
   backup: {
-    summary: 'copy everything that a cluster could be made again from, checked while it is copied',
+    summary: 'make a verified backup of the cluster, or update one',
     examples: ['backup /backups/shop', 'backup /backups/shop --from http://10.0.0.12:7300/tlog'],
     load: () => import('./commands/backup.js'),
     commands: {
       verify: {
-        summary: 'judge a backup completely, offline',
+        summary: 'verify a whole backup, offline',
         examples: ['backup verify /backups/shop'],
         load: () => import('./commands/backup-verify.js'),
       },
     },
   },
   restore: {
-    summary: 'make a cluster again whose nodes are lost: from a backup, or from what survives',
+    summary: 'restore a lost cluster from a backup or a surviving node',
     commands: {
       prepare: {
-        summary: 'make the material of new nodes, and the document that people have to sign',
+        summary: 'create the files of the new nodes and the restore document to sign',
         examples: [
           'restore prepare --backup /backups/shop --node node-4=10.0.0.14 --node node-5=10.0.0.15 --node node-6=10.0.0.16 --reason "Fire in the data centre"',
           'restore prepare --survivor nodes/node-3/node.json --node node-4=10.0.0.14 --reason "Two of three disks are gone"',
@@ -143,22 +143,22 @@ const setUp: CommandRows = {
         load: () => import('./commands/restore-prepare.js'),
       },
       sign: {
-        summary: 'look at what would be restored, what is lost, and sign it',
+        summary: 'review what is restored and what is lost, and sign it',
         examples: ['restore sign --as alice', 'restore sign restore.json --as bob --backup mine'],
         load: () => import('./commands/restore-sign.js'),
       },
       finish: {
-        summary: 'found the new nodes, once enough people have signed',
+        summary: 'set up the new nodes, once enough people have signed',
         examples: ['restore finish --backup /backups/shop'],
         load: () => import('./commands/restore-finish.js'),
       },
     },
   },
   certificate: {
-    summary: 'renew certificates while the nodes run, and replace the CA',
+    summary: 'renew certificates or replace the CA, without downtime',
     commands: {
       renew: {
-        summary: 'make new certificates for nodes and edges; running ones take them up',
+        summary: 'renew the certificates of nodes and edges, without a restart',
         examples: [
           'certificate renew',
           'certificate renew node-2 --ca-key /media/offline/ca.key.pem',
@@ -167,32 +167,32 @@ const setUp: CommandRows = {
         load: () => import('./commands/certificate-renew.js'),
       },
       'new-ca': {
-        summary: 'make a new CA that is trusted beside the old one',
+        summary: 'create a new CA, trusted together with the old one',
         examples: ['certificate new-ca'],
         load: () => import('./commands/certificate-new-ca.js'),
       },
       'drop-ca': {
-        summary: 'trust the old CA no more, once every node has a certificate of the new one',
+        summary: 'stop trusting the old CA, once every node uses the new one',
         examples: ['certificate drop-ca'],
         load: () => import('./commands/certificate-drop-ca.js'),
       },
     },
   },
   witness: {
-    summary: 'run a witness: cosign the checkpoints of logs that only grow',
+    summary: 'run a witness, which cosigns checkpoints of audit logs',
     examples: ['witness --config witness/witness.yaml'],
     printsData: true,
     load: () => import('./commands/witness.js'),
     commands: {
       init: {
-        summary: 'make key, configuration and state of a new witness',
+        summary: 'create the key, configuration and state of a new witness',
         examples: ['witness init witness --name witness.example.com/one'],
         load: () => import('./commands/witness-init.js'),
       },
     },
   },
   edge: {
-    summary: 'run an edge: a copy of the configuration that serves when the cluster is gone',
+    summary: 'run an edge: a read-only replica that also serves while the cluster is down',
     examples: [
       'edge --data edge',
       'edge --data edge --join 10.0.0.1:7200,10.0.0.2:7200 --genesis genesis.json --ca ca.pem',
@@ -200,7 +200,7 @@ const setUp: CommandRows = {
     load: () => import('./commands/edge.js'),
     commands: {
       certificate: {
-        summary: 'make a certificate of the cluster for the gRPC port of an edge',
+        summary: 'create a certificate for the gRPC port of an edge',
         examples: ['edge certificate edge-1.example 10.0.1.1 --out edge-1'],
         load: () => import('./commands/edge-certificate.js'),
       },
@@ -222,27 +222,27 @@ const changing: CommandRows = {
     load: () => import('./commands/propose.js'),
   },
   preview: {
-    summary: 'the difference, who must approve, and the risk, without writing anything',
+    summary: 'show the diff, the required approvals and the risk, without proposing',
     examples: ['preview --as alice --set /prod/payments/timeout_ms=2500'],
     load: () => import('./commands/preview.js'),
   },
   revise: {
-    summary: 'sign and send the next revision of a change, on the current base',
+    summary: 'propose a new revision of an open change, on the current values',
     examples: ['revise b634 --as alice --set /prod/payments/timeout_ms=2000'],
     load: () => import('./commands/revise.js'),
   },
   approve: {
-    summary: 'look at a change and sign an approval of exactly this content',
+    summary: 'review a change and approve exactly this content',
     examples: ['approve b634 --as bob', 'approve b634 c43f 58cd --as bob'],
-    load: decision('approve', ['--comment <text>', 'a remark that travels with the approval']),
+    load: decision('approve', ['--comment <text>', 'a comment, stored with the approval']),
   },
   reject: {
-    summary: 'say no, with a reason',
+    summary: 'reject a change, with a reason',
     examples: ['reject b634 --as bob --reason "Not before the weekend"'],
-    load: decision('reject', ['--reason <text>', 'why not; mandatory']),
+    load: decision('reject', ['--reason <text>', 'why you reject it (required)']),
   },
   revoke: {
-    summary: 'take your own approval back',
+    summary: 'revoke your approval of a change',
     examples: ['revoke b634 --as bob'],
     load: decision('revoke'),
   },
@@ -252,35 +252,35 @@ const changing: CommandRows = {
     load: decision('withdraw'),
   },
   activate: {
-    summary: 'put an approved change of manual mode into effect',
+    summary: 'activate an approved change that was proposed with --manual',
     examples: ['activate b634 --as alice'],
     load: decision('activate'),
   },
   rollback: {
-    summary: 'take an active change back: by the way back approved with it, or by a new change',
+    summary: 'roll back an active change, or propose a change that does',
     examples: ['rollback b634 --as dave', 'rollback b634 --as alice --propose'],
     load: () => import('./commands/rollback.js'),
   },
   stage: {
-    summary: 'hold a change back that goes out in stages, or let it go on',
+    summary: 'pause or resume a staged rollout',
     commands: {
       pause: {
-        summary: 'let no further stage begin',
+        summary: 'pause a rollout: no further stage starts',
         examples: ['stage pause b634 --as dave --comment "Looking at the error rate"'],
         load: decision('pause', undefined, pauseRemark),
       },
       resume: {
-        summary: 'let the next stages begin again',
+        summary: 'resume a paused rollout',
         examples: ['stage resume b634 --as dave'],
         load: decision('resume'),
       },
     },
   },
   freeze: {
-    summary: 'let nothing take effect for a while: holidays, a launch',
+    summary: 'block changes for a while, e.g. over holidays or a launch',
     commands: {
       add: {
-        summary: 'propose a freeze of some paths, from when to when',
+        summary: 'propose to freeze some paths for a period',
         examples: [
           'freeze add /prod/** --as alice --from "friday 18:00" --until "monday 8:00" --reason "Holidays"',
           'freeze add /prod/payments/ --as alice --for "3 days" --reason "Black Friday"',
@@ -288,7 +288,7 @@ const changing: CommandRows = {
         load: () => import('./commands/freeze-add.js'),
       },
       list: {
-        summary: 'what is frozen now, and what will be',
+        summary: 'list current and planned freezes',
         examples: ['freeze list'],
         load: () => import('./commands/freeze-list.js'),
       },
@@ -300,12 +300,12 @@ const changing: CommandRows = {
     },
   },
   ratify: {
-    summary: 'stand behind an emergency that took effect with few approvals',
+    summary: 'approve an emergency change after it took effect',
     examples: ['ratify b634 --as carol'],
     load: decision('ratify', undefined, emergencyRemark),
   },
   import: {
-    summary: 'propose what files of .env, JSON or YAML say, in as many changes as it takes',
+    summary: 'propose the settings in .env, JSON, YAML, .properties or INI files',
     examples: [
       'import shop.env --below /prod/shop/ --as alice --dry-run',
       'import config/ --below /prod/ --as alice --prune',
@@ -321,17 +321,17 @@ const reading: CommandRows = {
     load: () => import('./commands/changes.js'),
   },
   show: {
-    summary: 'one change: content, approvals, why it is blocked and who can unblock it',
+    summary: 'show a change: content, approvals, what blocks it and who can help',
     examples: ['show b634'],
     load: () => import('./commands/show.js'),
   },
   diff: {
-    summary: 'what a change alters, computed from the signed bytes',
+    summary: 'show the diff of a change, computed from the signed bytes',
     examples: ['diff b634'],
     load: () => import('./commands/diff.js'),
   },
   get: {
-    summary: 'the value at a path',
+    summary: 'print the value at a path',
     examples: [
       'get /prod/payments/timeout_ms',
       'get /prod/payments/timeout_ms --proven',
@@ -341,12 +341,12 @@ const reading: CommandRows = {
     load: () => import('./commands/get.js'),
   },
   list: {
-    summary: 'the paths and values below a prefix',
+    summary: 'list the paths and values under a prefix',
     examples: ['list /prod/', 'list /prod/ --unit payments-7'],
     load: () => import('./commands/list.js'),
   },
   watch: {
-    summary: 'print every activation below a prefix as it happens',
+    summary: 'print each change under a prefix as it becomes active',
     examples: [
       'watch /prod/payments/ --proven --initial',
       'watch /prod/payments/ --unit payments-7 --label region=eu',
@@ -355,61 +355,61 @@ const reading: CommandRows = {
     load: () => import('./commands/watch.js'),
   },
   history: {
-    summary: 'who changed a path, when, approved by whom',
+    summary: 'show who changed a path, when, and who approved it',
     examples: ['history /prod/payments/timeout_ms'],
     printsData: true,
     load: () => import('./commands/history.js'),
   },
   blame: {
-    summary: 'rank the latest changes by how likely each made a service sick, and say why',
+    summary: 'rank recent changes by how likely each made a service unhealthy',
     examples: ['blame shop --at 2026-12-17T09:30:00Z --samples samples.json'],
     load: () => import('./commands/blame.js'),
   },
   incident: {
-    summary: 'changes that were blamed for harm or taken back',
+    summary: 'list or show incidents: changes that were blamed or rolled back',
     commands: {
       list: {
-        summary: 'list them, newest first',
+        summary: 'list incidents, newest first',
         examples: ['incident list'],
         load: () => import('./commands/incident-list.js'),
       },
       show: {
-        summary: 'one of them: what happened when, what the detectors saw, where it is proved',
+        summary: 'show an incident: timeline, evidence, audit log entries',
         examples: ['incident show b634', 'incident show b634 --html incident.html'],
         load: () => import('./commands/incident-show.js'),
       },
     },
   },
   clock: {
-    summary: 'the time that the cluster goes by',
+    summary: 'correct the log time, which is the clock of the cluster',
     commands: {
       'set-back': {
-        summary: 'propose to set it back, after clocks of the nodes were ahead',
+        summary: 'propose to set the log time back, after node clocks were ahead',
         examples: ['clock set-back --as alice'],
         load: () => import('./commands/clock-set-back.js'),
       },
     },
   },
   autopilot: {
-    summary: 'what nodes do by themselves about a sick one among them',
+    summary: 'see how the cluster handles unhealthy nodes automatically',
     commands: {
       show: {
-        summary: 'who is isolated and why, who stands by, and what has helped so far',
+        summary: 'show isolated nodes, standby nodes and earlier repairs',
         examples: ['autopilot show', 'autopilot show --json'],
         load: () => import('./commands/autopilot-show.js'),
       },
     },
   },
   federate: {
-    summary: 'propose here what took effect in other clusters, with their proof',
+    summary: 'propose changes that are active in other clusters, with proof',
     examples: ['federate eu=../eu/.countersign --as courier --yes'],
     load: () => import('./commands/federate.js'),
   },
   federation: {
-    summary: 'clusters whose changes may be proposed here with proof',
+    summary: 'set up and inspect federation with other clusters',
     commands: {
       describe: {
-        summary: 'print what another cluster needs to know of this one',
+        summary: 'print the document that another cluster needs to follow this one',
         examples: [
           'federation describe --carry /prod/payments/ --after 24h --dir ../eu/.countersign > eu.json',
         ],
@@ -417,99 +417,98 @@ const reading: CommandRows = {
         load: () => import('./commands/federation-describe.js'),
       },
       status: {
-        summary: 'where each change stands in other clusters, and here',
+        summary: 'show the state of each change in other clusters and in this one',
         examples: ['federation status eu=../eu/.countersign'],
         load: () => import('./commands/federation-status.js'),
       },
     },
   },
   check: {
-    summary: 'judge the values of a configuration file beside others that are known to be good',
+    summary: 'check the values of a configuration file against known good files',
     examples: ['check redis.conf --system redis --valid ./known-good'],
     load: () => import('./commands/check.js'),
   },
   signal: {
-    summary: 'the signals that policies watch, as each node has collected them',
+    summary: 'list, show or post the health signals that policies watch',
     commands: {
       list: {
-        summary: 'every signal: its latest value, and what is missing',
+        summary: 'list all signals with their latest values and missing data',
         examples: ['signal list'],
         load: () => import('./commands/signal-list.js'),
       },
       show: {
-        summary: 'one signal on each node and from each source, with its past',
+        summary: 'show one signal by node and source, with its history',
         examples: ['signal show error-rate'],
         load: () => import('./commands/signal-show.js'),
       },
       post: {
-        summary: 'sign what a service has measured, and give it to every node',
+        summary: 'sign a measurement and send it to every node',
         examples: ['signal post error-rate=0.2 --as prober'],
         load: () => import('./commands/signal-post.js'),
       },
     },
   },
   detect: {
-    summary: 'tell when a node would have noticed something in measurements of a signal',
+    summary: 'show when recorded measurements would have raised an alert',
     examples: ['detect latency.csv --direction up --unit ms'],
     load: () => import('./commands/detect.js'),
   },
   receipt: {
-    summary: 'get the file that proves to others that a change took effect, and who agreed',
+    summary: 'get a receipt: proof that a change took effect, and who approved it',
     examples: ['receipt b634 --out receipt.json'],
     printsData: true,
     load: () => import('./commands/receipt.js'),
   },
   audit: {
-    summary: 'check receipts and proofs of a log, prove out of a mirror of it, follow it',
+    summary: 'verify receipts and proofs; monitor, replay or export the audit log',
     commands: {
       verify: {
-        summary: 'check a receipt or a .tlog-proof file by what you trust, offline',
+        summary: 'verify a receipt or a .tlog-proof file, offline',
         examples: ['audit verify receipt.json --genesis genesis.json'],
         load: () => import('./commands/audit-verify.js'),
       },
       policy: {
-        summary: 'print the trust policy of a cluster, for those who judge its log',
+        summary: 'print the trust policy for verifying the log of a cluster',
         examples: ['audit policy --genesis genesis.json > policy'],
         printsData: true,
         load: () => import('./commands/audit-policy.js'),
       },
       verifier: {
-        summary: 'print a program of one file that checks receipts with Node alone',
+        summary: 'print a single-file receipt verifier that needs only Node',
         examples: ['audit verifier > verify.mjs'],
         printsData: true,
         load: () => import('./commands/audit-verifier.js'),
       },
       proof: {
-        summary: 'prove out of a mirror that an entry stands in a log, or that the log grew',
+        summary: 'make an inclusion or consistency proof from a mirror of the log',
         examples: ['audit proof mirror --index 2 --out entry-2.tlog-proof'],
         printsData: true,
         load: () => import('./commands/audit-proof.js'),
       },
       monitor: {
-        summary: 'follow a log into a mirror, and raise an alarm when it contradicts itself',
+        summary: 'mirror a log, and raise an alarm if it contradicts itself',
         examples: ['audit monitor http://127.0.0.1:7301/tlog --policy policy --mirror mirror'],
         load: () => import('./commands/audit-monitor.js'),
       },
       replay: {
-        summary: "judge a cluster's whole log again: every signature, every policy, every state",
+        summary: 'replay a whole log, and verify every signature, policy and state',
         examples: ['audit replay mirror --genesis genesis.json'],
         load: () => import('./commands/audit-replay.js'),
       },
       export: {
-        summary:
-          'write the leaves of a log as JSON lines, OCSF, CEF or syslog, or check such a file',
+        summary: 'export a log as JSON lines, OCSF, CEF or syslog, or check an export',
         examples: ['audit export mirror --format ocsf --out leaves.jsonl'],
         load: () => import('./commands/audit-export.js'),
       },
       fsck: {
-        summary: 'check a mirror of a log completely, offline',
+        summary: 'check a whole mirror of a log, offline',
         examples: ['audit fsck mirror --policy policy'],
         load: () => import('./commands/audit-fsck.js'),
       },
     },
   },
   drift: {
-    summary: 'compare files with what is in effect; the exit code tells',
+    summary: 'compare files with the active values; exit 1 if they differ',
     examples: ['drift config/ --below /prod/'],
     load: () => import('./commands/drift.js'),
   },
@@ -517,12 +516,12 @@ const reading: CommandRows = {
 
 const machines: CommandRows = {
   agent: {
-    summary: 'write the files that a service reads, and have it read them again',
+    summary: 'keep the configuration files of a service up to date, and reload it',
     examples: ['agent nginx.yaml', 'agent nginx.yaml --once --no-reload'],
     load: () => import('./commands/agent.js'),
   },
   mcp: {
-    summary: 'let an AI agent read and propose: a Model Context Protocol server on stdio',
+    summary: 'run an MCP server on stdio, so that an AI agent can read and propose',
     examples: ['mcp --as deploy-bot --model NAME-AND-VERSION', 'mcp --read-only'],
     load: () => import('./commands/mcp.js'),
   },
@@ -535,10 +534,10 @@ const governing: CommandRows = {
     load: () => import('./commands/people.js'),
   },
   person: {
-    summary: 'somebody joins, leaves, or has another name or other groups',
+    summary: 'add, remove, rename or suspend a person, or change their groups',
     commands: {
       add: {
-        summary: 'propose a person, a key and group memberships in one change',
+        summary: 'propose a new person, with key and groups, in one change',
         examples: [
           'person add dave --as alice --group operators --key-file dave.key-request.json',
           'person add bot --as alice --kind agent --sponsor alice --key-file bot.key-request.json',
@@ -547,67 +546,67 @@ const governing: CommandRows = {
         load: () => import('./commands/person-add.js'),
       },
       remove: {
-        summary: 'propose that somebody has left: person, keys and groups in one change',
+        summary: 'propose to remove a person, with keys and groups, in one change',
         examples: ['person remove bob --as alice --reason "Left the company"'],
         load: () => import('./commands/person-remove.js'),
       },
       groups: {
-        summary: 'propose that somebody joins or leaves groups',
+        summary: 'propose that a person joins or leaves groups',
         examples: ['person groups bob --as alice --join payments --leave operators'],
         load: () => import('./commands/person-groups.js'),
       },
       rename: {
-        summary: 'propose another name for somebody',
+        summary: 'propose a new display name for a person',
         examples: ['person rename bob "Robert Smith" --as alice'],
         load: personEdit('rename'),
       },
       suspend: {
-        summary: 'propose that nothing counts that somebody signs, until `person resume`',
+        summary: 'propose to suspend a person: their signatures stop counting',
         examples: ['person suspend bob --as alice'],
         load: personEdit('suspend'),
       },
       resume: {
-        summary: 'propose that a suspended person is back',
+        summary: 'propose to end the suspension of a person',
         examples: ['person resume bob --as alice'],
         load: personEdit('resume'),
       },
       sponsor: {
-        summary: 'propose another human who answers for an agent',
+        summary: 'propose a new sponsor: the human responsible for an agent',
         examples: ['person sponsor deploy-bot carol --as alice'],
         load: personEdit('sponsor'),
       },
     },
   },
   key: {
-    summary: 'make, register, replace and revoke keys',
+    summary: 'create, register, replace or revoke keys',
     commands: {
       new: {
-        summary: 'make a key pair and the request that asks for its registration',
+        summary: 'create a key pair and a request to register it',
         examples: ['key new dave', 'key new bob --out bob-laptop.key.pem'],
         load: () => import('./commands/key-new.js'),
       },
       request: {
-        summary: 'make the request again for a key that is there',
+        summary: 'create a new registration request for an existing key',
         examples: ['key request dave --key dave.key.pem --dir shop'],
         load: () => import('./commands/key-request.js'),
       },
       add: {
-        summary: 'propose a further key of somebody: a second laptop',
+        summary: 'propose another key for a person, e.g. for a second laptop',
         examples: ['key add bob --as alice --key-file bob-laptop.key-request.json'],
         load: () => import('./commands/key-add.js'),
       },
       replace: {
-        summary: 'propose a new key of somebody, and revoke the old one in the same change',
+        summary: 'propose a new key for a person and revoke the old one, in one change',
         examples: ['key replace bob --as alice --key-file bob-laptop.key-request.json'],
         load: () => import('./commands/key-replace.js'),
       },
       revoke: {
-        summary: 'propose that a key counts for nothing any more: lost, stolen, not needed',
+        summary: 'propose to revoke a key that is lost, stolen or unused',
         examples: ['key revoke 0c27a6f1 --as alice --reason "Laptop stolen"'],
         load: () => import('./commands/key-revoke.js'),
       },
       ack: {
-        summary: 'acknowledge the log with a newly registered key',
+        summary: 'acknowledge the log with a newly registered key, so that it can be used',
         examples: ['key ack --as dave'],
         load: () => import('./commands/key-ack.js'),
       },
@@ -617,54 +616,54 @@ const governing: CommandRows = {
     summary: 'show policies, check a policy file, or see what it would do',
     commands: {
       show: {
-        summary: 'the policies in force, as YAML',
+        summary: 'print the active policies as YAML',
         examples: ['policy show prod'],
         printsData: true,
         load: () => import('./commands/policy-show.js'),
       },
       check: {
-        summary: 'check a policy file: form, floor, whether people could satisfy it',
+        summary: 'check that a policy file is valid and that enough people can approve',
         examples: ['policy check prod.yaml'],
         load: () => import('./commands/policy-check.js'),
       },
       'what-if': {
-        summary: 'which changes other policies, or a leaving person, would block or void',
+        summary: 'show which changes a new policy, or a person leaving, would block',
         examples: ['policy what-if prod.yaml', 'policy what-if --without alice'],
         load: () => import('./commands/policy-what-if.js'),
       },
     },
   },
   token: {
-    summary: 'print a token that proves who reads, for `curl` and programs without our library',
+    summary: 'print a read token for `curl` and other clients',
     examples: ['token --as alice'],
     printsData: true,
     load: () => import('./commands/token.js'),
   },
   sealed: {
-    summary: 'values that only named services can read (`propose --seal` puts them)',
+    summary: 'manage secrets that only named services can read',
     commands: {
       list: {
-        summary: 'which they are, for whom, and which have to be sealed again',
+        summary: 'list sealed values, who can read them, and which must be sealed again',
         examples: ['sealed list /prod/', 'sealed list --for payments'],
         load: () => import('./commands/sealed-list.js'),
       },
       open: {
-        summary: 'the plain text of one of them, for a service that has its identity',
+        summary: 'decrypt a sealed value with the identity file of a service',
         examples: ['sealed open /prod/payments/token --identity payments.identity'],
         load: () => import('./commands/sealed-open.js'),
       },
       key: {
-        summary: 'make the identity of a service, and the document that names its recipient',
+        summary: 'create the identity file of a service and its recipient document',
         examples: ['sealed key payments'],
         load: () => import('./commands/sealed-key.js'),
       },
     },
   },
   schema: {
-    summary: 'check a schema, and the values that it would judge',
+    summary: 'check a schema before you propose it',
     commands: {
       check: {
-        summary: 'check a schema file: its form, and every value that stands below its paths',
+        summary: 'check a schema file and every value under its paths',
         examples: [
           'schema check limits.yaml',
           'schema check limits.yaml --offline --value new-limits.yaml',
@@ -677,7 +676,7 @@ const governing: CommandRows = {
 
 const more: CommandRows = {
   completion: {
-    summary: 'print what makes bash, zsh or fish complete command lines',
+    summary: 'print the completion script for bash, zsh or fish',
     examples: [
       'completion bash > ~/.local/share/bash-completion/completions/countersign',
       'completion zsh > ~/.zfunc/_countersign',
@@ -688,7 +687,7 @@ const more: CommandRows = {
   },
   complete: {
     isHidden: true,
-    summary: 'what may stand at the end of a command line; shells ask it',
+    summary: 'list completions of a command line; used by the completion scripts',
     examples: ['complete -- approve 3f'],
     printsData: true,
     load: () => import('./commands/complete.js'),
@@ -704,8 +703,8 @@ export const commandGroups: readonly { readonly title: string; readonly commands
   [
     { title: 'Set up and run:', commands: setUp },
     { title: 'Propose and decide:', commands: changing },
-    { title: 'Look:', commands: reading },
-    { title: 'For machines:', commands: machines },
+    { title: 'Read and check:', commands: reading },
+    { title: 'For services and AI agents:', commands: machines },
     { title: 'People, keys, policies:', commands: governing },
     { title: 'More:', commands: more },
   ]

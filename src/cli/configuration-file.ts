@@ -70,7 +70,7 @@ export async function readKnownGood(folder: string, checkedFile: string): Promis
     if (read !== undefined && read.settings.length > 0) files.push(read.settings)
   }
   if (files.length === 0) {
-    throw badInput(`${folder} holds no other configuration that can be read.`)
+    throw badInput(`${folder} has no other readable configuration file.`)
   }
   return { files, odd }
 }
@@ -123,7 +123,7 @@ function readLines(text: string): ConfigurationFile {
     else if (/^\[\[?[^[\]]+\]\]?$/.test(line)) section = `${line.replace(/[[\]]/g, '').trim()}.`
     else {
       const [, name, rest = ''] = assignment(line) ?? []
-      if (name === undefined) odd.push({ line: first, why: 'no name with a value' })
+      if (name === undefined) odd.push({ line: first, why: 'expected a name with a value' })
       else {
         const value = valueOf(rest)
         if (value.comment !== '') comment.push(value.comment)
@@ -273,7 +273,7 @@ function readYaml(text: string): ConfigurationFile {
   function isAllowed(): boolean {
     visited += 1
     if (visited === visitedMax) {
-      odd.push({ line: 1, why: 'aliases repeat too much: not all of it was read' })
+      odd.push({ line: 1, why: 'aliases expand to too much data, so only a part was read' })
     }
     return visited < visitedMax
   }
@@ -312,7 +312,7 @@ function readYaml(text: string): ConfigurationFile {
       else {
         if (seen.has(part)) {
           const line = lineOf((key as Node).range?.[0] ?? 0)
-          odd.push({ line, why: `${part} stands here twice: keys must be unique` })
+          odd.push({ line, why: `${part} appears twice: keys must be unique` })
         }
         seen.add(part)
         if (own.has(part)) continue
@@ -371,7 +371,7 @@ function readHadoopXml(text: string): ConfigurationFile {
   }
   const open = bare.lastIndexOf('<property>')
   if (open > end) {
-    odd.push({ line: lineAt(open), why: 'a property that does not end' })
+    odd.push({ line: lineAt(open), why: 'a property that is not closed' })
   }
   return { settings, odd }
 }

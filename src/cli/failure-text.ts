@@ -44,18 +44,17 @@ interface Explanation {
 /** Not escaped yet. */
 export function explain(error: CountersignError, context: FailureContext = {}): Explanation {
   const own = noAnswerText(error, context) ?? refusalText(error)
+  const given = error.details['next']
   const message = own?.message ?? plainWords(error.message).trim()
   return {
     message: message === '' ? firstSentence(errorTable[error.code].sentence) : message,
-    next: own?.next ?? givenNextStep(error),
+    next: typeof given === 'string' ? given : (own?.next ?? nextStepInTable(error)),
     showsDetails: own === undefined,
   }
 }
 
-/** The next step that came with the error, or else what the error table says after its first sentence. */
-function givenNextStep(error: CountersignError): string {
-  const own = error.details['next']
-  if (typeof own === 'string') return own
+/** What the error table says after its first sentence. */
+function nextStepInTable(error: CountersignError): string {
   const { sentence } = errorTable[error.code]
   const rest = sentence.slice(firstSentence(sentence).length).trim()
   return rest === '' ? sentence : rest

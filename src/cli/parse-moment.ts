@@ -20,8 +20,8 @@ export function parseMoment(text: string, nowMs: number, zone: string = localZon
   if (rest === undefined) return inZone(text, words, nowMs, zone)
   if (blank === '' && ahead.startsWith('-')) {
     throw badInput(
-      `"${text}": is ${ahead} a time zone, or the end?`,
-      `Write ${rest} alone for the beginning, or with a blank before the zone: ${rest} ${ahead}.`,
+      `"${text}": is ${ahead} a time zone, or the end of a range?`,
+      `For the start of a range, write only ${rest}. For a time zone, put a space before it: ${rest} ${ahead}.`,
     )
   }
   const distance = distanceOf(text, ahead)
@@ -34,8 +34,8 @@ function distanceOf(text: string, ahead: string): number {
   const distance = (hours * 60 + minutes) * (ahead.startsWith('-') ? -60_000 : 60_000)
   if (minutes < 60 && distance >= -12 * 3_600_000 && distance <= 14 * 3_600_000) return distance
   throw badInput(
-    `"${text}": no time zone is ${ahead} from UTC.`,
-    'Write one moment, with a zone from -12:00 to +14:00 or none.',
+    `"${text}": ${ahead} is not a valid UTC offset.`,
+    'Write one date and time, with an offset from -12:00 to +14:00 or none.',
   )
 }
 
@@ -46,8 +46,8 @@ export function parseMomentInFile(text: string, nowMs: number): number {
   if (ms !== undefined) return ms
   if (withZone.test(words)) return parseMoment(words, nowMs, 'UTC')
   throw badInput(
-    `"${text}" is not a moment.`,
-    'Write it with its zone, e.g. 2026-11-24T08:00:00Z, or as a distance, e.g. +2h.',
+    `"${text}" is not a date and time.`,
+    'Write it with its time zone, e.g. 2026-11-24T08:00:00Z, or relative to now, e.g. +2h.',
   )
 }
 
@@ -92,13 +92,13 @@ function inZone(text: string, words: string, nowMs: number, otherwise: string): 
   const [first, second] = found
   if (first === undefined) {
     throw badInput(
-      `"${text}" never comes in ${zone}: the clocks are set forward then.`,
+      `"${text}" does not exist in ${zone}: the clocks are set forward then.`,
       'Write an hour later.',
     )
   }
   if (second === undefined) return first
   throw badInput(
-    `"${text}" comes twice in ${zone}: the clocks are set back then.`,
+    `"${text}" occurs twice in ${zone}: the clocks are set back then.`,
     `Write ${isoText(first)} or ${isoText(second)}.`,
   )
 }
@@ -119,7 +119,7 @@ function zoneIn(
   if (zone === 'UTC' || (zone.includes('/') && isZone(zone))) return { zone, rest }
   throw badInput(
     `"${text}": the time zone ${name} is not clear.`,
-    'Write UTC, a place such as Europe/Berlin, or the distance, e.g. +01:00.',
+    'Write UTC, a place such as Europe/Berlin, or an offset, e.g. +01:00.',
   )
 }
 
@@ -140,7 +140,7 @@ function timeIn(text: string, words: string): { readonly time: TimeOfDay; readon
     const noon = /^(.*?) ?noon$/i.exec(words)
     if (noon !== null) return { time: { hour: 12, minute: 0 }, rest: noon[1] ?? '' }
     if (/^(today|tomorrow|[a-z]{3,9}|\d{4}-\d\d-\d\d)$/i.test(words)) {
-      throw badInput(`"${text}" has no time of day.`, `Write for instance "${words} 18:00".`)
+      throw badInput(`"${text}" has no time of day.`, `Write, for example, "${words} 18:00".`)
     }
     throw notClear(text)
   }
@@ -232,13 +232,13 @@ function slashed(text: string, date: string, time: TimeOfDay): never {
 
 function notClear(text: string): CountersignError {
   return badInput(
-    `"${text}" is not a moment.`,
+    `"${text}" is not a date and time.`,
     'Write it as 2026-12-24 18:00, friday 18:00, tomorrow 9:00 or in 2h.',
   )
 }
 
 const noSuchDay = (text: string): CountersignError =>
-  badInput(`"${text}": there is no such day.`, 'Look at the calendar, and write one that there is.')
+  badInput(`"${text}": there is no such day.`, 'Check the date in a calendar.')
 
 const weekdayNames = ['sunday', 'monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday']
 const monthNames = [
@@ -285,7 +285,7 @@ export function offsetOfZone(zone: unknown): number {
   if (!name.includes('/') || !isZone(name)) {
     throw badInput(
       `The time zone ${JSON.stringify(zone)} is not clear.`,
-      'Write the distance in quotes, e.g. "+01:00", UTC, or a place such as Asia/Tokyo.',
+      'Write UTC, a place such as Asia/Tokyo, or an offset in quotes, e.g. "+01:00".',
     )
   }
   const year = new Date().getUTCFullYear()
@@ -296,8 +296,8 @@ export function offsetOfZone(zone: unknown): number {
   const [first = 0, ...others] = [...new Set(offsets)]
   if (others.length === 0) return first
   throw badInput(
-    `${name} changes its clocks, and what holds the whole year cannot follow.`,
-    `Write one distance in quotes: ${[first, ...others].map((ms) => `"${offsetText(ms)}"`).join(' or ')}.`,
+    `${name} changes its clocks during the year, and this needs a fixed offset.`,
+    `Write one offset in quotes: ${[first, ...others].map((ms) => `"${offsetText(ms)}"`).join(' or ')}.`,
   )
 }
 

@@ -1,4 +1,8 @@
-/** The command line as a whole: its commands, the options that all of them share, and how a run ends. */
+/**
+ * The command line as a whole: its commands, the options that all of them share, and how a run ends. Commander parses
+ * it, because `util.parseArgs` would leave subcommands, help and suggestions for typos to us. Commander prints and
+ * exits on its own unless it is configured not to, which only this file does.
+ */
 import { Command, CommanderError } from 'commander'
 import { CountersignError } from '../base/errors.js'
 import { commandGroups, type CommandRow, type CommandRows } from './command-table.js'
@@ -51,7 +55,8 @@ function createProgram(
   program
     .description('A Raft-consensus change-approval cluster: nobody pushes to production alone.')
     .version(version(), '-V, --version', 'print the version')
-    .helpCommand('help [command]', 'help on a command')
+    .helpOption('-h, --help', 'show this help')
+    .helpCommand('help [command]', 'show the help of a command')
     .addHelpText('after', helpTail)
     .exitOverride()
     .configureHelp({ ...layout.help, showGlobalOptions: true })
@@ -145,20 +150,32 @@ function capital(text: string): string {
 }
 
 const firstSteps =
-  'All commands: `countersign help`. To try it on this machine: `countersign init --example && countersign up`.'
+  '`countersign help` lists all commands. To try an example cluster, run `countersign init --example && countersign up`.'
 
 const helpTail = `
-Exit codes: 0 done, 1 a judged file is doubtful, 2 usage or input, 3 malformed
-  message, 4 refused by the state of the cluster, 5 not authenticated or not
-  allowed, 6 not found, 7 limit reached, 8 not available now (try again),
-  9 evidence of damage or fork, 10 cannot tell (evidence is missing), 11 a log
-  contradicts itself, 70 internal, 130 cancelled.
+Exit codes:
+  0    done
+  1    check or drift found something
+  2    wrong command line or input file
+  3    malformed message
+  4    refused in the current state of the cluster
+  5    not authenticated, or not allowed
+  6    not found
+  7    limit reached
+  8    not available now; try again
+  9    evidence of damage or a fork
+  10   cannot be verified; evidence is missing
+  11   a log contradicts itself
+  70   internal error
+  130  cancelled
 
 First steps:
   countersign init --example && countersign up
   countersign propose --as alice --set /prod/timeout_ms=2500 --title "Timeout"
-  countersign approve --as bob <change>     (then once more --as carol)
-A cluster for people with keys of their own: docs/operating.md#found-a-cluster`
+  countersign approve --as bob <change>
+  countersign approve --as carol <change>
+
+To set up a real cluster, see docs/operating.md#found-a-cluster`
 
 function exampleText(lines: readonly string[]): string {
   const title = lines.length === 1 ? 'Example' : 'Examples'

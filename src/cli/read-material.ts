@@ -1,4 +1,4 @@
-/** The cluster's folder, and where it may be when somebody stands in the wrong place. */
+/** The cluster's folder, and where it may be when the command is run in the wrong directory. */
 import { existsSync, readdirSync } from 'node:fs'
 import { access, readFile } from 'node:fs/promises'
 import path from 'node:path'
@@ -23,14 +23,14 @@ export async function readMaterial(
   if (!isMissing) return readClusterDirectory(directory)
   const above = folderAbove(environment.workingDirectory)
   throw badInput(
-    `There is no cluster material in ${directory}.`,
+    `There are no cluster files in ${directory}.`,
     above === undefined
-      ? 'Go to the folder that has `.countersign`, or name it with --dir. A new cluster: `countersign init`.'
-      : `One is above you: add --dir ${shellWord(above)}, or set COUNTERSIGN_DIR to it.`,
+      ? 'Go to the folder that has `.countersign`, or use --dir. To create a cluster, run `countersign init`.'
+      : `A parent folder has a cluster. Add --dir ${shellWord(above)}, or set COUNTERSIGN_DIR to it.`,
   )
 }
 
-/** Only named, never taken: whoever may write above could have somebody sign for another cluster. */
+/** Only suggested, never used: anyone who can write to a parent folder could make a person sign for another cluster. */
 function folderAbove(from: string): string | undefined {
   for (let at = path.dirname(from); ; at = path.dirname(at)) {
     const folder = path.join(at, '.countersign')
@@ -60,8 +60,8 @@ function nextWithoutKey(environment: CliEnvironment, person: string, file: strin
     return putInPlace(environment, made, file)
   }
   const known = peopleWithKeys(path.dirname(file)).join(', ')
-  const make = `Make a key with \`countersign key new --as ${person}\`, or name it with --key.`
-  return known === '' ? make : `There are keys of ${escapeLine(known)}. ${make}`
+  const make = `Create a key with \`countersign key new --as ${person}\`, or give its file with --key.`
+  return known === '' ? make : `There are keys for ${escapeLine(known)}. ${make}`
 }
 
 /** Nobody is named, and the folder does not tell: the one key that lies beside it was not put in place yet. */
@@ -71,7 +71,7 @@ export function nextWithoutPerson(environment: CliEnvironment, directory: string
   if (peopleWithKeys(folder).length > 0) return name
   const [owner, ...others] = peopleWithKeys(environment.workingDirectory)
   if (owner === undefined || others.length > 0) {
-    return `${name} No key is in ${shortPath(environment, folder)}: \`countersign key new <person>\` makes one.`
+    return `${name} There is no key in ${shortPath(environment, folder)}. Create one with \`countersign key new <person>\`.`
   }
   const made = `${owner}${keyEnding}`
   return putInPlace(environment, made, path.join(folder, made))
@@ -80,12 +80,12 @@ export function nextWithoutPerson(environment: CliEnvironment, directory: string
 function putInPlace(environment: CliEnvironment, made: string, file: string): string {
   const folder = path.dirname(file)
   const make = existsSync(folder) ? '' : `mkdir -p ${shellWord(shortPath(environment, folder))} && `
-  return `${made} lies here. Put it in place: ${make}mv ${shellWord(made)} ${shellWord(shortPath(environment, file))}`
+  return `${made} is in the current folder. Move it: \`${make}mv ${shellWord(made)} ${shellWord(shortPath(environment, file))}\``
 }
 
 const keyEnding = '.key.pem'
 
-/** Whose private keys lie in a folder. */
+/** The people whose private keys are in a folder. */
 export function peopleWithKeys(folder: string): readonly string[] {
   const files = existsSync(folder) ? readdirSync(folder) : []
   return files.flatMap((name) => (name.endsWith(keyEnding) ? name.slice(0, -keyEnding.length) : []))
@@ -111,7 +111,7 @@ async function passphraseOf(environment: CliEnvironment, source: KeySource): Pro
   if (source.passphraseFile !== undefined) return passphraseIn(source.passphraseFile)
   if (!environment.stdinIsTerminal) {
     throw new CountersignError('KEY_FILE', `${source.file} needs a passphrase.`, {
-      details: { next: 'Give it with --passphrase-file; there is no terminal to ask at.' },
+      details: { next: 'Use --passphrase-file. There is no terminal to ask for it.' },
     })
   }
   const answer = await environment.ask(`Passphrase of ${source.file}: `, { hidden: true })

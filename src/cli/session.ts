@@ -54,11 +54,11 @@ export interface Author {
 const silentNodeMs = 2_000
 
 export interface ClientNeeds {
-  /** It believes no node, and hands out only what genesis.json of the material proves. */
+  /** It trusts no node, and returns only what it can verify against genesis.json. */
   readonly proven: boolean
-  /** It is content with what whoever is asked has, also an edge. */
+  /** It accepts the local state of any node or edge. */
   readonly local?: boolean
-  /** A revoked key fails; else one reads with it what everybody may read, and is warned. */
+  /** A revoked key is an error. Without this, the read goes on anonymously, with a warning. */
   readonly asItself?: boolean
   /** It reads what everybody may read, so no key is opened for it. */
   readonly asNobody?: boolean
@@ -106,7 +106,7 @@ export function createSession(
       const person = session.person() ?? (await (only ??= onlyPerson()))
       if (person === undefined) {
         const { nextWithoutPerson } = await import('./read-material.js')
-        throw usage('Nobody is named who signs.', nextWithoutPerson(environment, directory))
+        throw usage('It is not clear who signs.', nextWithoutPerson(environment, directory))
       }
       const signer = await signerOf(person)
       return { person, signer }
@@ -127,7 +127,10 @@ export function createSession(
     async confirm(question) {
       if (options.yes === true) return
       if (!environment.stdinIsTerminal || output.json) {
-        throw usage('This signs; it asks first, and there is no terminal to ask at.', withYes)
+        throw usage(
+          'This command asks before it signs, and it cannot ask without a terminal or with --json.',
+          withYes,
+        )
       }
       const answer = await environment.ask(`${question} [y/N] `)
       if (answer === null || !/^y(es)?$/i.test(answer.trim()))
@@ -168,7 +171,7 @@ export function createSession(
     })
   }
 
-  /** In a folder of one's own there is one key. Among several nobody guesses. */
+  /** A personal folder has one key. With several keys, the person must be named. */
   async function onlyPerson(): Promise<string | undefined> {
     if (options.key !== undefined) return undefined
     const { peopleWithKeys } = await import('./read-material.js')
@@ -176,7 +179,7 @@ export function createSession(
     const [person, ...others] = peopleWithKeys(folder)
     if (person === undefined || others.length > 0) return undefined
     output.note(
-      `As ${escapeLine(person)}, whose key is the only one in ${escapeLine(shortPath(environment, folder))}`,
+      `Signing as ${escapeLine(person)}, who has the only key in ${escapeLine(shortPath(environment, folder))}`,
     )
     return person
   }
@@ -187,7 +190,7 @@ export function createSession(
       : resolve(options.key)
   }
 
-  /** Who is named and has no key here reads as everybody does. */
+  /** A person without a key here reads anonymously. */
   async function readAs(
     clusterId: string,
     how: Pick<ReadAs, 'isRequired' | 'notCounted'>,
@@ -208,14 +211,14 @@ export function createSession(
   function notCounted(why: string): void {
     if (isWarned) return
     isWarned = true
-    output.warn(`you read what everybody may read. ${escapeLine(why)}`)
+    output.warn(`you see only what everybody may read. ${escapeLine(why)}`)
   }
 
   function warnAhead(aheadMs: number): void {
     if (isWarnedAhead) return
     isWarnedAhead = true
     output.warn(
-      `the cluster's time is ${lengthText(Math.round(aheadMs / 1000))} ahead of this machine's clock. One of them is wrong: compare \`date\` here and on the nodes. When all these clocks are right, \`countersign clock set-back\` puts the cluster's time right.`,
+      `the cluster's time is ${lengthText(Math.round(aheadMs / 1000))} ahead of this machine's clock. Compare \`date\` here and on the nodes. If all these clocks are right, correct the cluster's time with \`countersign clock set-back\`.`,
     )
   }
 
@@ -237,11 +240,11 @@ export function createSession(
   }
 }
 
-const withYes = 'Look at it with `preview` or `show`, then add `--yes`.'
+const withYes = 'Review the change with `preview` or `show`, then add `--yes`.'
 
 function checkedId(person: string): string {
   if (!/^[a-z0-9][a-z0-9-]{0,62}$/.test(person)) {
-    throw badInput(`"${person}" is not an id: lower-case letters, digits and "-".`)
+    throw badInput(`"${person}" is not a valid id. Use lower-case letters, digits and "-".`)
   }
   return person
 }

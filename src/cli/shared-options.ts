@@ -20,28 +20,35 @@ export interface SharedOptions {
 export function addSharedOptions(program: Command): void {
   program
     .addOption(
-      new Option('--dir <dir>', 'cluster material; else $COUNTERSIGN_DIR, else ./.countersign'),
+      new Option('--dir <dir>', 'cluster folder (default: $COUNTERSIGN_DIR or ./.countersign)'),
     )
-    .addOption(new Option('--as <person>', 'who signs; else $COUNTERSIGN_AS'))
-    .addOption(new Option('--key <file>', 'key file; else <dir>/people/<person>.key.pem'))
     .addOption(
-      new Option('--passphrase-file <file>', 'passphrase of the key file; else it is asked'),
+      new Option(
+        '--as <person>',
+        'who signs (default: $COUNTERSIGN_AS, or the owner of the only key)',
+      ),
+    )
+    .addOption(new Option('--key <file>', 'key file (default: <dir>/people/<person>.key.pem)'))
+    .addOption(
+      new Option(
+        '--passphrase-file <file>',
+        'read the passphrase of the key from the first line of this file',
+      ),
     )
     .addOption(
       new Option(
         '--address <host:port>',
-        'client address of a node instead of those in the material; repeatable',
+        'use this node instead of those in cluster.json; repeatable',
       ).argParser(gather),
     )
-    .addOption(new Option('--timeout <time>', 'time for one call, e.g. 500ms, 10s').default('10s'))
     .addOption(
-      new Option(
-        '--audience <name>',
-        'servers that may take your token; else those of the default name',
-      ),
+      new Option('--timeout <time>', 'time limit for one call, with its retries').default('10s'),
+    )
+    .addOption(
+      new Option('--audience <name>', 'audience of your read token, if the servers have their own'),
     )
     .addOption(new Option('-y, --yes', 'sign without asking'))
-    .addOption(new Option('--json', 'one JSON line instead of text for people'))
+    .addOption(new Option('--json', 'print one line of JSON instead of text'))
 }
 
 /** For options that may be given several times. */
@@ -58,7 +65,7 @@ export interface TextOptions {
 export function addTextOptions(command: Command): Command {
   return command
     .option('--title <text>', 'title of the change')
-    .option('--reason <text>', 'why; the whole text travels with the change')
+    .option('--reason <text>', 'why the change is needed; stored with it')
 }
 
 /** `--unit` and `--label`: see the configuration as this reader has it while a change goes out in stages. */
@@ -69,14 +76,14 @@ export interface ReaderOptions {
 
 export function addReaderOptions(command: Command): Command {
   return command
-    .option('--unit <name>', 'as this process or host gets it, while a change goes out in stages')
+    .option('--unit <name>', 'read what this process or host gets during a staged rollout')
     .option('--label <name=value>', 'a label of the unit; repeatable', gather)
 }
 
 export function readerOf({ unit, label = [] }: ReaderOptions): { readonly reader?: Reader } {
   if (unit === undefined) {
     if (label.length === 0) return {}
-    throw usage('A label belongs to a unit.', 'Add --unit <name>, e.g. --unit payments-7.')
+    throw usage('--label needs --unit.', 'Add --unit <name>, e.g. --unit payments-7.')
   }
   const labels = label.map(parseLabel)
   return { reader: { unit, ...(labels.length > 0 && { labels }) } }
@@ -85,7 +92,7 @@ export function readerOf({ unit, label = [] }: ReaderOptions): { readonly reader
 /** Stages and readers as people write them: `10%:5m`, `region=eu,tier=web:10m`, `--label region=eu`. */
 const shareForm = /^(\d{1,3}) ?%$/
 
-/** Whoever it names, `:`, and for how long they have it alone. The nodes judge the numbers. */
+/** The readers, `:`, and how long the stage lasts. The nodes check the numbers. */
 export function parseStage(given: string): Stage {
   const text = plainWords(given)
   const colon = text.lastIndexOf(':')
@@ -111,12 +118,12 @@ export function parseLabel(text: string): Label {
 function malformed(text: string): ReturnType<typeof usage> {
   return usage(
     `"${text}" is not a stage.`,
-    'Write whom it reaches and for how long: 10%:5m, region=eu:10m, and 100%:15m at the end.',
+    'Write READERS:TIME, e.g. 10%:5m or region=eu:10m. The last stage is 100%, e.g. 100%:15m.',
   )
 }
 
 /** A whole number of at least 1, as an option's value. */
 export function countOption(text: string): number {
-  if (!/^[1-9]\d{0,8}$/.test(text)) throw usage(`"${text}" is not a whole number from 1.`)
+  if (!/^[1-9]\d{0,8}$/.test(text)) throw usage(`"${text}" is not a whole number of at least 1.`)
   return Number(text)
 }

@@ -45,12 +45,12 @@ export function parseTime(text: string): number {
     .toLowerCase()
     .replace(/^for\s+/, '')
   if (/\d\s*(months?|mo|years?|y)\b/.test(words)) {
-    throw usage(`"${text}" is not always as long.`, 'Write it in days or weeks, e.g. 30d.')
+    throw usage(`"${text}" has no fixed length.`, 'Write it in days or weeks, e.g. 30d.')
   }
   const parts = [...words.matchAll(partForm)]
   if (parts.length === 0 || parts.map(([part]) => part).join('') !== words) {
     throw usage(
-      `"${text}" is not a time.`,
+      `"${text}" is not a duration.`,
       'Write it as 500ms, 10s, 2m, 8h30m, 3d, or in words: 3 days.',
     )
   }
@@ -69,7 +69,7 @@ export function parseDurationText(text: string): Duration {
     rest -= count * size
     if (count > 0) parts.push(`${String(count)}${unit}`)
   }
-  if (rest > 0) throw usage(`"${text}" is too fine: the shortest step here is a second.`)
+  if (rest > 0) throw usage(`"${text}" must be a whole number of seconds.`)
   return parts.length === 0 ? '0s' : parts.join('')
 }
 
@@ -83,7 +83,7 @@ const signedUnits = [
 function msOf(unit: string): number {
   const found = units.find(({ names }) => names.includes(unit))
   if (found !== undefined) return found.ms
-  throw usage(`"${unit}" is no unit of time.`, 'There are ms, s, m (minutes), h, d and w.')
+  throw usage(`"${unit}" is not a unit of time.`, 'Use ms, s, m (minutes), h, d or w.')
 }
 
 const units: readonly { readonly names: readonly string[]; readonly ms: number }[] = [

@@ -44,7 +44,7 @@ await t.test('propose shows what is signed, and says who can approve', async (t)
   t.same(settled(ran.stdout), ['change <change>  OPEN'])
   const sheet = settled(ran.stderr)
   t.same(sheet.slice(0, 15), [
-    '/prod/payments/mode: on is a text here. For a switch write true or false.',
+    '/prod/payments/mode: on is a string here. For a boolean, write true or false.',
     '',
     'Slow bank',
     '  change      <change>, revision 1, config',
@@ -76,7 +76,7 @@ await t.test('what is shown is what is signed: the code is the same everywhere',
 await t.test('nobody signs without a yes', async (t) => {
   const silent = await cs(`approve ${first} --as bob`)
   t.equal(silent.exit, 2)
-  t.match(silent.stderr, /USAGE: This signs/)
+  t.match(silent.stderr, /USAGE: This command asks before it signs/)
   const asked = async (...answers: string[]) =>
     run(['approve', first, '--as', 'bob', '--dir', 'c'], { workingDirectory, client, answers })
   for (const answer of ['', 'n', 'yess', 'Y es']) {

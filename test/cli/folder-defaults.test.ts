@@ -81,7 +81,7 @@ await t.test('the only key in the folder signs; among several nobody guesses', a
   const client = await loneMachine(directory)
   const propose = () =>
     run(['propose', '--set', '/prod/x=1', '--title', 'x', '--yes'], { workingDirectory, client })
-  t.match((await propose()).stderr, /USAGE: Nobody is named who signs/)
+  t.match((await propose()).stderr, /USAGE: It is not clear who signs/)
   const elsewhere = path.join(workingDirectory, 'others')
   await mkdir(elsewhere)
   for (const id of ['alice', 'carol', 'agent']) {
@@ -90,7 +90,7 @@ await t.test('the only key in the folder signs; among several nobody guesses', a
   }
   const ran = await propose()
   t.equal(ran.exit, 0, ran.stderr)
-  t.match(ran.stderr, /As bob, whose key is the only one in/)
+  t.match(ran.stderr, /Signing as bob, who has the only key in/)
 })
 
 await t.test('several nodes in a folder are not guessed among', async (t) => {
@@ -104,11 +104,11 @@ await t.test('a command in the wrong place says where the right one is', async (
   const workingDirectory = t.testdir({ sub: { deep: {} } })
   const deep = path.join(workingDirectory, 'sub/deep')
   const lost = await run(['approve', 'b634'], { workingDirectory: deep })
-  t.match(lost.stderr, /no cluster material/, 'and not that nobody is named')
+  t.match(lost.stderr, /no cluster files/, 'and not that nobody is named')
   await run(['init', '--example'], { workingDirectory })
   const found = await run(['changes'], { workingDirectory: deep })
   const folder = path.join(workingDirectory, '.countersign')
-  t.match(found.stderr, `One is above you: add --dir ${folder}`)
+  t.match(found.stderr, `A parent folder has a cluster. Add --dir ${folder}`)
 })
 
 await t.test('a key that is not in place, or a wrong name, is said so', async (t) => {
@@ -116,8 +116,11 @@ await t.test('a key that is not in place, or a wrong name, is said so', async (t
   await run(['init', '--example'], { workingDirectory })
   const as = (person: string) =>
     run(['propose', '--set', '/prod/x=1', '--title', 'x', '--as', person], { workingDirectory })
-  t.match((await as('dora')).stderr, /next: dora\.key\.pem lies here\. .*: mv dora\.key\.pem /)
-  t.match((await as('bop')).stderr, /next: There are keys of agent, alice, bob, carol\./)
+  t.match(
+    (await as('dora')).stderr,
+    /next: dora\.key\.pem is in the current folder\. .*: `mv dora\.key\.pem /,
+  )
+  t.match((await as('bop')).stderr, /next: There are keys for agent, alice, bob, carol\./)
 })
 
 await t.test('a folder without nodes runs none', async (t) => {

@@ -83,7 +83,7 @@ await t.test('a proposal says which model wrote it, on what words, for whom', as
 await t.test('nobody but an agent signs, and nothing approves', async (t) => {
   const human = await serve('--as alice', [])
   t.equal(human.exit, 2)
-  t.match(human.stderr, /alice is a human, .*\n.*--read-only/)
+  t.match(human.stderr, /alice is a human\. .*\n.*--read-only/)
   const names = async (options: string) => {
     const { result } = await ask('tools/list', {}, options)
     return (result as unknown as { tools: { name: string }[] }).tools.map(({ name }) => name)

@@ -76,7 +76,7 @@ await t.test('without material every command says how to get it', async (t) => {
     )
     t.equal(ran.exit, 2, line)
     if (line !== 'up')
-      t.match(ran.json.error, { code: 'INPUT_INVALID', message: /no cluster material/ })
+      t.match(ran.json.error, { code: 'INPUT_INVALID', message: /no cluster files/ })
   }
 })
 

@@ -128,8 +128,8 @@ await t.test('what would be refused is refused before anything is sent', async (
 await t.test('a mistake in a file is named with its place', async (t) => {
   for (const [name, text, message] of [
     ['bad.yaml', 'a b: 1', /bad\.yaml: "\/x\/a b" is not a path/],
-    ['list.json', '[1]', /list\.json holds no names/],
-    ['none.env', '# nothing', /holds no/],
+    ['list.json', '[1]', /list\.json has no names/],
+    ['none.env', '# nothing', /has no/],
   ] as const) {
     await writeFile(at(name), text)
     const ran = await cli(`drift ${name} --below /x`)
@@ -139,7 +139,10 @@ await t.test('a mistake in a file is named with its place', async (t) => {
   await mkdir(at('twice/a'), { recursive: true })
   await writeFile(at('twice/a.yaml'), 'b: 1')
   await writeFile(at('twice/a/.env'), 'b=2')
-  t.match((await cli('drift twice --below /x')).json.error.message, /\/x\/a\/b stands in .* and in/)
+  t.match(
+    (await cli('drift twice --below /x')).json.error.message,
+    /\/x\/a\/b is set in both .* and /,
+  )
 })
 
 await t.test('a change holds as much as it may, and not more', (t) => {
@@ -200,9 +203,9 @@ await t.test('a folder is read through its links, and what is left out is named'
     leftOut.map(({ file, why }) => [file, why.replace(/;.*/, '')]),
     [
       ['.env.production', 'a hidden file'],
-      ['lost.yaml', 'a link that leads nowhere'],
-      ['tea.toml', 'files with this ending are not read'],
-      ['up', 'a link back to where it stands'],
+      ['lost.yaml', 'a broken link'],
+      ['tea.toml', 'files with this extension are not read'],
+      ['up', 'a link to a parent folder'],
     ],
   )
   const holding = (path: string) => leftOut.filter((each) => mayHold(each, path)).length
@@ -434,7 +437,7 @@ await t.test('a remark never repeats a secret', async (t) => {
     for (const value of Object.values(values)) t.notOk((stdout + stderr).includes(value), value)
   }
   const [imported] = runs
-  t.match(imported?.stderr, /VERSION: 1\.10 stays a text/)
+  t.match(imported?.stderr, /VERSION: 1\.10 is kept as a string/)
   t.match(imported?.stdout, /MAX_TOKEN\s.*4096/)
 })
 
@@ -478,10 +481,10 @@ await t.test('a file of comments is left out of a folder, and named', async (t) 
     ['/x/a/b'],
   )
   t.same(leftOut.map(({ file }) => file).sort(), ['.env', 'LOG_LEVEL', 'empty.yaml', 'none.json'])
-  t.match(leftOut.find(({ file }) => file === 'LOG_LEVEL')?.why, /without an ending/)
+  t.match(leftOut.find(({ file }) => file === 'LOG_LEVEL')?.why, /without an extension/)
   t.ok(leftOut.some((each) => mayHold(each, '/x/empty/c')))
   await writeFile(at('sparse/list.yaml'), '- 1')
-  await t.rejects(readSettings(at('sparse'), { below: '/x/', levels: 32 }), /list\.yaml holds no/)
+  await t.rejects(readSettings(at('sparse'), { below: '/x/', levels: 32 }), /list\.yaml has no/)
 })
 
 await t.test('a large value keeps the type that it has in effect', async (t) => {

@@ -60,14 +60,14 @@ await t.test('moments', (t) => {
 
 await t.test('what is not clear is refused with what to write', (t) => {
   const cases: readonly (readonly [string, RegExp])[] = [
-    ['', /is not a moment.*Write it as 2026-12-24 18:00/],
+    ['', /is not a date and time.*Write it as 2026-12-24 18:00/],
     ['soon', /no time of day/],
     ['2027-04-31T08:00:00Z', /no such day/],
     ['2027-02-29T08:00:00+01:00', /no such day/],
     ['2027-02-30 08:00', /no such day/],
     ['friday', /no time of day.*"friday 18:00"/],
     ['2026-12-24', /no time of day.*"2026-12-24 18:00"/],
-    ['friday 6', /is not a moment/],
+    ['friday 6', /is not a date and time/],
     ['next friday 18:00', /which friday is meant\? Write 2026-12-25 18:00 or 2027-01-01 18:00\./],
     [
       '3/4/2026 18:00',
@@ -80,15 +80,15 @@ await t.test('what is not clear is refused with what to write', (t) => {
     ['friday 25:00', /no such time of day/],
     ['friday 24:00', /00:00 with the next day/],
     ['friday midnight', /the midnight before that day, or the one after it/],
-    ['2027-03-28 02:30', /never comes in Europe\/Berlin/],
-    ['2026-10-25 02:30', /comes twice in Europe\/Berlin.*2026-10-25T00:30Z or 2026-10-25T01:30Z/],
-    ['2026-12-24T18:00:00', /is not a moment/],
-    ['friday 18:00-20:00', /a time zone, or the end\? Write friday 18:00 alone/],
-    ['friday 08:00-10:00', /a time zone, or the end\? .* friday 08:00 -10:00/],
-    ['08:00-10:00', /a time zone, or the end\?/],
-    ['2026-12-24 18:00-20:00', /no time zone is -20:00 from UTC/],
-    ['friday 18:00 +14:30', /no time zone is \+14:30 from UTC/],
-    ['friday 18:00 -12:01', /no time zone is -12:01 from UTC/],
+    ['2027-03-28 02:30', /does not exist in Europe\/Berlin/],
+    ['2026-10-25 02:30', /occurs twice in Europe\/Berlin.*2026-10-25T00:30Z or 2026-10-25T01:30Z/],
+    ['2026-12-24T18:00:00', /is not a date and time/],
+    ['friday 18:00-20:00', /a time zone, or the end of a range\? .* write only friday 18:00\./],
+    ['friday 08:00-10:00', /a time zone, or the end of a range\? .* friday 08:00 -10:00/],
+    ['08:00-10:00', /a time zone, or the end of a range\?/],
+    ['2026-12-24 18:00-20:00', /-20:00 is not a valid UTC offset/],
+    ['friday 18:00 +14:30', /\+14:30 is not a valid UTC offset/],
+    ['friday 18:00 -12:01', /-12:01 is not a valid UTC offset/],
   ]
   for (const [text, expected] of cases) t.match(read(text), expected, text)
   t.end()
@@ -129,8 +129,8 @@ await t.test('a file is read on other machines: its moments have their zone', (t
     ['2027-07-01 08:00 Europe/Berlin', '2027-07-01T06:00:00.000Z'],
     ['friday 18:00 +01:00', '2026-12-25T17:00:00.000Z'],
     ['2027-04-31 08:00 UTC', /no such day/],
-    ['2027-03-01 08:00', /Write it with its zone/],
-    ['tomorrow 8:00 PM', /Write it with its zone/],
+    ['2027-03-01 08:00', /Write it with its time zone/],
+    ['tomorrow 8:00 PM', /Write it with its time zone/],
     ['2027-03-01 08:00 CST', /the time zone CST is not clear/],
   ]
   for (const [text, expected] of cases) {

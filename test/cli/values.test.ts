@@ -126,8 +126,8 @@ await t.test('what may be meant otherwise gets a remark', (t) => {
     return remarksOn(written, valueAt('/x', written), '/x')
   }
   t.match(remarks('a: on\nb: [4.20]\nc: "no"\nd: text\ne: 10.0.0.1\nf: 5'), [
-    /^\/x\.a: on is a text here/,
-    /^\/x\.b\[0\]: 4\.20 stays a text.* write 4\.2\.$/,
+    /^\/x\.a: on is a string here/,
+    /^\/x\.b\[0\]: 4\.20 is kept as a string.* write 4\.2\.$/,
   ])
   t.equal(remarks('a: on\nb: [4.20]\nc: "no"\nd: text\ne: 10.0.0.1\nf: 5').length, 2)
   t.end()
@@ -181,11 +181,11 @@ await t.test('formats as their programs read them', (t) => {
 
 const refused: readonly (readonly [Format, text: string, line: number | undefined, why: RegExp])[] =
   [
-    ['env', 'A=1\nB', 2, /no name with =/],
-    ['env', 'A=1\n\nA=2', 3, /A stands here twice, first in line 1/],
+    ['env', 'A=1\nB', 2, /expected NAME=value/],
+    ['env', 'A=1\n\nA=2', 3, /A appears twice, first in line 1/],
     ['env', 'A=1\nB="x\nC=2', 2, /not closed/],
-    ['env', 'A="b"c"', 1, /behind the closing/],
-    ['env', 'A=b\\\nC=1', 1, /quotes/],
+    ['env', 'A="b"c"', 1, /after the closing/],
+    ['env', 'A=b\\\nC=1', 1, /put the whole value in '/],
     ['env', 'A=1\nB=--title="x #y"', 2, /'\.\.\.'/],
     ['env', "A=--title='x #y'", 1, /"\.\.\."/],
     ['env', 'A=--title="x #y', 1, /'\.\.\.'/],
@@ -200,12 +200,12 @@ const refused: readonly (readonly [Format, text: string, line: number | undefine
     ['json', '{"all": x,y}', 1, /'x'.*double quotes/],
     ['json', 'a: 1', 1, /'a'.*double quotes/],
     ['yaml', 'a: 1\nb: 1\na: 2', 3, /unique/],
-    ['yaml', 'a: 1\nb: {all: x,y}', 2, /comma into quotes/],
+    ['yaml', 'a: 1\nb: {all: x,y}', 2, /comma in quotes/],
     ['yaml', 'a: 1\nb: *c', 2, /alias \*c/],
     ['yaml', 'a: &a\n  - *a', 2, /alias \*a/],
     ['yaml', 'a: 1\n---\nb: 2', 3, /second document/],
-    ['yaml', 'a:\n  b:1\n  c:2', 2, /blank is missing after "b:"/],
-    ['yaml', 'a:\n  b:\u00a01', 2, /blank is missing after "b:"/],
+    ['yaml', 'a:\n  b:1\n  c:2', 2, /space is missing after "b:"/],
+    ['yaml', 'a:\n  b:\u00a01', 2, /space is missing after "b:"/],
     ['yaml', 'a: {b: 1, // c\n d: 1}', 1, /comment/],
     ['yaml', 'a: !vault b', 1, /!vault/],
     ['yaml', `a: ${'['.repeat(5000)}`, undefined, /deeper/],
@@ -230,7 +230,7 @@ await t.test('aliases cannot make much of little', (t) => {
   const tenTimes = (at: number): string =>
     `${level(at)}[${Array.from({ length: 10 }, () => `*a${String(at - 1)}`).join(', ')}]`
   const text = [`${level(0)}x`, ...Array.from({ length: 12 }, (_, at) => tenTimes(at + 1))]
-  t.throws(() => parseValues(text.join('\n'), 'yaml'), /aliases repeat/)
+  t.throws(() => parseValues(text.join('\n'), 'yaml'), /aliases expand/)
   t.end()
 })
 

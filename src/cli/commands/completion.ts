@@ -12,5 +12,6 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-It completes commands and options, and asks the cluster for changes and paths. For this one shell:
+Completes commands and options, and asks the cluster for changes and paths.
+To use it in the current shell only:
   source <(countersign completion bash)`

@@ -22,7 +22,7 @@ export function define(command: Command, open: OpenSession): void {
     .action(async (place: string, options: PlacingOptions & { readonly proven?: true }) => {
       const { output, client, resolve } = open()
       const placing = placingOf(options)
-      output.progress('reading files, and what is in effect ...')
+      output.progress('reading the files and the active values ...')
       const leftOut: LeftOut[] = []
       const settings = await readSettings(resolve(place), placing, leftOut)
       output.note(...leftOutLines(leftOut))
@@ -36,7 +36,7 @@ export function define(command: Command, open: OpenSession): void {
         sealed: sealed.map(({ path }) => path),
         leftOut: leftOut.map(({ file, why }) => ({ file, why })),
       }
-      if (sealed.length > 0) output.note(`sealed, and not compared: ${namesOf(result.sealed)}`)
+      if (sealed.length > 0) output.note(`sealed, so not compared: ${namesOf(result.sealed)}`)
       const where = `${escapeLine(place)} and ${escapeLine(placing.below)}`
       if (differences.length === 0) {
         output.result(result, () => [`no drift: ${where} agree on ${String(same)} paths`])
@@ -49,6 +49,6 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-- is in effect, + stands in the file. A path that only one of them has is a difference, too.
+In the diff, "-" is the active value and "+" is the value in the file. A path on only one side is a difference too.
 Sealed values are not compared, and secrets are not shown.
-Exit codes: 0 they agree, 1 they differ, others: it cannot be told.`
+Exit codes: 0 no drift, 1 drift. Any other code means that the comparison failed.`

@@ -23,6 +23,7 @@ import {
 } from '../settings/read-settings.js'
 import { onBaseOf, prepareChanges, type Prepared } from '../settings/prepare-changes.js'
 import { maskSecrets, pathsWithSecrets, secretLines } from '../settings/secrets.js'
+import { escapeLine } from '../terminal-text.js'
 
 interface Options extends PlacingOptions {
   readonly prune?: true
@@ -36,17 +37,22 @@ interface Options extends PlacingOptions {
 
 export function define(command: Command, open: OpenSession): void {
   addPlacingOptions(command)
-    .option('--prune', 'also delete what stands below the prefix and in no file')
+    .option('--prune', 'also delete paths under the prefix that are in no file')
     .option(
       '--seal-secrets <service>',
       'seal the secrets in the files, so that only this service can read them; repeatable',
       (name: string, before: readonly string[] | undefined) => [...(before ?? []), name],
     )
-    .option('--per-change <n>', 'at most so many paths in a change', countOption, 100)
-    .option('--title <text>', 'of the changes; else "Import <place>"')
-    .option('--reason <text>', 'why; the whole text travels with each change')
-    .option('--model <name>', 'agents: what made the files, e.g. "terraform 1.9"')
-    .option('--dry-run', 'show what would be proposed, and end')
+    .option(
+      '--per-change <n>',
+      'maximum number of paths in one change, up to 256',
+      countOption,
+      100,
+    )
+    .option('--title <text>', 'title of the changes (default: "Import <place>")')
+    .option('--reason <text>', 'why the changes are needed; stored with each')
+    .option('--model <name>', 'for agents: what wrote the files, e.g. "terraform 1.9"')
+    .option('--dry-run', 'only show what would be proposed')
     .addHelpText('after', remarks)
     .action(async (place: string, options: Options) => {
       const session = open()
@@ -55,7 +61,7 @@ export function define(command: Command, open: OpenSession): void {
         throw usage(`--per-change is at most ${String(limits.opsMax)}.`)
       }
       const placing = placingOf(options)
-      output.progress('reading files, and what is in effect ...')
+      output.progress('reading the files and the active values ...')
       const resolved = session.resolve(place)
       const leftOut: LeftOut[] = []
       const settings = await readSettings(resolved, placing, leftOut)
@@ -77,16 +83,18 @@ export function define(command: Command, open: OpenSession): void {
         } catch (thrown) {
           const error = CountersignError.from(thrown)
           if (!movedCodes.has(error.code) || round === roundsMax) throw error
-          output.note('', `Something has moved meanwhile: ${error.message}`, 'Comparing anew.', '')
+          const why = escapeLine(explain(error).message)
+          output.note('', `Something changed in the meantime: ${why}`, 'Comparing again.', '')
         }
       }
     })
 }
 
 const remarks = `
-Only what differs is proposed. What waits for approval already is left out, so an import that was
-interrupted is called again. Where the files have moved on since an earlier import, its changes that
-nobody has approved yet are withdrawn. Sealed values stay as they are, also with --prune.`
+Only differences are proposed. Values that already wait for approval are skipped, so you can run an interrupted
+import again.
+If the files have changed since an earlier import, its outdated changes are withdrawn, unless they have approvals.
+Sealed values are never changed, not even with --prune.`
 
 /** Somebody else wrote, decided or proposed between the look and the signature. */
 const movedCodes: ReadonlySet<ErrorCode> = new Set([
@@ -133,7 +141,7 @@ async function importOnce(session: Session, client: CountersignClient, task: Tas
   ]
   const nothing =
     plan.waiting === 0
-      ? `nothing to propose: ${String(plan.same)} paths are in effect as the files have them`
+      ? `nothing to propose: ${String(plan.same)} paths already match the files`
       : `nothing to propose: ${String(plan.waiting)} paths wait for approval already`
 
   output.note(...planLines(plan))
@@ -193,7 +201,7 @@ function doneLines({ changes, withdrawn }: Done): readonly string[] {
 interface Ready {
   readonly plan: ImportPlan
   readonly prepared: readonly Prepared[]
-  /** Paths whose secrets would stand in plain text. */
+  /** Paths whose secrets would be stored in plain text. */
   readonly secrets: ReadonlySet<string>
 }
 
@@ -211,7 +219,7 @@ async function prepare(
     session,
     onBaseOf(entries, origin.below, client),
     differences,
-    { ...options, origin, makesRoom: overtaken.length > 0 },
+    { ...options, origin, freesQuota: overtaken.length > 0 },
   )
   const reports = prepared.map(({ risk }) => risk)
   const secrets = pathsWithSecrets(differences, reports)
@@ -250,8 +258,9 @@ async function proposeAll(
   function stopped(thrown: unknown): never {
     const error = CountersignError.from(thrown)
     const sent = `${String(changes.length - before)} of ${String(prepared.length)} changes are proposed`
-    const next = `${explain(error).next} Then call it again: it goes on where it ended.`
+    const { message, next: first } = explain(error)
+    const next = `${first} Then run the import again: it continues where it stopped.`
     const details = { ...error.details, next }
-    throw new CountersignError(error.code, `${error.message} (${sent})`, { details, cause: error })
+    throw new CountersignError(error.code, `${message} (${sent})`, { details, cause: error })
   }
 }

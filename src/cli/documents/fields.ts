@@ -40,7 +40,7 @@ export class Fields {
   textOrNone(name: string): string | undefined {
     const value = this.any(name)
     if (value === undefined || typeof value === 'string') return value
-    throw badInput(`${this.place(name)} must be a text${quoteHint(value)}.`)
+    throw badInput(`${this.place(name)} must be a string${quoteHint(value)}.`)
   }
 
   /** Those of the texts that are given. */
@@ -77,7 +77,7 @@ export class Fields {
   texts(name: string): string[] {
     return this.list(name).map((item, index) => {
       if (typeof item === 'string') return item
-      throw badInput(`${this.place(name)}[${String(index)}] must be a text${quoteHint(item)}.`)
+      throw badInput(`${this.place(name)}[${String(index)}] must be a string${quoteHint(item)}.`)
     })
   }
 
@@ -86,7 +86,10 @@ export class Fields {
     const unknown = this.names().filter((name) => !this.#asked.has(name))
     if (unknown.length === 0) return
     const known = [...this.#asked].sort().join(', ')
-    throw badInput(`${this.place(unknown[0] ?? '')} is not a known field.`, `Known here: ${known}.`)
+    throw badInput(
+      `${this.place(unknown[0] ?? '')} is not a known field.`,
+      `Known fields: ${known}.`,
+    )
   }
 
   place(name: string): string {

@@ -50,7 +50,10 @@ function timeOfDay(value: Json | undefined): number | null {
   if (clock === null) return parseDuration(value)
   const [hours, minutes] = [Number(clock[1]), Number(clock[2])]
   if (minutes < 60 && hours * 60 + minutes <= 24 * 60) return (hours * 60 + minutes) * 60_000
-  throw badInput(`A window: there is no time of day ${value}.`, 'Write it from 00:00 to 24:00.')
+  throw badInput(
+    `${value} is not a valid time of day for a window.`,
+    'Use a time from 00:00 to 24:00.',
+  )
 }
 
 function isObject(value: Json | undefined): value is JsonObject {

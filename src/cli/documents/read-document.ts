@@ -13,7 +13,10 @@ export async function readDocument(file: string): Promise<Json> {
   const parsed = parseYaml(await readTextFile(file))
   if (parsed.kind === 'ok') return parsed.value
   const where = parsed.line === undefined ? file : `${file}, line ${String(parsed.line)}`
-  throw badInput(`${where}: ${parsed.message}.`, 'Correct the file; docs/cli.md has the profile.')
+  throw badInput(
+    `${where}: ${parsed.message}.`,
+    'Correct the file. docs/cli.md#files-and-values says which YAML is accepted.',
+  )
 }
 
 type YamlResult =
@@ -88,7 +91,7 @@ function findForbidden(document: Document.Parsed): Problem | undefined {
   // A `%YAML` directive changes it, whatever the declared type says.
   const version: string = document.directives.yaml.version
   if (version !== '1.2') {
-    return { code: 'VERSION', message: 'only YAML 1.2 is read', pos: [0, 0] }
+    return { code: 'VERSION', message: 'only YAML 1.2 is supported', pos: [0, 0] }
   }
   let found: Problem | undefined
   const refuse = (node: unknown, message: string): symbol => {
@@ -103,7 +106,7 @@ function findForbidden(document: Document.Parsed): Problem | undefined {
     },
     Node(_, node) {
       if (isAlias(node)) {
-        return refuse(node, `aliases are not read here: write out what *${node.source} stands for`)
+        return refuse(node, `aliases are not allowed here: replace *${node.source} with its value`)
       }
       if (isScalar(node) && node.type === 'PLAIN' && /^\/[/*](\s|$)/.test(node.source ?? '')) {
         return refuse(node, 'a comment begins with # in YAML, not with //')
@@ -111,7 +114,7 @@ function findForbidden(document: Document.Parsed): Problem | undefined {
       if (isMap(node)) {
         const twice = repeatedKey(node)
         if (twice !== undefined) {
-          return refuse(twice, `"${String(twice.value)}" stands here twice: keys must be unique`)
+          return refuse(twice, `"${String(twice.value)}" appears twice: keys must be unique`)
         }
       }
       if (node.tag === undefined || plainTags.has(node.tag)) return undefined
@@ -141,7 +144,7 @@ function findFault(value: unknown, at: string, depth = 0): string | undefined {
   if (depth > depthMax) return `${where} is nested deeper than ${String(depthMax)}`
   switch (typeof value) {
     case 'string':
-      return isWellFormed(value) ? undefined : `${where} holds a lone surrogate`
+      return isWellFormed(value) ? undefined : `${where} has a lone surrogate (invalid Unicode)`
     case 'boolean':
       return undefined
     case 'number':
@@ -165,7 +168,7 @@ function findFault(value: unknown, at: string, depth = 0): string | undefined {
     return `${where} is of a type that JSON does not have`
   }
   for (const [name, item] of Object.entries(value)) {
-    if (!isWellFormed(name)) return `a name in ${where} holds a lone surrogate`
+    if (!isWellFormed(name)) return `a name in ${where} has a lone surrogate (invalid Unicode)`
     const fault = findFault(item, at === '' ? name : `${at}.${name}`, depth + 1)
     if (fault !== undefined) return fault
   }

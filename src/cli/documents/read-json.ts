@@ -18,7 +18,7 @@ export function readJson(text: string): Written {
         const names = new Map<string, Written>()
         for (const { name, value } of node.members) {
           const key = name.type === 'String' ? name.value : name.name
-          if (names.has(key)) throw new Misread(`"${key}" stands here twice`, name.loc.start.line)
+          if (names.has(key)) throw new Misread(`"${key}" appears twice`, name.loc.start.line)
           names.set(key, writtenOf(value, depth + 1))
         }
         return names
@@ -33,7 +33,7 @@ export function readJson(text: string): Written {
       case 'Null':
         return null
       default:
-        throw new Misread(`${node.type} is no value of JSON`, line)
+        throw new Misread(`${node.type} is not a JSON value`, line)
     }
   }
 }
@@ -54,7 +54,7 @@ export function misreadOf(error: unknown): Misread {
   return new Misread(isInText ? `${said}. ${quotesOfJson}` : said, line)
 }
 
-const quotesOfJson = 'In JSON names and texts have double quotes, and \\\\ stands for \\'
+const quotesOfJson = 'In JSON, keys and strings need double quotes, and a backslash is written \\\\'
 
 /** Programs write 1.0 and 1e-05 for numbers. Nobody but a person writes 1.10, and means a text. */
 function jsonNumber(text: string): Plain {

@@ -37,7 +37,7 @@ export function readEnv(text: string): ReadLines {
     if (!/^\s*(#|$)/.test(content)) {
       const [start, name] = /^\s*(?:export\s+)?([^\s=#'"]+)\s*=[^\S\n]*/.exec(content) ?? []
       if (start === undefined || name === undefined) {
-        odd.push({ line, why: 'no name with = and a value. A comment begins with #' })
+        odd.push({ line, why: 'expected NAME=value. A comment begins with #' })
       } else {
         const value = envValue(text, at + start.length, end, start.length - start.trimEnd().length)
         if ('why' in value) odd.push({ line, why: value.why })
@@ -73,9 +73,9 @@ function envValue(text: string, start: number, end: number, blanks: number): Env
   if (!/^\s*$|^\s+#/.test(behind)) {
     const advice =
       quote === '"'
-        ? 'Write \\" for one inside of "..."'
-        : 'For one inside put the value into "..."'
-    return { why: `text stands behind the closing ${quote}. ${advice}` }
+        ? 'Write \\" for a quote inside "..."'
+        : 'To use this quote in the value, put the value in "..."'
+    return { why: `there is text after the closing ${quote}. ${advice}` }
   }
   const value = quote === '"' ? inside.replace(/\\([\s\S])/g, unescaped) : inside
   return { text: value, isQuoted: true, end: lineEnd }
@@ -105,9 +105,10 @@ function unquoted(rest: string, end: number): EnvValue {
   const isInQuotes = [...rest.matchAll(innerQuotes)].some(
     ({ index, 0: { length } }) => index < comment && comment < index + length,
   )
-  if (isInQuotes) return { why: `a # in quotes that begin within the value: ${wholeQuoted(rest)}` }
+  if (isInQuotes)
+    return { why: `a # inside quotes that start in the middle of the value: ${wholeQuoted(rest)}` }
   return text.endsWith('\\')
-    ? { why: `a \\ at the end: for the character ${wholeQuoted(text)}` }
+    ? { why: `the value ends in \\. To keep the backslash, ${wholeQuoted(text)}` }
     : { text, isQuoted: false, end }
 }
 
@@ -116,8 +117,8 @@ const innerQuotes = /"[^"]*(?:"|$)|'[^']*'|`[^`]*`/g
 
 const wholeQuoted = (text: string): string =>
   text.includes("'")
-    ? 'put the whole value into quotes, as "...", with \\" and \\\\ for " and \\ in it'
-    : "put the whole value into quotes, as '...'"
+    ? 'put the whole value in "...", and write " as \\" and \\ as \\\\'
+    : "put the whole value in '...'"
 
 function endOfLine(text: string, from: number): number {
   const end = text.indexOf('\n', from)
@@ -156,7 +157,7 @@ export function readIni(text: string): ReadLines {
     if (content === '' || /^[#;]/.test(content) || header !== undefined) continue
     const separator = content.search(/[=:]/)
     if (separator < 1) {
-      odd.push({ line, why: 'no name with = and a value. A comment begins with # or ;' })
+      odd.push({ line, why: 'expected NAME=value. A comment begins with # or ;' })
       continue
     }
     const name = content.slice(0, separator).trim()
@@ -165,7 +166,7 @@ export function readIni(text: string): ReadLines {
     if (quoted === undefined && /\s[#;]|\\$|^["']/.test(rest)) {
       odd.push({
         line,
-        why: 'a comment, a quote or a \\ that not all read alike: quote the whole value',
+        why: 'INI parsers disagree about a comment, quote or \\ here: quote the whole value',
       })
     } else {
       settings.push({

@@ -1,6 +1,7 @@
 import path from 'node:path'
 import { decodePolicy, isId, schemaFaults, type PolicyDocument } from '../../approval/index.js'
 import { CountersignError, type Refusal } from '../../base/errors.js'
+import { plainWords } from '../../client/review/index.js'
 import type { Json } from '../../signing/index.js'
 import { badInput, usage } from '../failures.js'
 import { windowsInUtc } from './policy-windows.js'
@@ -32,7 +33,7 @@ export function policyNameOf(file: string, instead: string): string {
 export function policyName(text: string, instead: string): string {
   const name = text.replace(/^\/sys\/policies\//, '')
   if (isId(name)) return name
-  throw usage(`"${name}" cannot be the name of a policy: it has a-z, 0-9 and "-".`, instead)
+  throw usage(`"${name}" is not a valid policy name. Use a-z, 0-9 and "-".`, instead)
 }
 
 function refusedPolicy(
@@ -40,11 +41,11 @@ function refusedPolicy(
   refusal: Refusal,
   faults: readonly string[],
 ): CountersignError {
-  return new CountersignError(refusal.code, `${file}: ${refusal.message}`, {
+  return new CountersignError(refusal.code, `${file}: ${plainWords(refusal.message)}`, {
     details: {
       ...refusal.details,
       ...(faults.length > 1 ? { faults } : {}),
-      next: 'Correct the named field; docs/cli.md has the form.',
+      next: 'Correct this field. docs/policies.md lists all fields.',
     },
   })
 }

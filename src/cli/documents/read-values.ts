@@ -34,7 +34,7 @@ export async function readValues(file: string, given = formatOf(file)): Promise<
   if (format === undefined) {
     throw badInput(
       `${file}: files that end in ${ending} are not read.`,
-      'Read are .env, .json, .yaml, .yml, .properties and .ini. Save it as one of them.',
+      'Save it as .env, .json, .yaml, .yml, .properties or .ini.',
     )
   }
   const text = await readTextFile(file)
@@ -87,14 +87,14 @@ function namesOf({ settings, odd: [odd] }: ReadLines): Written {
     const place = JSON.stringify([section, name])
     const first = places.get(place)
     if (first !== undefined) {
-      throw new Misread(`${name} stands here twice, first in line ${String(first)}`, line)
+      throw new Misread(`${name} appears twice, first in line ${String(first)}`, line)
     }
     places.set(place, line)
     let branch = names
     if (section !== '') {
       const found = names.get(section)
       if (found !== undefined && !(found instanceof Map)) {
-        throw new Misread(`${section} is the name of a value and of a section`, line)
+        throw new Misread(`${section} is the name of both a value and a section`, line)
       }
       branch = (found as Map<string, Written> | undefined) ?? new Map<string, Written>()
       names.set(section, branch)

@@ -28,7 +28,7 @@ export function readYaml(text: string): Written {
   if (document === undefined) return null
   if (second !== undefined) {
     const line = lineOf(second.contents?.range[0] ?? 0)
-    throw new Misread('a second document begins: put each into a file of its own', line)
+    throw new Misread('a second document begins. Use one file for each document', line)
   }
   const written = new Reader(lineOf).read(document)
   const unseen = findUnseenSign(document)
@@ -66,12 +66,12 @@ export function inPlainWords({ code, message }: Problem): string {
 }
 
 const advice: Readonly<Record<string, string>> = {
-  MULTILINE_IMPLICIT_KEY: 'a name without ": " behind it. Write a blank after the colon',
-  BLOCK_AS_IMPLICIT_KEY: 'a second ": " in one line. Put the text into quotes',
-  TAB_AS_INDENT: 'a tab at the beginning of a line. Use blanks',
-  MULTIPLE_DOCS: 'a second document begins. Put each into a file of its own',
+  MULTILINE_IMPLICIT_KEY: 'a key without ": " after it. Put a space after the colon',
+  BLOCK_AS_IMPLICIT_KEY: 'a second ": " in one line. Put the string in quotes',
+  TAB_AS_INDENT: 'a tab at the beginning of a line. Use spaces',
+  MULTIPLE_DOCS: 'a second document begins. Use one file for each document',
   RESOURCE_EXHAUSTION: 'it is nested too deep',
-  BAD_SCALAR_START: 'a text cannot begin with this character. Put it into quotes',
+  BAD_SCALAR_START: 'a string cannot begin with this character. Put it in quotes',
 }
 
 const tagPrefix = 'tag:yaml.org,2002:'
@@ -95,7 +95,7 @@ class Reader {
   read(document: Document.Parsed): Written {
     // A `%YAML` directive changes it, whatever the declared type says.
     const version: string = document.directives.yaml.version
-    if (version !== '1.2') throw new Misread('only YAML 1.2 is read', 1)
+    if (version !== '1.2') throw new Misread('only YAML 1.2 is supported', 1)
     const written = this.#written(document.contents, 0)
     const [warning] = document.warnings
     if (warning !== undefined) {
@@ -121,7 +121,7 @@ class Reader {
     const tag = 'tag' in node ? node.tag : undefined
     if (isScalar(node)) return this.#scalar(node, tag)
     if (tag !== undefined && tag !== `${tagPrefix}map` && tag !== `${tagPrefix}seq`) {
-      throw this.#misread(node, `the tag ${tag.replace(tagPrefix, '!!')} is not read`)
+      throw this.#misread(node, `the tag ${tag.replace(tagPrefix, '!!')} is not supported`)
     }
     if (isMap(node)) return this.#names(node, depth)
     const { items } = node as unknown as { readonly items: readonly Node[] }
@@ -138,13 +138,13 @@ class Reader {
       tag !== undefined &&
       !['int', 'float', 'bool', 'null'].includes(tag.replace(tagPrefix, ''))
     ) {
-      throw this.#misread(node, `the tag ${tag.replace(tagPrefix, '!!')} is not read`)
+      throw this.#misread(node, `the tag ${tag.replace(tagPrefix, '!!')} is not supported`)
     }
     const text = typeof value === 'string' ? value : source
     if (/^\/[/*](\s|$)/.test(text)) {
       throw this.#misread(
         node,
-        'a comment begins with # in YAML, not with //. Quote it if it is a text',
+        'a comment begins with # in YAML, not with //. Quote it if it is a string',
       )
     }
     if (/^[\w.-]+:\p{Zs}/u.test(text)) throw this.#misread(node, noBlank(text))
@@ -160,12 +160,12 @@ class Reader {
       const name = this.#name(key, node)
       // `{hosts: a,b}` has a second name to YAML, and one text to who wrote it.
       if (value === null) {
-        const advice = 'Put a text with a comma into quotes'
-        throw this.#misread(key ?? node, `a name without ": " and a value. ${advice}`)
+        const advice = 'Put a string with a comma in quotes'
+        throw this.#misread(key ?? node, `a key without ": " and a value. ${advice}`)
       }
       const isMerge = name === '<<' && isScalar(key) && key.type === Scalar.PLAIN
       if (names.has(name) || (isMerge && hasMerge)) {
-        throw this.#misread(key ?? node, `"${name}" stands here twice: each name must be unique`)
+        throw this.#misread(key ?? node, `"${name}" appears twice: keys must be unique`)
       }
       if (isMerge) {
         hasMerge = true
@@ -189,7 +189,7 @@ class Reader {
       if (written instanceof Plain) return written.text
     }
     if (!isScalar(key) || isEmpty(key)) {
-      throw this.#misread(key ?? node, 'a name is no text: put it into quotes')
+      throw this.#misread(key ?? node, 'a key is not a string: put it in quotes')
     }
     const written = this.#written(key, 0)
     return written instanceof Plain ? written.text : (written as string)
@@ -200,20 +200,20 @@ class Reader {
     const all = Array.isArray(written) ? (written as readonly Written[]) : [written]
     return all.map((each) => {
       if (each instanceof Map) return each as WrittenNames
-      throw this.#misread(value, '<< takes what an alias names: a mapping, or a list of them')
+      throw this.#misread(value, '<< needs a mapping, or a list of mappings')
     })
   }
 
   #anchored(node: Node, name: string): Anchored {
     const anchored = this.#anchors.get(name)
     if (anchored === undefined) {
-      throw this.#misread(node, `the alias *${name} names nothing that stands above it`)
+      throw this.#misread(node, `the alias *${name} has no anchor before it`)
     }
     this.#size += anchored.size
     this.#repeated += anchored.size
     if (this.#repeated > documentBytesMax) {
       const most = `more than ${String(documentBytesMax)} characters`
-      throw this.#misread(node, `aliases repeat ${most}. Write out less of it by them`)
+      throw this.#misread(node, `aliases expand to ${most}. Use fewer or smaller aliases`)
     }
     return anchored
   }
@@ -237,4 +237,4 @@ class Reader {
 }
 
 const noBlank = (text: string): string =>
-  `an ordinary blank is missing after "${text.slice(0, text.indexOf(':') + 1)}". If all of it is a text, quote it`
+  `a normal space is missing after "${text.slice(0, text.indexOf(':') + 1)}". If all of it is one string, quote it`

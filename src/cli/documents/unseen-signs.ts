@@ -34,9 +34,9 @@ export function findUnseenSign(document: Document.Parsed): UnseenSign | undefine
 /** Names are shown and values never: one may be a password, and errors end up in logs. */
 function placeOf(text: string, parent: unknown): string {
   if (isPair(parent)) {
-    return isScalar(parent.key) ? `the text of ${JSON.stringify(parent.key.value)}` : 'a text'
+    return isScalar(parent.key) ? `the value of ${JSON.stringify(parent.key.value)}` : 'a value'
   }
-  return lineColon.test(visible(text)) ? nameIn(text) : 'a text'
+  return lineColon.test(visible(text)) ? nameIn(text) : 'a value'
 }
 
 /** Up to the colon where a whole line was taken for a name. */
@@ -57,13 +57,13 @@ function faultIn(text: string, mayBeLine: boolean): string | undefined {
       ? 'after a colon'
       : 'at its end'
   if (edges.test(text) || shown.includes(':␣')) {
-    return `has a blank that is no usual one ${place}: type it again, or put the text in quotes if it belongs there`
+    return `has a special space character ${place}: type it again, or use quotes if it is intended`
   }
   if (mayBeLine && text.includes('：')) {
-    return 'has a full-width colon: write ": ", or put the text in quotes if it belongs there'
+    return 'has a full-width colon: write ": ", or use quotes if it is intended'
   }
   if (/^[“”„‟].*[“”]$|^[‘’‚].*[‘’]$/su.test(text)) {
-    return `stands in typographic quotes, which quote nothing: write " instead, or put ' around them if they belong there`
+    return `is in typographic quotes, which YAML reads as text: write " instead, or put ' around them if they are intended`
   }
   return undefined
 }

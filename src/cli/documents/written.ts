@@ -117,7 +117,7 @@ function itemsBefore(before: readonly Json[]): (item: Written) => Json | undefin
   for (const item of before) {
     if (typeof item !== 'object' || item === null || Array.isArray(item)) continue
     const name = nameOfItem(new Map<string, Json>(Object.entries(item)))
-    // A name that stands there twice tells nothing.
+    // A name that appears twice identifies nothing.
     if (name !== undefined) named.set(name, named.has(name) ? undefined : item)
   }
   return (item) => (isNames(item) ? named.get(nameOfItem(item) ?? '') : undefined)
@@ -160,7 +160,7 @@ export function remarksOn(written: Written, value: Json, at: string): readonly s
 
 function remarkOn(text: string): string | undefined {
   if (/^(yes|no|on|off)$/i.test(text)) {
-    return `${text} is a text here. For a switch write true or false.`
+    return `${text} is a string here. For a boolean, write true or false.`
   }
   if (typeof plainNumber(text) === 'number') return undefined
   const value = /^[-+]?[\d._]*\d[\d._]*(e[-+]?\d+)?$|^0[xob][\da-f_]+$/i.test(text)
@@ -168,14 +168,16 @@ function remarkOn(text: string): string | undefined {
     : NaN
   return Number.isNaN(value)
     ? undefined
-    : `${text} stays a text, as it is written. For a number write ${String(value)}.`
+    : `${text} is kept as a string. For a number, write ${String(value)}.`
 }
 
 /** A file of many such values needs no line for each. */
 export function shortened(remarks: readonly string[]): readonly string[] {
   const more = remarks.length - remarksMax
   const shown = remarks.slice(0, remarksMax).map(escapeLine)
-  return more > 0 ? [...shown, `${String(more)} more texts look like something else.`] : shown
+  return more > 0
+    ? [...shown, `${String(more)} more strings look like numbers or booleans.`]
+    : shown
 }
 
 const remarksMax = 5

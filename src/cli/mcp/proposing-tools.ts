@@ -1,4 +1,7 @@
-/** Tools that sign: always as an agent, and never a decision on the change of somebody else. */
+/**
+ * Tools that sign, always as an agent. None approves or rejects: the nodes would refuse that, and a model does not
+ * try a tool that is not there.
+ */
 import type { Person } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import {
@@ -38,7 +41,11 @@ interface Accounted extends Wanted {
 
 const wanted = {
   title: { type: 'string', minLength: 1, description: 'One line for people: what changes.' },
-  reason: { type: 'string', minLength: 1, description: 'Why, for those who decide about it.' },
+  reason: {
+    type: 'string',
+    minLength: 1,
+    description: 'Why the change is needed, for the approvers.',
+  },
   set: {
     type: 'object',
     // Some models' services want both said of an object whose names are free.
@@ -50,7 +57,8 @@ const wanted = {
   relies_on: {
     type: 'array',
     items: { type: 'string' },
-    description: 'Paths that you read to decide on this. If one moves, the change does not happen.',
+    description:
+      'Paths that you read to decide on this. If one of them changes first, this change does not take effect.',
   },
   revises: {
     type: 'string',
@@ -80,7 +88,8 @@ export function proposingTools(
     defineTool<Record<string, never>>({
       name: 'who_am_i',
       title: 'Who am I',
-      description: 'In whose name you propose, where you may, how much, and what of yours waits.',
+      description:
+        'Your agent id and sponsor, the paths you may propose on, your quota, and your open changes.',
       takes: {},
       async run() {
         const { id, status, sponsor, scope, quota } = await readAgent(client, person)
@@ -106,7 +115,7 @@ export function proposingTools(
       name: 'propose_change',
       title: 'Propose a change',
       description:
-        'Signs and sends a change. It takes effect only after people have approved it: hand on to them what `next` says, with the short code.',
+        'Signs and sends a change. It takes effect only after people have approved it: tell them what `next` says, with the short code.',
       takes: { ...wanted, ...provenance },
       needs: ['title', 'reason', ...Object.keys(provenance)],
       signs: true,
@@ -115,7 +124,7 @@ export function proposingTools(
     defineTool<{ readonly change: string; readonly comment?: string }>({
       name: 'withdraw_change',
       title: 'Withdraw a change',
-      description: 'Closes a change that you proposed and that is not in effect yet.',
+      description: 'Closes a change that you proposed and that is not active yet.',
       takes: { change: changeArgument, comment: { type: 'string', description: 'Why.' } },
       needs: ['change'],
       signs: true,
@@ -171,7 +180,7 @@ export function proposingTools(
     const { message, reviewed } = await compose(given, caller)
     shown.refuseMoved(message.body, reviewed.diff)
     refuseUnchanged(reviewed.diff)
-    // Whoever has pressed "stop" meanwhile does not find a change signed.
+    // Nothing is signed after the user has pressed "stop".
     caller.signal.throwIfAborted()
     const { changeId = message.body.changeId } = await client.propose(sign(message, signer))
     shown.forget(message.body)
@@ -215,8 +224,8 @@ export interface Agent {
 }
 
 /**
- * As the cluster has it now. Refuses whoever is no agent: a key that may approve, or that counts as a
- * human author, has no business with a model.
+ * As the cluster has it now. Refuses anyone who is not an agent: a model must not have a key that can
+ * approve, or that counts as a human author.
  */
 export async function readAgent(client: CountersignClient, id: string): Promise<Person> {
   const path = `/sys/people/${id}`
@@ -225,7 +234,7 @@ export async function readAgent(client: CountersignClient, id: string): Promise<
   const person = content.kind === 'value' ? (content.value as unknown as Person) : undefined
   if (person?.kind === 'agent') return person
   throw usage(
-    `${id} is ${person?.kind === 'service' ? 'a service' : 'a human'}, and a model signs as an agent only.`,
+    `${id} is ${person?.kind === 'service' ? 'a service' : 'a human'}. A model can only sign as an agent.`,
     `Register an agent (countersign person add BOT --kind agent --sponsor ${id}) and name it with --as, or add --read-only.`,
   )
 }
@@ -234,8 +243,8 @@ function unknownAs(id: string): (thrown: unknown) => never {
   return (thrown) => {
     if (!(thrown instanceof CountersignError) || thrown.code !== 'UNKNOWN_PATH') throw thrown
     throw usage(
-      `The cluster knows nobody called ${id}.`,
-      'Take the agent from `countersign people`, and name it with --as.',
+      `There is no person ${id} in this cluster.`,
+      'Find the id of the agent with `countersign people`, and give it with --as.',
     )
   }
 }
@@ -268,7 +277,7 @@ async function adviceOn(
   const open = await waitingChanges(client, id)
   if (open.length === 0) return undefined
   const names = open.map(({ changeId, title }) => `${changeId.slice(0, 8)} "${title}"`)
-  return `Take one back that is not needed (withdraw_change), or wait until people have decided: ${names.join(', ')}.`
+  return `Withdraw a change that is not needed (withdraw_change), or wait until people have decided: ${names.join(', ')}.`
 }
 
 async function waitingChanges(client: CountersignClient, author: string) {

@@ -2,6 +2,7 @@
 import { isSystemPath, type ChangeState } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { openEvidence, type CountersignClient } from '../../client/index.js'
+import { plainWords } from '../../client/review/index.js'
 import { readEvidence } from '../../incidents/index.js'
 import { describeTimeline } from '../../state-machine/index.js'
 import { findChangeId, openChange } from '../changes/open-change.js'
@@ -14,15 +15,15 @@ import { changeOf, plainContent, summaryOf, type Shown } from './views.js'
 
 export const changeArgument = {
   type: 'string',
-  description: 'Id of the change, or a unique beginning of it with at least 4 digits.',
+  description: 'Id of the change, or a unique prefix of it with at least 4 digits.',
 }
 
 const limitArgument = (usual: number) => ({
   ...{ type: 'integer', minimum: 1, maximum: 1000, default: usual },
-  description: 'At most so many.',
+  description: 'Maximum number of results.',
 })
 
-export function lookingTools(
+export function readingTools(
   session: Session,
   client: CountersignClient,
   shown: Shown,
@@ -32,7 +33,7 @@ export function lookingTools(
       name: 'read_configuration',
       title: 'Read the configuration',
       description:
-        'The value at a path, or all values below a prefix that ends in "/". Policies, people and schemas stand below /sys/.',
+        'The value at a path, or all values under a prefix that ends in "/". Policies, people and schemas are under /sys/.',
       takes: {
         path: {
           type: 'string',
@@ -71,7 +72,7 @@ export function lookingTools(
         state: {
           type: 'string',
           enum: ['WAITING', ...changeStates.filter((state) => state !== 'SUPERSEDED')],
-          description: 'WAITING: those that are not in effect yet, OPEN and APPROVED.',
+          description: 'WAITING: those that are not active yet, OPEN and APPROVED.',
         },
         author: { type: 'string', description: 'Who proposed them.' },
         path: { type: 'string', description: 'A path that they touch, or a prefix.' },
@@ -126,7 +127,7 @@ export function lookingTools(
   ]
 }
 
-/** Models leave out the last "/" of a prefix: what stands below is better than "nothing there". */
+/** Models leave out the last "/" of a prefix: the values under it are better than "nothing there". */
 async function readAt(client: CountersignClient, path: string) {
   if (path.endsWith('/')) return client.list(path)
   try {
@@ -146,7 +147,7 @@ export function evidenceTools(session: Session, client: CountersignClient): read
     defineTool<{ readonly limit: number }>({
       name: 'list_incidents',
       title: 'List incidents',
-      description: 'Changes that were blamed for harm or taken back, newest first.',
+      description: 'Changes that were blamed for an incident or rolled back, newest first.',
       takes: { limit: limitArgument(20) },
       async run({ limit }) {
         const { value, revision } = await client.listIncidents({ limit })
@@ -174,7 +175,7 @@ export function evidenceTools(session: Session, client: CountersignClient): read
             const { why, blamed } = readEvidence(openEvidence(detection))
             return { node: detection.node, signal: detection.trigger, why, blamed }
           }),
-          ...(obstacle === '' ? {} : { staysBecause: obstacle }),
+          ...(obstacle === '' ? {} : { staysBecause: plainWords(obstacle) }),
         }
       },
     }),
@@ -182,7 +183,7 @@ export function evidenceTools(session: Session, client: CountersignClient): read
       name: 'check_receipt',
       title: 'Check a receipt',
       description:
-        'Proves that a change took effect, what it wrote and who approved it, judged by the founding document and not by the word of a node. Name a change, or hand over the text of a receipt that somebody gave you.',
+        'Verifies that a change took effect, what it wrote and who approved it. It trusts only the genesis file, not a node. Name a change, or pass the text of a receipt that somebody gave you.',
       takes: {
         change: changeArgument,
         receipt: { type: 'string', description: 'The whole text of a receipt file.' },

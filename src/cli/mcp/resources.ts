@@ -21,7 +21,7 @@ export interface Resources {
     readonly resources: (Named & { readonly uri: string })[]
     readonly nextCursor?: string
   }>
-  /** Null: nothing stands there. */
+  /** Null if nothing is set there. */
   read(uri: string): Promise<readonly { readonly uri: string; readonly text: string }[] | null>
 }
 
@@ -36,7 +36,7 @@ export function configurationResources(client: CountersignClient): Resources {
         uriTemplate: `${scheme}/{+path}`,
         name: 'configuration',
         title: 'Configuration',
-        description: 'The value at a path; all values below it when the path ends in "/".',
+        description: 'The value at a path; all values under it when the path ends in "/".',
         mimeType,
       },
     ],

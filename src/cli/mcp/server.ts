@@ -1,7 +1,8 @@
 /**
- * What the SDK is told of our tools and resources. It speaks the protocol: revision 2026-07-28, in which each
- * request says all of itself, and those before it that begin with `initialize`
- * (docs/decisions/057-mcp-by-its-sdk.md).
+ * Connects our tools and resources to the official SDK. It speaks revision 2026-07-28 of the protocol, in which each
+ * request is self-contained, and the earlier ones, which begin with `initialize`. By hand, every new revision and every
+ * client's checks would be our work. It is version 2 of the SDK: version 1 ends at revision 2025-11-25 and brings a web
+ * server. The build bundles the part that is used, so users cannot update the SDK separately.
  */
 import { CountersignError } from '../../base/errors.js'
 import type { Json } from '../../signing/index.js'
@@ -47,7 +48,7 @@ export async function serve(streams: Streams, offer: Offer): Promise<void> {
 /** A client may ask for them once, and keep them as long as this process runs. */
 const lasting = { ttlMs: 3_600_000, cacheScope: 'private' } as const
 
-/** By its handlers and not `registerTool`: a model is told in our own words what is wrong with a call. */
+/** By its handlers and not `registerTool`: our tools check their arguments, and answer with a sentence that a model can follow. */
 function serverOf({ version, instructions, tools, resources }: Offer): McpServer {
   const identity = { name: 'countersign', title: 'Countersign', version }
   const whole = new McpServer(identity, {

@@ -27,12 +27,15 @@ export interface Caller {
 
 export interface Tool {
   readonly description: ToolDescription
-  /** Never rejects: a model can mend what it hears of. */
+  /** Never rejects: a model can correct an error that it gets as a result. */
   readonly call: (given: Json, caller: Caller) => Promise<ToolResult>
 }
 
 interface Definition<Arguments> extends Pick<ToolDescription, 'name' | 'title' | 'description'> {
-  /** `properties` of the schema, and which of them have to be there. */
+  /**
+   * `properties` of the schema, and which of them are required. Use one `type` at each place, and no `anyOf` or the
+   * like: some clients drop a tool, or the whole list, if their model's service does not know a keyword.
+   */
   readonly takes: JsonObject
   readonly needs?: readonly string[]
   /** It puts something into the log. */
@@ -78,8 +81,9 @@ function sentenceOf(error: ErrorObject | undefined): string {
 }
 
 function failureOf(error: CountersignError): JsonObject {
-  const { code, message } = error
+  const { code } = error
+  const { message, next } = explain(error)
   return {
-    error: { code, message, next: explain(error).next, retryable: errorTable[code].retryable },
+    error: { code, message, next, retryable: errorTable[code].retryable },
   }
 }

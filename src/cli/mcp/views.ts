@@ -5,7 +5,7 @@
 import type { PathRevision, ProposeBody } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { openComment, openReport } from '../../client/index.js'
-import { groupSeats } from '../../client/review/index.js'
+import { groupSeats, plainWords } from '../../client/review/index.js'
 import { readReport } from '../../risk/index.js'
 import { shortCode, type Json, type JsonObject } from '../../signing/index.js'
 import type {
@@ -50,7 +50,7 @@ export function diffOf(diff: readonly DiffView[]): readonly Json[] {
   }))
 }
 
-/** What stands now is not what stood before a change that is closed. */
+/** For a closed change, the current value is not the value before it. */
 function withoutBefore({ before: _now, ...written }: DiffView): DiffView {
   return written
 }
@@ -80,7 +80,10 @@ export function changeOf(found: OpenChange, nowMs: number): JsonObject {
     ...(reviewed.rationale === undefined ? {} : { reason: reviewed.rationale }),
     diff: diffOf(isWaiting ? reviewed.diff : reviewed.diff.map(withoutBefore)),
     ...(isWaiting && {
-      blockedBy: explanation.blocked.map(({ code, message }) => ({ code, message })),
+      blockedBy: explanation.blocked.map(({ code, message }) => ({
+        code,
+        message: plainWords(message),
+      })),
       ...seatsOf(explanation),
       mayWithdraw: explanation.mayWithdraw,
       ...(moved.length === 0 ? {} : { movedSinceProposed: moved }),
@@ -88,7 +91,7 @@ export function changeOf(found: OpenChange, nowMs: number): JsonObject {
         ? {}
         : { byItself: `${explanation.next.what} ${timeText(explanation.next.at)}` }),
     }),
-    ...(closed?.reason === undefined ? {} : { closedBecause: closed.reason.message }),
+    ...(closed?.reason === undefined ? {} : { closedBecause: plainWords(closed.reason.message) }),
     ...(change.activation === undefined
       ? {}
       : { activeSince: timeText(change.activation.at), atRevision: change.activation.index }),
@@ -107,7 +110,7 @@ function decisionOf(decision: DecisionView): JsonObject {
   const comment = commentOf(decision)
   return {
     ...{ person, decision: decision.decision, revision, counts },
-    ...(whyNot === undefined ? {} : { whyNot: whyNot.message }),
+    ...(whyNot === undefined ? {} : { whyNot: plainWords(whyNot.message) }),
     ...(comment === undefined ? {} : { comment }),
   }
 }
@@ -116,7 +119,7 @@ function commentOf(decision: DecisionView): string | undefined {
   try {
     return openComment(decision)
   } catch {
-    // What does not open is nobody's word.
+    // A comment that does not match its digest is left out.
     return undefined
   }
 }
@@ -153,25 +156,25 @@ function nextStepOf(change: ChangeView): string {
       )
       if (people.length === 0) return 'Nobody can approve it now; see blockedBy.'
       const who = `${String(missing)} of ${people.join(', ')}`
-      return `Ask ${who} to look at it and sign: countersign approve ${id}`
+      return `Ask ${who} to review and approve it: countersign approve ${id}`
     }
     case 'APPROVED':
       return change.explanation.blocked.length === 0
         ? `It waits for: countersign activate ${id}`
-        : 'It is approved and takes effect by itself once nothing of blockedBy is left.'
+        : 'It is approved and takes effect automatically once blockedBy is empty.'
     case 'ACTIVE':
-      return 'It is in effect; there is nothing left to do.'
+      return 'It is active. There is nothing left to do.'
     case 'ROLLED_BACK':
-      return 'It was taken back. Look at explain_incident before you propose the like again.'
+      return 'It was rolled back. Call explain_incident before you propose something similar.'
     case 'REJECTED':
-      return 'It was rejected: read the comments in decisions before you propose anew.'
+      return 'It was rejected. Read the comments in decisions before you propose again.'
     case 'STALE':
-      return 'Its paths were written by another change since. Read them again and propose anew.'
+      return 'Another change wrote its paths first. Read them again, then propose again.'
     case 'WITHDRAWN':
     case 'EXPIRED':
     case 'VOIDED':
     case 'SUPERSEDED':
-      return 'It is closed. If it is still wanted, propose it anew.'
+      return 'It is closed. If it is still wanted, propose it again.'
   }
 }
 
@@ -192,7 +195,7 @@ export class Shown {
     this.read(positionsOf(body))
   }
 
-  /** What was proposed has been answered with what it says, so the next change begins anew. */
+  /** What was proposed has been answered with what it says, so the next change starts fresh. */
   forget(body: Signed): void {
     for (const { path } of positionsOf(body)) this.#revisions.delete(path)
   }
@@ -206,7 +209,7 @@ export class Shown {
     if (moved === undefined) return
     const { path } = moved
     const next =
-      'Think again whether your change is right, and call preview_change before you propose. read_history says who changed a path.'
+      'Check that your change is still right, and call preview_change before you propose. read_history says who changed a path.'
     throw new CountersignError('STALE_BASE', `${sentence(path, diff)} Nothing was signed.`, {
       details: { path, next },
     })

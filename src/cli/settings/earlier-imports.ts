@@ -109,14 +109,17 @@ export async function withdrawOvertaken(
 ): Promise<void> {
   const { value: now } = await client.getChange(change.changeId)
   if (isOpenState(now.state) && !isUntouched(now)) {
-    throw new CountersignError('WRONG_REVISION', `The change ${change.changeId} has approvals now.`)
+    throw new CountersignError(
+      'WRONG_REVISION',
+      `Change ${change.changeId.slice(0, 8)} has approvals now.`,
+    )
   }
   const { signer } = await session.signer()
   const message = composeAction({
     ...(await session.author()),
     notAfter: await client.notAfter(),
     ...{ action: 'withdraw', change, contentDigest: opened.contentDigest },
-    comment: 'The files that it was imported from say something else now.',
+    comment: 'The imported files have changed since.',
   })
   await client.withdraw(sign(message, signer))
 }
@@ -145,7 +148,10 @@ export async function nextIdOf(
     if (found === null) return changeId
     // Other people import the same file, and a revised change says something else.
     if (isOpenState(found.state) && found.author === person && found.revision === 1) {
-      throw new CountersignError('WRONG_REVISION', `The change ${changeId} says the same already.`)
+      throw new CountersignError(
+        'WRONG_REVISION',
+        `Change ${changeId.slice(0, 8)} already has the same content.`,
+      )
     }
   }
   return undefined

@@ -40,7 +40,7 @@ export interface ImportPlan {
   readonly waiting: number
   /** What is left to propose. */
   readonly differences: readonly DiffView[]
-  /** Older changes of this import that the files do not stand for any more. */
+  /** Older changes of this import that no longer match the files. */
   readonly overtaken: readonly EarlierChange[]
   /** Other changes of the same person that write something else at the same paths, or what the files had before. */
   readonly rivals: readonly EarlierChange[]
@@ -80,9 +80,9 @@ export async function planImport(client: CountersignClient, wish: Wish): Promise
   const earlier = await earlierChanges(client, { ...author, ...origin })
   const old = new Set(earlier.filter((each) => isOvertaken(each, lines, isUnread)))
   const overtaken = [...old].filter(({ change }) => isUntouched(change))
-  const standing = earlier.filter((each) => !overtaken.includes(each))
+  const remaining = earlier.filter((each) => !overtaken.includes(each))
   const linesWaiting = (path: string): readonly string[] =>
-    standing
+    remaining
       .flatMap(({ written }) => written.get(path) ?? [])
       .filter((line) => isSameOrSealed(line, lines.get(path) ?? ''))
   const differences = wanted.filter(({ path }) => linesWaiting(path).length === 0)
@@ -92,7 +92,7 @@ export async function planImport(client: CountersignClient, wish: Wish): Promise
     waiting: wanted.length - differences.length,
     differences,
     overtaken,
-    rivals: standing.filter(
+    rivals: remaining.filter(
       (each) =>
         old.has(each) ||
         [...each.written].some(([path, line]) => !isSameOrSealed(line, lines.get(path) ?? line)),
@@ -145,7 +145,7 @@ async function sealedContent(
   if (Buffer.byteLength(text) > secretBytesMax) {
     throw badInput(
       `The secret at ${path} is larger than ${String(secretBytesMax)} bytes, the most that can be sealed.`,
-      'Without --levels its names become paths of their own.',
+      'Leave out --levels, so that each key becomes its own path.',
     )
   }
   return { kind: 'sealed', ...(await sealValue(path, text, sealFor)) }
@@ -162,26 +162,26 @@ export function planLines({
 }: ImportPlan): readonly string[] {
   return [
     ...shortened(remarks),
-    ...overtaken.map((each) => `${nameOf(each)} is to be withdrawn: the files have moved on`),
+    ...overtaken.map((each) => `${nameOf(each)} will be withdrawn: the files have changed since`),
     ...rivals.map(
       (each) =>
-        `${nameOf(each)} waits, too, and writes something else at the same paths: withdraw what is not wanted`,
+        `${nameOf(each)} is also open and sets other values at the same paths. Withdraw the one you do not want.`,
     ),
     ...(sealed.length === 0
       ? []
       : [
-          `sealed already, so what the files have is not compared: ${namesOf(sealed)}`,
-          '  a new secret: countersign propose --seal <path> --for <service>',
+          `already sealed, so not compared with the files: ${namesOf(sealed)}`,
+          '  to change a secret: countersign propose --seal <path> --for <service>',
         ]),
     ...(sealedWaiting.length === 0
       ? []
       : [
-          `sealed and waiting for approval, so what the files have is not compared: ${namesOf(sealedWaiting)}`,
-          '  if a secret is another one by now: withdraw the change, and import again',
+          `sealed and waiting for approval, so not compared with the files: ${namesOf(sealedWaiting)}`,
+          '  if a secret has changed since, withdraw the change and import again',
         ]),
     ...(kept.length === 0
       ? []
-      : [`not deleted, since files that were left out may have them: ${namesOf(kept)}`]),
+      : [`not deleted, because they may be in files that were left out: ${namesOf(kept)}`]),
   ]
 }
 

@@ -1,4 +1,4 @@
-/** Differences as changes that the nodes have judged, ready to be signed and sent. */
+/** Differences as changes that the nodes have checked, ready to be signed and sent. */
 import { limits, type ProposeBody } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { Composed, CountersignClient, ProposedOp } from '../../client/index.js'
@@ -29,7 +29,7 @@ interface Wanted {
   readonly model?: string
   readonly origin: ImportOrigin
   /** Older changes are withdrawn first: until then there may be more open ones than the author may have. */
-  readonly makesRoom: boolean
+  readonly freesQuota: boolean
 }
 
 /**
@@ -54,12 +54,12 @@ export function onBaseOf(
   }
 }
 
-/** Everything is judged by the nodes before the first change is sent: all of them, or none. */
+/** The nodes check every change before the first is sent. If they refuse one, none is sent. */
 export async function prepareChanges(
   session: Session,
   client: CountersignClient,
   differences: readonly DiffView[],
-  { title, perChange, reason, model, origin, makesRoom }: Wanted,
+  { title, perChange, reason, model, origin, freesQuota }: Wanted,
 ): Promise<readonly Prepared[]> {
   const { output } = session
   const { signer } = await session.signer()
@@ -69,7 +69,7 @@ export async function prepareChanges(
   const prepared: Prepared[] = []
   for (const [index, ops] of batches.entries()) {
     const place = batches.length === 1 ? '' : ` (${String(index + 1)} of ${String(batches.length)})`
-    output.progress(`judging${place}`)
+    output.progress(`checking${place}`)
     const request = {
       ...{ ops, title: `${title}${place}`, asserts: [], dependsOn: [] },
       ...(reason !== undefined && { reason }),
@@ -82,8 +82,8 @@ export async function prepareChanges(
     const preview = await previewMessage(client, message, signer)
     if (preview?.result.kind === 'refused') {
       const { refusal } = preview.result
-      const hasRoomSoon = makesRoom && refusal.code === 'QUOTA_EXCEEDED'
-      if (!hasRoomSoon) throw CountersignError.fromRefusal(refusal)
+      const fitsSoon = freesQuota && refusal.code === 'QUOTA_EXCEEDED'
+      if (!fitsSoon) throw CountersignError.fromRefusal(refusal)
     }
     const { rules = [], risk = null } = preview ?? {}
     const needs = rules.map(({ rule }) => needText(rule, tierIn(risk))).join('; ')
@@ -125,20 +125,20 @@ export function batchesOf(
   opsMax: number,
 ): readonly (readonly ProposedOp[])[] {
   const batches: ProposedOp[][] = []
-  let room = { ops: 0, inline: 0, detached: 0 }
+  let left = { ops: 0, inline: 0, detached: 0 }
   for (const op of ops) {
     const size = sizeOf(op)
     const isInline = 'sealed' in op || size <= inlineBytesMax
     const inline = 2 * op.path.length + opBytes + (isInline ? size : 0)
     const detached = isInline ? 0 : size
-    if (room.ops < 1 || room.inline < inline || room.detached < detached) {
+    if (left.ops < 1 || left.inline < inline || left.detached < detached) {
       batches.push([])
-      room = { ops: opsMax, inline: opsBytesMax, detached: detachedBytesMax }
+      left = { ops: opsMax, inline: opsBytesMax, detached: detachedBytesMax }
     }
     batches.at(-1)?.push(op)
-    room.ops -= 1
-    room.inline -= inline
-    room.detached -= detached
+    left.ops -= 1
+    left.inline -= inline
+    left.detached -= detached
   }
   return batches
 }

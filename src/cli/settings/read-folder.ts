@@ -16,7 +16,7 @@ interface SettingsFile {
   readonly shown: string
   /** The prefix that the file stands for; ends in "/". */
   readonly below: string
-  /** As in `LeftOut`, should nothing stand in it. */
+  /** As in `LeftOut`, in case the file is empty. */
   readonly holds: readonly string[]
 }
 
@@ -64,17 +64,17 @@ export async function filesInFolder(
       }
       const found = await statOf(file)
       const stem = stemOf(name)
-      if (found === null) leave('a link that leads nowhere')
+      if (found === null) leave('a broken link')
       else if (found.isDirectory()) {
         const real = await realpath(file)
         if (name.startsWith('.')) leave('a hidden folder')
-        else if (above.some((each) => isWithin(each, real))) leave('a link back to where it stands')
+        else if (above.some((each) => isWithin(each, real))) leave('a link to a parent folder')
         else await walk(shown, `${prefix}${name}/`, [...above, real])
       } else if (!found.isFile()) leave('neither a file nor a folder')
       else if (name.startsWith('.') && stem !== '') {
-        leave('a hidden file; it is read when it is named by itself')
+        leave('a hidden file; import it on its own')
       } else if (stem === undefined) {
-        const ending = path.extname(name) === '' ? 'without an ending' : 'with this ending'
+        const ending = path.extname(name) === '' ? 'without an extension' : 'with this extension'
         leave(`files ${ending} are not read`)
       } else files.push({ file, shown, below: stem === '' ? prefix : `${prefix}${stem}/`, holds })
     }

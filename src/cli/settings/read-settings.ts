@@ -1,5 +1,5 @@
 /**
- * Settings as they stand in files of .env, JSON, YAML, .properties or INI, each with the path that it belongs to. In a folder
+ * Settings from .env, JSON, YAML, .properties or INI files, each with the path that it belongs to. In a folder
  * the names of folders and files are part of the path: `shop/payments.yaml` holds what is below
  * `/shop/payments/`, and `shop/.env` what is below `/shop/`.
  */
@@ -47,14 +47,14 @@ export async function readSettings(
     : settingsIn(await readValues(place), path.basename(place), placing)
   if (settings.length === 0) {
     throw badInput(
-      [`${place} holds no settings.`, ...leftOutLines(leftOut)].join('\n'),
-      'Read are files of .env, JSON, YAML, .properties and INI.',
+      [`${place} has no settings.`, ...leftOutLines(leftOut)].join('\n'),
+      'Use .env, JSON, YAML, .properties or INI files.',
     )
   }
   const places = new Map<string, string>()
   for (const { path: at, file } of settings) {
     const other = places.get(at)
-    if (other !== undefined) throw badInput(`${at} stands in ${other} and in ${file}.`)
+    if (other !== undefined) throw badInput(`${at} is set in both ${other} and ${file}.`)
     places.set(at, file)
   }
   return settings
@@ -71,7 +71,7 @@ async function settingsInFolder(
   for (const { file, shown, below: prefix, holds } of found.files) {
     const document = await readValues(file)
     if (isEmpty(document)) {
-      leftOut.push({ file: shown, why: 'no settings stand in it', holds })
+      leftOut.push({ file: shown, why: 'it has no settings', holds })
       continue
     }
     for (const one of settingsIn(document, shown, { below: prefix, levels })) settings.push(one)
@@ -91,7 +91,7 @@ function settingsIn(
 ): readonly Setting[] {
   if (!isBranch(document)) {
     throw badInput(
-      `${shown} holds no names with values.`,
+      `${shown} has no names with values.`,
       'Give each value a name: PORT=8080 in .env, PORT: 8080 in YAML, {"PORT": 8080} in JSON.',
     )
   }
@@ -100,7 +100,7 @@ function settingsIn(
     if (isRight) return { path: at, value: valueAt(at, written), written, file: shown }
     throw badInput(
       `${shown}: "${at}" is not a path.`,
-      'Names may have letters, digits and . _ ~ -. With --levels deeper names stay inside of a value.',
+      'Names may have letters, digits and . _ ~ -. Or use --levels to keep deeper names inside a value.',
     )
   })
 }
@@ -140,10 +140,13 @@ const everyLevel = 32
 
 export function addPlacingOptions(command: Command): Command {
   return command
-    .argument('<place>', 'a file of .env, JSON, YAML, .properties or INI, or a folder of them')
-    .requiredOption('--below <prefix>', 'the prefix that it stands for, e.g. /prod/shop/')
+    .argument('<place>', 'a .env, JSON, YAML, .properties or INI file, or a folder of them')
+    .requiredOption('--below <prefix>', 'the prefix that the settings go under, e.g. /prod/shop/')
     .addOption(
-      new Option('--levels <n>', 'so many levels of names become paths, deeper ones are values')
+      new Option(
+        '--levels <n>',
+        'how many levels of names become paths; deeper ones stay in the value',
+      )
         .argParser(levelsOf)
         .default(everyLevel, 'all'),
     )
@@ -158,7 +161,7 @@ export function placingOf({ below, levels }: PlacingOptions): Placing {
 function levelsOf(text: string): number {
   const levels = Number(text)
   if (/^\d{1,2}$/.test(text) && levels <= everyLevel) return levels
-  throw usage(`--levels ${text}: a whole number from 0 to ${String(everyLevel)} is wanted.`)
+  throw usage(`--levels must be a whole number from 0 to ${String(everyLevel)}, not "${text}".`)
 }
 
 interface Comparison {

@@ -56,7 +56,7 @@ export function maskedValue(path: string, value: Json): Json {
 export function secretLines(secrets: ReadonlySet<string>): readonly string[] {
   if (secrets.size === 0) return []
   return [
-    'Secrets in plain text, which everybody who reads the configuration or its history has for ever:',
+    'These secrets are in plain text. Everybody who can read the configuration or its history will see them, for ever:',
     ...[...secrets].map((path) => `  ${path}`),
     'Seal them for the service that needs them: --seal-secrets <service>',
   ]
