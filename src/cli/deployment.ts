@@ -19,7 +19,7 @@ import { badInput, usage } from './failures.js'
 
 export interface Deployment {
   readonly body: NonNullable<ProposeBody['deploy']>
-  /** Absent when the change was read back: only whoever has the clone can assess it. */
+  /** Absent when the change was read back: assessing it needs the clone. */
   readonly risk?: DeploymentAssessment & {
     /** The clone lacks older commits, so the history looks shorter than it is. */
     readonly isShallow: boolean
@@ -43,14 +43,15 @@ export async function readDeployment(
   if (first === '' || second === '' || second.startsWith('.') || more.length > 0) {
     throw usage(
       `--range ${range}: two commits are needed.`,
-      'Write --range A..B: the commit that runs now, and the one that is to run.',
+      'Write --range A..B. A is the commit that runs now, B is the one to deploy.',
     )
   }
   const git = gitIn(folder, variables)
   const isShallow = (await git.run(['rev-parse', '--is-shallow-repository'])).trim() === 'true'
   const [from, to] = [await commitOf(git, first), await commitOf(git, second)]
   const features = await featuresOfRange(git, { from, to })
-  if (features.files === 0) throw badInput(`${first} and ${second} hold the same files.`)
+  if (features.files === 0)
+    throw badInput(`${first} and ${second} have the same files. There is nothing to deploy.`)
   const artifact = artifactFile === undefined ? undefined : await digestOf(artifactFile)
   return {
     body: {
@@ -133,7 +134,7 @@ async function commitsBefore(git: Git, revision: string): Promise<PastTouch[]> {
   })
 }
 
-/** Whoever wrote most of the commits is its author. Going back to an older commit is a repair, too. */
+/** The author is the person who wrote most of the commits. Going back to an older commit is a repair, too. */
 async function commitsOf(
   git: Git,
   { from, to }: CodeRange,
@@ -233,8 +234,8 @@ export function gitIn(folder: string, variables: CliEnvironment['variables']): G
 function failure(folder: string, error: Error, stderr: string): Error {
   if ('code' in error && error.code === 'ENOENT') {
     return badInput(
-      `git does not run in ${folder}.`,
-      'Name the folder of a clone after --deploy; git must be installed.',
+      `Cannot run git in ${folder}.`,
+      'Check that git is installed, and that --deploy names the folder of a clone.',
     )
   }
   const [line = ''] = stderr.trim().split('\n')

@@ -1,6 +1,6 @@
 /**
- * What becomes of a change when people or policies are others: judged by the functions that the state
- * machine judges by, in its order (`rejudge` in src/state-machine/lifecycle.ts).
+ * What would happen to a change with other people or policies. Uses the same checks as the state machine, in the
+ * same order (`reevaluate` in src/state-machine/lifecycle.ts).
  */
 import {
   authorSetOf,
@@ -21,6 +21,7 @@ import {
 } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import type { ChangesQuery, CountersignClient } from '../client/index.js'
+import { plainWords } from '../client/review/index.js'
 import type { ChangeView, KeyStanding } from '../state-machine/index.js'
 import type { Session } from './session.js'
 import { cut, table } from './columns.js'
@@ -62,7 +63,7 @@ export function evaluateOpenChange(change: ChangeView, after: Circumstances): Ou
       rejecters.map(({ person }) => person),
     )
   ) {
-    const why = refusal('NOT_APPROVED', 'The rejects that stand would fill a veto.')
+    const why = refusal('NOT_APPROVED', 'Its rejections would be enough for a veto.')
     return { effect: 'rejected', why, lost: [] }
   }
   const approvals = change.decisions.filter(
@@ -83,7 +84,7 @@ export function evaluateOpenChange(change: ChangeView, after: Circumstances): Ou
   const missing = whyNotReached(change, after, binding, kept)
   const why = sameRules
     ? missing
-    : refusal('RULES_CHANGED', 'Other rules would bind it: all must approve again.')
+    : refusal('RULES_CHANGED', 'Different rules would apply. Everybody must approve again.')
   if (change.state === 'APPROVED' && missing !== null) {
     return { effect: 'reopened', why: why ?? missing, lost }
   }
@@ -149,9 +150,9 @@ function whyNotReached(
   const named = [...new Set(empty.map(({ group, policy, rule }) => `${group} (${policy}/${rule})`))]
   const missing =
     named.length > 0
-      ? `nobody for a seat of ${named.join(', ')}`
-      : `${floor.have} approvers for a floor of ${floor.need}`
-  return refusal('NOT_APPROVED', `There would be ${missing}.`, { groups: named })
+      ? `Too few approvers from ${named.join(', ')}.`
+      : `Too few approvers: ${floor.have}, and the minimum is ${floor.need}.`
+  return refusal('NOT_APPROVED', missing, { groups: named })
 }
 
 function mayFill(person: Id, { governed }: Circumstances, { groups }: Binding): boolean {
@@ -159,7 +160,7 @@ function mayFill(person: Id, { governed }: Circumstances, { groups }: Binding): 
   return holdsGroup && isActiveHuman(governed.person(person))
 }
 
-/** Who could approve it to the end: no author or sponsor, with a key older than the change. */
+/** Who can approve it: not an author or sponsor, and with a key older than the change. */
 function eligible(
   change: ChangeView,
   circumstances: Circumstances,
@@ -188,7 +189,7 @@ function eligible(
   )
 }
 
-/** Open and past changes that would fare otherwise with other people or policies, for tables and programs. */
+/** Open and past changes that would be affected by other people or policies, for tables and programs. */
 export interface AffectedChange {
   readonly change: ChangeView
   readonly effect: Outlook['effect'] | 'not-passed'
@@ -221,8 +222,8 @@ const said: Readonly<Record<AffectedChange['effect'], string>> = {
   rejected: 'REJECTED',
   reopened: 'OPEN again',
   'approvals-lost': 'loses approvals',
-  'not-passed': 'not passed',
-  none: 'as it is',
+  'not-passed': 'would not pass',
+  none: 'unchanged',
 }
 
 export function affectedRows(
@@ -236,7 +237,7 @@ export function affectedRows(
       change.state,
       said[effect],
       cut(escapeLine(change.title), Math.max(20, Math.floor(columns / 4))),
-      escapeLine(why?.message ?? `without the approval of ${lost.join(', ')}`),
+      escapeLine(plainWords(why?.message ?? `Loses the approval of ${lost.join(', ')}.`)),
     ]),
     { indent: 2 },
   )

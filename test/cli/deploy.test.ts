@@ -95,7 +95,7 @@ await t.test('what cannot be a deployment is refused with a reason', async (t) =
   await t.rejects(read('no-such..HEAD'), { message: 'The clone has no commit no-such.' })
   await t.rejects(read('--output=x..HEAD'), { code: 'INPUT_INVALID' })
   await t.rejects(read('HEAD..HEAD'), { code: 'INPUT_INVALID', message: /same files/ })
-  await t.rejects(read('A..B', '/nowhere'), { code: 'INPUT_INVALID', message: /git does not run/ })
+  await t.rejects(read('A..B', '/nowhere'), { code: 'INPUT_INVALID', message: /Cannot run git/ })
 })
 
 await t.test('who proposes sees the code, why it is risky, and signs the commits', async (t) => {
@@ -126,7 +126,7 @@ await t.test('who proposes sees the code, why it is risky, and signs the commits
     stdout,
     new RegExp(`deploys +https://git.example.com/pay.git\\n +${running} ..\\n +${next}`),
   )
-  t.match(stdout, /code risk +\d+ % of such changes/)
+  t.match(stdout, /code risk +\d+ % of similar code changes/)
   t.match(stdout, /higher: lines in these files before = 12/)
   const { json } = await preview('--deploy', folder, '--range', range, '--json')
   t.match(json.result['deployment'], { features: { files: 2, added: 8 }, isShallow: false })

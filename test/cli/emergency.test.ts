@@ -36,18 +36,18 @@ await t.test('an emergency takes one yes, and then others ratify it', async (t) 
     await json(`approve ${String(made.result['changeId'])} --as ${by}`)
 
   const change = 'propose --as alice --emergency --set /prod/enabled=false'
-  t.match((await json(`${change} --title x`)).error, { message: /needs its reason/ })
+  t.match((await json(`${change} --title x`)).error, { message: /needs a reason/ })
   const { result } = await json(`${change} --reason Down`)
   const id = String(result['changeId'])
   const approved = await cs(`approve ${id} --as bob`)
   t.match(approved.stdout, /ACTIVE/)
-  t.match(approved.stderr, /Emergency: has to be ratified, or it is undone/)
+  t.match(approved.stderr, /Emergency: must be ratified, or it will be rolled back/)
 
-  t.match((await cs('changes')).stdout, `${id.slice(0, 8)} has to be ratified`)
-  t.match((await cs(`show ${id}`)).stdout, /0 of 2 from operators.*can approve: bob, carol/)
+  t.match((await cs('changes')).stdout, `${id.slice(0, 8)} must be ratified`)
+  t.match((await cs(`show ${id}`)).stdout, /0 of 2 from operators.*can ratify: bob, carol/)
   t.match((await json(`ratify ${id} --as alice`)).error, { code: 'SELF_APPROVAL' })
   await json(`ratify ${id} --as bob`)
-  t.match((await cs(`show ${id}`)).stdout, /1 of 2 from operators .*: bob; can approve: carol/)
+  t.match((await cs(`show ${id}`)).stdout, /1 of 2 from operators .*: bob; can ratify: carol/)
   const last = await cs(`ratify ${id} --as carol`)
   t.match(last.stderr, /Emergency: ratified by bob, carol/)
   t.match((await json(`show ${id}`)).result, { change: { review: { state: 'ratified' } } })
@@ -57,7 +57,7 @@ await t.test('an emergency takes one yes, and then others ratify it', async (t) 
   t.match((await json(`ratify ${id} --as carol`)).error, { code: 'NOTHING_TO_RATIFY' })
 })
 
-await t.test('one that nobody ratifies is told as undone', async (t) => {
+await t.test('one that nobody ratifies is shown as rolled back', async (t) => {
   const change = 'propose --as alice --emergency --set /prod/speed=9 --reason Slow'
   const id = String((await json(change)).result['changeId'])
   await json(`approve ${id} --as bob`)
@@ -66,11 +66,11 @@ await t.test('one that nobody ratifies is told as undone', async (t) => {
     machine.elapse(machine.status().appliedIndex + 1, machine.logTime + ms)
   }
   pass(1)
-  t.match((await cs(`show ${id}`)).stdout, /has to be ratified until .* or it is undone/)
+  t.match((await cs(`show ${id}`)).stdout, /must be ratified by .* or it will be rolled back/)
   pass(24 * 60 * 60 * 1000)
   t.match((await cs(`show ${id}`)).stdout, /closed: Nobody ratified this emergency in time/)
   t.match(
     (await cs('history /prod/speed')).stdout,
-    /Taken back: Slow\n.*\n {2}by itself: it was not ratified/,
+    /Taken back: Slow\n.*\n {2}rolled back automatically: it was not ratified/,
   )
 })

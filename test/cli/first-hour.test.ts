@@ -13,7 +13,7 @@ async function cs(line: string, more: Partial<TerminalOptions> = {}): Promise<Ra
   return run(line.split(' '), { workingDirectory, client, ...more })
 }
 
-await t.test('whoever says no has made no error', async (t) => {
+await t.test('answering no is not an error', async (t) => {
   const ran = await cs('propose --as alice --set /prod/a=1 --title a', { answers: ['n'] })
   t.equal(ran.exit, 130)
   t.match(ran.stderr, /\nCancelled\. Nothing was sent\.\n$/)
@@ -39,7 +39,7 @@ await t.test('what a change still needs, and how long it waits', async (t) => {
   t.match(stderr, /blocked: Needs 2 more approvals from operators\. \(NOT_APPROVED\)/)
   t.match(
     stderr,
-    /0 of 2 from operators .*; can approve: bob, carol\n {2}they run: countersign approve [0-9a-f]{8}\n/,
+    /0 of 2 from operators .*; can approve: bob, carol\n {2}Ask them to run: countersign approve [0-9a-f]{8}\n/,
   )
   const id = stdout.split(' ')[1] ?? ''
   t.match((await cs(`approve ${id} --as alice --yes`)).stderr, /alice cannot approve this: it is/)

@@ -49,7 +49,7 @@ await t.test('a freeze holds changes back until it is lifted', async (t) => {
     )
   ).stderr
   t.match(sheet, /until {2}.*2099-01-01 .*08:00 UTC\n/, 'the zone is said')
-  t.match(sheet, / {2}waits {2}[0-9a-f]{8} a\n/)
+  t.match(sheet, / {2}blocks [0-9a-f]{8} a\n/)
   t.match(sheet, /frozen from {0,2}.*UTC\n/, 'approvers read no milliseconds')
 
   const lifted = await json('freeze', 'lift', name, '--as', 'alice')
@@ -61,16 +61,19 @@ await t.test('a freeze holds changes back until it is lifted', async (t) => {
 
 await t.test('what is not clear is refused before anything is signed', async (t) => {
   const cases: readonly (readonly [string[], RegExp])[] = [
-    [['--for', '3 days'], /needs its reason/],
-    [['--reason', 'x'], /Say when it ends/],
-    [['--reason', 'x', '--for', '1h', '--until', 'in 2h'], /Say when it ends, once/],
-    [['--reason', 'x', '--until', '2020-01-01 8:00'], /is over already/],
+    [['--for', '3 days'], /needs a reason/],
+    [['--reason', 'x'], /needs either --until or --for/],
+    [['--reason', 'x', '--for', '1h', '--until', 'in 2h'], /needs either --until or --for/],
+    [['--reason', 'x', '--until', '2020-01-01 8:00'], /is in the past/],
     [
       ['--reason', 'x', '--from', '2098-01-02 8:00', '--until', '2098-01-01 8:00'],
-      /before it begins/,
+      /before it starts/,
     ],
     [['--reason', 'x', '--until', '3/4/2099 8:00'], /the month written first, or the day/],
-    [['--reason', 'x', '--for', '1h', '--stops', 'everything'], /not what a freeze can stop/],
+    [
+      ['--reason', 'x', '--for', '1h', '--stops', 'everything'],
+      /"everything" is not a kind of change/,
+    ],
   ]
   for (const [options, message] of cases)
     t.match((await add(...options)).error, { message }, options.join(' '))

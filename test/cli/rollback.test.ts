@@ -58,7 +58,7 @@ await activate('--set-file /sys/groups/alone=alone.json')
 await activate('--set-file /sys/policies/two=two.yaml')
 await activate('--set /prod/old=1 --rollback none')
 
-await t.test('preview, approve and show tell the way back before anybody signs it', async (t) => {
+await t.test('preview, approve and show show the rollback before anybody signs it', async (t) => {
   const change = '--set /prod/new=1 --title x --rollback-for 5m'
   const { stdout } = await cs(`preview --as alice ${change}`)
   t.match(stdout, / rollback {4}inverse, for 5m at most\n/)
@@ -74,10 +74,10 @@ await t.test('preview, approve and show tell the way back before anybody signs i
   t.ok((await cs(`approve ${id} --as bob`)).stderr.includes(told.join('\n')))
 })
 
-await t.test('whoever signs reads what the change names for its way back', async (t) => {
+await t.test('an approver sees the rollback plan of the change', async (t) => {
   const { result } = await json('propose --as alice --file change.json')
   const { stderr } = await cs(`approve ${String(result['changeId'])} --as bob`)
-  t.match(stderr, /Its way back writes:\n\/prod\/own\n +"safe"\n/)
+  t.match(stderr, /A rollback would write:\n\/prod\/own\n +"safe"\n/)
 })
 
 await t.test('a change without one says why', async (t) => {
@@ -90,7 +90,7 @@ await t.test('a change without one says why', async (t) => {
   t.match(system.stdout, /To undo this, a new change has to be approved\.\n/)
 })
 
-await t.test('whoever is on call takes a change back; others hear who can', async (t) => {
+await t.test('a person on call rolls a change back; others learn who can', async (t) => {
   const id = await activate('--set /prod/a=1')
   const refused = await json(`rollback ${id} --as alice`)
   t.match(refused.error, { code: 'NOT_IN_GROUP', details: { people: ['bob', 'carol'] } })
@@ -98,8 +98,8 @@ await t.test('whoever is on call takes a change back; others hear who can', asyn
   t.match(taken.result, { state: 'ROLLED_BACK', changeId: id })
   t.match((await json('get /prod/a')).error, { code: 'UNKNOWN_PATH' })
   const shown = (await cs(`show ${id}`)).stdout
-  t.match(shown, /taken back {2}at revision \d+, .*, asked for by bob\n/)
-  t.match(shown, /bob wants it taken back\n {4}"slow"\n/)
+  t.match(shown, /rolled back at revision \d+, .*, requested by bob\n/)
+  t.match(shown, /bob asks for a rollback\n {4}"slow"\n/)
   t.notMatch(shown, 'To undo this')
   t.match((await cs('history /prod/a')).stdout, /Taken back: x\n.*\n {2}by bob\n/)
   t.match((await json('changes --state ROLLED_BACK')).result, { changes: [{ changeId: id }] })
@@ -114,11 +114,11 @@ await t.test('the first of two is told that the request is recorded', async (t) 
   const id = await activate('--set /prod/two/a=1')
   const first = await cs(`rollback ${id} --as bob`)
   t.match(first.stdout, 'ACTIVE')
-  t.match(first.stderr, 'Your request is recorded.')
+  t.match(first.stderr, 'Recorded. The change stays active')
   t.match(first.stderr, '1 of alone (two/two): alice')
   const second = await cs(`rollback ${id} --as alice`)
   t.match(second.stdout, 'ROLLED_BACK')
-  t.notMatch(second.stderr, 'Your request is recorded.')
+  t.notMatch(second.stderr, 'Recorded. The change stays active')
 })
 
 await t.test('--propose makes a change that does the same', async (t) => {
@@ -131,7 +131,7 @@ await t.test('--propose makes a change that does the same', async (t) => {
   const { result } = await json(`rollback ${id} --as alice --propose`)
   const back = String(result['changeId'])
   t.match((await json(`show ${back}`)).result, {
-    change: { kind: 'rollback', title: 'Take back: x' },
+    change: { kind: 'rollback', title: 'Roll back: x' },
     signed: { target: { changeId: id }, ops: [{ action: 'delete', path: '/prod/b' }] },
   })
   for (const by of ['bob', 'carol']) await json(`approve ${back} --as ${by}`)

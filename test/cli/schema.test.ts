@@ -6,7 +6,8 @@ import { readRepositoryFile } from '../house/repository.js'
 import { loneMachine } from './lone-machine.js'
 import { run, type Ran } from './terminal.js'
 
-const [, example = ''] = /```yaml\n([^]*?)```/.exec(readRepositoryFile('docs/policies.md')) ?? []
+const [, example = ''] =
+  /\n## Schemas\n[^]*?```yaml\n([^]*?)```/.exec(readRepositoryFile('docs/policies.md')) ?? []
 const workingDirectory = t.testdir({
   'limits.yaml': example,
   'good.json': '{"timeout_ms": 5, "timeout": 5}',
@@ -27,8 +28,8 @@ async function carry(what: string, value: string): Promise<void> {
 
 await t.test('a schema file, and files beside it', async (t) => {
   const good = await cs('schema', 'check', 'limits.yaml', '--offline', '--value', 'good.json')
-  t.match(good.stdout, /form is good; the one value passes/)
-  t.match(good.stderr, /good.json: timeout is deprecated: write timeout_ms/)
+  t.match(good.stdout, /valid format; the one value passes/)
+  t.match(good.stderr, /good.json: timeout is deprecated: use timeout_ms/)
   const bad = await cs('schema', 'check', 'limits.yaml', '--offline', '--value', 'bad.yaml')
   t.equal(bad.exit, 4)
   t.match(bad.stderr, /bad.yaml: timeout_ms must be at least 1\n.*mod is not a known name/)
@@ -36,7 +37,7 @@ await t.test('a schema file, and files beside it', async (t) => {
   t.match(odd.stderr, /odd.yaml: schema.typ is not a known keyword; schema.pattern is not judged/)
 })
 
-await t.test('what stands in the cluster, and what is proposed under it', async (t) => {
+await t.test('existing and proposed values are checked', async (t) => {
   await carry('--set', '/prod/a/limits={"timeout_ms":70000}')
   const json = async (...words: readonly string[]) => (await cs(...words, '--json')).json
   t.match((await json('schema', 'check', 'limits.yaml')).error, {

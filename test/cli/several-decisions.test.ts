@@ -46,7 +46,7 @@ await t.test('one that is named twice is signed once', async (t) => {
   const id = await propose('once', '/prod/once=1')
   const ran = await cs(`approve ${id} ${id.slice(0, 8)} --as bob --yes`)
   t.equal(ran.exit, 0, ran.stderr)
-  t.match(ran.stderr, 'named more than once; it is signed once')
+  t.match(ran.stderr, 'listed more than once. It is signed only once')
   t.same(await approversOf(id), ['bob'])
   const { result } = await json(`approve ${id} ${id} --as carol`)
   t.match(result, { changeId: id, state: 'ACTIVE' }, 'the shape is that of one change')
@@ -62,7 +62,10 @@ await t.test('when one of them cannot be signed, none is', async (t) => {
   t.match(ran.stderr, 'Nothing was signed: you cannot approve 2 of these 3 changes.')
   t.match(ran.stderr, new RegExp(`${own.slice(0, 8)} "own": bob is an author`))
   t.match(ran.stderr, new RegExp(`${gone.slice(0, 8)} "gone": .* is WITHDRAWN`))
-  t.match(ran.stderr, `next: The others alone: countersign approve ${good.slice(0, 8)} --dir c`)
+  t.match(
+    ran.stderr,
+    `next: To sign only the others: countersign approve ${good.slice(0, 8)} --dir c`,
+  )
   t.same(await approversOf(good), [])
   t.match((await json(`approve ${good} ffffffff --as bob`)).error, { code: 'UNKNOWN_CHANGE' })
   t.same(await approversOf(good), [])

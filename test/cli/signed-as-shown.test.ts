@@ -84,7 +84,7 @@ await t.test('a change that is revised while somebody reads it', async (t) => {
   }
 })
 
-await t.test('whoever agrees to the new content signs that', async (t) => {
+await t.test('agreeing to the new content signs that content', async (t) => {
   const id = await propose('--set /prod/timeout=60')
   const revise = () => json(`revise ${id} --as alice --set /prod/timeout=61`)
   const yes = await cs(`approve ${id} --as bob`, meanwhile(revise, 'y'))
@@ -111,7 +111,7 @@ await t.test('a path that somebody writes while the author reads', async (t) => 
   const write = () => activate('--set /prod/pool=21')
   const ran = await cs('propose --as alice --title y --set /prod/pool=50', meanwhile(write, 'n'))
   t.equal(ran.exit, 130, ran.stderr)
-  t.match(ran.stderr, /alice changed \/prod\/pool while you were reading: 20 -> 21, by change /)
+  t.match(ran.stderr, /alice changed \/prod\/pool while you were reading: 20 -> 21, in change /)
   t.equal((await client.listChanges()).value.length, before + 1, 'nothing is proposed')
 })
 
@@ -200,7 +200,7 @@ await t.test('rules that change while somebody reads', async (t) => {
   const change = () => activate('--set-file /sys/policies/prod=prod.yaml')
   const ran = await cs(`approve ${id} --as bob`, meanwhile(change, 'n'))
   t.equal(ran.exit, 130)
-  t.match(ran.stderr, /policies for this change became others while you were reading/)
+  t.match(ran.stderr, /policies for this change were updated while you were reading/)
   t.same(await decisionsOn(id), [])
 })
 

@@ -40,7 +40,7 @@ await t.test('show and approve say what differs from it', async (t) => {
   const told = [
     'You approved revision 1. Since then:',
     '  /prod/new: 2 (added)',
-    '  /prod/old: not changed any more',
+    '  /prod/old: no longer changed',
     '  /prod/page:',
   ]
   const { stdout } = await cs(`show ${id} --as bob`)
@@ -63,6 +63,6 @@ await t.test('the same content on a newer base', async (t) => {
   await json(`revise ${id} --as alice`)
   t.match(
     (await cs(`show ${id} --as bob`)).stdout,
-    'You approved revision 2. The content is the same',
+    'You approved revision 2. This revision has the same content',
   )
 })

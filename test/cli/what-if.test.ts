@@ -67,13 +67,16 @@ await t.test('somebody leaves', async (t) => {
     },
   })
   const { stdout, stderr } = await cs('policy what-if --without carol')
-  t.match(stdout, /^open changes: 1 of 1 affected\n {2}CHANGE {4}NOW {3}THEN {4}TITLE {2}WHY\n/)
-  t.match(stdout, /past changes: 2 of 2 would not have passed with the same approvals\n/)
-  t.match(stderr, /the edit itself would be refused: WOULD_STRAND_QUORUM/)
+  t.match(
+    stdout,
+    /^1 of 1 open change would be affected:\n {2}CHANGE {4}NOW {3}THEN {4}TITLE {2}WHY\n/,
+  )
+  t.match(stdout, /2 of 2 past changes would not pass with the same approvals:\n/)
+  t.match(stderr, /The cluster would refuse this edit: .* \(WOULD_STRAND_QUORUM\)/)
 })
 
-await t.test('what it cannot judge', async (t) => {
-  t.match((await json('policy what-if')).error, { message: /Name a policy file/ })
+await t.test('invalid arguments', async (t) => {
+  t.match((await json('policy what-if')).error, { message: /Give a policy file/ })
   t.match((await json('policy what-if --without zoe')).error, { code: 'UNKNOWN_PATH' })
   t.match((await json('policy what-if --delete zoe')).error, { code: 'UNKNOWN_PATH' })
   t.match((await cs('policy what-if --help')).stdout, /policy what-if --without alice/)

@@ -31,7 +31,7 @@ export async function reviewBeforeSigning(
 export function refuseUnchanged(diff: readonly DiffView[]): void {
   const unchanged = unchangedPaths(diff)
   if (unchanged.length === diff.length && unchanged.length > 0) {
-    throw badInput('Every path has this value already.', 'There is nothing to propose.')
+    throw badInput('Every path already has this value.', 'There is nothing to propose.')
   }
 }
 
@@ -48,7 +48,7 @@ export async function previewMessage(
   return isOfOlderNode(value) ? undefined : value
 }
 
-/** The same where nothing is left to do without an answer. */
+/** The same, but throws when the nodes are too old to answer. */
 export async function needPreview(
   client: CountersignClient,
   message: Composed<{ readonly keyId: string }>,
@@ -56,9 +56,13 @@ export async function needPreview(
 ): Promise<Read<Preview>> {
   const read = await client.preview(signForPreview(message, signer))
   if (!isOfOlderNode(read.value)) return read
-  throw new CountersignError('BAD_SIGNATURE', 'The leader is older than this program.', {
-    details: { next: 'Update the nodes, or preview with the version that they have.' },
-  })
+  throw new CountersignError(
+    'BAD_SIGNATURE',
+    'The leader runs an older version than this program.',
+    {
+      details: { next: 'Upgrade the nodes, or run `preview` with the version that they run.' },
+    },
+  )
 }
 
 function isOfOlderNode({ result }: Preview): boolean {

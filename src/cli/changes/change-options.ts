@@ -63,51 +63,55 @@ export function addChangeOptions(command: Command): Command {
   return command
     .option(
       '--set <path=value>',
-      'put a value: a number, true, a list or mapping of JSON, else a string',
+      'set a value: a number, true, false, a JSON list or object, or else a string',
       gather,
     )
-    .option('--set-string <path=text>', 'put a string, whatever it looks like', gather)
+    .option(
+      '--set-string <path=text>',
+      'set a string, even if it looks like a number or JSON',
+      gather,
+    )
     .option(
       '--set-file <path=file>',
-      'put a file: .json, .yaml, .yml as data, else as a string',
+      'set a value from a file: .json, .yaml and .yml as data, others as a string',
       gather,
     )
     .option(
       '--seal <path[=file]>',
-      'put a secret that only services can read; from a file, stdin (-) or a hidden question',
+      'set a secret that only services can read; from a file, stdin (-) or a hidden prompt',
       gather,
     )
-    .option('--for <service>', 'who can read what --seal puts; repeatable', gather)
+    .option('--for <service>', 'a service that can read the values of --seal; repeatable', gather)
     .option('--delete <path>', 'delete a path', gather)
-    .option('--file <change.yaml>', 'a whole change as a YAML document (docs/cli.md)')
-    .option('--title <text>', 'one line for people; else the first line of the reason')
-    .option('--reason <text>', 'why; the whole text travels with the change')
-    .option('--reason-file <file>', 'the reason from a file')
-    .option('--assert <path[@revision]>', 'the change relies on this path as it is now', gather)
-    .option('--depends-on <change>', 'only after this change is active', gather)
-    .option('--deploy <clone>', 'the code that goes live with it: a local git clone, with --range')
-    .option('--range <A..B>', 'the commit that runs now, and the one that is to run')
-    .option('--artifact <file>', 'what was built of it; its SHA-256 is signed')
+    .option('--file <change.yaml>', 'read the whole change from a YAML file (docs/cli.md)')
+    .option('--title <text>', 'a one-line summary (default: the first line of the reason)')
+    .option('--reason <text>', 'why the change is needed; approvers see it')
+    .option('--reason-file <file>', 'read the reason from a file')
+    .option('--assert <path[@revision]>', 'activate only if this path has not changed', gather)
+    .option('--depends-on <change>', 'activate only after that change is active', gather)
+    .option('--deploy <clone>', 'a local git clone of the code to deploy; needs --range')
+    .option('--range <A..B>', 'A is the commit that runs now, B is the one to deploy')
+    .option('--artifact <file>', 'the build artifact; its SHA-256 is signed')
     .option(
       '--not-before <time>',
       'earliest activation: "2026-11-24 8:00", "friday 18:00", 2026-11-24T08:00:00Z, +2h',
     )
     .option(
       '--stage <readers:time>',
-      'whom it reaches next, and for how long alone: 10%:5m, region=eu:10m, at last 100%:15m',
+      'a rollout stage and its duration: 10%:5m, region=eu:10m; repeatable, the last one for 100%',
       gather,
     )
-    .option('--manual', 'wait for `activate` once it is approved')
-    .option('--open <duration>', 'time to collect approvals; may only shorten the rules')
-    .option('--use <duration>', 'time to activate once approved; may only shorten the rules')
+    .option('--manual', 'after approval, wait for `countersign activate`')
+    .option('--open <duration>', 'time to collect approvals; at most what the policy allows')
+    .option('--use <duration>', 'time to activate after approval; at most what the policy allows')
     .addOption(
-      new Option('--rollback <plan>', 'its way back: to the values from before, or none').choices([
-        'inverse',
-        'none',
-      ]),
+      new Option(
+        '--rollback <plan>',
+        'inverse restores the previous values; none allows no rollback',
+      ).choices(['inverse', 'none']),
     )
-    .option('--rollback-for <duration>', 'time to take it back; may only shorten the bake')
-    .option('--sponsor <person>', 'agents: the human who asked; else the registered sponsor')
+    .option('--rollback-for <duration>', 'how long a rollback is possible; at most the bake time')
+    .option('--sponsor <person>', 'agents: the human who asked (default: the registered sponsor)')
     .option('--model <name>', 'agents: the model that wrote the change')
     .option('--tool <name>', 'agents: the tool that sends it')
     .option('--prompt-file <file>', 'agents: the prompt; only its SHA-256 is sent')
@@ -116,7 +120,7 @@ export function addChangeOptions(command: Command): Command {
 /** Of a new change only: its kind stays. */
 export const emergencyOption = new Option(
   '--emergency',
-  'break glass: fewer approvals, at once, and others have to ratify it; with --reason',
+  'break glass: needs fewer approvals, and must be ratified later; needs --reason',
 )
 
 export async function readRequest(
@@ -164,7 +168,7 @@ async function fromOptions(
   remark(session, remarks)
   ops.push(...(await sealOps(options, session)))
   if (options.reason !== undefined && options.reasonFile !== undefined) {
-    throw usage('Give the reason once: --reason or --reason-file.')
+    throw usage('Use either --reason or --reason-file, not both.')
   }
   const reason =
     options.reasonFile === undefined
@@ -214,7 +218,7 @@ async function deploymentOf(
   if (deploy === undefined || range === undefined) {
     throw usage(
       'A deployment needs a clone and a range of commits.',
-      'Write --deploy . --range A..B: the commit that runs now, and the one that is to run.',
+      'Write --deploy . --range A..B. A is the commit that runs now, B is the one to deploy.',
     )
   }
   const artifactFile = artifact === undefined ? {} : { artifactFile: session.resolve(artifact) }
@@ -242,8 +246,7 @@ function typed(text: string, at = ''): Written {
   try {
     return parseTyped(text)
   } catch (error) {
-    if (error instanceof Misread)
-      throw usage(`--set ${at}: the value is refused: ${error.message}.`)
+    if (error instanceof Misread) throw usage(`--set ${at}: invalid value: ${error.message}.`)
     throw error
   }
 }
@@ -333,7 +336,7 @@ function assertsOf(value: Json | undefined): ChangeRequest['asserts'] {
 
 function rollbackIn(value: Json | undefined): Pick<ChangeRequest, 'rollback'> {
   if (value === undefined) return {}
-  // Passed on as it stands: the nodes decode and judge it.
+  // Passed on unchanged: the nodes decode and check it.
   return { rollback: value as unknown as NonNullable<ProposeBody['rollback']> }
 }
 

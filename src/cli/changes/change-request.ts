@@ -23,9 +23,9 @@ export interface ChangeRequest {
   readonly open?: string
   readonly use?: string
   readonly rollback?: ProposeBody['rollback']
-  /** Break glass: judged by the emergency rules, and to be ratified. */
+  /** Break glass: checked by the emergency rules, and to be ratified. */
   readonly emergency?: true
-  /** It takes this change back. */
+  /** The change that it rolls back. */
   readonly target?: ProposeBody['target']
   readonly sponsor?: string
   readonly provenance?: Partial<NonNullable<ProposeBody['provenance']>>
@@ -92,32 +92,39 @@ function opsOfRevision(body: ProposeBody, values: ReadonlyMap<string, Json>): Pr
     if ('value' in op) return { action: 'put', path: op.path, value: op.value }
     const value = values.get(op.detached.digest)
     if (value === undefined) {
-      throw badInput(`The detached value of ${op.path} is not kept any more: set it again.`)
+      throw badInput(
+        `The large value of ${op.path} is no longer stored.`,
+        'Set it again with --set-file.',
+      )
     }
     return { action: 'put', path: op.path, value, detach: true }
   })
 }
 
-/** Somebody who takes a change back does so before its paths have had so many values. */
+/** How far back in the history of a path a rollback looks. */
 const writesMax = 1000
 
-/** Takes the change back: to the values from before it, out of the history. */
+/** A request that restores the previous values, read from the history. */
 export async function requestOfInverse(
   client: CountersignClient,
   change: ChangeView,
 ): Promise<ChangeRequest> {
   const { activation, changeId, contentDigest, title } = change
   if (activation === undefined) {
-    throw new CountersignError('NOT_ACTIVE', `The change is ${change.state}.`, {
-      details: { changeId },
-    })
+    throw new CountersignError(
+      'NOT_ACTIVE',
+      `The change is ${change.state}, so there is nothing to roll back.`,
+      {
+        details: { changeId },
+      },
+    )
   }
   if (change.state === 'ROLLED_BACK') {
-    throw new CountersignError('GRANT_USED', 'The change has been taken back already.', {
+    throw new CountersignError('GRANT_USED', 'The change has already been rolled back.', {
       details: { changeId },
     })
   }
-  const named = titleOf({ reason: `Take back: ${title}` })
+  const named = titleOf({ reason: `Roll back: ${title}` })
   const stays = new Set(change.wayBack?.stays)
   const ops: ProposedOp[] = []
   for (const { path, previousModRevision } of activation.written) {
@@ -129,8 +136,8 @@ export async function requestOfInverse(
   if (ops.length === 0) {
     throw usage(
       stays.size === 0
-        ? 'What stood before the change stands there again: nothing is left to take back.'
-        : 'Nothing that can go back is left of the change.',
+        ? 'Nothing to roll back: every path already has its previous value.'
+        : 'Nothing to roll back: the remaining paths are one-way, or were changed again since.',
       `See \`countersign show ${changeId.slice(0, 8)}\`.`,
     )
   }

@@ -1,4 +1,4 @@
-/** From a request to a message that is ready to be signed, on the base that stands now. */
+/** From a request to a message that is ready to be signed, based on the current values. */
 import { isPath, type Op, type ProposeBody } from '../../approval/index.js'
 import {
   composePropose,
@@ -36,14 +36,20 @@ export async function composeChange(
   next?: Pick<ProposeInput, 'changeId' | 'revision' | 'previousDigest'>,
 ): Promise<ComposedChange> {
   if (request.ops.length === 0) {
-    throw usage('Nothing would change.', 'Name what to change: --set, --delete or --file.')
+    throw usage('Nothing to change was given.', 'Add --set, --delete or --file.')
   }
   const title = titleOf(request)
   if (title === undefined) {
-    throw usage('A title is missing.', 'Add --title, or a --reason whose first line says it.')
+    throw usage(
+      'A title is missing.',
+      'Add --title "...", or --reason "...": its first line becomes the title.',
+    )
   }
   if (request.emergency === true && request.reason === undefined) {
-    throw usage('An emergency needs its reason.', 'Add --reason "...": others have to ratify it.')
+    throw usage(
+      'An emergency change needs a reason.',
+      'Add --reason "...". The people who ratify it will read it.',
+    )
   }
   const paths = request.ops.map((op) => op.path)
   const bad = [...paths, ...request.asserts.map((each) => each.path)].find(isNoPath)
@@ -89,8 +95,8 @@ export async function composeChange(
 function refusePassed({ notBefore }: ChangeRequest, clusterMs: number): void {
   if (notBefore === undefined || notBefore <= Date.now() || notBefore > clusterMs) return
   throw badInput(
-    `The change would take effect at once and not at ${momentText(notBefore)}: the cluster has ${momentText(clusterMs)} already.`,
-    'Set the time of the cluster back first: `countersign clock set-back`.',
+    `The cluster's time is ahead: it is already ${momentText(clusterMs)} there. The change would not wait until ${momentText(notBefore)}.`,
+    "Set the cluster's time back first: `countersign clock set-back`.",
   )
 }
 
@@ -125,7 +131,10 @@ async function assertsOf(
   const written = new Set(request.ops.map((op) => op.path))
   const twice = request.asserts.find(({ path }) => written.has(path))
   if (twice !== undefined) {
-    throw badInput(`${twice.path} is written and asserted; its base is asserted already.`)
+    throw badInput(
+      `${twice.path} is both written and asserted.`,
+      'Remove the assert. Every path that a change writes is checked anyway.',
+    )
   }
   const unknown = request.asserts.filter(({ modRevision }) => modRevision === undefined)
   if (request.asserts.length === 0) return []
@@ -156,7 +165,7 @@ async function accountability(
   if (provenance?.model === undefined) {
     throw usage(
       `${person} is an agent: say which model wrote the change.`,
-      'Add --model <name>; --tool and --prompt-file if you have them.',
+      'Add --model <name>. --tool and --prompt-file are optional.',
     )
   }
   return {

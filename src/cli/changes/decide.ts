@@ -1,5 +1,5 @@
 /**
- * `countersign approve`, and every other command that signs a word about changes: look, agree, sign, send. What is
+ * `countersign approve`, and every other command that signs a decision about changes: look, agree, sign, send. What is
  * signed is what was shown: when a change moves on while somebody reads, nothing is signed, and they are asked
  * about the new content.
  */
@@ -16,7 +16,7 @@ import {
   type SignedMessage,
   type SubmitResult,
 } from '../../client/index.js'
-import { movedSince } from '../../client/review/index.js'
+import { movedSince, plainWords } from '../../client/review/index.js'
 import type { Signer } from '../../signing/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import {
@@ -58,11 +58,11 @@ export function defineDecision(
   word: DecisionWord,
   [flag, meaning]: readonly [flag: string, meaning: string] = [
     '--comment <text>',
-    'a remark that travels with it',
+    'a comment, stored with your decision',
   ],
 ): void {
   command
-    .argument('<change...>', 'its id, or the beginning of it; several are signed in one go')
+    .argument('<change...>', 'change id or a prefix of it; give several to sign them together')
     .option(flag, meaning)
     .option(...codeOption)
     .action(async (changes: readonly string[], options: DecideOptions) => {
@@ -143,7 +143,7 @@ async function changesNamed(
   const ids = await findChangeIds(client, texts)
   const once = [...new Set(ids)]
   if (once.length < ids.length) {
-    output.note('A change is named more than once; it is signed once.', '')
+    output.note('A change is listed more than once. It is signed only once.', '')
   }
   return once
 }
@@ -156,14 +156,23 @@ async function reportOne(
   const { output } = session
   await reportSubmitted(session, client, result, opened.contentDigest)
   if (word === 'rollback' && result.state === 'ACTIVE' && change.wayBack !== undefined) {
-    output.note('Your request is recorded. The change stays active until enough people have asked:')
+    output.note('Recorded. The change stays active until enough people ask for the rollback:')
     output.note(...whoLines(change.wayBack))
   }
   if (word === 'reject' && result.state !== 'REJECTED') {
-    output.note(
-      'Your rejection is recorded. No rule lets it close the change, so others can still approve it.',
-    )
+    output.note(rejectionText(change))
   }
+}
+
+/** Why a rejection has not closed the change. */
+function rejectionText({ rules }: ChangeView): string {
+  const vetoes = rules.flatMap(({ rule }) => rule.veto ?? [])
+  if (vetoes.length === 0)
+    return 'Recorded. This policy has no veto, so others can still approve it.'
+  const needs = new Set(
+    vetoes.map(({ count, group }) => `${String(count)} from ${escapeLine(group)}`),
+  )
+  return `Recorded. Others can still approve it. Rejections needed for a veto: ${[...needs].join(' or ')}.`
 }
 
 async function commentOf(
@@ -174,10 +183,10 @@ async function commentOf(
   const given = options.reason ?? options.comment
   if (given !== undefined && given.trim() !== '') return given
   if (word !== 'reject') return undefined
-  const missing = usage('A rejection needs a reason.', 'Add --reason "...".')
+  const missing = usage('Give a reason for the rejection.', 'Add --reason "...".')
   if (!session.environment.stdinIsTerminal || session.output.json) throw missing
-  const answer = await session.environment.ask('Why do you reject it? ')
-  if (answer === null) throw cancelled('No reason was given. Nothing was sent.')
+  const answer = await session.environment.ask('Reason for the rejection: ')
+  if (answer === null) throw cancelled('Cancelled. Nothing was sent.')
   if (answer.trim() === '') throw missing
   return answer
 }
@@ -227,7 +236,7 @@ async function agree(
 async function checkAll(decider: Decider, changes: readonly OpenChange[]): Promise<void> {
   const { session, word } = decider
   const checked = await fewAtATime(changes, async (found) => {
-    const error = await checkOne(decider, found.change)
+    const error = await checkOne(decider, found)
     return { found, error }
   })
   const refused = checked.flatMap(({ found, error }) => (error === null ? [] : [{ found, error }]))
@@ -243,7 +252,7 @@ async function checkAll(decider: Decider, changes: readonly OpenChange[]): Promi
       `Nothing was signed: you cannot ${word} ${String(refused.length)} of these ${String(changes.length)} changes.`,
       ...refused.map(
         ({ found: { change }, error }) =>
-          `  ${change.changeId.slice(0, 8)} "${escapeLine(change.title)}": ${error.message}`,
+          `  ${change.changeId.slice(0, 8)} "${escapeLine(change.title)}": ${plainWords(error.message)}`,
       ),
     ].join('\n'),
     {
@@ -252,7 +261,7 @@ async function checkAll(decider: Decider, changes: readonly OpenChange[]): Promi
         next:
           rest.length === 0
             ? 'See `countersign changes --open`.'
-            : `The others alone: countersign ${commandOf(word)} ${rest.join(' ')}${session.dirAgain}`,
+            : `To sign only the others: countersign ${commandOf(word)} ${rest.join(' ')}${session.dirAgain}`,
       },
     },
   )
@@ -260,17 +269,17 @@ async function checkAll(decider: Decider, changes: readonly OpenChange[]): Promi
 
 async function checkOne(
   { client, word, author, signer }: Decider,
-  change: ChangeView,
+  found: OpenChange,
 ): Promise<CountersignError | null> {
   const notAfter = await client.notAfter()
-  const input = { ...author, notAfter, change }
+  const input = { ...author, notAfter, change: found.change }
   // Of a rejection the nodes check that there is a reason, not which one.
   const comment = word === 'reject' ? { comment: 'preview' } : {}
   const message = messages[word].compose({ ...input, ...comment })
   const preview = await previewMessage(client, message, signer)
   if (preview?.result.kind !== 'refused') return null
   const error = CountersignError.fromRefusal(preview.result.refusal)
-  return error.code === 'NOT_OPEN' ? explainClosed(word, change, error) : error
+  return error.code === 'NOT_OPEN' ? explainClosed(word, found, error) : error
 }
 
 function commandOf(word: DecisionWord): string {

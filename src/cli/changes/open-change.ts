@@ -1,4 +1,4 @@
-/** A change as its raw bytes say, beside what stands now: the base of every decision. */
+/** A change as its signed bytes say, together with the current values. Every decision starts from this. */
 import { CountersignError } from '../../base/errors.js'
 import {
   diffOps,
@@ -25,6 +25,8 @@ export interface OpenChange {
   readonly reviewed: Reviewed
   /** Paths that moved since the revision was written; none when closed: it moved them itself. */
   readonly moved: readonly string[]
+  /** For each of its paths that has a value: the id of the change that wrote it last. */
+  readonly writers: ReadonlyMap<string, string>
   readonly revision: number
 }
 
@@ -68,6 +70,7 @@ export async function openChange(
     moved: body.base.flatMap(({ path, modRevision }) =>
       !isOpen || now.get(path) === modRevision ? [] : [path],
     ),
+    writers: new Map([...current.entries].map(([path, entry]) => [path, entry.changeId])),
   }
 }
 
@@ -94,7 +97,7 @@ const isWhole = (id: string): boolean => id.length === 32
 function parseId(text: string): string {
   const given = text.toLowerCase()
   if (!/^[0-9a-f]{1,32}$/.test(given)) {
-    throw usage(`"${text}" is not a change id.`, 'Take it from `countersign changes`.')
+    throw usage(`"${text}" is not a change id.`, '`countersign changes` lists the ids.')
   }
   if (given.length < 4) throw usage(`"${text}" is too short: give at least 4 digits.`)
   return given
@@ -121,7 +124,7 @@ function onlyOne(given: string, ids: readonly string[]): string {
 /** `--code`: what was read elsewhere must be what is signed here. */
 export const codeOption = [
   '--code <short-code>',
-  'refuse unless the content has exactly this short code or digest; repeatable',
+  'sign only if the change has this short code or fingerprint; repeatable',
   gather,
 ] as const
 

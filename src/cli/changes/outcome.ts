@@ -1,13 +1,19 @@
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
 import type { CountersignClient, SubmitResult } from '../../client/index.js'
-import { movedSince } from '../../client/review/index.js'
+import { movedSince, plainWords } from '../../client/review/index.js'
 import { shortCode } from '../../signing/index.js'
-import type { ChangeSummary, ChangeView } from '../../state-machine/index.js'
+import type { ChangeView } from '../../state-machine/index.js'
 import type { OpenChange } from './open-change.js'
 import { failureJson } from '../output.js'
-import { explanationLines, ratificationLines, stateText } from '../present/state.js'
+import { staleText } from '../present/change-sheet.js'
+import {
+  explanationLines,
+  proposeAgainText,
+  ratificationLines,
+  stateText,
+} from '../present/state.js'
 import type { DecisionWord } from '../present/review.js'
-import { rolloutLines, whoLines } from '../present/rollout.js'
+import { rolloutLines } from '../present/rollout.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../time.js'
@@ -31,7 +37,7 @@ export async function reportSubmitted(
       `change ${result.changeId ?? ''}  ${
         result.state === undefined ? '' : stateText(result.state, output.style)
       }${result.activatedAt === undefined ? '' : `  at revision ${String(result.activatedAt)}`}${
-        result.repeated ? '  (sent before; this is its first result)' : ''
+        result.repeated ? '  (already sent; this is the original result)' : ''
       }`,
       ...(more.lines ?? []),
     ],
@@ -98,7 +104,7 @@ export function reportDecisions({ output }: Session, outcomes: readonly Outcome[
   if (!output.json) output.result({}, () => lines)
   const count = `${String(failed.length)} of ${String(outcomes.length)}`
   const reasons = failed.map(
-    ({ found, error }) => `  ${nameOf(found)}: ${error.message} (${error.code})`,
+    ({ found, error }) => `  ${nameOf(found)}: ${plainWords(error.message)} (${error.code})`,
   )
   throw new CountersignError(
     first.error.code,
@@ -107,7 +113,7 @@ export function reportDecisions({ output }: Session, outcomes: readonly Outcome[
       cause: first.error,
       details: {
         changes,
-        next: `Look at what failed: countersign show ${first.found.change.changeId.slice(0, 8)}`,
+        next: `See why it failed: countersign show ${first.found.change.changeId.slice(0, 8)}`,
       },
     },
   )
@@ -140,7 +146,7 @@ const movedCodes: ReadonlySet<ErrorCode> = new Set([
 
 /**
  * Why a decision cannot be signed, or did not count, in words for the person who read the change. `look` reads the
- * change again: what became of it is told beside the refusal.
+ * change again: the error then says what became of it.
  */
 export async function explainRefused(
   word: DecisionWord,
@@ -152,7 +158,7 @@ export async function explainRefused(
   if (error.code !== 'NOT_OPEN' && !movedCodes.has(error.code)) return error
   const now = await look().catch(() => undefined)
   if (now === undefined) return error
-  if (error.code === 'NOT_OPEN') return explainClosed(word, now.change, error)
+  if (error.code === 'NOT_OPEN') return explainClosed(word, now, error)
   const moves = movedSince(shown, now, word, timeText)
   if (moves.length === 0) return error
   const { changeId } = shown.change
@@ -164,54 +170,59 @@ export async function explainRefused(
 }
 
 /**
- * The nodes' refusal is a recorded result: it names its own record of the activation and cannot be worded
- * anew, so what became of the change is told beside it.
+ * The nodes' refusal is recorded in the log, so its message cannot change. The next step says what became of the
+ * change.
  */
 export function explainClosed(
   word: DecisionWord,
-  change: ChangeSummary,
+  found: OpenChange,
   error: CountersignError,
 ): CountersignError {
   const { activation: _record, ...details } = error.details
-  const { activatedIndex } = change
+  const { activatedIndex } = found.change
   return new CountersignError('NOT_OPEN', error.message, {
     cause: error,
     details: {
       ...details,
       ...(activatedIndex === undefined ? {} : { activatedIndex }),
-      next: nextStep(change, word),
+      next: nextStep(found, word),
     },
   })
 }
 
-function nextStep({ changeId, state, activatedIndex }: ChangeSummary, word: DecisionWord): string {
+function nextStep(found: OpenChange, word: DecisionWord): string {
+  const { changeId, state, activatedIndex } = found.change
   const id = changeId.slice(0, 8)
   if (activatedIndex === undefined || state === 'ROLLED_BACK') {
-    return `Propose it anew on the current base: countersign propose --like ${id}`
+    return `${staleText(found) ?? ''} ${proposeAgainText(found.change)}`.trim()
   }
-  const since = `It is already in effect, since revision ${String(activatedIndex)}`
+  const since = `It has been active since revision ${String(activatedIndex)}.`
   return word === 'approve' || word === 'activate'
-    ? `${since}; there is nothing left to do.`
-    : `${since}, and stays. To take it back: countersign rollback ${id}`
+    ? `${since} There is nothing left to do.`
+    : `${since} To undo it: countersign rollback ${id}`
 }
 
-/** The nodes would say so too; here nobody has to sign for it, and hears who can. */
+/** The nodes would say so too; here nobody signs in vain, and the error says who can roll back. */
 export function refuseRollback({ changeId, state, wayBack }: ChangeView, person: string): void {
   const id = changeId.slice(0, 8)
   if (wayBack?.state !== 'open') {
     if (state !== 'ACTIVE') return
     throw new CountersignError(
       'NO_GRANT',
-      `This change can only be undone by a new change now. ${wayBack?.why ?? ''}`.trim(),
+      `To undo this, a new change has to be approved. ${plainWords(wayBack?.why ?? '')}`.trim(),
       { details: { changeId, next: `countersign rollback ${id} --propose` } },
     )
   }
   if (wayBack.people.includes(person)) return
+  const ask =
+    wayBack.people.length === 0
+      ? 'Propose'
+      : `Ask somebody who may (${wayBack.people.join(', ')}). Or propose`
   throw new CountersignError('NOT_IN_GROUP', `${person} may not roll this change back.`, {
     details: {
       changeId,
       people: wayBack.people,
-      next: `Ask somebody who may: it has to be asked for${whoLines(wayBack).join('').slice(1)}. Or: countersign rollback ${id} --propose`,
+      next: `${ask} the rollback as a new change: countersign rollback ${id} --propose`,
     },
   })
 }

@@ -1,7 +1,7 @@
 /**
  * The one way in which a change is proposed: compose, show it with its risk, agree, sign, send. What is signed
  * is what was shown: when somebody writes one of its paths while its author reads, it is composed and shown
- * anew.
+ * again.
  */
 import type { PathRevision, ProposeBody } from '../../approval/index.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
@@ -87,7 +87,7 @@ async function previewIfAnswered(
 function riskLines(preview: Preview | undefined, style: Style): readonly string[] {
   if (preview?.result.kind === 'refused') return []
   const lines = previewLines(preview?.risk ?? null, style)
-  return lines.length === 0 ? ['Risk: there is no report yet.'] : lines
+  return lines.length === 0 ? ['Risk: no report yet.'] : lines
 }
 
 const movedCodes: ReadonlySet<ErrorCode> = new Set([
@@ -110,7 +110,7 @@ async function throwMoved(
     .then((now) => movedLines(client, shown, now))
     .catch(() => [])
   if (lines.length === 0) throw error
-  const next = 'Nothing was proposed. Run the same command again: it starts from what is there now.'
+  const next = 'Nothing was proposed. Run the command again to start from the current values.'
   throw new CountersignError(error.code, lines.join('\n'), {
     cause: error,
     details: { ...error.details, next },
@@ -134,7 +134,7 @@ async function movedLines(
     const change =
       last === undefined
         ? ''
-        : `, by change ${last.changeId.slice(0, 8)} "${escapeLine(last.title)}"`
+        : `, in change ${last.changeId.slice(0, 8)} "${escapeLine(last.title)}"`
     return `${who} changed ${escapeLine(path)} while you were reading${valuesText(was, last?.content)}${change}`
   })
   return [...revisedLines(shown.previous, now.previous), ...(await Promise.all(written))]
@@ -151,7 +151,7 @@ function revisedLines(shown?: OpenedRevision, now?: OpenedRevision): string[] {
   return [`${escapeLine(now.body.person)} changed this while you were reading: ${difference}`]
 }
 
-/** Longer ones are in the difference that is shown anew. */
+/** Longer ones are in the difference that is shown again. */
 const valueColumns = 40
 
 function valuesText(was: Content | undefined, is: Content | undefined): string {

@@ -24,12 +24,12 @@ interface Options {
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .option('--open', 'only those that wait: OPEN and APPROVED')
+    .option('--open', 'only waiting changes: OPEN and APPROVED')
     .option('--state <state>', `one of ${listedStates.join(', ')}; repeatable`, gather)
     .option('--author <person>', 'only changes that this person proposed')
-    .option('--path <prefix>', 'only changes that touch this path or something below it')
-    .option('--limit <count>', 'at most so many, newest first', countOption, 50)
-    .option('--local', 'answer from whichever node is asked; may be old')
+    .option('--path <prefix>', 'only changes that touch this path or a path under it')
+    .option('--limit <count>', 'show at most this many, newest first', countOption, 50)
+    .option('--local', 'read from any node, without the leader; may be out of date')
     .action(async (options: Options) => {
       const { output, client, environment } = open()
       const states = statesOf(options)
@@ -45,7 +45,7 @@ export function define(command: Command, open: OpenSession): void {
       const shown = { style: output.style, nowMs: environment.wallMs() }
       output.result({ changes: plainJson(value), revision }, () => [
         ...table(
-          ['CHANGE', 'STATE', 'YES', 'AUTHOR', 'AGE', 'TITLE'],
+          ['CHANGE', 'STATE', 'APPROVALS', 'AUTHOR', 'AGE', 'TITLE'],
           value.map((change) => [
             change.changeId.slice(0, 8),
             stateText(change.state, output.style),
@@ -53,7 +53,7 @@ export function define(command: Command, open: OpenSession): void {
             escapeLine(change.author),
             distanceText(change.openedAt, Math.max(environment.wallMs(), change.openedAt)),
             environment.stdout.isTerminal
-              ? cut(escapeLine(change.title), Math.max(20, output.columns - 50))
+              ? cut(escapeLine(change.title), Math.max(20, output.columns - 56))
               : escapeLine(change.title),
           ]),
         ),
@@ -68,7 +68,7 @@ export function define(command: Command, open: OpenSession): void {
             : `${changeId.slice(0, 8)} ${rolloutText(rollout, shown)}`,
         ),
       ])
-      if (value.length === 0) output.note('No such changes.')
+      if (value.length === 0) output.note('No changes found.')
     })
 }
 
@@ -76,7 +76,8 @@ function statesOf(options: Options): ChangeState[] {
   const wanted = options.open === true ? ['OPEN', 'APPROVED'] : (options.state ?? [])
   return wanted.map((text) => {
     const state = listedStates.find((each) => each === text.toUpperCase())
-    if (state === undefined) throw usage(`"${text}" is not a state: ${listedStates.join(', ')}.`)
+    if (state === undefined)
+      throw usage(`"${text}" is not a state.`, `Use one of ${listedStates.join(', ')}.`)
     return state
   })
 }

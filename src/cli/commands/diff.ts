@@ -2,6 +2,7 @@ import type { Command } from 'commander'
 import type { OpenSession } from '../command-module.js'
 import { openChange } from '../changes/open-change.js'
 import { countOption } from '../shared-options.js'
+import { movedText } from '../present/change-sheet.js'
 import { changeLines } from '../present/diff.js'
 import { plainJson } from '../present/plain-json.js'
 import { shortCode } from '../../signing/index.js'
@@ -9,11 +10,11 @@ import { isOpenState } from '../present/state.js'
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('<change>', 'its id, or the beginning of it')
+    .argument('<change>', 'change id or a prefix of it')
     .option('--revision <number>', 'an earlier revision of the change', countOption)
     .addHelpText(
       'after',
-      '\nThe difference is against what stands now; of a closed change, what it wrote or would have written.',
+      '\nAn open change is compared with the current values. For a closed change, it\nshows what the change wrote or would have written.',
     )
     .action(async (text: string, options: { readonly revision?: number }) => {
       const session = open()
@@ -39,8 +40,6 @@ export function define(command: Command, open: OpenSession): void {
           output.style.dim(`short code ${shortCode(reviewed.contentDigest)}`),
         ],
       )
-      if (moved.length > 0) {
-        output.warn(`written on an older base: ${moved.join(', ')} moved since`)
-      }
+      if (moved.length > 0) output.warn(movedText(moved))
     })
 }

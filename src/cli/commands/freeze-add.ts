@@ -25,13 +25,17 @@ interface Options {
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('<paths...>', 'what stays as it is: /prod/** or /prod/payments/')
-    .option('--from <time>', 'when it begins: "friday 18:00"; else as soon as it is approved')
+    .argument('<paths...>', 'the paths to freeze: /prod/** or /prod/payments/')
+    .option('--from <time>', 'when it starts: "friday 18:00" (default: as soon as it is approved)')
     .option('--until <time>', 'when it ends: "monday 8:00", "2027-01-02 8:00"')
-    .option('--for <duration>', 'or for how long: "3 days", 48h')
-    .option('--stops <kinds>', 'what it holds: ordinary, rollback, emergency', 'ordinary')
-    .option('--name <id>', 'what to call it; else by its first day')
-    .option('--reason <text>', 'why; whoever is stopped by it reads this')
+    .option('--for <duration>', 'how long it lasts, instead of --until: "3 days", 48h')
+    .option(
+      '--stops <kinds>',
+      'the kinds of change that it blocks: ordinary, rollback, emergency',
+      'ordinary',
+    )
+    .option('--name <id>', 'name of the freeze (default: freeze-<first day>)')
+    .option('--reason <text>', 'why; shown by `freeze list`')
     .option('--title <text>', 'title of the change')
     .addHelpText('after', remarks)
     .action(async (paths: readonly string[], options: Options) => {
@@ -50,10 +54,10 @@ export function define(command: Command, open: OpenSession): void {
         `  from   ${from}`,
         `  until  ${momentText(freeze.until)}`,
         `  for    ${lengthText(Math.round((freeze.until - freeze.from) / 1000))}`,
-        ...waiting.map((title) => `  waits  ${escapeLine(title)}`),
+        ...waiting.map((title) => `  blocks ${escapeLine(title)}`),
         ...(options.from === undefined
           ? []
-          : ['It has to be approved by then: before it is, it stops nothing.']),
+          : ['Get it approved before it starts. Until it is approved, it blocks nothing.']),
         '',
       )
       const request = {
@@ -77,25 +81,28 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-Times are those of this machine's zone, unless they name one: "2026-12-24 18:00 UTC". A freeze is approved like
-any change, and never stops one that lifts a freeze.`
+Times are in this machine's time zone unless you give one: "2026-12-24 18:00 UTC".
+A freeze needs approvals like any change. It never blocks lifting a freeze.`
 
 function freezeOf(session: Session, given: readonly string[], options: Options): Freeze {
   const { reason, until: end, for: length } = options
   const nowMs = session.environment.wallMs()
   if (reason === undefined || reason.trim() === '') {
-    throw usage('A freeze needs its reason.', 'Add --reason "...": whoever is stopped reads it.')
+    throw usage('A freeze needs a reason.', 'Add --reason "...".')
   }
   if ((end === undefined) === (length === undefined)) {
-    throw usage('Say when it ends, once.', 'Add --until "monday 8:00" or --for "3 days".')
+    throw usage(
+      'A freeze needs either --until or --for.',
+      'Add --until "monday 8:00" or --for "3 days".',
+    )
   }
   const from = options.from === undefined ? nowMs : parseMoment(options.from, nowMs)
   const until = end === undefined ? from + parseTime(length ?? '') : endOf(end, from, nowMs)
-  if (until <= nowMs) throw badInput(`${momentText(until)} is over already.`, 'Write a later end.')
+  if (until <= nowMs) throw badInput(`${momentText(until)} is in the past.`, 'Give a later end.')
   if (until <= from) {
     throw badInput(
-      `It would end on ${momentText(until)}, before it begins on ${momentText(from)}.`,
-      'Write the date too, e.g. --until "2027-01-02 8:00".',
+      `It would end on ${momentText(until)}, before it starts on ${momentText(from)}.`,
+      'Add the date, e.g. --until "2027-01-02 8:00".',
     )
   }
   return { paths: [...new Set(given.map(globOf))], from, until, ...stopsOf(options), reason }
@@ -114,7 +121,7 @@ function globOf(text: string): string {
   const glob = text.endsWith('/') ? `${text}**` : text
   if (parseGlob(glob) !== null) return glob
   throw badInput(
-    `"${text}" is no path.`,
+    `"${text}" is not a path.`,
     'Write /prod/payments/timeout_ms, /prod/payments/ or /prod/**.',
   )
 }
@@ -122,9 +129,12 @@ function globOf(text: string): string {
 function stopsOf({ stops }: Options): Pick<Freeze, 'stops'> {
   const known: readonly RuleKind[] = ['emergency', 'ordinary', 'rollback']
   const words = listIn(stops)
-  const stranger = words.find((word) => !known.some((kind) => kind === word))
-  if (stranger !== undefined) {
-    throw usage(`"${stranger}" is not what a freeze can stop: ordinary, rollback, emergency.`)
+  const unknown = words.find((word) => !known.some((kind) => kind === word))
+  if (unknown !== undefined) {
+    throw usage(
+      `--stops: "${unknown}" is not a kind of change.`,
+      'Use ordinary, rollback or emergency.',
+    )
   }
   const kinds = known.filter((kind) => words.includes(kind))
   return kinds.join() === 'ordinary' ? {} : { stops: kinds }
@@ -133,10 +143,10 @@ function stopsOf({ stops }: Options): Pick<Freeze, 'stops'> {
 function nameFor(freeze: Freeze, wanted: string | undefined, known: readonly string[]): string {
   if (wanted !== undefined) {
     if (!isId(wanted))
-      throw badInput(`"${wanted}" is not a name: lower-case letters, digits and "-".`)
+      throw badInput(`"${wanted}" is not a valid name.`, 'Use lower-case letters, digits and "-".')
     if (!known.includes(wanted)) return wanted
     throw badInput(
-      `There is a freeze ${wanted} already.`,
+      `The freeze ${wanted} already exists.`,
       `Choose another name, or end that one: countersign freeze lift ${wanted}`,
     )
   }
@@ -146,7 +156,7 @@ function nameFor(freeze: Freeze, wanted: string | undefined, known: readonly str
   return name
 }
 
-/** What is on its way and would wait until the freeze is over. */
+/** Open changes that would have to wait until the freeze is over. */
 async function heldChanges(client: CountersignClient, freeze: Freeze): Promise<readonly string[]> {
   const { value } = await client.listChanges({ states: ['OPEN', 'APPROVED'], limit: 100 })
   return value

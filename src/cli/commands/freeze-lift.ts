@@ -7,10 +7,10 @@ import { freezePrefix, readFreezes } from '../documents/governed-documents.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
 
 export function define(command: Command, open: OpenSession): void {
-  addTextOptions(command.argument('<freeze>', 'its name, as `freeze list` has it'))
+  addTextOptions(command.argument('<freeze>', 'its name, as shown by `freeze list`'))
     .addHelpText(
       'after',
-      '\nIt ends once that is approved. A freeze that is over needs no lifting.',
+      '\nThis proposes a change. The freeze ends when that change is approved.\nYou do not need to lift a freeze that is over.',
     )
     .action(async (name: string, { title, reason }: TextOptions) => {
       const session = open()

@@ -8,7 +8,7 @@ import { readFreezes, type NamedFreeze } from '../documents/governed-documents.j
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .option('--all', 'also those that are over')
+    .option('--all', 'also list freezes that are over')
     .action(async (options: { readonly all?: true }) => {
       const session = open()
       const { output, environment } = session

@@ -18,8 +18,8 @@ interface Options extends ReaderOptions {
 export function define(command: Command, open: OpenSession): void {
   addReaderOptions(command)
     .argument('<path>', 'e.g. /prod/payments/timeout_ms')
-    .option('--local', 'answer from whichever node is asked; may be old')
-    .option('--raw', 'a string without its quotes, exactly as it is stored')
+    .option('--local', 'read from any node, without the leader; may be out of date')
+    .option('--raw', 'print a string without quotes, exactly as it is stored')
     .addOption(provenOption())
     .action(async (path: string, options: Options) => {
       const { output, client, environment } = open()
@@ -41,7 +41,7 @@ export function define(command: Command, open: OpenSession): void {
         options.raw === true ? [contentLine(content)] : contentLines(content),
       )
       if (environment.stdout.isTerminal) {
-        const proven = options.proven === true ? ', proven' : ''
+        const proven = options.proven === true ? ', verified' : ''
         output.note(
           output.remarkStyle.dim(
             `revision ${String(entry.modRevision)}, from ${writerText(entry.changeId)}${proven}`,
@@ -54,7 +54,7 @@ export function define(command: Command, open: OpenSession): void {
     })
 }
 
-/** A typo, or a folder: what stands beside it tells. */
+/** A typo, or a folder: listing the parent shows which. */
 function throwWithNeighbours(path: string, thrown: unknown): never {
   const error = CountersignError.from(thrown)
   if (error.code !== 'UNKNOWN_PATH') throw error

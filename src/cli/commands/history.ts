@@ -10,9 +10,9 @@ import { timeText } from '../time.js'
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('<path>')
-    .option('--limit <count>', 'at most so many, newest first', countOption, 50)
-    .option('--local', 'answer from whichever node is asked; may be old')
+    .argument('<path>', 'e.g. /prod/payments/timeout_ms')
+    .option('--limit <count>', 'show at most this many, newest first', countOption, 50)
+    .option('--local', 'read from any node, without the leader; may be out of date')
     .action(async (path: string, options: { readonly limit: number; readonly local?: true }) => {
       const { output, client } = open()
       const { value, revision } = await (
@@ -38,6 +38,6 @@ export function define(command: Command, open: OpenSession): void {
 function whoText({ author, approvers }: Pick<HistoryView, 'author' | 'approvers'>): string {
   const people = approvers.map(escapeLine).join(', ')
   if (author !== '') return `by ${escapeLine(author)}, approved by ${people}`
-  // An emergency is undone by nobody's word.
-  return people === '' ? 'by itself: it was not ratified in time' : `by ${people}`
+  // Nobody signs the rollback of an emergency that was not ratified.
+  return people === '' ? 'rolled back automatically: it was not ratified in time' : `by ${people}`
 }

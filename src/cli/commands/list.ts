@@ -15,8 +15,8 @@ interface Options extends ReaderOptions {
 export function define(command: Command, open: OpenSession): void {
   addReaderOptions(command)
     .argument('[prefix]', 'a path, or a prefix ending in "/"', '/')
-    .option('--local', 'answer from whichever node is asked; may be old')
-    .option('--sys', 'with the prefix "/": show the documents of the system below /sys/ too')
+    .option('--local', 'read from any node, without the leader; may be out of date')
+    .option('--sys', 'with the prefix "/": also list the system documents under /sys/')
     .action(async (prefix: string, options: Options) => {
       const { output, client, environment } = open()
       const { value, revision } = await (
@@ -44,9 +44,9 @@ export function define(command: Command, open: OpenSession): void {
       }
       const hidden = value.length - entries.length
       if (entries.length === 0) {
-        // Closed paths are left out without a word, so an empty list is no proof that nothing stands there.
-        output.note(`Nothing that you may read is set below ${escapeLine(prefix)}.`)
+        // Closed paths are left out silently, so an empty list does not prove that there are no values.
+        output.note(`No values under ${escapeLine(prefix)} that you may read.`)
       }
-      if (hidden > 0) output.note(`(and ${String(hidden)} below /sys/: add --sys)`)
+      if (hidden > 0) output.note(`(${String(hidden)} more under /sys/: add --sys to list them)`)
     })
 }

@@ -31,13 +31,13 @@ interface Options {
 export function define(command: Command, open: OpenSession): void {
   command
     .argument('<file>', 'a policy in YAML')
-    .option('--name <name>', "the policy's name; else the file's")
-    .option('--genesis <genesis.json>', 'judge it against the people of this genesis')
-    .option('--offline', 'judge its form only; ask nobody')
+    .option('--name <name>', 'name of the policy (default: the file name)')
+    .option('--genesis <genesis.json>', 'check against the people in this genesis file')
+    .option('--offline', 'check only the format, without a cluster')
     .action(async (file: string, options: Options) => {
       const session = open()
       if (options.offline === true && options.genesis !== undefined) {
-        throw usage('--offline and --genesis exclude each other.')
+        throw usage('Use either --offline or --genesis, not both.')
       }
       const name = nameOf(file, options.name)
       const { document, policy } = await readPolicy(session.resolve(file), file)
@@ -59,7 +59,7 @@ export function define(command: Command, open: OpenSession): void {
         () => [
           `policy ${escapeLine(name)}: ${String(policy.rules.length)} ${
             policy.rules.length === 1 ? 'rule' : 'rules'
-          }, ${against === 'form' ? 'form is good (not judged against people)' : `good against the ${against}`}`,
+          }, ${against === 'form' ? 'valid format (people and groups not checked)' : `valid for this ${against}`}`,
         ],
       )
       for (const { rule, field, message } of remarks) {
@@ -107,7 +107,7 @@ async function fromGenesis(
   return { genesis: decoded.genesis, governed: governedBy(decoded.genesis) }
 }
 
-/** Fields of a policy that are decoded and kept, but do nothing: yet, or as the policy stands. */
+/** Fields of a policy that are decoded and kept, but have no effect. */
 export interface PolicyRemark {
   readonly rule: string
   readonly field: string
@@ -126,13 +126,13 @@ function remarksOn(rule: Rule, bakes: boolean): [string, string][] {
   if (rule.rollback?.plan === 'inverse' && !bakes) {
     found.push([
       'rollback',
-      'no rule of this policy has a bake, and a change can be taken back while it bakes only',
+      'a rollback is only possible during the bake time, and no rule of this policy has `bake`',
     ])
   }
   return found
 }
 
-/** The signals that a policy watches, held against the documents of the cluster. */
+/** The signals that a policy watches, checked against the documents of the cluster. */
 export async function watchRemarks(
   client: CountersignClient,
   policy: PolicyDocument,
@@ -155,7 +155,7 @@ export async function watchRemarks(
 }
 
 function doubtAbout(name: string, signal: Signal | undefined): string | null {
-  if (signal === undefined) return `there is no signal ${name}: describe it at /sys/signals/${name}`
+  if (signal === undefined) return `there is no signal ${name}: define it at /sys/signals/${name}`
   if (signal.sources.length > 1) return null
-  return `${name} has one source only: whoever holds that one decides alone what the nodes see`
+  return `${name} has only one source: that source alone controls what the nodes see`
 }

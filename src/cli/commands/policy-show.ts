@@ -9,9 +9,9 @@ import { plainJson } from '../present/plain-json.js'
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('[name]', 'one policy; else all')
-    .option('--local', 'answer from whichever node is asked; may be old')
-    .addHelpText('after', '\nTo change one: edit the output and propose it with --set-file.')
+    .argument('[name]', 'the policy to show (default: all)')
+    .option('--local', 'read from any node, without the leader; may be out of date')
+    .addHelpText('after', '\nTo change a policy, edit the output and propose it with --set-file.')
     .action(async (name: string | undefined, options: { readonly local?: true }) => {
       const { output, client } = open()
       const { value, revision } = await (
@@ -21,7 +21,7 @@ export function define(command: Command, open: OpenSession): void {
       if (name !== undefined && wanted.length === 0) {
         const known = value.map(({ path }) => nameOf(path)).join(', ')
         throw new CountersignError('UNKNOWN_PATH', `There is no policy ${name}.`, {
-          details: { next: `Policies in force: ${known}.` },
+          details: { next: `Active policies: ${known}.` },
         })
       }
       output.result(

@@ -7,6 +7,7 @@ import {
   type GovernedDocument,
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { plainWords } from '../../client/review/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 import { usage } from '../failures.js'
@@ -32,10 +33,10 @@ interface Options {
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('[file...]', 'policies in YAML, each named as its file, or NAME=FILE')
-    .option('--delete <policy>', 'this policy would be gone; repeatable', gather)
-    .option('--without <person>', 'this person would have left; repeatable', gather)
-    .option('--past <count>', 'how many activated changes to judge again', countOption, 100)
+    .argument('[file...]', 'policies in YAML; the file name is the policy name, or write NAME=FILE')
+    .option('--delete <policy>', 'assume that this policy is deleted; repeatable', gather)
+    .option('--without <person>', 'assume that this person has left; repeatable', gather)
+    .option('--past <count>', 'how many past changes to check again', countOption, 100)
     .addHelpText('after', '\nNothing is written.')
     .action(async (files: readonly string[], options: Options) => {
       const session = open()
@@ -48,7 +49,7 @@ export function define(command: Command, open: OpenSession): void {
         ...(options.delete ?? []).map((name) => withoutPolicy(governed, name)),
         ...(options.without ?? []).map((person) => withoutPerson(governed, person)),
       ]
-      if (documents.length === 0) throw usage('Name a policy file, --delete or --without.')
+      if (documents.length === 0) throw usage('Give a policy file, --delete or --without.')
       const now: Circumstances = { genesis, governed, standings }
       const then: Circumstances = { ...now, governed: overlay(governed, documents) }
       const refused = checkAfterState(
@@ -77,15 +78,15 @@ export function define(command: Command, open: OpenSession): void {
           revision,
         },
         () => [
-          `open changes: ${countOf(openChanges, waiting)} affected`,
+          openSummary(openChanges.length, waiting.length),
           ...affectedRows(openChanges, output.columns),
-          `past changes: ${countOf(pastChanges, passed)} would not have passed with the same approvals`,
+          pastSummary(pastChanges.length, passed.length),
           ...affectedRows(pastChanges, output.columns),
         ],
       )
       if (refused !== null) {
         output.warn(
-          `the edit itself would be refused: ${refused.code}, ${escapeLine(refused.message)}`,
+          `The cluster would refuse this edit: ${escapeLine(plainWords(refused.message))} (${refused.code})`,
         )
       }
     })
@@ -119,6 +120,20 @@ function withoutPerson(governed: Governed, id: string): GovernedDocument {
   return { kind: 'person', name: id, value: { ...person, status: 'removed' } }
 }
 
-function countOf(affected: readonly unknown[], all: readonly unknown[]): string {
-  return `${affected.length} of ${all.length}`
+function openSummary(affected: number, all: number): string {
+  if (all === 0) return 'There are no open changes.'
+  if (affected === 0) return 'No open change would be affected.'
+  return `${affected} of ${countOf(all, 'open')} would be affected:`
+}
+
+function pastSummary(affected: number, all: number): string {
+  if (all === 0) return 'There are no past changes to check.'
+  if (affected > 0)
+    return `${affected} of ${countOf(all, 'past')} would not pass with the same approvals:`
+  if (all === 1) return 'The one past change would still pass.'
+  return `${all === 2 ? 'Both' : `All ${all}`} past changes would still pass.`
+}
+
+function countOf(count: number, which: 'open' | 'past'): string {
+  return `${count} ${which} ${count === 1 ? 'change' : 'changes'}`
 }

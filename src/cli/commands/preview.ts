@@ -5,6 +5,7 @@ import {
   readRequest,
   type ChangeOptions,
 } from '../changes/change-options.js'
+import { plainWords } from '../../client/review/index.js'
 import type { OpenSession } from '../command-module.js'
 import { titleOf } from '../changes/change-request.js'
 import { composeChange } from '../changes/compose-change.js'
@@ -23,7 +24,7 @@ export function define(command: Command, open: OpenSession): void {
     .addOption(emergencyOption)
     .addHelpText(
       'after',
-      '\nTakes the options of `propose`; it asks for no yes and writes nothing.',
+      '\nTakes the same options as `propose`. It asks nothing and writes nothing.',
     )
     .action(async (options: ChangeOptions) => {
       const session = open()
@@ -65,7 +66,9 @@ export function define(command: Command, open: OpenSession): void {
           const lines = [...reviewLines(reviewed, style), '']
           if (preview.result.kind === 'refused') {
             const { code, message: why } = preview.result.refusal
-            lines.push(`${style.red('would be refused')}: ${escapeLine(code)}: ${escapeLine(why)}`)
+            lines.push(
+              `${style.red('would be refused')}: ${escapeLine(plainWords(why))} ${style.dim(`(${escapeLine(code)})`)}`,
+            )
           } else {
             lines.push(style.green('would be accepted'))
           }
@@ -80,11 +83,11 @@ export function define(command: Command, open: OpenSession): void {
               `  change ${event.changeId.slice(0, 8)} would go ${event.from} -> ${event.to}`,
             )
           }
-          const way = rollbackLines(preview.wayBack, {
+          const rollback = rollbackLines(preview.wayBack, {
             ...{ style, nowMs: session.environment.wallMs() },
             isStaged: asked.stages !== undefined,
           })
-          if (way.length > 0) lines.push('', ...way)
+          if (rollback.length > 0) lines.push('', ...rollback)
           if (preview.risk !== null) lines.push('', ...previewLines(preview.risk, style))
           return lines
         },

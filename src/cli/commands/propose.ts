@@ -16,7 +16,7 @@ import { composeChange } from '../changes/compose-change.js'
 export function define(command: Command, open: OpenSession): void {
   addChangeOptions(command)
     .addOption(emergencyOption)
-    .option('--like <change>', 'start from an earlier change, on the current base')
+    .option('--like <change>', 'copy an earlier change, based on the current values')
     .action(async (options: ChangeOptions & { readonly like?: string }) => {
       const session = open()
       const author = await session.author()
@@ -30,7 +30,7 @@ export function define(command: Command, open: OpenSession): void {
     })
 }
 
-/** Everything that an earlier change said, unless it is said anew. */
+/** Everything that an earlier change said, unless an option replaces it. */
 async function requestLike(
   session: Session,
   client: CountersignClient,

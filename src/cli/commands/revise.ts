@@ -7,13 +7,13 @@ import { CountersignError } from '../../base/errors.js'
 import { checkCodes, codeOption, findChangeId, openChange } from '../changes/open-change.js'
 import { composeChange, type ComposedChange } from '../changes/compose-change.js'
 import { proposeChange } from '../changes/propose-change.js'
-import { isOpenState } from '../present/state.js'
+import { isOpenState, proposeAgainText } from '../present/state.js'
 
 type Options = ChangeOptions & { readonly auto?: true; readonly code?: readonly string[] }
 
 export function define(command: Command, open: OpenSession): void {
-  addChangeOptions(command.argument('<change>', 'its id, or the beginning of it'))
-    .option('--auto', 'activate by itself, where the revision before waited for `activate`')
+  addChangeOptions(command.argument('<change>', 'change id or a prefix of it'))
+    .option('--auto', 'activate automatically after approval; undoes --manual')
     .option(...codeOption)
     .addHelpText('after', remarks)
     .action(async (text: string, options: Options) => {
@@ -28,12 +28,16 @@ export function define(command: Command, open: OpenSession): void {
         const found = await openChange(session, client, changeId, { asker: person })
         const { change, opened } = found
         if (!isOpenState(change.state)) {
-          throw new CountersignError('NOT_OPEN', `The change is ${change.state}.`, {
-            details: {
-              changeId,
-              next: `Propose it anew on the current base: countersign propose --like ${changeId.slice(0, 8)}`,
+          throw new CountersignError(
+            'NOT_OPEN',
+            `The change is ${change.state}. Only an open change can be revised.`,
+            {
+              details: {
+                changeId,
+                next: proposeAgainText(change),
+              },
             },
-          })
+          )
         }
         checkCodes([found], options.code ?? [])
         const merged = {
@@ -54,6 +58,8 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-Without --set, --delete or --file the operations stay, on the base as it is now. With any of them
-they are replaced as a whole. Title, reason, schedule and the rest stay unless they are given.
-Approvals of the revision before do not carry over. With --code it must be the one that you have read.`
+--set, --delete and --file replace all operations of the change. Without them,
+the operations stay and are based on the current values. Title, reason, schedule
+and the rest stay unless you give new ones.
+Approvals do not carry over: everybody must approve the new revision.
+--code makes sure that you revise the revision that you have read.`

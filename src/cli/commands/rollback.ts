@@ -11,11 +11,11 @@ type Options = DecideOptions & { readonly propose?: true; readonly title?: strin
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('<change>', 'its id, or the beginning of it')
-    .option('--comment <text>', 'why; travels with it')
+    .argument('<change>', 'change id or a prefix of it')
+    .option('--comment <text>', 'the reason, stored with the rollback')
     .option(...codeOption)
-    .option('--propose', 'propose a change that takes it back: for others to approve, at any time')
-    .option('--title <text>', 'with --propose: one line for people')
+    .option('--propose', 'propose the rollback as a new change that needs approvals')
+    .option('--title <text>', 'with --propose: the title of the new change')
     .addHelpText('after', remarks)
     .action(async (text: string, options: Options) => {
       const session = open()
@@ -45,6 +45,6 @@ async function proposeInverse(
 }
 
 const remarks = `
-The approvers of a change have approved its way back with it: while it bakes, whoever its rules name takes
-it back at once, to what stood there before. After that, or where no rule gives one, --propose makes a change
-that does the same and needs approvals of its own.`
+Approving a change also approves its rollback, if the policy has one. During the
+bake time, the people that the policy names can restore the previous values at
+once. Later, or if the policy has no rollback, use --propose.`

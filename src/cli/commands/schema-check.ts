@@ -37,8 +37,8 @@ interface Finding {
 export function define(command: Command, open: OpenSession): void {
   command
     .argument('<file>', 'a schema document in YAML or JSON (docs/policies.md#schemas)')
-    .option('--value <file>', 'judge the value in this file too', gather)
-    .option('--offline', 'ask no cluster: judge the form, and the files of --value')
+    .option('--value <file>', 'also check the value in this file; repeatable', gather)
+    .option('--offline', 'check only the format and the --value files, without a cluster')
     .action(async (file: string, options: Options) => {
       const session = open()
       const { output } = session
@@ -47,10 +47,10 @@ export function define(command: Command, open: OpenSession): void {
       for (const name of options.value ?? []) {
         values.push({ from: name, value: await readDocument(session.resolve(name)) })
       }
-      output.progress('reading the values below its paths ...')
-      const standing = options.offline === true ? [] : await standingBelow(session, document.paths)
-      const sealed = standing.filter(({ content }) => content.kind === 'sealed').length
-      for (const { path, content } of standing) {
+      output.progress('reading the values under its paths ...')
+      const stored = options.offline === true ? [] : await entriesUnder(session, document.paths)
+      const sealed = stored.filter(({ content }) => content.kind === 'sealed').length
+      for (const { path, content } of stored) {
         if (content.kind !== 'sealed') values.push({ from: path, value: content.value })
       }
       const checked = values.map((each) => checkValue(document, each))
@@ -68,13 +68,18 @@ export function define(command: Command, open: OpenSession): void {
           'SCHEMA_INVALID',
           `${String(failing)} of ${String(values.length)} values would fail ${file}.`,
           {
-            details: { findings, next: 'Correct the values first, or let the schema allow them.' },
+            details: {
+              findings,
+              next: 'Correct the values first, or change the schema to allow them.',
+            },
           },
         )
       }
       output.result({ ...result, findings }, () => [
-        `schema ${escapeLine(file)}: form is good; ${passing(values.length)}`,
-        ...(sealed === 0 ? [] : [`${String(sealed)} sealed values cannot be judged`]),
+        `schema ${escapeLine(file)}: valid format; ${passing(values.length)}`,
+        ...(sealed === 0
+          ? []
+          : [`${String(sealed)} sealed ${sealed === 1 ? 'value' : 'values'} cannot be checked`]),
       ])
       for (const line of lines(deprecated)) output.warn(line)
     })
@@ -82,12 +87,12 @@ export function define(command: Command, open: OpenSession): void {
 
 const passing = (count: number): string =>
   count === 0
-    ? 'no value to judge'
+    ? 'no values to check'
     : count === 1
       ? 'the one value passes'
       : `all ${String(count)} values pass`
 
-async function standingBelow(
+async function entriesUnder(
   session: Session,
   globs: readonly Glob[],
 ): Promise<readonly EntryView[]> {
@@ -97,7 +102,7 @@ async function standingBelow(
     const { value } = await client.list(folderOf(glob), { reader: 'tree' })
     for (const entry of value) if (globMatches(glob, entry.path)) found.set(entry.path, entry)
   }
-  // A wide glob matches documents of the system too, which no schema judges.
+  // A wide glob matches documents of the system too, which no schema applies to.
   return [...found.values()].filter(({ path }) => !path.startsWith('/sys/'))
 }
 
@@ -115,7 +120,7 @@ function checkValue({ schema }: SchemaDocument, { from, value }: CheckedValue) {
     deprecated: deprecated.map(({ place, replacedBy }): Finding => ({
       from,
       place,
-      why: `is deprecated${replacedBy === undefined ? '' : `: write ${replacedBy}`}`,
+      why: `is deprecated${replacedBy === undefined ? '' : `: use ${replacedBy}`}`,
     })),
   }
 }
@@ -137,7 +142,7 @@ export async function readSchema(at: string, file: string): Promise<SchemaDocume
   throw new CountersignError('BODY_INVALID', `${file}: ${faults.join('; ')}`, {
     details: {
       findings: faults,
-      next: 'Correct it; docs/policies.md#schemas lists what a schema may say.',
+      next: 'Correct the file. docs/policies.md#schemas lists the supported keywords.',
     },
   })
 }

@@ -8,8 +8,8 @@ import { shortCode } from '../../signing/index.js'
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('<change>', 'its id, or the beginning of it')
-    .option('--local', 'answer from whichever node is asked; may be old')
+    .argument('<change>', 'change id or a prefix of it')
+    .option('--local', 'read from any node, without the leader; may be out of date')
     .action(async (text: string, options: { readonly local?: true }) => {
       const session = open()
       const { output, environment } = session

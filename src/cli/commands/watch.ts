@@ -21,11 +21,14 @@ interface Options extends ReaderOptions {
 export function define(command: Command, open: OpenSession): void {
   addReaderOptions(command)
     .argument('[prefix]', 'a path, or a prefix ending in "/"', '/')
-    .option('--after <revision>', 'begin after this revision instead of now')
-    .option('--initial', 'first print what stands below the prefix, then what follows')
-    .option('--consumer <name>', 'the service that reads it, for the risk reports of changes')
+    .option('--after <revision>', 'start after this revision instead of now')
+    .option('--initial', 'print the current values first, then the changes')
+    .option(
+      '--consumer <name>',
+      'name of the service that reads these values; used in risk reports',
+    )
     .addOption(provenOption())
-    .option('--local', 'begin with what whichever node or edge has; may be old')
+    .option('--local', 'start from any node or edge, without the leader; may be out of date')
     .addHelpText('after', jsonHelp)
     .action(async (prefix: string, options: Options) => {
       const { output, client: connect, environment } = open()
@@ -52,7 +55,7 @@ export function define(command: Command, open: OpenSession): void {
           const { revision } = await client.listChanges({ limit: 1 })
           if (revision < afterRevision) {
             output.warn(
-              `revision ${String(afterRevision)} is not reached yet, the cluster is at ${String(revision)}: what comes before is not shown`,
+              `The cluster is only at revision ${String(revision)}. Changes up to revision ${String(afterRevision)} will not be shown.`,
             )
           }
         }
@@ -109,10 +112,10 @@ export function define(command: Command, open: OpenSession): void {
             return
           case 'resuming':
             if (event.error.code === 'UNPROVEN') {
-              output.warn(`UNPROVEN: ${escapeLine(event.error.message)} Asking another node`)
+              output.warn(`${escapeLine(event.error.message)} Trying another node. (UNPROVEN)`)
             } else if (!isBroken) {
               // Once for an outage, however often it is tried again.
-              output.warn(`${event.error.code}: no node serves the watch; trying on`)
+              output.warn(`No node serves the watch. Retrying. (${event.error.code})`)
               isBroken = true
             }
             if (output.json) {
@@ -120,7 +123,9 @@ export function define(command: Command, open: OpenSession): void {
             }
             return
           case 'snapshot':
-            output.warn('the log no longer keeps what was missed: this is all that stands now')
+            output.warn(
+              'The missed changes are no longer in the log. These are the current values.',
+            )
             output.result(
               { event: 'snapshot', revision: event.revision, entries: plainJson(event.entries) },
               () =>
@@ -137,7 +142,8 @@ export function define(command: Command, open: OpenSession): void {
 const jsonHelp = `
 With --json each event is one line; result.event is one of
   initial, started, activation, progress, resuming, snapshot.
-To resume without a gap: --after <the last revision whose activation had "more": false>.`
+To resume without a gap, give --after the last revision whose activation had
+"more": false.`
 
 function parseRevision(text: string): number {
   if (!/^\d{1,15}$/.test(text)) throw usage(`"${text}" is not a revision.`)

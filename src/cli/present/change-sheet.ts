@@ -1,4 +1,5 @@
 /** Everything that a person reads of a change before signing a decision about it. */
+import { restoreId } from '../../approval/index.js'
 import { openComment, openRevision } from '../../client/index.js'
 import {
   compareRevisions,
@@ -11,9 +12,15 @@ import type { ActionView, ChangeView, DecisionView } from '../../state-machine/i
 import type { OpenChange } from '../changes/open-change.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { distanceText, timeText } from '../time.js'
-import { explanationLines, ratificationLines, stateText, isOpenState } from './state.js'
+import {
+  explanationLines,
+  proposeAgainText,
+  ratificationLines,
+  stateText,
+  isOpenState,
+} from './state.js'
 import { fact, reviewLines } from './review.js'
-import { revisionDifferenceLines } from './diff.js'
+import { namesOf, revisionDifferenceLines } from './diff.js'
 import { riskLines } from './risk.js'
 import { rolloutLines, rollbackLines } from './rollout.js'
 
@@ -35,7 +42,7 @@ export function decisionSheet(found: OpenChange, { person, style, nowMs }: Optio
     moved.length === 0
       ? []
       : [
-          `${style.yellow('warning')}: written on an older base: ${moved.map(escapeLine).join(', ')} moved since; the difference above is against what stands now`,
+          `${style.yellow('warning')}: ${movedText(moved)} The diff above is against the current values.`,
         ],
     ratificationLines(change, { style, nowMs }),
     rolloutLines(change, { style, nowMs }),
@@ -63,29 +70,29 @@ export function wholeChangeLines(
     lines.push(
       ...fact(
         'active',
-        `at revision ${String(activation.index)}, ${timeText(activation.at)} (${activation.mode})`,
+        `at revision ${String(activation.index)}, ${timeText(activation.at)}${activation.mode === 'manual' ? ' (activated by hand)' : ''}`,
       ),
-      ...fact('counted', by),
+      ...fact('approved by', by),
     )
   }
   if (change.state === 'ROLLED_BACK' && change.closed !== undefined) {
     const { at, index } = change.closed
     const asked = change.wayBack?.asked ?? []
-    const by = asked.length === 0 ? '' : `, asked for by ${asked.map(escapeLine).join(', ')}`
-    lines.push(...fact('taken back', `at revision ${String(index)}, ${timeText(at)}${by}`))
+    const by = asked.length === 0 ? '' : `, requested by ${asked.map(escapeLine).join(', ')}`
+    lines.push(...fact('rolled back', `at revision ${String(index)}, ${timeText(at)}${by}`))
   }
   if (open && change.openDeadline !== undefined && change.state === 'OPEN') {
     lines.push(...fact('open until', timeText(change.openDeadline)))
   }
   if (open && change.useDeadline !== undefined) {
-    lines.push(...fact('use until', timeText(change.useDeadline)))
+    lines.push(...fact('activate by', timeText(change.useDeadline)))
   }
   const decisions = decisionLines(change, style)
   const risk = riskLines(change, style)
   const ratification = ratificationLines(change, { style, nowMs })
   const rollout = rolloutLines(change, { style, nowMs })
   const isStaged = change.rollout !== undefined
-  const way =
+  const rollback =
     change.state === 'ROLLED_BACK' ? [] : rollbackLines(change.wayBack, { style, nowMs, isStaged })
   return [
     ...reviewLines(reviewed, style, change.state),
@@ -93,7 +100,7 @@ export function wholeChangeLines(
     ...(risk.length === 0 ? [] : ['', ...risk]),
     ...(ratification.length === 0 ? [] : ['', ...ratification]),
     ...(rollout.length === 0 ? [] : ['', ...rollout]),
-    ...(way.length === 0 ? [] : ['', ...way]),
+    ...(rollback.length === 0 ? [] : ['', ...rollback]),
     ...(decisions.length === 0 ? [] : ['', 'Decisions', ...decisions]),
     ...(since === undefined ? [] : ['', ...sinceDecisionLines(since, style)]),
     ...explanationSection(found, style, nowMs),
@@ -102,15 +109,40 @@ export function wholeChangeLines(
 
 function explanationSection(found: OpenChange, style: Style, nowMs: number): string[] {
   const { change, moved } = found
-  const lines = explanationLines(change, { style, nowMs })
-  if (moved.length > 0) {
-    lines.push(`written on an older base: ${moved.map(escapeLine).join(', ')} moved since`)
-  }
+  const closedText = staleText(found)
+  const lines = explanationLines(change, {
+    style,
+    nowMs,
+    ...(closedText !== undefined && { closedText }),
+  })
+  if (moved.length > 0) lines.push(movedText(moved))
+  if (['STALE', 'EXPIRED', 'VOIDED'].includes(change.state))
+    lines.push(`  ${proposeAgainText(change)}`)
   const { mayWithdraw } = change.explanation
   if (isOpenState(change.state) && mayWithdraw.length > 0) {
-    lines.push(style.dim(`may withdraw: ${mayWithdraw.map(escapeLine).join(', ')}`))
+    lines.push(style.dim(`Can withdraw it: ${mayWithdraw.map(escapeLine).join(', ')}`))
   }
   return lines.length === 0 ? [] : ['', ...lines]
+}
+
+export function movedText(paths: readonly string[]): string {
+  return `Somebody changed ${namesOf(paths)} after this revision was proposed.`
+}
+
+/** Which changes made this one STALE. Undefined when that is not known of every path, e.g. of a deleted one. */
+export function staleText({ change, writers }: OpenChange): string | undefined {
+  const reason = change.closed?.reason
+  const moved = reason?.details?.['paths']
+  if (reason?.code !== 'STALE_BASE' || !Array.isArray(moved)) return undefined
+  const pathsBy = new Map<string, readonly string[]>()
+  for (const { path } of moved as readonly { readonly path: string }[]) {
+    const writer = writers.get(path)
+    if (writer === undefined || writer === restoreId) return undefined
+    pathsBy.set(writer, [...(pathsBy.get(writer) ?? []), path])
+  }
+  return [...pathsBy]
+    .map(([writer, paths]) => `Change ${writer.slice(0, 8)} has changed ${namesOf(paths)} since.`)
+    .join(' ')
 }
 
 /** Who said what, in the order of the log, and whether it counts. */
@@ -126,25 +158,25 @@ export function decisionLines(change: ChangeView, style: Style): string[] {
   })
 }
 
-/** Where several have to ask, each of them says what he wants. */
+/** A rollback, pause or resume may need several people, so each one only asks for it. */
 const actionWords: Readonly<Record<ActionView['action'], string>> = {
   withdraw: 'withdraws it',
   activate: 'activates it',
-  rollback: 'wants it taken back',
-  pause: 'wants it paused',
-  resume: 'wants it to go on',
+  rollback: 'asks for a rollback',
+  pause: 'asks to pause it',
+  resume: 'asks to resume it',
 }
 
 function decisionText(change: ChangeView, decision: DecisionView, style: Style): string {
-  // Who ratifies an emergency may have approved it before: both stand.
+  // A person may approve an emergency and then ratify it: both count.
   const isSameAct = (other: DecisionView): boolean =>
     (other.decision === 'ratify') === (decision.decision === 'ratify')
   const isReplaced = change.decisions.some(
     (other) => other.index > decision.index && other.person === decision.person && isSameAct(other),
   )
   const revision =
-    decision.revision === change.revision ? '' : ` of revision ${String(decision.revision)}`
-  const now = isReplaced ? style.dim(' (replaced below)') : standing(decision, style)
+    decision.revision === change.revision ? '' : ` revision ${String(decision.revision)}`
+  const now = isReplaced ? style.dim(' (replaced below)') : notCountedText(decision, style)
   return `${word(decision, style)}${revision}${now}`
 }
 
@@ -161,7 +193,7 @@ function word(decision: DecisionView, style: Style): string {
   }
 }
 
-function standing(decision: DecisionView, style: Style): string {
+function notCountedText(decision: DecisionView, style: Style): string {
   const { whyNot, counts, decision: word } = decision
   if ((word !== 'approve' && word !== 'ratify') || counts) return ''
   if (whyNot === undefined) return style.yellow(', does not count')
@@ -209,6 +241,6 @@ function sinceDecisionLines(since: SinceDecision | undefined, style: Style): str
   const { decision, revision, difference } = since
   const said = `You ${decision === 'approve' ? 'approved' : 'rejected'} revision ${String(revision)}.`
   return isSameContent(difference)
-    ? [style.bold(`${said} The content is the same, on newer values.`)]
+    ? [style.bold(`${said} This revision has the same content, based on newer values.`)]
     : [style.bold(`${said} Since then:`), ...revisionDifferenceLines(difference, style)]
 }

@@ -1,4 +1,4 @@
-/** What stands at a path, as text. Values come from others: everything is escaped. */
+/** The value at a path, as text. Values come from others: everything is escaped. */
 import { restoreId } from '../../approval/index.js'
 import { contentLine, valueLines } from '../../client/review/index.js'
 import type { EntryContent } from '../../state-machine/index.js'

@@ -1,4 +1,4 @@
-/** What a change does to what stands now, line by line. Computed from raw data, never fetched. */
+/** What a change does to the current values, line by line. Computed from raw data, never fetched. */
 import stringWidth from 'string-width'
 import type { ChangeState } from '../../approval/index.js'
 import {
@@ -17,7 +17,7 @@ export function diffLines(diff: readonly DiffView[], style: Style): string[] {
 }
 
 /**
- * Of an open change the difference against what stands now. When it is closed, that difference would
+ * Of an open change the difference against the current values. When it is closed, that difference would
  * say nothing (an active one differs from nothing): then what it wrote, or would have written.
  */
 export function changeLines(diff: readonly DiffView[], style: Style, state: ChangeState): string[] {
@@ -27,7 +27,7 @@ export function changeLines(diff: readonly DiffView[], style: Style, state: Chan
   return [style.dim(heading), ...writtenLines(diff, style)]
 }
 
-/** What the ops write, without a look at what stands now. */
+/** What the ops write, without the current values. */
 export function writtenLines(diff: readonly DiffView[], style: Style): string[] {
   return diff.flatMap(({ path, after }) =>
     after === undefined
@@ -57,7 +57,7 @@ function itemLines(item: DiffView, style: Style): string[] {
   const { before, after } = item
   const path = escapeLine(item.path)
   if (before === undefined && after === undefined)
-    return [`${style.yellow(`- ${path}`)}  (deletes it, but nothing stands here)`]
+    return [`${style.yellow(`- ${path}`)}  (deletes it, but it does not exist)`]
   if (before === undefined) {
     return [style.green(`+ ${path}`), ...marked(linesOf(after), '+', style.green)]
   }
@@ -68,14 +68,17 @@ function itemLines(item: DiffView, style: Style): string[] {
   if (isSame(before, after)) return [`= ${path}${revision}  unchanged`]
   if (textOf(before) === textOf(after)) {
     const [line = ''] = linesOf(after)
-    return [style.yellow(`~ ${path}`) + revision, ...marked([`${line}, anew`], '~', style.yellow)]
+    return [
+      style.yellow(`~ ${path}`) + revision,
+      ...marked([`${line}, sealed again`], '~', style.yellow),
+    ]
   }
   const { form, rows, isExact } = compareContents(before, after)
   const isFormat = form === 'json' && rows.every((row) => 'leftOut' in row || row.mark === ' ')
   const remarks = [
     ...(form === 'value' ? [] : [form === 'text' ? 'text' : 'JSON text']),
-    ...(isFormat ? ['only its format changes'] : []),
-    ...(isExact ? [] : ['too different to find lines that were only moved']),
+    ...(isFormat ? ['only the formatting changes'] : []),
+    ...(isExact ? [] : ['too different to detect moved lines']),
   ]
   const head = [style.yellow(`~ ${path}`) + revision, remarks.join(', ')].filter(Boolean).join('  ')
   if (isFormat) return [head]
@@ -83,7 +86,7 @@ function itemLines(item: DiffView, style: Style): string[] {
     head,
     ...rows.flatMap((row) =>
       'leftOut' in row
-        ? [style.dim(`    ... ${String(row.leftOut)} equal lines`)]
+        ? [style.dim(`    ... ${String(row.leftOut)} unchanged lines`)]
         : lineText(row, style),
     ),
   ]
@@ -122,7 +125,7 @@ function lineText({ mark, parts }: DiffLine, style: Style): string[] {
   return isPlain && parts.some(({ isMarked }) => isMarked) ? [line, underlined(parts)] : [line]
 }
 
-/** What stands below a longer line is not below its words when a terminal has wrapped it. */
+/** A terminal wraps longer lines, and the marks would no longer be under their words. */
 const underlinedColumnsMax = 100
 
 /** Without colours the changed words are underlined. No line of a value begins with the colon of this one. */
@@ -154,13 +157,13 @@ const none = '(none)'
 
 function writeLines({ path, before, after }: WriteDifference, style: Style): string[] {
   const name = escapeLine(path)
-  if (after === undefined) return [`  ${name}: not changed any more`]
+  if (after === undefined) return [`  ${name}: no longer changed`]
   const [was, is] = [before && writtenLine(before), writtenLine(after)]
   if (was === undefined) return [`  ${name}: ${is} (added)`]
   const isShort = was.length + is.length <= shortColumns
   if (isShort || !isContent(before) || !isContent(after)) return [`  ${name}: ${was} -> ${is}`]
   const [, ...lines] = diffLines([{ path, modRevision: 0, before, after }], style)
-  return lines.length === 0 ? [`  ${name}: only its format differs`] : [`  ${name}:`, ...lines]
+  return lines.length === 0 ? [`  ${name}: only the formatting differs`] : [`  ${name}:`, ...lines]
 }
 
 /** Of both values in one line. */
@@ -173,5 +176,5 @@ function isContent(written: Written | undefined): written is StoredContent {
 }
 
 function writtenLine(written: Written): string {
-  return written.kind === 'missing' ? '(a value that is not at hand)' : contentLine(written)
+  return written.kind === 'missing' ? '(value not available)' : contentLine(written)
 }

@@ -18,7 +18,7 @@ export interface Reviewed {
   /** Computed here, from the exact bytes. */
   readonly contentDigest: string
   readonly diff: readonly DiffView[]
-  /** What the change names for its own way back. */
+  /** What the change names for its own rollback. */
   readonly rollbackDiff: readonly DiffView[]
   readonly rationale?: string
   /** Of the code that goes live with it, where the clone is at hand. */
@@ -52,12 +52,16 @@ export function reviewLines(
     ...changeLines(reviewed.diff, style, state),
     ...(reviewed.rollbackDiff.length === 0
       ? []
-      : [style.bold('Its way back writes:'), ...writtenLines(reviewed.rollbackDiff, style)]),
+      : [style.bold('A rollback would write:'), ...writtenLines(reviewed.rollbackDiff, style)]),
     ...(reviewed.missing.length === 0
       ? []
-      : [style.red(`${String(reviewed.missing.length)} detached values are missing`)]),
+      : [
+          style.red(
+            `Large values that are not available and not shown: ${String(reviewed.missing.length)}`,
+          ),
+        ]),
     '',
-    ...fact('digest', contentDigest),
+    ...fact('fingerprint', contentDigest),
     ...fact('short code', style.bold(shortCode(contentDigest))),
   ]
 }
@@ -76,32 +80,35 @@ function authorText(body: ProposeBody): string {
   return parts.join(', ')
 }
 
-/** The nodes have judged the proof before anybody can be asked to approve. */
+/** The nodes have verified the proof before anybody can be asked to approve. */
 function originLines({ origin }: ProposeBody): string[] {
   if (origin === undefined) return []
   const { from, changeId, stood } = origin
-  return fact('proven by', `${escapeLine(from)}: change ${changeId}, stood there for ${stood}`)
+  return fact(
+    'origin',
+    `${escapeLine(from)}: change ${changeId.slice(0, 8)}, active there for ${stood} (verified)`,
+  )
 }
 
 function conditionLines(body: ProposeBody): string[] {
   const lines: string[] = []
-  if (body.activate === 'manual') lines.push(...fact('activation', 'by hand, with `activate`'))
+  if (body.activate === 'manual')
+    lines.push(...fact('activation', 'manual, with `countersign activate`'))
   if (body.schedule !== undefined)
     lines.push(...fact('not before', timeText(body.schedule.notBefore)))
   for (const [at, stage] of (body.stages ?? []).entries()) {
-    lines.push(
-      ...fact(at === 0 ? 'goes out to' : 'then to', `${stageText(stage)} for ${stage.bake}`),
-    )
+    lines.push(...fact(at === 0 ? 'first to' : 'then to', `${stageText(stage)} for ${stage.bake}`))
   }
-  if (body.open !== undefined) lines.push(...fact('open', body.open))
-  if (body.use !== undefined) lines.push(...fact('use', body.use))
+  if (body.open !== undefined) lines.push(...fact('open', `${body.open} to collect approvals`))
+  if (body.use !== undefined) lines.push(...fact('use', `${body.use} to activate after approval`))
   if (body.rollback !== undefined) {
     const { plan, until, ops: _ops, ...more } = body.rollback
     const time = until === undefined ? '' : `, for ${until} at most`
     const rest = Object.keys(more).length === 0 ? '' : ` ${JSON.stringify(more)}`
     lines.push(...fact('rollback', escapeLine(`${plan}${time}${rest}`)))
   }
-  if (body.dependsOn !== undefined) lines.push(...fact('after', body.dependsOn.join(', ')))
+  if (body.dependsOn !== undefined)
+    lines.push(...fact('depends on', body.dependsOn.map((id) => id.slice(0, 8)).join(', ')))
   for (const { path, modRevision } of body.asserts ?? []) {
     lines.push(...fact('relies on', `${escapeLine(path)} at revision ${String(modRevision)}`))
   }
@@ -125,14 +132,14 @@ function clockLines({ ops }: ProposeBody): string[] {
     if (op.path !== clockPath || !('value' in op) || typeof op.value !== 'number') return []
     return [
       ...fact('clock', `The cluster's time goes back to ${momentText(op.value)}.`),
-      ...fact('', 'What waits for a time counts from then on. What has ended stays so.'),
+      ...fact('', 'Deadlines and waits follow the new time. Nothing that has ended reopens.'),
     ]
   })
 }
 
 function rationaleLines({ body, rationale }: Reviewed): string[] {
   if (body.rationaleDigest === undefined) return []
-  if (rationale === undefined) return fact('reason', '(not at hand; only its digest is signed)')
+  if (rationale === undefined) return fact('reason', '(not available; only its hash is signed)')
   const [first = '', ...rest] = escapeLines(rationale).trim().split('\n')
   return [...fact('reason', first), ...rest.map((line) => `${' '.repeat(14)}${line}`)]
 }
@@ -156,10 +163,10 @@ function deploymentFacts(deploy: ProposeBody['deploy'], risk: Deployment['risk']
 function riskFacts({ chancePpm, reasons, isShallow }: NonNullable<Deployment['risk']>): Fact[] {
   const percent = (chancePpm / 10_000).toFixed(0)
   const facts: Fact[] = [
-    ['code risk', `${percent} % of such changes of code brought a fault in other projects`],
+    ['code risk', `${percent} % of similar code changes caused a bug in other projects`],
     ...reasons.map((reason) => ['', reasonText(reason)] as const),
   ]
-  if (isShallow) facts.push(['', 'The clone lacks older commits, which the risk is judged by.'])
+  if (isShallow) facts.push(['', 'The clone is shallow. The estimate needs the older commits.'])
   return facts
 }
 
@@ -173,7 +180,7 @@ export type DecisionWord = keyof typeof questions
 
 export interface Questioned {
   readonly title: string
-  /** The gravest finding of its risk report. */
+  /** The most severe finding of its risk report. */
   readonly worst?: Finding
 }
 

@@ -1,5 +1,7 @@
 import { linesAt, type ChangeState, type Line, type Rule, type Tier } from '../../approval/index.js'
-import { groupSeats, missingApprovals } from '../../client/review/index.js'
+import type { Refusal } from '../../base/errors.js'
+import { groupSeats, plainWords } from '../../client/review/index.js'
+import { compareCodeUnits } from '../../signing/index.js'
 import type { ChangeView, Explanation, ReviewSummary } from '../../state-machine/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { distanceText, timeText } from '../time.js'
@@ -44,74 +46,144 @@ export function isOpenState(state: ChangeState): boolean {
   return state === 'OPEN' || state === 'APPROVED'
 }
 
-/** Why a change is where it is, and who can move it. */
+/** Why a change is blocked or closed, who can help, and what happens next. */
 export function explanationLines(
   change: ChangeView,
-  options: { readonly style: Style; readonly nowMs: number },
+  options: Options & { readonly closedText?: string },
 ): string[] {
-  const { style, nowMs } = options
-  const { explanation, state } = change
+  const { style, closedText } = options
+  const { changeId, explanation, state } = change
   if (state === 'ACTIVE') return []
-  const lines: string[] = []
-  const open = isOpenState(state)
-  if (!open && change.closed?.reason !== undefined) {
-    const { code, message } = change.closed.reason
-    lines.push(
-      `closed: ${escapeLine(missingApprovals(message))} ${style.dim(`(${escapeLine(code)})`)}`,
-    )
+  if (!isOpenState(state)) {
+    const reason = change.closed?.reason
+    return reason === undefined ? [] : [`closed: ${reasonText(reason, style, closedText)}`]
   }
-  for (const { code, message } of open ? explanation.blocked : []) {
-    lines.push(
-      `${style.yellow('blocked')}: ${escapeLine(missingApprovals(message))} ${style.dim(`(${escapeLine(code)})`)}`,
-    )
-  }
-  if (open) {
-    lines.push(...seatLines(explanation, style))
-    const mayApprove = explanation.seats.some(
-      ({ filledBy, candidates }) => filledBy === undefined && candidates.length > 0,
-    )
-    if (mayApprove) lines.push(`  they run: countersign approve ${change.changeId.slice(0, 8)}`)
-  }
-  const { next } = explanation
-  if (open && next !== undefined) {
-    const unless = next.what !== 'expires' ? '' : state === 'OPEN' ? unlessApproved : unlessActive
-    lines.push(
-      `${nextWords[next.what]} ${distanceText(next.at, nowMs)}${unless} (${timeText(next.at)})`,
-    )
-  }
-  if (state === 'APPROVED' && explanation.blocked.length === 0) {
-    lines.push(`next: countersign activate ${change.changeId.slice(0, 8)}`)
-  }
-  return lines
+  const { blocked } = explanation
+  const approvals = approvalLines(explanation, style, 'approve')
+  return [
+    ...(blocked.some(lacksApprovals) ? [] : ['It has all its approvals:', ...approvals]),
+    ...blocked.flatMap((obstacle) => [
+      `${style.yellow('blocked')}: ${reasonText(obstacle, style)}`,
+      ...(lacksApprovals(obstacle)
+        ? [...approvals, approverLine(change, obstacle)]
+        : obstacleLines(change, obstacle, options)),
+    ]),
+    ...nextEventLines(change, options),
+    ...(state === 'APPROVED' && blocked.length === 0
+      ? [`next: countersign activate ${changeId.slice(0, 8)}`]
+      : []),
+  ]
 }
 
-const unlessApproved = ' unless it is approved'
-const unlessActive = ' unless it is activated'
+export function proposeAgainText({ changeId, kind }: ChangeView): string {
+  const emergency = kind === 'emergency' ? ' --emergency' : ''
+  return `Propose it again: countersign propose --like ${changeId.slice(0, 8)}${emergency}`
+}
+
+function reasonText({ code, message }: Refusal, style: Style, text?: string): string {
+  return `${text ?? escapeLine(plainWords(message))} ${style.dim(`(${escapeLine(code)})`)}`
+}
+
+/** A missing risk report has the same code, but says nothing of the minimum number of approvals. */
+function lacksApprovals({ code, details }: Refusal): boolean {
+  return code === 'NOT_APPROVED' && details?.['floor'] !== undefined
+}
+
+function approverLine({ changeId, explanation }: ChangeView, { details }: Refusal): string {
+  const command = `countersign approve ${changeId.slice(0, 8)}`
+  const missing = explanation.seats.filter(({ filledBy }) => filledBy === undefined)
+  if (missing.some(({ candidates }) => candidates.length > 0))
+    return `  Ask them to run: ${command}`
+  // The rules have their approvals and the cluster's minimum has not: any further approver helps.
+  const others = missing.length === 0 ? textsIn(details?.['candidates']) : []
+  return others.length > 0
+    ? `  Ask one of ${others.map(escapeLine).join(', ')} to run: ${command}`
+    : '  See whose key is not ready: countersign people'
+}
+
+function textsIn(list: unknown): string[] {
+  return Array.isArray(list) ? list.filter((item) => typeof item === 'string') : []
+}
+
+/** These end with time. Where people can end one early, its message says how. */
+const timedCodes: ReadonlySet<Refusal['code']> = new Set([
+  'NOT_APPROVED',
+  'OUTSIDE_WINDOW',
+  'FROZEN',
+  'OVERLAPS_BAKE',
+  'EXPIRED',
+] as const)
+
+/** When an obstacle ends, or what to do about it. */
+function obstacleLines(
+  change: ChangeView,
+  { code, details }: Refusal,
+  { nowMs }: Options,
+): string[] {
+  if (timedCodes.has(code)) {
+    const until = details?.['next']
+    if (typeof until !== 'number' || until === change.explanation.next?.at) return []
+    return [`  Ends ${distanceText(until, nowMs)} (${timeText(until)}).`]
+  }
+  if (code === 'DEP_NOT_READY') {
+    const changes = details?.['changes']
+    const waitsFor = (Array.isArray(changes) ? changes : []) as readonly Dependency[]
+    return waitsFor.map(({ changeId, state }) => {
+      const id = escapeLine(changeId.slice(0, 8))
+      return `  Change ${id} is ${escapeLine(state)}. See: countersign show ${id}`
+    })
+  }
+  return [`  To correct the change: countersign revise ${change.changeId.slice(0, 8)}`]
+}
+
+interface Dependency {
+  readonly changeId: string
+  readonly state: string
+}
+
+function nextEventLines(
+  { state, explanation: { next } }: ChangeView,
+  { nowMs }: Options,
+): string[] {
+  if (next === undefined) return []
+  const unless =
+    next.what !== 'expires' ? '' : ` unless it is ${state === 'OPEN' ? 'approved' : 'activated'}`
+  return [
+    `${nextWords[next.what]} ${distanceText(next.at, nowMs)}${unless} (${timeText(next.at)}).`,
+  ]
+}
 
 const nextWords = {
-  opens: 'may activate',
-  expires: 'expires',
-  activates: 'activates',
-  advances: 'goes on to its next stage',
+  opens: 'Can be activated',
+  expires: 'Expires',
+  activates: 'Activates',
+  advances: 'Moves to its next stage',
 } as const
 
-/** One line for each rule line: how many seats are filled, by whom, and who could fill the rest. */
-function seatLines({ seats, floor }: Pick<Explanation, 'seats' | 'floor'>, style: Style): string[] {
+/** One line for each line of a rule: how many approvals it has, from whom, and who can give the rest. */
+function approvalLines(
+  { seats, floor }: Pick<Explanation, 'seats' | 'floor'>,
+  style: Style,
+  verb: 'approve' | 'ratify',
+): string[] {
   const lines = groupSeats(seats).map(({ first, filledBy, empty, candidates }) => {
     const count = `${String(filledBy.length)} of ${String(filledBy.length + empty)}`
     const place = `${escapeLine(first.policy)}/${escapeLine(first.rule)}`
-    const who = filledBy.length === 0 ? '' : `: ${filledBy.map(escapeLine).join(', ')}`
+    const who =
+      filledBy.length === 0
+        ? ''
+        : `: ${filledBy.toSorted(compareCodeUnits).map(escapeLine).join(', ')}`
     const could =
       empty === 0
         ? ''
         : candidates.length === 0
-          ? style.red('; nobody can approve the rest now')
-          : `; can approve: ${candidates.map(escapeLine).join(', ')}`
+          ? style.red(`; nobody else can ${verb} now`)
+          : `; can ${verb}: ${candidates.map(escapeLine).join(', ')}`
     const mark = empty === 0 ? style.green('ok') : style.yellow('--')
     return `  ${mark} ${count} from ${escapeLine(first.group)} (${place})${who}${could}`
   })
-  const seatsAreFilled = seats.every((seat) => seat.filledBy !== undefined)
-  if (seatsAreFilled && floor.have < floor.need) {
+  const rulesAreMet = seats.every((seat) => seat.filledBy !== undefined)
+  if (rulesAreMet && floor.have < floor.need) {
     lines.push(
       `  ${style.yellow('--')} ${String(floor.have)} of ${String(floor.need)} approvals, the minimum of this cluster`,
     )
@@ -134,15 +206,15 @@ export function ratificationText(
     case 'ratified':
       return style.green('ratified')
     case 'overdue':
-      return style.red(`UNRATIFIED: not ratified until ${when}, and it could not be undone`)
+      return style.red(`was not ratified by ${when} and could not be rolled back (UNRATIFIED)`)
     case 'open':
       return until === undefined
-        ? style.yellow('has to be ratified, or it is undone; the time for it begins now')
-        : style.yellow(`has to be ratified until ${when}, or it is undone`)
+        ? style.yellow('must be ratified, or it will be rolled back; the time limit starts now')
+        : style.yellow(`must be ratified by ${when}, or it will be rolled back`)
   }
 }
 
-/** An emergency that took effect: whether people stand behind it, who could, and until when. */
+/** An emergency that took effect: whether it is ratified, who can ratify it, and by when. */
 export function ratificationLines({ changeId, review }: ChangeView, options: Options): string[] {
   if (review === undefined) return []
   const { state, why, floor } = review
@@ -151,8 +223,8 @@ export function ratificationLines({ changeId, review }: ChangeView, options: Opt
   const id = changeId.slice(0, 8)
   return [
     head,
-    ...(why === '' ? [] : [`  ${escapeLine(why)}`]),
-    ...seatLines(review, options.style),
+    ...(why === '' ? [] : [`  ${escapeLine(plainWords(why))}`]),
+    ...approvalLines(review, options.style, 'ratify'),
     `  next: countersign ratify ${id}, or countersign rollback ${id} --propose`,
   ]
 }
@@ -173,7 +245,7 @@ export function needText(rule: Rule, tier: Tier | undefined): string {
     const beside = count === otherwise ? '' : ` (${String(otherwise)} at ${otherTier} risk)`
     return `${String(count)} of ${escapeLine(group)}${beside}`
   })
-  return parts.length === 0 ? 'no seats' : parts.join(', ')
+  return parts.length === 0 ? 'no approvals' : parts.join(', ')
 }
 
 function countOf(lines: readonly Line[], group: string): number {

@@ -1,6 +1,5 @@
-/** Seats of the same kind, told together. */
-import type { DecisionView, SeatView } from '../../state-machine/index.js'
-import { escapeLine } from './escape.js'
+/** Required approvals, grouped by rule and line, and which of them are missing. */
+import type { SeatView } from '../../state-machine/index.js'
 
 export interface SeatGroup {
   readonly first: SeatView
@@ -28,8 +27,8 @@ export function groupSeats(seats: readonly SeatView[]): SeatGroup[] {
 }
 
 /**
- * What the nodes say of approvals that a change lacks, for people. Their sentence is kept in logs and cannot
- * be worded anew: `Missing: 2 of operators (prod/config); 2 more for the floor of 2.`
+ * Which approvals a change lacks, for people. The nodes' sentence is recorded in logs and cannot
+ * change: `Missing: 2 of operators (prod/config); 2 more for the floor of 2.`
  */
 export function missingApprovals(message: string): string {
   const parts = /^Missing: (.+)\.$/.exec(message)?.[1]?.split('; ')
@@ -53,19 +52,3 @@ export function missingApprovals(message: string): string {
   if (total > named) from.push(`${String(total - named)} from anybody who may approve`)
   return `${needs}: ${from.join(', ')}.`
 }
-
-/** Why an approval or ratification does not count, in a clause that is safe to print; undefined when it does. */
-export function whyNotCounted({ decision, whyNot, person }: DecisionView): string | undefined {
-  if (whyNot === undefined || (decision !== 'approve' && decision !== 'ratify')) return undefined
-  const changed = changedSince.get(whyNot.code)
-  return changed === undefined
-    ? escapeLine(whyNot.message)
-    : `${changed} since; ${escapeLine(person)} has to ${decision} again`
-}
-
-/** Where the refusal itself names two digests, which tell a person nothing. */
-const changedSince: ReadonlyMap<string, string> = new Map([
-  ['CONTENT_MISMATCH', 'the content has changed'],
-  ['RULES_CHANGED', 'the policies for it have changed'],
-  ['RISK_CHANGED', 'another risk report has come'],
-])

@@ -1,4 +1,4 @@
-/** The difference between what stands at a path and what takes its place, as people compare it. */
+/** The difference between the current value of a path and its new value, for people. */
 import { diffArrays } from 'diff'
 import { canonicalText, type Json } from '../../signing/index.js'
 import { comparableLines, contentLine, valueLines, type Written } from './content.js'
@@ -9,7 +9,7 @@ export interface ContentDifference extends LineDifference {
   readonly form: 'value' | 'text' | 'json'
 }
 
-/** Undefined: nothing stands there. Every line is safe to print. */
+/** Undefined: the path has no value. Every line is safe to print. */
 export function compareContents(
   before: Written | undefined,
   after: Written | undefined,

@@ -162,8 +162,8 @@ export function pathText({ path, before, after }: DiffView): string {
 }
 
 function writeText({ before, after }: WriteDifference): string {
-  if (before === undefined) return 'now part of it'
-  if (after === undefined) return 'no part of it any more'
+  if (before === undefined) return 'added to the change'
+  if (after === undefined) return 'removed from the change'
   if (after.kind === 'deleted') return 'now deleted'
   return fromTo(before.kind === 'deleted' ? 'deleted' : contentLine(before), contentLine(after))
 }

@@ -61,7 +61,7 @@ function meaningOf(written: Written): string {
   }
 }
 
-/** What stands at a path or is written there, in one line: exact, and safe to print. */
+/** The value at a path, or the one written there, in one line: exact, and safe to print. */
 export function contentLine(content: Written): string {
   switch (content.kind) {
     case 'value':
@@ -70,7 +70,7 @@ export function contentLine(content: Written): string {
     case 'sealed':
       return `(sealed for ${sealedReaders(content.keyReference)})`
     case 'missing':
-      return `(a value that is not at hand: ${content.digest.slice(0, 8)})`
+      return `(value not available: ${content.digest.slice(0, 8)})`
     case 'deleted':
       return '(deleted)'
   }
@@ -86,7 +86,7 @@ export function valueLines(value: Json): string[] {
 
 /**
  * Two values to hold against each other. Without commas, which differ where only the next line does; and an
- * object or list stands in one line only where both have it, so that a longer one is not laid out anew.
+ * object or list stands in one line only where both have it, so that a longer one is not laid out differently.
  */
 export function comparableLines(before: Json, after: Json): readonly [string[], string[]] {
   const whole = [before, after].map((value) => canonicalText(value))
@@ -141,8 +141,8 @@ function layOut(
   return Array.isArray(value) ? ['[', ...lines, ']'] : ['{', ...lines, '}']
 }
 
-/** Who can open a sealed value: services by name; another reference as it stands, since only its reader knows it. */
+/** Who can open a sealed value: services by name; any other reference unchanged, since only its reader knows it. */
 export function sealedReaders(keyReference: string): string {
   const services = readSealedFor(keyReference)?.map(({ service }) => service)
-  return escapeLine(services?.join(', ') ?? `whoever has ${keyReference}`)
+  return escapeLine(services?.join(', ') ?? `holders of the key ${keyReference}`)
 }

@@ -16,7 +16,8 @@ export {
 } from './compare-contents.js'
 export { contentMove, movedSince, questions, type Move, type ShownChange } from './moved-since.js'
 export { plainWords } from './plain-words.js'
-export { groupSeats, missingApprovals, whyNotCounted, type SeatGroup } from './approvals.js'
+export { groupSeats, missingApprovals, type SeatGroup } from './approvals.js'
+export { whyNotCounted } from './why-not-counted.js'
 export {
   compareRevisions,
   differenceText,

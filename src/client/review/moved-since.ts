@@ -12,6 +12,7 @@ import {
 } from './compare-revisions.js'
 import type { SignedRevision } from './content.js'
 import { escapeLine } from './escape.js'
+import { plainWords } from './plain-words.js'
 
 /** A change as a person was shown it, opened from its signed bytes. */
 export interface ShownChange {
@@ -63,21 +64,21 @@ export function contentMove(shown: ShownChange, now: ShownChange, timeText: Time
 
 function policiesMove(shown: ChangeView, now: ChangeView): Move | null {
   if (now.rulesDigest === shown.rulesDigest) return null
-  return move('policies', 'The policies for this change became others while you were reading.')
+  return move('policies', 'The policies for this change were updated while you were reading.')
 }
 
 function riskMove(shown: ChangeView, now: ChangeView): Move | null {
   if (now.riskDigest === shown.riskDigest) return null
   const report = now.reports.find(({ counts }) => counts)
   const tier = report === undefined ? 'unknown' : report.tier
-  return move('risk', `A risk report came while you were reading. The risk is ${tier}.`)
+  return move('risk', `A risk report arrived while you were reading. The risk is ${tier}.`)
 }
 
 /** A rollback leaves alone what others have written since. */
 function rollbackMove({ wayBack: shown }: ChangeView, { wayBack: now }: ChangeView): Move | null {
   const does = (way: ChangeView['wayBack']): string => JSON.stringify([way?.steps, way?.stays])
   if (does(shown) === does(now)) return null
-  return move('rollback', 'The rollback would do something else now than when you began to read.')
+  return move('rollback', 'What the rollback would do has changed while you were reading.')
 }
 
 function isPossible(question: Question, { state, review, rollout }: ChangeView): boolean {
@@ -111,8 +112,8 @@ function stateText({ state, decisions, actions, rollout, closed }: ChangeView): 
       return 'This change has all its approvals.'
     case 'ACTIVE':
       return rollout === undefined
-        ? 'This change has taken effect.'
-        : `This change has taken effect. Its rollout is ${rollout.state}.`
+        ? 'This change is already active.'
+        : `This change is already active. Its rollout is ${rollout.state === 'everywhere' ? 'complete' : rollout.state}.`
     case 'ROLLED_BACK':
       return 'This change has been rolled back.'
     case 'REJECTED':
@@ -120,12 +121,12 @@ function stateText({ state, decisions, actions, rollout, closed }: ChangeView): 
     case 'WITHDRAWN':
       return `${people(actions.filter(({ action }) => action === 'withdraw'))} withdrew this change.`
     case 'EXPIRED':
-      return 'This change was not approved in time.'
+      return 'This change has expired. It was not approved or activated in time.'
     case 'STALE':
-      return 'Another change took effect first and wrote to the same path.'
+      return 'Another change wrote to the same path first.'
     case 'SUPERSEDED':
     case 'VOIDED':
-      return `This change cannot be approved any more. ${escapeLine(closed?.reason?.message ?? '')}`
+      return `This change can no longer be approved. ${escapeLine(plainWords(closed?.reason?.message ?? ''))}`
   }
 }
 
@@ -133,14 +134,14 @@ function move(what: Move['what'], text: string): Move {
   return { what, text }
 }
 
-/** What people are asked before they sign a word about a change, the same in a terminal and in a browser. */
+/** What people are asked before they sign a decision about a change, the same in a terminal and in a browser. */
 export const questions = {
-  approve: 'Sign an approval of exactly this?',
+  approve: 'Approve exactly this change?',
   reject: 'Reject this change?',
-  revoke: 'Revoke your approval of this?',
+  revoke: 'Revoke your approval of this change?',
   ratify: 'Ratify this emergency change?',
   withdraw: 'Withdraw this change?',
-  activate: 'Put this into effect now?',
+  activate: 'Activate this change now?',
   rollback: 'Roll this change back now?',
   pause: 'Pause the rollout of this change?',
   resume: 'Resume the rollout of this change?',

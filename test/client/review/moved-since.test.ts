@@ -54,7 +54,7 @@ await t.test('a change that ended meanwhile', (t) => {
       (world: World, id: string): void => {
         for (const person of ['bob', 'carol']) world.approve(person, id)
       },
-      /effect/,
+      /already active/,
     ],
     [
       (world: World, id: string): void => {
@@ -74,7 +74,7 @@ await t.test('other policies matter to an approval, and to nothing else', (t) =>
     const other = policy(rule('prod', ['/prod/**'], { veto: [{ count: 1, group: 'operators' }] }))
     world.carry({ by: 'alice', set: { '/sys/policies/prod': json(other) } }, ['bob', 'carol'])
   }
-  t.match(told('approve', happens), [/^The policies for this change became others/])
+  t.match(told('approve', happens), [/^The policies for this change were updated/])
   t.same(told('reject', happens), [])
   t.end()
 })
