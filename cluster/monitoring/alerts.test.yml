@@ -1,5 +1,5 @@
 # promtool test rules cluster/monitoring/alerts.test.yml
-# Each alarm is quiet while all is well (first case), and speaks when its condition holds.
+# No alert fires in a healthy cluster (first case), and each fires when its condition holds.
 rule_files: [alerts.yml]
 evaluation_interval: 15s
 tests:
@@ -120,15 +120,15 @@ tests:
           - exp_labels: { severity: critical, job: countersign, peer: c }
             exp_annotations:
               summary: 'c runs on an older copy of its disk'
-              description: 'It has forgotten what it acknowledged. Replace it, then stop it: countersign node replace.'
-              runbook_url: 'docs/runbook.md#a-node-was-set-back-to-an-older-disk'
+              description: 'It has lost entries that it had acknowledged. Replace it, then stop it: countersign node replace.'
+              runbook_url: 'docs/runbook.md#a-node-runs-on-an-older-disk'
       - eval_time: 2m
         alertname: CountersignNodeCopied
         exp_alerts:
           - exp_labels: { severity: critical, job: countersign, peer: b }
             exp_annotations:
               summary: 'Two processes run as b'
-              description: 'Its folder or its machine was copied. The younger one stops by itself; see that it is not started again. countersign status says where it is.'
+              description: 'Its folder or its machine was copied. The newer process stops. Make sure that it is not restarted. countersign status shows its address.'
               runbook_url: 'docs/runbook.md#a-node-runs-twice'
       - eval_time: 5m
         alertname: CountersignMemberSetBack

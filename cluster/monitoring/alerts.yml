@@ -1,6 +1,6 @@
-# Alert rules for Prometheus: the alarms of docs/operating.md#what-to-watch, each with what to do.
-# `runbook_url` is a path in this repository; docs/operating.md says how to put an address before it.
-# The job of the nodes is called countersign, that of edges countersign-edge; `instance` says who speaks.
+# Prometheus alert rules. See docs/operating.md#monitoring.
+# `runbook_url` is a path in this repository; put the address of your copy before it to get a link.
+# The rules expect the jobs countersign (nodes) and countersign-edge (edges). `instance` is the reporting process.
 #
 #   rule_files: [cluster/monitoring/alerts.yml]
 #   scrape_configs:
@@ -17,49 +17,49 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} does not answer'
-          description: 'One more node and the cluster may stop. Bring it back, or replace it: countersign node replace.'
-          runbook_url: 'docs/runbook.md#a-node-does-not-answer'
+          description: 'If another node fails, the cluster may stop. Start it again, or replace it: countersign node replace.'
+          runbook_url: 'docs/runbook.md#a-node-is-down'
       - alert: CountersignNotScraped
         expr: absent(up{job="countersign"})
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'Prometheus has no target of the job countersign'
-          description: 'No other alarm here can speak. Look at scrape_configs and at the discovery of targets.'
-          runbook_url: 'docs/runbook.md#nobody-watches'
+          summary: 'Prometheus has no target for the job countersign'
+          description: 'No other node alert can fire. Check scrape_configs and service discovery.'
+          runbook_url: 'docs/runbook.md#prometheus-scrapes-no-node'
       - alert: CountersignNodeNotReady
         expr: countersign_ready{job="countersign"} == 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} runs and is not ready'
-          description: 'It repairs its log, catches up, or knows no leader: countersign status says which.'
-          runbook_url: 'docs/runbook.md#a-node-runs-and-is-not-ready'
+          summary: '{{ $labels.instance }} is running but not ready'
+          description: 'It is repairing its log, catching up, isolated, or has no leader. Run countersign status.'
+          runbook_url: 'docs/runbook.md#a-node-is-not-ready'
       - alert: CountersignNoLeader
-        # A node that is down or repairs its log says nothing of a leader, and knows none.
+        # A node that is down or repairs its log does not report this metric. It counts as 0.
         expr: max without (instance) (countersign_raft_leader_known{job="countersign"} or up{job="countersign"} * 0) == 0
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: 'No node knows a leader'
-          description: 'No change can be proposed, approved or take effect. A majority is away, or the network between the nodes is cut.'
-          runbook_url: 'docs/runbook.md#no-node-knows-a-leader'
+          summary: 'The cluster has no leader'
+          description: 'No change can be proposed, approved or activated. Most nodes are down or cannot reach each other. Run countersign status.'
+          runbook_url: 'docs/runbook.md#no-leader'
       - alert: CountersignPeerAway
         expr: countersign_peer_connected{job="countersign"} == 0
         for: 3m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} does not reach {{ $labels.peer }}'
-          description: 'Look whether the peer runs, and at the network between the two.'
-          runbook_url: 'docs/runbook.md#a-node-does-not-reach-another'
+          summary: '{{ $labels.instance }} cannot reach {{ $labels.peer }}'
+          description: 'Check that the peer is running, then the network between the two.'
+          runbook_url: 'docs/runbook.md#a-node-cannot-reach-a-peer'
       - alert: CountersignFollowerFallsBehind
-        # Only the leader tells, and another node may lead meanwhile.
+        # Only the leader reports this, and the leader can change.
         expr: max without (instance) (countersign_peer_lag_entries{job="countersign"} > 1000 and deriv(countersign_peer_lag_entries{job="countersign"}[3m]) > 0)
         for: 3m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.peer }} falls behind'
-          description: 'It lacks {{ $value }} entries, and more every minute. Look at its disk.'
+          summary: '{{ $labels.peer }} is falling behind'
+          description: 'It is {{ $value }} entries behind, and the lag is growing. Check its disk and network.'
           runbook_url: 'docs/runbook.md#a-follower-falls-behind'
       - alert: CountersignClocksAhead
         expr: count(countersign_clock_held_back_seconds{job="countersign"} > 0) > 0.5 * count(countersign_clock_held_back_seconds{job="countersign"})
@@ -67,32 +67,32 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'The clocks of most nodes have jumped ahead'
-          description: 'The nodes do not believe them yet, for one hour at most; then log time follows. Set the clocks right before.'
-          runbook_url: 'docs/runbook.md#the-clock-of-a-machine-jumped'
+          description: 'Correct the clocks now. The nodes ignore the jump for one hour at most, then log time follows it.'
+          runbook_url: 'docs/runbook.md#a-clock-jumped-ahead'
       - alert: CountersignNodeUnfit
         expr: max without (instance) (countersign_node_symptom{job="countersign", symptom!="silent"}) == 1
         for: 3m
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.peer }} is unhealthy: {{ $labels.symptom }}'
-          description: 'countersign status says why. It does not lead while another node is healthy.'
-          runbook_url: 'docs/runbook.md#a-node-fares-badly'
+          description: 'Run countersign status for details. It does not stay leader while another node is healthy.'
+          runbook_url: 'docs/runbook.md#a-node-is-unhealthy'
       - alert: CountersignClockWrong
-        # Tokens of readers live for 5 minutes, and receivers of webhooks allow as much.
+        # Reader tokens are valid for 5 minutes, and webhook receivers allow the same.
         expr: max without (instance) (abs(countersign_peer_clock_offset_seconds{job="countersign"})) > 10
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: 'The clock of {{ $labels.peer }} is {{ $value | humanizeDuration }} away from the others'
-          description: 'countersign status says in which direction. Set it, and look whether the time service of that machine runs.'
+          summary: 'The clock of {{ $labels.peer }} is off by {{ $value | humanizeDuration }}'
+          description: 'Correct it, and check the time service (NTP) on that machine. countersign status shows the direction.'
           runbook_url: 'docs/runbook.md#the-clock-of-one-node-is-wrong'
       - alert: CountersignManyElections
         expr: sum without (instance) (increase(countersign_raft_elections_started_total{job="countersign"}[10m])) > 5
         labels: { severity: warning }
         annotations:
-          summary: 'The leader changes again and again'
+          summary: 'The leader changes often'
           description: 'A machine is busy or paused, or the network loses messages.'
-          runbook_url: 'docs/runbook.md#the-leader-changes-again-and-again'
+          runbook_url: 'docs/runbook.md#the-leader-changes-often'
 
   - name: countersign-disk
     rules:
@@ -101,32 +101,32 @@ groups:
         for: 10s
         labels: { severity: critical }
         annotations:
-          summary: 'A write of {{ $labels.instance }} does not come back'
-          description: 'The disk or its driver hangs. The node does not lead meanwhile.'
+          summary: 'A disk write on {{ $labels.instance }} hangs'
+          description: 'Check the disk and its driver. The node cannot be leader until the write completes.'
           runbook_url: 'docs/runbook.md#a-disk-hangs-or-is-slow'
       - alert: CountersignDiskSlow
         expr: histogram_quantile(0.99, sum without (instance) (rate(countersign_raft_persist_seconds_bucket{job="countersign"}[5m]))) > 0.1
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'One write of the log in a hundred takes longer than 0.1 s'
-          description: 'Every acknowledgement waits for it.'
+          summary: 'Disk writes are slow: the 99th percentile is above 0.1 s'
+          description: 'Every commit waits for the disk. Check it with iostat -x 1.'
           runbook_url: 'docs/runbook.md#a-disk-hangs-or-is-slow'
       - alert: CountersignLogTooShort
         expr: countersign_raft_oldest_log_age_seconds{job="countersign"} < countersign_last_restore_seconds{job="countersign"}
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'A follower that is restored would fall off the log again'
+          summary: 'The Raft log is too short for a follower to catch up after a snapshot'
           description: 'Raise raft.keptEntries.'
           runbook_url: 'docs/runbook.md#a-follower-falls-behind'
       - alert: CountersignLogLinesLost
         expr: increase(countersign_log_lines_lost_total{job="countersign"}[10m]) > 0
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} loses lines of its log'
-          description: 'The disk for logs is full, or nobody reads its output. The node goes on.'
-          runbook_url: 'docs/runbook.md#lines-of-the-log-are-lost'
+          summary: '{{ $labels.instance }} is losing log lines'
+          description: 'The disk for logs is full, or nothing reads the output of the node. The node keeps running.'
+          runbook_url: 'docs/runbook.md#log-lines-are-lost'
 
   - name: countersign-integrity
     rules:
@@ -134,36 +134,36 @@ groups:
         expr: increase(countersign_noise_total{job="countersign"}[10m]) > 0
         labels: { severity: critical }
         annotations:
-          summary: 'An entry that no known key has signed stands in the log'
-          description: 'The leader of its term was tampered with: the logs of the nodes say which term, and who led in it.'
-          runbook_url: 'docs/runbook.md#an-entry-that-nobody-has-signed'
+          summary: 'The log contains a forged entry'
+          description: 'It had no effect, but a leader was tampered with. The node logs show the term and its leader.'
+          runbook_url: 'docs/runbook.md#forged-entries-in-the-log'
       - alert: CountersignHistoriesDiffer
         expr: countersign_audit_differing_nodes{job="countersign"} > 0
         labels: { severity: critical }
         annotations:
-          summary: '{{ $value }} nodes have signed another audit log than {{ $labels.instance }}'
-          description: 'It was altered, or the others went back to older disks. Delete nothing: "Two histories" in docs/runbook.md tells the two apart.'
-          runbook_url: 'docs/runbook.md#a-node-that-differs'
+          summary: '{{ $value }} nodes have signed a different audit log from {{ $labels.instance }}'
+          description: 'Delete nothing. Either a node was altered, or the others run on older copies of their disks. See "Two histories" in docs/runbook.md.'
+          runbook_url: 'docs/runbook.md#a-node-has-diverged'
       - alert: CountersignMemberSetBack
         expr: max without (instance) (countersign_member_set_back{job="countersign"}) == 1
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.peer }} runs on an older copy of its disk'
-          description: 'It has forgotten what it acknowledged. Replace it, then stop it: countersign node replace.'
-          runbook_url: 'docs/runbook.md#a-node-was-set-back-to-an-older-disk'
+          description: 'It has lost entries that it had acknowledged. Replace it, then stop it: countersign node replace.'
+          runbook_url: 'docs/runbook.md#a-node-runs-on-an-older-disk'
       - alert: CountersignNodeCopied
         expr: max without (instance) (countersign_node_copied{job="countersign"}) == 1
         labels: { severity: critical }
         annotations:
           summary: 'Two processes run as {{ $labels.peer }}'
-          description: 'Its folder or its machine was copied. The younger one stops by itself; see that it is not started again. countersign status says where it is.'
+          description: 'Its folder or its machine was copied. The newer process stops. Make sure that it is not restarted. countersign status shows its address.'
           runbook_url: 'docs/runbook.md#a-node-runs-twice'
       - alert: CountersignWitnessAlarm
         expr: countersign_witness_alarm{job="countersign"} == 1
         labels: { severity: critical }
         annotations:
           summary: 'The witness {{ $labels.witness }} has cosigned a history that this cluster does not have'
-          description: 'Evidence of a fork: keep every directory.'
+          description: 'This is evidence of a fork. Keep all data directories.'
           runbook_url: 'docs/runbook.md#a-witness-contradicts-the-cluster'
       - alert: CountersignWitnessAway
         # After a restart there is no age until the witness has cosigned again.
@@ -175,8 +175,8 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The witness {{ $labels.witness }} has cosigned nothing for {{ $value | humanizeDuration }}'
-          description: 'It is down, or its clock is wrong: witnesses[].problem in /status says what it answers. +Inf: nothing since the nodes started.'
-          runbook_url: 'docs/runbook.md#no-witness-cosigns'
+          description: 'It is down, or its clock is wrong. See witnesses[].problem in /status. +Inf means nothing since the nodes started.'
+          runbook_url: 'docs/runbook.md#a-witness-does-not-cosign'
       - alert: CountersignAuditNotCertified
         # Before the first certified tree there is no age.
         expr: >-
@@ -187,8 +187,8 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'No majority has cosigned the audit log for {{ $value | humanizeDuration }}'
-          description: 'Nodes are down or lack their keys. Receipts of new changes are not certified meanwhile. +Inf: it has never happened.'
-          runbook_url: 'docs/runbook.md#no-majority-cosigns-the-audit-log'
+          description: 'Nodes are down or lack their keys. Receipts for new changes are not certified until this is fixed. +Inf means never.'
+          runbook_url: 'docs/runbook.md#the-audit-log-is-not-certified'
 
   - name: countersign-changes
     rules:
@@ -197,37 +197,37 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} gets no data of the critical signal {{ $labels.signal }}'
-          description: 'Nobody would see a bad change: countersign signal show {{ $labels.signal }}.'
-          runbook_url: 'docs/runbook.md#a-critical-signal-gives-no-data'
+          summary: '{{ $labels.instance }} gets no data for the critical signal {{ $labels.signal }}'
+          description: 'A bad change would go unnoticed. Run countersign signal show {{ $labels.signal }}.'
+          runbook_url: 'docs/runbook.md#a-critical-signal-has-no-data'
       - alert: CountersignChangeBlamed
         expr: sum without (instance) (countersign_signal_bad{job="countersign", blamed!="nobody"}) > 0
         labels: { severity: warning }
         annotations:
-          summary: 'A change probably causes the problem with {{ $labels.signal }}'
-          description: 'countersign incident list says which, and whether it was rolled back.'
+          summary: 'A change has probably caused the problem with {{ $labels.signal }}'
+          description: 'countersign incident list shows which change, and whether it was rolled back.'
           runbook_url: 'docs/runbook.md#a-change-is-blamed'
       - alert: CountersignEmergencyNotRatified
         expr: max without (instance) (countersign_unratified_emergencies{job="countersign"}) > 0
         labels: { severity: warning }
         annotations:
-          summary: 'Somebody broke the glass'
-          description: 'People have to ratify the emergency, or it is undone: countersign changes.'
-          runbook_url: 'docs/runbook.md#break-glass'
+          summary: 'An emergency change needs ratification'
+          description: 'It is rolled back unless it is ratified in time. countersign status shows the deadline.'
+          runbook_url: 'docs/runbook.md#emergency-change'
       - alert: CountersignNobodyTold
         expr: increase(countersign_notices_given_up_total{job="countersign"}[1h]) > 0
         labels: { severity: warning }
         annotations:
-          summary: 'The webhook {{ $labels.webhook }} did not take a notice within an hour'
-          description: 'Somebody was not told. GET /incidents has what happened.'
-          runbook_url: 'docs/runbook.md#people-are-not-told'
+          summary: 'A notification to the webhook {{ $labels.webhook }} was dropped'
+          description: 'Delivery failed for an hour. GET /incidents lists the incidents that you may have missed.'
+          runbook_url: 'docs/runbook.md#webhooks-are-not-delivered'
       - alert: CountersignWebhookGone
         expr: max without (instance) (countersign_webhook_gone{job="countersign"}) == 1
         labels: { severity: warning }
         annotations:
-          summary: 'The webhook {{ $labels.webhook }} wants no more notices'
-          description: 'It answers HTTP 410, so people there hear nothing. Correct `webhooks` in the configuration of every node, and restart them.'
-          runbook_url: 'docs/runbook.md#people-are-not-told'
+          summary: 'The webhook {{ $labels.webhook }} answers HTTP 410 (Gone)'
+          description: 'It gets no more notifications. Correct `webhooks` in the configuration of every node, and restart them.'
+          runbook_url: 'docs/runbook.md#webhooks-are-not-delivered'
 
   - name: countersign-edges
     rules:
@@ -237,54 +237,54 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The edge {{ $labels.instance }} does not answer'
-          description: 'Its readers have the configuration that they read last. Start it again with the same --data.'
-          runbook_url: 'docs/runbook.md#an-edge-does-not-answer'
+          description: 'Its clients keep the configuration that they read last. Start it again with the same --data.'
+          runbook_url: 'docs/runbook.md#an-edge-is-down'
       - alert: CountersignEdgeStale
         expr: countersign_edge_view_age_seconds{job="countersign-edge"} > 300
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: 'The edge {{ $labels.instance }} shows a configuration of {{ $value | humanizeDuration }} ago'
-          description: 'It serves on. above.problem in its /status says why nothing newer comes; +Inf: it never had a whole one.'
-          runbook_url: 'docs/runbook.md#an-edge-shows-an-old-configuration'
+          summary: 'The edge {{ $labels.instance }} has not been updated for {{ $value | humanizeDuration }}'
+          description: 'It still serves the old configuration. above.problem in its /status says why. +Inf means that it never had a complete one.'
+          runbook_url: 'docs/runbook.md#an-edge-is-out-of-date'
       - alert: CountersignEdgeRefuses
         expr: increase(countersign_edge_refused{job="countersign-edge"}[10m]) > 0
         labels: { severity: warning }
         annotations:
-          summary: 'The edge {{ $labels.instance }} refuses what it is shown'
-          description: 'Somebody above it shows a configuration that no receipt proves: above.problem in its /status names the address.'
-          runbook_url: 'docs/runbook.md#an-edge-refuses-what-it-is-shown'
+          summary: 'The edge {{ $labels.instance }} refuses data from upstream'
+          description: 'An upstream node or edge sent configuration without a valid receipt. above.problem in its /status has the address.'
+          runbook_url: 'docs/runbook.md#an-edge-refuses-upstream-data'
       - alert: CountersignEdgeAlarm
         expr: countersign_edge_alarms{job="countersign-edge"} > 0
         labels: { severity: critical }
         annotations:
-          summary: 'The edge {{ $labels.instance }} was shown two audit logs that contradict each other'
-          description: 'Evidence of a fork: keep its --data and the directories of all nodes. alarms in its /status has both sides.'
-          runbook_url: 'docs/runbook.md#an-edge-was-shown-two-histories'
+          summary: 'The edge {{ $labels.instance }} has seen two audit logs that contradict each other'
+          description: 'This is evidence of a fork. Keep its --data and the data directories of all nodes. alarms in its /status has both sides.'
+          runbook_url: 'docs/runbook.md#an-edge-has-seen-two-histories'
 
   - name: countersign-certificates
     rules:
-      # Every node speaks of its own, of the CA, and of those that it has seen: a renewed one is seen anew within a minute.
+      # Every node reports its own certificate, the CA and those of its peers. A renewal shows within a minute.
       - alert: CountersignCertificateEnds
         expr: min by (certificate) (countersign_certificate_expires_seconds{job="countersign"}) - time() < 30 * 86400
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: 'The certificate of {{ $labels.certificate }} ends in {{ $value | humanizeDuration }}'
-          description: 'countersign certificate renew, while the nodes run. For "ca": countersign certificate new-ca. See docs/runbook.md#certificates.'
-          runbook_url: 'docs/runbook.md#a-certificate-ends-soon'
+          summary: 'The certificate of {{ $labels.certificate }} expires in {{ $value | humanizeDuration }}'
+          description: 'Run countersign certificate renew. No restart is needed. For "ca": countersign certificate new-ca.'
+          runbook_url: 'docs/runbook.md#a-certificate-expires-soon'
       - alert: CountersignCertificateEndsNow
         expr: min by (certificate) (countersign_certificate_expires_seconds{job="countersign"}) - time() < 3 * 86400
         labels: { severity: critical }
         annotations:
-          summary: 'The certificate of {{ $labels.certificate }} ends in {{ $value | humanizeDuration }}'
-          description: 'Then nobody who connects anew takes it: countersign certificate renew. For "ca": countersign certificate new-ca.'
-          runbook_url: 'docs/runbook.md#a-certificate-ends-soon'
+          summary: 'The certificate of {{ $labels.certificate }} expires in {{ $value | humanizeDuration }}'
+          description: 'New connections will then fail. Run countersign certificate renew. For "ca": countersign certificate new-ca.'
+          runbook_url: 'docs/runbook.md#a-certificate-expires-soon'
       - alert: CountersignEdgeCertificateEnds
         expr: countersign_edge_certificate_expires_seconds{job="countersign-edge"} - time() < 30 * 86400
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: 'The certificate of the edge {{ $labels.instance }} ends in {{ $value | humanizeDuration }}'
-          description: 'countersign certificate renew FILE: the edge takes it up while it runs.'
-          runbook_url: 'docs/runbook.md#an-edges-certificate-ends'
+          summary: 'The certificate of the edge {{ $labels.instance }} expires in {{ $value | humanizeDuration }}'
+          description: 'Run countersign certificate renew FILE. The edge reloads it without a restart.'
+          runbook_url: 'docs/runbook.md#an-edge-certificate-expires'

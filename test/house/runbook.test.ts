@@ -1,4 +1,4 @@
-/** Whoever is woken by an alarm, or finds the last line of a node, is led to what to do. */
+/** Every alert, and the last log line of a node, links to an entry of the runbook. */
 import t from 'tap'
 import { parse } from 'yaml'
 import { errorTable, type ErrorRow } from '../../src/base/errors.js'
@@ -13,17 +13,36 @@ interface Alerts {
   }[]
 }
 
-/** As GitHub makes them of headings. */
-const entries: ReadonlySet<string> = new Set(
-  [...readRepositoryFile('docs/runbook.md').matchAll(/^#{2,} (.+)$/gm)].map(([, title = '']) =>
-    title
-      .toLowerCase()
-      .replace(/[^\p{L}\p{N}_ -]/gu, '')
-      .replaceAll(' ', '-'),
-  ),
-)
+const runbook = readRepositoryFile('docs/runbook.md')
 
-await t.test('every alarm names its entry of the runbook', (t) => {
+/** As GitHub makes them of headings. */
+const headings = [...runbook.matchAll(/^#{2,} (.+)$/gm)].map(([, title = '']) =>
+  title
+    .toLowerCase()
+    .replace(/[^\p{L}\p{N}_ -]/gu, '')
+    .replaceAll(' ', '-'),
+)
+/** Installed builds and alert rules print these, so a heading that is reworded keeps its anchor above it. */
+const keptAnchors = [...runbook.matchAll(/^<a id="(.+)"><\/a>\n#{2,} /gm)].map(([, id = '']) => id)
+const entries: ReadonlySet<string> = new Set([...headings, ...keptAnchors])
+
+await t.test('every anchor leads to one entry', (t) => {
+  t.equal(entries.size, headings.length + keptAnchors.length)
+  t.equal(runbook.split('<a id=').length - 1, keptAnchors.length, 'each is right above a heading')
+  t.end()
+})
+
+await t.test('the index lists every symptom', (t) => {
+  const [index = ''] = runbook.split(/^## /m)
+  const symptoms = [...runbook.matchAll(/^### (.+)$/gm)].map(([, title = '']) => title)
+  t.same(
+    symptoms.filter((title) => !index.includes(`[${title}](#`)),
+    [],
+  )
+  t.end()
+})
+
+await t.test('every alert names its entry of the runbook', (t) => {
   const { groups } = parse(readRepositoryFile('cluster/monitoring/alerts.yml')) as Alerts
   const alerts = groups.flatMap(({ rules }) => rules)
   t.ok(alerts.length > 20)
