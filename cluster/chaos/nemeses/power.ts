@@ -8,7 +8,7 @@ export const powerCut: Nemesis = {
   nodesMin: 1,
   what: 'SIGKILL to all nodes, or a majority, which then lack what they did not sync',
   prepare: async (plan, { withoutSync }) => {
-    // Both hands of decision 007: a key of the configuration, and the environment.
+    // A test option needs both the configuration key and the environment variable.
     plan.environment['COUNTERSIGN_TEST_OPTIONS'] = '1'
     for (const id of plan.nodes) await configure(plan.directory, id, { test: { powerCut: true } })
     if (withoutSync === true) plan.program = await unsyncedBuild(plan)

@@ -287,7 +287,7 @@ class ClusterSimulation {
 
   /**
    * A replaced disk at a node that has heard of its id. One that has not, since it is behind and hears
-   * no leader, lets it in (docs/decisions/024-a-lost-node-is-introduced.md).
+   * no leader, lets it in (src/node/membership/members.ts).
    */
   private isStranger(one: PeerHello, at: PeerHello): boolean {
     if (one.incarnation === incarnationOf(one.nodeId, 1)) return false
