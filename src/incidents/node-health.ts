@@ -1,4 +1,4 @@
-/** How the nodes of a cluster fare, as one of them sees it, and who should lead instead of a sick one. */
+/** The health of all nodes as one of them sees it, and who should take over from an unhealthy leader. */
 import { quantile } from './statistics.js'
 
 /** Sorted by how they are spelt wherever there are several. */
@@ -7,7 +7,7 @@ export type NodeSymptom = 'slow-disk' | 'slow-link' | 'paused' | 'flapping' | 's
 /** What this node finds about one node of the cluster, itself included. */
 export interface NodeHealth {
   readonly node: string
-  /** 0: well, 1: of no use. */
+  /** 0: healthy, 1: unusable. */
   readonly score: number
   /** Sorted. */
   readonly symptoms: readonly NodeSymptom[]
@@ -50,7 +50,7 @@ export interface Finding {
 
 interface Measure {
   readonly symptom: NodeSymptom
-  /** Less than this is well, whatever the others have. */
+  /** Less than this is healthy, whatever the others have. */
   readonly least: number
   readonly of: (member: Member) => number | null
   readonly say: (value: number, usual: number) => string
@@ -72,7 +72,7 @@ const measures: readonly Measure[] = [
     symptom: 'silent',
     least: 5_000,
     of: (member) => reach(member, ({ silentMs }) => silentMs),
-    say: (value) => `too few others have heard it for ${seconds(value)}`,
+    say: (value) => `it has had no contact with a majority for ${seconds(value)}`,
   },
   {
     symptom: 'flapping',
@@ -85,21 +85,21 @@ const measures: readonly Measure[] = [
     least: 250,
     of: (member) => reach(member, ({ roundTripMs }) => roundTripMs),
     say: (value, usual) =>
-      `a majority is ${milliseconds(value)} away, there and back; for the others ${milliseconds(usual)}`,
+      `its round trip to a majority takes ${milliseconds(value)} (other nodes: ${milliseconds(usual)})`,
   },
   {
     symptom: 'slow-disk',
     least: 150,
     of: ({ vitals }) => vitals?.diskMs ?? null,
     say: (value, usual) =>
-      `a write of its log takes ${milliseconds(value)}; on the others ${milliseconds(usual)}`,
+      `a disk write takes ${milliseconds(value)} (other nodes: ${milliseconds(usual)})`,
   },
   {
     symptom: 'paused',
     least: 1_000,
     of: ({ vitals }) => vitals?.pausedMs ?? null,
     say: (value, usual) =>
-      `it stood still for ${seconds(value)} of the last ten; the others for ${seconds(usual)}`,
+      `it was paused for ${seconds(value)} of the last 10 s (other nodes: ${seconds(usual)})`,
   },
 ]
 
@@ -111,7 +111,7 @@ interface Membership {
 /**
  * What is wrong with whom, from what the nodes measured at one moment. Nobody is blamed for a link
  * alone, since it has two ends: a node has the link by which it reaches a majority, and that one
- * counts. And nobody is blamed for what is usual among the others: a loaded cluster is no sick one.
+ * counts. And nobody is blamed for what is usual among the others: a busy cluster is not unhealthy.
  *
  * `latest`: what each member sent last, however old. All members are in the answer.
  */
@@ -125,7 +125,7 @@ export function examine(
     [...members].map(([id, member]) => {
       const others = [...members].flatMap(([other, each]) => (other === id ? [] : [each]))
       const findings = measures.flatMap((measure) => findingOf(measure, member, others) ?? [])
-      // Of who is silent nothing else is known today.
+      // The other measurements of a silent node are out of date.
       const silent = findings.filter(({ symptom, excess }) => symptom === 'silent' && excess >= 1)
       return [id, silent.length > 0 ? silent : findings]
     }),
@@ -136,7 +136,7 @@ function findingOf(measure: Measure, member: Member, others: readonly Member[]):
   const value = measure.of(member)
   if (value === null) return null
   const known = others.flatMap((other) => measure.of(other) ?? []).sort((a, b) => a - b)
-  // They have not said a word yet: nobody can tell what is usual here.
+  // The others have sent nothing yet, so there is nothing to compare with.
   if (known.length === 0 && others.length > 0) return null
   const usual = known.length === 0 ? 0 : quantile(known, 0.5)
   return {
@@ -155,7 +155,7 @@ function memberOf(
   return { vitals: latest.get(id), links, needs: Math.floor(voters.length / 2) }
 }
 
-/** Both ends measure it; the worse word counts, since the other may be old. */
+/** Both ends measure it; the worse value counts, since the other may be old. */
 function linkOf(latest: ReadonlyMap<string, Vitals>, a: string, b: string): LinkVitals | null {
   const one = latest.get(a)?.links.find(({ peer }) => peer === b)
   const other = latest.get(b)?.links.find(({ peer }) => peer === a)
@@ -197,7 +197,7 @@ const wellAfter = 10
 const clearlyWell = 0.7
 
 /**
- * The health of a node that others act on. A symptom has to stand for a while before it counts, and to be
+ * The health of a node that others act on. A symptom has to last for a while before it counts, and to be
  * clearly gone for longer before it is forgotten: what comes and goes would move leadership to and fro.
  */
 export class HealthRecord {
@@ -263,9 +263,9 @@ interface Follower {
 }
 
 /**
- * Whom a leader that fares badly hands leadership to: only somebody who is well, so that leadership does not come back at once, and who has all that is committed:
- * writing stops until it has the rest. Null: this leader is well, or nobody is better. A leader that too few hear
- * needs no successor, since it steps down by itself.
+ * The successor of an unhealthy leader. It must be healthy, or leadership would come straight back, and have every
+ * committed entry, since writes stop until it has caught up. Null: the leader is healthy, or no node is better. A
+ * leader without contact to a majority needs no successor: it steps down anyway.
  */
 export function chooseSuccessor(
   own: NodeHealth,
@@ -277,7 +277,7 @@ export function chooseSuccessor(
   }: {
     readonly followers: readonly Follower[]
     readonly commitIndex: number
-    /** The cluster has decided that they do not lead, however they fare. */
+    /** The cluster has decided that they do not lead, healthy or not. */
     readonly isolated: readonly string[]
   },
 ): string | null {

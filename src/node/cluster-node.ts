@@ -207,7 +207,7 @@ export class ClusterNode implements NodePort {
     })
   }
 
-  /** As {@link PeerEvents.transferAsked}, whoever asks. */
+  /** As {@link PeerEvents.transferAsked}, for any caller. */
   transferLeadership(to: NodeId | null): Promise<LeaderKnown> {
     if (this.#isStopping) throw nodeStopping()
     return transferLeadership({ options: this.#options, engine: this.#engine }, to)

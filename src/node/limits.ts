@@ -1,6 +1,6 @@
 /** Bounds of what a node holds and how long; docs/limits.md explains each. */
 
-/** More than a cluster has nodes: whoever comes on top is not kept. */
+/** More than a cluster has nodes: any further ones are dropped. */
 export const introducedMax = 16
 
 /**

@@ -33,7 +33,7 @@ export function tickElection(core: Core): void {
   }
 }
 
-/** The timer of the leader: without answers of a majority it steps down by itself. */
+/** The timer of the leader: without answers of a majority it steps down. */
 export function checkQuorum(core: Core, leader: LeaderState): void {
   const isHeard = (voter: NodeId) => {
     if (voter === core.id) return true
@@ -240,13 +240,13 @@ export function furthestVoter(core: Core, leader: LeaderState): NodeId | null {
   return best
 }
 
-/** Who fares badly lets the others go first, but not for longer than so many election timeouts. */
+/** An unhealthy node lets the others go first, but not for longer than so many election timeouts. */
 const yieldedTimeouts = 3
 
 /**
  * How long this node waits for others. The node adapts it to what it measures, so each has its own and no two need
  * to agree: safety rests on terms, votes and logs alone. That somebody is elected rests on this: a leader is heard
- * several times within the least timeout that any node may have, and whoever hears none campaigns in the end.
+ * several times within the least timeout that any node may have, and a node that hears none campaigns in the end.
  */
 export function retime(core: Core, timing: RaftTiming): void {
   core.timing = timing

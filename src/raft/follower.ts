@@ -215,7 +215,7 @@ export function handlePeerRefused(core: Core, peer: NodeId): void {
  * Nothing of this leader is acknowledged for two election timeouts. When a majority does the same,
  * the leader loses its quorum within the first of them; when it does not, the node goes back and
  * catches up, since a doubt that lasted the whole term would cost the cluster a member and could
- * never be dispelled. Whoever still doubts then says so again. Returns whether there was a leader.
+ * never be dispelled. A node that still doubts then says so again. Returns whether there was a leader.
  */
 export function distrustLeader(core: Core): boolean {
   if (core.role.kind !== 'follower' || core.role.leader === null) return false

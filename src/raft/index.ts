@@ -53,6 +53,6 @@ export type {
   VoteReply,
 } from './types.js'
 
-// For whoever runs the safety checks beside the node: tests, and a tripwire in production.
+// For running the safety checks beside the node: tests, and a tripwire in production.
 export { InvariantChecker } from './invariants.js'
 export type { RaftFacts } from './invariants.js'

@@ -22,7 +22,7 @@ interface SnapshotState {
   readonly kind: 'snapshot'
   /**
    * What the peer is being fed; the log behind it stays. The same one is offered again while that
-   * holds, in later sessions too, so that newer ones do not make a long transfer begin anew. Null:
+   * holds, in later sessions too, so that newer ones do not make a long transfer start over. Null:
    * the next offer decides.
    */
   readonly pending: {
@@ -202,7 +202,7 @@ export class Progress {
    * a peer that has answered nothing yet may well hold everything. Is it too far, the hint of the
    * rejection leads back. A peer that needed a snapshot still does: the same one is offered at once,
    * and the log stays behind it, else a link that flaps faster than the transfer takes would make it
-   * begin anew each time. Who has come by another one meanwhile answers the offer with a match.
+   * start over each time. A peer that got another one meanwhile answers the offer with a match.
    */
   startSession(session: number): void {
     this.session = session

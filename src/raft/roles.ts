@@ -5,7 +5,7 @@ import { followMembers } from './membership/in-force.js'
 import { ReadQueue } from './read-index.js'
 import { logIndex, term, type Entry, type NodeId, type Term } from './types.js'
 
-/** Draws the election timeout anew, uniform in [min, max) (3.4). */
+/** Draws a new election timeout, uniform in [min, max) (3.4). */
 export function restartElectionTimer(core: Core): void {
   const { electionTicksMin, electionTicksMax } = core.timing
   core.electionStartedAtTicks = core.now
@@ -36,7 +36,7 @@ export function campaignAfterSplit(core: Core): void {
  * by a fixed order as well; here the order is only who tries first, and a node with a longer log
  * refuses and tries itself.
  *
- * Whoever asked this node a moment ago, while it still heard the leader, was refused and waits for
+ * A peer that asked this node a moment ago, while it still heard the leader, was refused and waits for
  * its timeout now: its turn is over.
  */
 export function campaignInTurn(core: Core, lost: NodeId): void {

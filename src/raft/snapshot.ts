@@ -159,7 +159,7 @@ export function compact(core: Core): void {
 
 /**
  * How far below `target` the pins allow to cut. A pin keeps what a follower needs that is being fed a snapshot: a
- * transfer slower than the retention would else find the log behind it cut each time, and begin anew for ever. It
+ * transfer slower than the retention would else find the log behind it cut each time, and start over for ever. It
  * ends with time and bytes, here, so that no peer holds the log for ever.
  */
 function unpinned(core: Core, target: LogIndex): LogIndex {

@@ -315,7 +315,7 @@ export interface Output {
   readonly trace: readonly TraceEvent[]
 }
 
-/** One transition as data; written as NDJSON by whoever wants it. Names: see core.ts. */
+/** One transition as data; a caller can write it as NDJSON. Names: see core.ts. */
 export interface TraceEvent {
   readonly name: string
   readonly nid: NodeId
@@ -327,14 +327,14 @@ export interface TraceEvent {
 
 /** How long a node waits for others, in ticks. */
 export interface RaftTiming {
-  /** The election timeout is drawn anew from [min, max) each time. */
+  /** The election timeout is drawn from [min, max) each time. */
   readonly electionTicksMin: number
   readonly electionTicksMax: number
   /** After a refused redial the others campaign in turn, so far apart. */
   readonly turnTicks: number
   /** ... and none later than this. */
   readonly refusalTicksMax: number
-  /** It fares badly, and lets others campaign first. */
+  /** It is unhealthy, and lets others campaign first. */
   readonly yields: boolean
 }
 

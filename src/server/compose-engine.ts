@@ -108,12 +108,12 @@ async function recover(parts: NodeParts, stores: OpenedStores): Promise<Recovere
     snapshotStore: snapshots,
   })
   const { machine, rebuilt, setAside } = recovered
-  if (rebuilt !== null) log.warn({ why: rebuilt }, 'state store thrown away, rebuilding')
+  if (rebuilt !== null) log.warn({ why: rebuilt }, 'state store discarded, rebuilding')
   if (setAside !== null) log.warn({ why: setAside }, 'audit log set aside, fetching it again')
   requireKnownKeys(auditKeys, self.id, machine.audit())
   if (auditKeys.keys === null) {
     const files = [auditKeys.log, auditKeys.cosigner]
-    log.warn({ files }, 'no keys for the audit log here: this node does not cosign it')
+    log.warn({ files }, 'audit log keys are missing: this node will not cosign')
   }
   return recovered
 }
@@ -142,8 +142,8 @@ async function startTracingOf(
   const tracing = startTracing({
     ...{ url, share, version, service: 'countersign', instance: self.id },
     told: (problem) => {
-      if (problem === null) log.info({ url }, 'spans arrive again')
-      else log.warn({ url, problem }, 'spans are lost: the collector does not take them')
+      if (problem === null) log.info({ url }, 'the trace collector accepts spans again')
+      else log.warn({ url, problem }, 'dropping spans: the trace collector does not accept them')
     },
   })
   ends.set('tracing', () => tracing.stop())
@@ -172,14 +172,17 @@ async function openSetBackRecord({ config, log }: NodeParts) {
         .then(() => keepSetBack(dataDirectory, members))
         .catch((thrown: unknown) => {
           const { code, message } = CountersignError.from(thrown)
-          log.warn({ code, reason: message }, 'members on older disks are not remembered')
+          log.warn(
+            { code, reason: message },
+            'cannot save the list of members that run on older disks',
+          )
         })
     },
     written: (): Promise<void> => writing,
   }
 }
 
-/** What the next start makes the state anew for, or waits for a person. */
+/** The evidence that makes the next start rebuild the state, or wait for a person. */
 async function withEvidence(
   thrown: Diverged | HistoryOverwritten,
   { dataDirectory }: NodeConfig,

@@ -110,7 +110,7 @@ function connectionsThatFit(log: Logger): ConnectionsMax {
       clients: client,
       runbook: 'docs/runbook.md#too-few-files-may-be-open',
     }
-    log.warn(facts, 'few files may be open, so fewer clients can connect')
+    log.warn(facts, 'the open file limit is low: fewer clients can connect')
   }
   return { client, status: statusOf(client) }
 }

@@ -38,7 +38,7 @@ export async function startPorts(
   // Loaded only now: the HTTP server is no small part of the process, and clients do not wait for it.
   const { startStatus } = await import('./admin/index.js')
   const { connect } = await import('../client/index.js')
-  // Whoever signs at the page of this node need not know which one leads.
+  // A person who signs on the page of this node need not know which one leads.
   const client = connect({
     addresses: [config.advertise.client],
     ca: () => certificates.identity.ca,

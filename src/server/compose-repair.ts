@@ -25,7 +25,7 @@ export async function examineOwnStores(parts: NodeParts): Promise<ExaminedStores
   const aside = await setDivergedAside(config.dataDirectory, disk.files)
   if (aside !== null) {
     const folder = { evidence: aside }
-    log.error(folder, 'this node differed from the cluster: it makes its state anew')
+    log.error(folder, 'this node had diverged from the cluster: rebuilding its state')
   }
   return examine(parts)
 }
@@ -85,7 +85,7 @@ async function repair(parts: NodeParts, report: DamageReport, stop: AbortSignal)
   stop.addEventListener('abort', cancel)
   try {
     if (await mode.run()) return
-    throw new CountersignError('CANCELLED', 'The node was stopped while it repaired its log.')
+    throw new CountersignError('CANCELLED', 'The node was stopped while it was repairing its log.')
   } finally {
     stop.removeEventListener('abort', cancel)
     await status.close()

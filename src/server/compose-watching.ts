@@ -1,4 +1,4 @@
-/** What a node does by itself beside consensus: it watches signals, notifies, answers incidents, reads its disk again. */
+/** What a node does besides consensus: it watches signals, notifies, answers incidents, reads its disk again. */
 import { durationMs } from '../approval/index.js'
 import { systemClock } from '../node/clock.js'
 import type { ClusterNode } from '../node/cluster-node.js'

@@ -12,7 +12,7 @@ import { StopOrder } from './stop-order.js'
 export interface RunningNode {
   readonly clientAddress: string
   readonly statusUrl: string
-  /** Takes up new certificate files now; it does so by itself within seconds. */
+  /** Takes up new certificate files now; it does so anyway within seconds. */
   reloadCertificates(): Promise<void>
   /** Hands leadership over, lets running calls finish, closes everything. */
   stop(): Promise<void>

@@ -46,7 +46,7 @@ async function run(configFile: string): Promise<void> {
   if (typeof node === 'string') {
     starting.catch(() => undefined)
     stop.abort()
-    log.info({ signal: node }, 'stopped before it served')
+    log.info({ signal: node }, 'stopped during startup')
   } else {
     reloads.set('certificates', () => node.reloadCertificates())
     log.info({ client: node.clientAddress, status: node.statusUrl }, 'serving')
@@ -75,7 +75,7 @@ export async function surviving(configFile: string): Promise<Survivor> {
 export type { Survivor }
 export { restoredStart } from '../node/recovery/recover-node.js'
 
-/** What to do, for whoever finds the last line of a node. */
+/** The runbook entry for the last log line of a node. */
 function runbookOf(code: ErrorCode): string {
   const { runbook }: ErrorRow = errorTable[code]
   return `docs/runbook.md${runbook === undefined ? '' : `#${runbook}`}`

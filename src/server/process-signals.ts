@@ -7,12 +7,12 @@ const reasons = {
   SIGINT: 'SIGINT',
   // `countersign up` holds a channel to each of its nodes, which closes however it ends: no node is left behind that
   // nobody knows of.
-  disconnect: 'the program that started it is gone',
+  disconnect: 'its parent process has exited',
 } as const
 
 /**
- * Resolves with the reason. The same signal again ends the process at once. `inTerminal`: whoever looked at the node
- * in a terminal has closed that.
+ * Resolves with the reason. The same signal again ends the process at once. `inTerminal`: the node runs in a
+ * terminal, so SIGHUP means that it was closed.
  */
 export function stopAsked({ inTerminal }: { readonly inTerminal: boolean }): Promise<string> {
   return new Promise((resolve) => {
@@ -44,7 +44,7 @@ export function reloadOnHangUp(log: Logger, reloads: Reloads): void {
         log.error({ code, what: name }, `not reloaded: ${message}`)
       }
     }
-    log.info({ reloaded }, 'SIGHUP: the node goes on; other settings are read at its next start')
+    log.info({ reloaded }, 'SIGHUP: still running; settings that were not reloaded need a restart')
   }
   process.on('SIGHUP', () => {
     void reload()

@@ -3,7 +3,7 @@ import { CountersignError } from '../base/errors.js'
 
 /** All that a start of a node sets going, in the order in which it ends. */
 const order = [
-  // What acts by itself, so that nothing new begins.
+  // Background work first, so that nothing new begins.
   ...['certificates', 'scrub', 'replacedNodes', 'detector', 'signals', 'notifier'],
   // Leadership is handed over while clients are still answered.
   ...['drain', 'status', 'client', 'api'],

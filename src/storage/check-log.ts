@@ -96,7 +96,7 @@ function sealed<T>(
 ): T | null {
   const record = bytes === undefined ? null : decode(bytes)
   if (bytes === undefined) report(name, 'is missing')
-  else if (record === null) report(name, 'does not fit its checksum')
+  else if (record === null) report(name, 'does not match its checksum')
   return record
 }
 
@@ -128,7 +128,7 @@ function checkAgainstGuard(
   if (hardState.generation < guard.generation) {
     report(
       `entries up to ${String(guard.lastIndex)} and the vote of term ${String(guard.term)}`,
-      'have gone back to an older state: the guard file remembers a newer one',
+      'are lost: the store is older than its guard file',
     )
     return null
   }
@@ -171,7 +171,7 @@ function checkAnchor(
   const anchor = sealed(bytes, decodeAnchor, 'anchor', report)
   if (anchor === null) return null
   if (hardState !== null && hardState.firstIndex !== anchor.index + 1) {
-    report('anchor', `at ${String(anchor.index)} does not fit the hard state`)
+    report('anchor', `at ${String(anchor.index)} does not match the hard state`)
     return null
   }
   const isStart = anchor.chain.equals(chainStart(identity.clusterId))

@@ -57,7 +57,7 @@ export interface DamageReport {
   readonly snapshots: SnapshotStore
 }
 
-/** A sound entry, for a peer that repairs as well; null when this node cannot vouch for one. */
+/** A sound entry, for a peer that repairs as well; null when this node cannot verify one. */
 export function soundEntry(report: DamageReport, index: LogIndex): Entry | null {
   const isSound = report.sound.some(({ from, to }) => from <= index && index <= to)
   return isSound ? (report.remains.entries.get(index)?.entry ?? null) : null

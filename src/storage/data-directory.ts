@@ -42,7 +42,7 @@ export async function initialiseDataDirectory(
   if ((await systemFiles.list(directory)).length > 0) {
     throw new CountersignError(
       'ALREADY_INITIALISED',
-      `${directory} is not empty. A data directory is made once; choose another one.`,
+      `${directory} is not empty. Choose an empty or new data directory.`,
       { details: { directory } },
     )
   }
@@ -150,7 +150,7 @@ async function* inOrder(records: readonly SnapshotRecord[]): AsyncGenerator<Snap
 }
 
 /**
- * Marks a data directory whose cluster was restored without it: its node must not come back by itself. `nodes`: where
+ * Marks a data directory whose cluster was restored without it: its node must not start again. `nodes`: where
  * the cluster goes on, for people.
  */
 export async function endDataDirectory(
@@ -174,10 +174,10 @@ export async function refuseEnded(directory: string, names: readonly string[]): 
   const file = join(directory, dataFiles.ended)
   // An earlier build wrote no nodes.
   const [, ...nodes] = (await readFile(file, 'utf8').catch(() => '')).trim().split('\n')
-  const where = nodes.length === 0 ? 'without this node' : `with ${nodes.join(', ')}`
+  const where = nodes.length === 0 ? 'without this node' : `on ${nodes.join(', ')}`
   throw new CountersignError(
     'EPOCH_ENDED',
-    `This node was replaced: the cluster was restored and goes on ${where}. ${file} says so.`,
+    `This node was replaced: the cluster was restored and now runs ${where}. See ${file}.`,
     {
       details: {
         directory,
@@ -251,7 +251,7 @@ const uptimes = () => ({
 
 /** Linux gives each boot an id; null elsewhere, and nothing is remembered. */
 export async function bootId({ uptimeMs, awakeMs } = uptimes()): Promise<string | null> {
-  // A container that counts an uptime of its own begins anew with it within one boot of the machine.
+  // A container that counts an uptime of its own starts over with it within one boot of the machine.
   if (uptimeMs + sameMs < awakeMs) return null
   const text = await readFile('/proc/sys/kernel/random/boot_id', 'utf8').catch(() => '')
   return text.trim() || null

@@ -1,16 +1,17 @@
 /**
- * What a node has made that differs from the cluster, in its data directory:
+ * What a node has computed differently from the cluster, in its data directory:
  *
- *   diverged.json            the evidence; what it speaks of is still in its place
+ *   diverged.json            the evidence; the data that it describes is still in place
  *   diverged/                set aside: state, snapshots, audit log, and last of all evidence.json
  *
- * The log of entries and the votes stay: the node makes everything else out of them again, with a snapshot
- * of the others where the log is cut. Copies of them are set aside, too, so that `diverged/` is a data directory
- * of its own: whatever only this node had can be read out of it. It does so once. Whoever comes to another
- * result twice from the same entries has a program that is not that of the others, and needs a person.
+ * Nothing is repaired inside a process that is known to be wrong: it exits, and the next start rebuilds. The Raft
+ * log and the votes have checks of their own and stay, so the node keeps its id. It rebuilds everything else from
+ * them, with a peer's snapshot where the log is compacted. Copies of them are set aside too, so that `diverged/` is a
+ * complete data directory from which a cluster can be restored. This happens once. A node that diverges twice on the
+ * same entries runs a different program and needs a person.
  *
- * It does nothing at all where the others may have gone back to older disks. Then what differs here is what they
- * have lost, and a person decides.
+ * Nothing at all is changed if the others may run on older disks. This node may then have the only copy of what they
+ * lost, and a person decides.
  */
 import { join } from 'node:path'
 import { CountersignError } from '../base/errors.js'
@@ -110,9 +111,9 @@ function onlyCopy(directory: string): CountersignError {
   const evidence = join(directory, fresh)
   return new CountersignError(
     'DIVERGED',
-    'The other nodes have another history than this one. Either this node was altered, or they went back to older ' +
-      'disks, and this is the only copy of what they lost. It does not start, and changes nothing, until a person ' +
-      `has found out: see ${evidence}.`,
+    'This node has a different history from the others. Either it was altered, or the others run on older copies of ' +
+      'their disks and only this node has what they lost. It will not start or change any file until you ' +
+      `have found out which. See ${evidence}.`,
     { details: { directory, evidence } },
   )
 }
@@ -121,8 +122,8 @@ function again(directory: string): CountersignError {
   const folder = join(directory, aside)
   return new CountersignError(
     'DIVERGED',
-    `This node has made its state anew, and it differs from the cluster again: see ${join(directory, fresh)}. ` +
-      `Install the build that the other nodes run, move ${folder} away and start the node; or replace it.`,
+    `This node rebuilt its state and has diverged from the cluster again. See ${join(directory, fresh)}. ` +
+      `Install the build that the other nodes run, move ${folder} away and start the node. Or replace the node.`,
     { details: { directory, evidence: join(directory, fresh), before: folder } },
   )
 }

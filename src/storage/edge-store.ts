@@ -90,7 +90,7 @@ export class EdgeStore {
     const text = new TextDecoder().decode(found)
     if (text === mark) return
     if (!text.startsWith(`${format} `)) {
-      const message = `${this.#directory} was written by another version.`
+      const message = `${this.#directory} was written by another version of Countersign.`
       throw new CountersignError('VERSION_UNKNOWN', message)
     }
     const message = `${this.#directory} holds the configuration of another cluster.`
@@ -102,7 +102,7 @@ export class EdgeStore {
     if (stored.length >= checksumBytes && stored.readUInt32BE(0) === checksum(key, content)) {
       return content
     }
-    const message = `${this.#directory}: the record ${key} is damaged. Remove the folder: the edge fills it again from its nodes.`
+    const message = `${this.#directory}: the record ${key} is damaged. Delete the folder. The edge will fetch the data again.`
     throw new CountersignError('STORE_DAMAGED', message, {
       details: { file: this.#directory, key },
     })

@@ -11,8 +11,8 @@ export function damaged(
 ): CountersignError {
   return new CountersignError(
     'STORE_DAMAGED',
-    `${file}: ${key} ${problem}. This node neither votes nor leads with it: ` +
-      'keep the directory. The other nodes hold the log.',
+    `${file}: ${key} ${problem}. This node will not vote or lead until it is repaired. ` +
+      'Keep the directory. The other nodes have the log.',
     { details: { file, key, problem, ...details } },
   )
 }
@@ -25,8 +25,8 @@ export function guardLost(
 ): CountersignError {
   return new CountersignError(
     'GUARD_LOST',
-    `${file}: the guard ${problem}, so this node may have voted in a term that it no longer knows. ` +
-      'It cannot take part under this identity again: keep the directory, and replace the node with ' +
+    `${file}: the guard ${problem}, so this node no longer knows how it voted. ` +
+      'It cannot rejoin under this id. Keep the directory, and replace the node with ' +
       '`countersign node replace`.',
     { details: { file, key: 'the guard', problem, ...details } },
   )
@@ -45,8 +45,8 @@ export function openFailure(file: string, thrown: unknown): CountersignError {
   if (codes.includes('LEVEL_LOCKED')) {
     const pid = lockHolder(file)
     const who = pid === null ? 'another process' : `process ${String(pid)}`
-    const how = pid === null ? '' : `: \`kill ${String(pid)}\` ends a node cleanly`
-    return new CountersignError('STORE_LOCKED', `${file} is open in ${who}${how}.`, {
+    const how = pid === null ? '' : `. If that is a node, \`kill ${String(pid)}\` stops it cleanly`
+    return new CountersignError('STORE_LOCKED', `${file} is locked by ${who}${how}.`, {
       details: { file, ...(pid !== null && { pid }) },
       cause: thrown,
     })
@@ -65,8 +65,8 @@ export function writeFailure(file: string, thrown: unknown): CountersignError {
   if (thrown instanceof CountersignError) return thrown
   if (isDiskFull(thrown)) return diskFull(file, thrown)
   const advice = isOutOfFiles(thrown)
-    ? 'This process has as many files open as it may: raise the limit (`ulimit -Hn`), then start it again.'
-    : 'The node stops; check the disk, then start it again.'
+    ? 'The open file limit is reached. Raise it (`ulimit -Hn`), then start the process again.'
+    : 'The node stops. Check the disk, then start it again.'
   return new CountersignError('STORE_FAILED', `${file}: ${textOf(thrown)}. ${advice}`, {
     details: { file },
     cause: thrown,

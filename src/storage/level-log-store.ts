@@ -5,6 +5,14 @@
  *
  * The first failure kills the store: what a failed fsync left on the disk is unknown, so every
  * later write rejects with the same error and the node ends.
+ *
+ * LevelDB alone is not a safe Raft log: it can silently drop the damaged tail of its journal and open in an older
+ * state. So every record has a checksum, the entries form a hash chain, and a synced guard file next to the database
+ * holds term, vote and log end. The guard is written before any reply, so a store that is older than it has lost
+ * acknowledged data. A store that is one batch newer crashed between the two writes, and keeps that batch.
+ *
+ * Writing every commit index would double the syncs. The price of not doing so: after all nodes have died at once,
+ * reads wait until the new leader has committed its no-op.
  */
 import { invariant } from '../base/invariant.js'
 import type { LogIndex } from '../raft/index.js'

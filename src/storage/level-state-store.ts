@@ -1,11 +1,11 @@
 /**
- * The replicated state in LevelDB: one record a key, and the applied point in the same batch. The
- * writes are not synced, so after a power cut this store may be older than it was, or have a hole.
- * That is no fault: everything in it can be made again from the log, so a store that cannot be
- * opened or read is thrown away, never repaired.
+ * The replicated state in LevelDB: one record per key, and the applied point in the same batch. The writes are not
+ * synced, so after a power cut this store can be out of date or have a hole. That is harmless: everything in it can
+ * be rebuilt from the log, so a store that cannot be opened or read is discarded, never repaired.
  *
- * Each write also leaves the keys that it changed, so that a start that has the state of a snapshot
- * reads what came after it and not everything (docs/decisions/023-start-from-the-snapshot.md).
+ * Each write also records the keys that it changed. A start can then load the newest snapshot, which it has to verify
+ * anyway, and read only the keys changed since. That is allowed only for a settled snapshot: one up to which this
+ * store has been compacted into synced tables, so that a power cut cannot have lost the records that are skipped.
  */
 import { invariant } from '../base/invariant.js'
 import { systemDisk, type BatchOperation, type BinaryLevel, type Disk } from './disk.js'

@@ -81,7 +81,7 @@ export async function examineStores(options: OpenOptions): Promise<ExaminedStore
   }
 }
 
-/** The same for whoever repairs nothing: damage is thrown as STORE_DAMAGED. */
+/** The same for callers that do not repair: damage is thrown as STORE_DAMAGED. */
 export async function openStores(options: OpenOptions): Promise<OpenedStores> {
   const examined = await examineStores(options)
   if (examined.kind === 'sound') return examined.stores
@@ -114,9 +114,9 @@ async function checkIdentity(directory: string, expected: Identity, files: Files
   if (names.length === 0) {
     throw new CountersignError(
       'NO_IDENTITY',
-      `${directory} is empty or missing, so this node does not know who it is and what it has ` +
-        'voted. Mount its own directory. If its disk is lost, replace it from any other machine: ' +
-        '`countersign node replace`. Only a new cluster begins with `countersign init`.',
+      `${directory} is empty or missing, so this node has no identity and no record of its ` +
+        'votes. Mount its data directory. If the disk is lost, replace the node from any other machine: ' +
+        '`countersign node replace`. Use `countersign init` only for a new cluster.',
       { details: { directory } },
     )
   }
@@ -124,12 +124,12 @@ async function checkIdentity(directory: string, expected: Identity, files: Files
   const path = join(directory, dataFiles.identity)
   if (!names.includes(dataFiles.identity)) throw damaged(path, 'the identity', 'is missing')
   const found = decodeIdentity(await readIdentity(path, files))
-  if (found === null) throw damaged(path, 'the identity', 'does not fit its checksum')
+  if (found === null) throw damaged(path, 'the identity', 'does not match its checksum')
   for (const field of ['clusterId', 'nodeId', 'incarnation'] as const) {
     if (found[field] === expected[field]) continue
     throw new CountersignError(
       'IDENTITY_MISMATCH',
-      `${directory} has ${field} ${found[field]}, this node expects ${expected[field]}. ` +
+      `${directory} has ${field} ${found[field]}, but this node expects ${expected[field]}. ` +
         'Point the node at its own directory.',
       { details: { directory, field, found: found[field], expected: expected[field] } },
     )

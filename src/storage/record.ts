@@ -124,7 +124,7 @@ export function decodeEntry(index: number, value: Uint8Array): DecodedEntry {
   const digest = bytes.subarray(payloadEnd, payloadEnd + 32)
   // Head and payload stand in the record as the digest takes them.
   if (!digest.equals(sha256(bytes.subarray(1, payloadEnd)))) {
-    return { kind: 'bad', why: 'does not fit its digest' }
+    return { kind: 'bad', why: 'does not match its digest' }
   }
   const entry: Entry = { index: index as LogIndex, term: term as Term, kind, payload }
   return { kind: 'ok', entry, digest, chain: bytes.subarray(payloadEnd + 32) }

@@ -16,6 +16,11 @@
  *
  * Nothing is changed before everything is there: `waiting` leaves the directory as it was. Then a
  * new store is written beside the old one and renamed into its place.
+ *
+ * Why all other voters, and not just a majority: with five nodes, a leader that this node cannot reach may still
+ * count what this node acknowledged, and commit the entry with a node that has just said "never held".
+ *
+ * A store with one bad table is fetched again as a whole, so two nodes with bad tables cannot repair each other.
  */
 import { join } from 'node:path'
 import type { Entry, LogIndex, Term } from '../raft/index.js'

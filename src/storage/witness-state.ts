@@ -79,7 +79,7 @@ export class WitnessState {
    * of the two states the disk has, so nothing is taken any more.
    */
   async replace(origin: string, note: string): Promise<void> {
-    if (this.#isOver) throw writeFailure(this.#directory, new Error('no write is taken any more'))
+    if (this.#isOver) throw writeFailure(this.#directory, new Error('no more writes are accepted'))
     const notes = new Map(this.#notes).set(origin, note)
     const write = writeWhole(this.#directory, this.#files, notes)
     this.#writing = write.catch(() => undefined)
@@ -120,7 +120,7 @@ function decode(directory: string, bytes: Buffer | null): ReadonlyMap<string, st
   const end = bytes.indexOf('\n')
   const json = bytes.subarray(end + 1)
   if (end < 0 || bytes.toString('latin1', 0, end) !== `${header} ${sha256Hex(json)}`) {
-    throw lost(directory, 'is damaged, or of a later version')
+    throw lost(directory, 'is damaged, or was written by a newer version')
   }
   return new Map(Object.entries(JSON.parse(json.toString()) as Record<string, string>))
 }

@@ -31,8 +31,8 @@ await t.test('who is isolated, since when, and what comes next', async (t) => {
   world.agree('isolate', 'node-3')
   world.tick(4 * minute)
   const { stdout } = await show(world)
-  t.match(stdout, /autopilot: on, by the change [0-9a-f]{8}\nwho has to agree: 2 of detectors\n/)
-  t.match(stdout, /silent for 10m is replaced by: standby-1\n/)
+  t.match(stdout, /autopilot: on, set by change [0-9a-f]{8}\nmust agree: 2 of detectors\n/)
+  t.match(stdout, /silent for 10m: standby-1\n/)
   t.match(stdout, /node-3 +\d.* ago +detectors +\d.* ago +Detectors find: silent\./)
   const { result } = (await show(world, '--json')).json
   t.match(result, { healing: { isolated: [{ node: 'node-3' }] }, revision: 9 })
@@ -46,7 +46,7 @@ await t.test('what was done before, and whether it helped', async (t) => {
   world.tick(10 * minute)
   world.agree('replace', 'node-3')
   const { stdout } = await show(world)
-  t.match(stdout, /is replaced by: nobody\n/)
+  t.match(stdout, /standby for a voter that is silent for 10m: none\n/)
   t.match(stdout, /No node is isolated\./)
   t.match(stdout, /node-2 +isolated for slow-disk +\d.* ago +failed\n/)
   t.match(stdout, /node-3 +replaced by standby-1 +\d.* ago +-\n/)
@@ -58,7 +58,7 @@ await t.test('a standby that is no learner of the cluster is named', async (t) =
   const { stdout } = await show(new HealingWorld({ autopilot: { ...autopilot, standby } }))
   t.match(
     stdout,
-    /is replaced by: standby-1\ncannot stand by: standby-9\. Each has to be a learner/,
+    /10m: standby-1\nnot usable as standby: standby-9\n {2}A standby must be a learner/,
   )
 })
 

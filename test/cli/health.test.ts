@@ -6,15 +6,18 @@ const slow = {
   score: 0.8,
   symptoms: ['slow-disk'],
   since: 20_000,
-  why: 'a write of its log takes 612 ms; on the others 4 ms',
+  why: 'a disk write takes 612 ms (other nodes: 4 ms)',
 }
 
 t.equal(healthText({ ...slow, symptoms: [] }, { leads: false, nowMs: 60_000 }), null)
 t.equal(
   healthText(slow, { leads: false, nowMs: 60_000 }),
-  'node-3 fares badly (slow-disk, for 40s): a write of its log takes 612 ms; on the others 4 ms.',
+  'node-3 is unhealthy (slow-disk, for 40s): a disk write takes 612 ms (other nodes: 4 ms).',
 )
-t.match(healthText(slow, { leads: true, nowMs: 60_000 }), /It leads, and hands over to a node/)
+t.match(
+  healthText(slow, { leads: true, nowMs: 60_000 }),
+  /It is the leader and will hand over to a healthy node/,
+)
 t.notMatch(
   healthText({ ...slow, symptoms: ['\u001b[2J'] }, { leads: false, nowMs: 60_000 }),
   /\u001b/,

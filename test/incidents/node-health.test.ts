@@ -127,6 +127,6 @@ await t.test('a sentence has the numbers of both sides', (t) => {
   const why = examine({ voters: three, learners: [] }, told)
     .get('b')
     ?.find(({ symptom }) => symptom === 'slow-disk')?.why
-  t.equal(why, 'a write of its log takes 400 ms; on the others 3 ms')
+  t.equal(why, 'a disk write takes 400 ms (other nodes: 3 ms)')
   t.end()
 })

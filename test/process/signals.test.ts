@@ -62,7 +62,7 @@ await t.test('SIGHUP does not end a node, and a second one says who has its data
   const node = start(t, nodeOf(directory))
   await node.printed('"msg":"serving"')
   node.child.kill('SIGHUP')
-  await node.printed('SIGHUP: the node goes on')
+  await node.printed('SIGHUP: still running')
 
   const second = await runProgram([...nodeOf(directory), '--json'])
   t.equal(second.code, errorTable.STORE_LOCKED.exit)
@@ -83,10 +83,10 @@ await t.test('a node that waits for others to repair its log ends at once', asyn
   t.same(await up.ended, [0, null])
   await rm(path.join(directory, 'nodes', 'node-1', 'data', 'raft'), { recursive: true })
   const node = start(t, nodeOf(directory))
-  await node.printed('nobody can help yet')
+  await node.printed('no peer has the missing entries yet')
   node.child.kill('SIGTERM')
   t.same(await node.ended, [0, null])
-  t.match(node.output(), 'stopped before it served')
+  t.match(node.output(), 'stopped during startup')
 })
 
 await t.test('a node says at its start when it may open too few files', async (t) => {
@@ -100,7 +100,7 @@ await t.test('a node says at its start when it may open too few files', async (t
 
   const tight = start(t, nodeOf(directory), 200)
   await tight.printed('"msg":"serving"')
-  t.match(tight.output(), 'few files may be open, so fewer clients can connect')
+  t.match(tight.output(), 'the open file limit is low: fewer clients can connect')
   tight.child.kill('SIGTERM')
   t.same(await tight.ended, [0, null])
 })
@@ -115,7 +115,7 @@ await t.test('nodes end with the `up` that started them, however it ends', async
   killed.child.kill('SIGKILL')
   await killed.ended
   while (!log().includes('"msg":"node stopped"')) await delay(20)
-  t.match(log(), '"signal":"the program that started it is gone"')
+  t.match(log(), '"signal":"its parent process has exited"')
 
   const hungUp = start(t, up)
   await hungUp.printed('Ctrl-C stops the nodes.')

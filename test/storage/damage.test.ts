@@ -53,7 +53,7 @@ async function outcomeOf(
     t.match(code, /^(STORE_DAMAGED|GUARD_LOST)$/, message)
     t.ok(String(details['file']).startsWith(directory), 'names the file')
     t.type(details['key'], 'string', 'names the key')
-    t.match(message, /keep the directory/, 'says what to do')
+    t.match(message, /Keep the directory/, 'says what to do')
     return 'refused'
   } finally {
     await rm(directory, { recursive: true, force: true })

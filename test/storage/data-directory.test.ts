@@ -48,7 +48,7 @@ await t.test('a node never makes an identity', async (t) => {
   await mkdir(empty)
   await t.rejects(openAt(empty), {
     code: 'NO_IDENTITY',
-    message: /Mount its own directory\. .*`countersign node replace`/,
+    message: /Mount its data directory\. .*`countersign node replace`/,
   })
   t.same(await readdir(empty), [])
   await t.rejects(openAt(join(base, 'missing')), { code: 'NO_IDENTITY' })

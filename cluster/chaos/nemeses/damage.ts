@@ -42,7 +42,7 @@ const victims: readonly Victim[] = [
 const saysIn = {
   raft: ['; repairing"', '"msg":"repaired"'],
   snapshots: ['; repairing"', '"msg":"repaired"'],
-  state: ['state store thrown away, rebuilding'],
+  state: ['state store discarded, rebuilding'],
 } as const
 
 const sayWithinMs = 30_000

@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { plainWords } from '../../client/review/index.js'
 import type { HealingView } from '../../state-machine/index.js'
 import type { OpenSession } from '../command-module.js'
 import { plainJson } from '../present/plain-json.js'
@@ -8,7 +9,7 @@ import { distanceText } from '../time.js'
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .option('--local', 'answer from whichever node is asked; may be old')
+    .option('--local', 'read from any node, without a majority; may be out of date')
     .action(async ({ local }: { readonly local?: true }) => {
       const { output, client, environment } = open()
       const read = await (await client()).getHealing({ local: local === true })
@@ -18,7 +19,8 @@ export function define(command: Command, open: OpenSession): void {
       )
       if (healing.autopilot !== undefined) return
       output.note(
-        'People have set no autopilot: nodes neither isolate nor replace a sick one. To propose one (docs/rollback.md):',
+        'No autopilot is set, so unhealthy nodes are not isolated or replaced.',
+        'To propose one (see docs/rollback.md):',
         '  countersign propose --as alice --set-file /sys/cluster/autopilot=autopilot.yaml',
       )
     })
@@ -26,7 +28,7 @@ export function define(command: Command, open: OpenSession): void {
 
 type Episode = HealingView['episodes'][number]
 
-/** Sick nodes for people: what nodes may do by themselves, who is isolated, and what has helped. */
+/** What the autopilot may do, which nodes are isolated, and which actions have worked. */
 export function healingLines(
   healing: HealingView,
   { style, nowMs }: { readonly style: Style; readonly nowMs: number },
@@ -42,19 +44,19 @@ export function healingLines(
       replaceableAt === undefined || standbys.length === 0
         ? '-'
         : distanceText(replaceableAt, nowMs),
-      escapeLine(reason),
+      escapeLine(plainWords(reason)),
     ])
-    lines.push(...table(['ISOLATED', 'SINCE', 'BY', 'REPLACED', 'WHY'], rows))
+    lines.push(...table(['ISOLATED', 'SINCE', 'BY', 'REPLACED', 'REASON'], rows))
   }
   const past = episodes.filter(({ node }) => !isolated.some((one) => one.node === node))
   if (past.length > 0) {
     const rows = past.map((episode) => [
       escapeLine(episode.node),
-      deedText(episode),
+      actionText(episode),
       distanceText(episode.at, nowMs),
       episode.outcome ?? '-',
     ])
-    lines.push('', ...table(['BEFORE', 'WHAT WAS DONE', 'WHEN', 'OUTCOME'], rows))
+    lines.push('', ...table(['NODE', 'PAST ACTION', 'WHEN', 'OUTCOME'], rows))
   }
   if (experience.length > 0) {
     const rows = experience.map(({ action, symptom, worked, failed, held }) => [
@@ -64,38 +66,39 @@ export function healingLines(
       String(failed),
       held === undefined ? style.green('yes') : style.yellow(heldText[held]),
     ])
-    lines.push('', ...table(['ACTION', 'SYMPTOM', 'WORKED', 'FAILED', 'BY ITSELF'], rows))
+    lines.push('', ...table(['ACTION', 'SYMPTOM', 'WORKED', 'FAILED', 'AUTOMATIC'], rows))
   }
   return lines
 }
 
 const heldText = {
-  failed: 'no: it failed, and people have not set the autopilot since',
-  unproved: 'no: it has not proved itself yet',
+  failed: 'no: it failed; approve the autopilot again to allow it',
+  unproved: 'no: it has not worked often enough yet',
 } as const
 
 function autopilotLines(healing: HealingView, style: Style): readonly string[] {
   const { autopilot, isAutomationOn, standbys } = healing
   if (autopilot === undefined) return [`autopilot: ${style.yellow('not set')}`]
   const { document, changeId } = autopilot
-  const state = isAutomationOn ? style.green('on') : style.yellow('off, as all automation is')
+  const state = isAutomationOn ? style.green('on') : style.yellow('off (all automation is off)')
   const lines = document.by.map(({ count, group }) => `${String(count)} of ${escapeLine(group)}`)
-  const ready = standbys.length === 0 ? style.yellow('nobody') : standbys.map(escapeLine).join(', ')
+  const ready = standbys.length === 0 ? style.yellow('none') : standbys.map(escapeLine).join(', ')
   const others = document.standby.filter((id) => !standbys.includes(id))
   return [
-    `autopilot: ${state}, by the change ${changeId.slice(0, 8)}`,
-    `who has to agree: ${lines.join(', or ')}`,
-    `a voter that is silent for ${escapeLine(document.after)} is replaced by: ${ready}`,
+    `autopilot: ${state}, set by change ${changeId.slice(0, 8)}`,
+    `must agree: ${lines.join(', or ')}`,
+    `standby for a voter that is silent for ${escapeLine(document.after)}: ${ready}`,
     ...(others.length === 0
       ? []
       : [
-          `${style.yellow('cannot stand by')}: ${others.map(escapeLine).join(', ')}. Each has to be a learner ` +
-            '(countersign node list) that is not isolated and has not taken a place since people set the autopilot.',
+          `${style.yellow('not usable as standby')}: ${others.map(escapeLine).join(', ')}`,
+          '  A standby must be a learner (countersign node list) and not isolated.',
+          '  It can be used only once, until the autopilot is approved again.',
         ]),
   ]
 }
 
-function deedText({ action, symptoms, standby = '' }: Episode): string {
+function actionText({ action, symptoms, standby = '' }: Episode): string {
   if (action === 'replace') return `replaced by ${escapeLine(standby)}`
   const why = symptoms.map(escapeLine).join(', ')
   return why === '' ? 'isolated' : `isolated for ${why}`

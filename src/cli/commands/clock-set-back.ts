@@ -13,7 +13,7 @@ export function define(command: Command, open: OpenSession): void {
   addTextOptions(command)
     .addHelpText(
       'after',
-      '\nFor a cluster that is ahead because the clocks of most of its nodes were. Put the clocks right first. Others approve it like any change.',
+      '\nUse this when the cluster\u2019s time (log time) is ahead because most node clocks\nwere wrong. Correct the clocks first. The change needs approval like any other.',
     )
     .action(async ({ title, reason }: TextOptions) => {
       const session = open()
@@ -28,11 +28,11 @@ export function define(command: Command, open: OpenSession): void {
       output.note(
         `The cluster's time is ${momentText(logTime)}, ${aheadText(logTime, backTo)} ahead. ${clockList(clocks)}.`,
       )
-      // They name moments, and whoever wrote them while the time was ahead may have meant others.
+      // A freeze that was added while the time was ahead may start later than its author meant.
       for (const { id, from } of await readFreezes(client)) {
         if (from <= nowMs) continue
         output.warn(
-          `the freeze ${id} begins only at ${momentText(from)}. If it is meant for now, lift it and add it anew once the time is right.`,
+          `the freeze ${id} does not start until ${momentText(from)}. If it should apply now, lift it and add it again after the time is corrected.`,
         )
       }
       const request = {
@@ -49,7 +49,7 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 function levelMissing(level: number): CountersignError {
-  const message = `The cluster's time can be set back from feature level ${String(levelOfClock)} on; it is at ${String(level)}.`
-  const next = `Update all nodes, then raise it: countersign propose --set /sys/cluster/featureLevel=${String(levelOfClock)}`
+  const message = `Setting the time back needs feature level ${String(levelOfClock)}. The cluster is at level ${String(level)}.`
+  const next = `Upgrade all nodes, then raise the level: countersign propose --set /sys/cluster/featureLevel=${String(levelOfClock)}`
   return new CountersignError('FEATURE_LEVEL', message, { details: { next } })
 }

@@ -12,7 +12,7 @@ export function define(command: Command, open: OpenSession): void {
     // Not a required option of commander: that would be asked of `node add` and the others too.
     .option(
       '--config <file>',
-      'node.json; else ./node.json, or that of the only node in <dir>/nodes',
+      'the node.json to use (default: ./node.json, or the only one in <dir>/nodes)',
     )
     .addHelpText(
       'after',
@@ -28,7 +28,7 @@ export function define(command: Command, open: OpenSession): void {
     })
 }
 
-/** On the machine of a node there is one folder of a node. Where there are several, nobody guesses. */
+/** On the machine of a node there is one folder of a node. With several, the user has to choose. */
 async function ownNode({ directory, resolve, output }: Session): Promise<string> {
   const nodes = path.join(directory, 'nodes')
   const ids = await readdir(nodes).catch(() => [])
@@ -38,7 +38,7 @@ async function ownNode({ directory, resolve, output }: Session): Promise<string>
     throw usage(
       first === undefined
         ? 'There is no node.json here.'
-        : `Say which node with --config: ${nodes} has ${ids.join(', ')}.`,
+        : `${nodes} has several nodes: ${ids.join(', ')}. Choose one with --config.`,
       'Add `--config <folder of the node>/node.json`. `countersign up` runs all nodes of a folder.',
     )
   }

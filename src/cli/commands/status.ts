@@ -1,5 +1,6 @@
 import type { Command } from 'commander'
 import type { AuditLogStatusView, StatusView } from '../../client/index.js'
+import { plainWords } from '../../client/review/index.js'
 import type { OpenSession } from '../command-module.js'
 import { CountersignError } from '../../base/errors.js'
 import { table } from '../columns.js'
@@ -72,11 +73,11 @@ function humanLines(answers: readonly Answer[], style: Style, nowMs: number): st
           String(status.appliedIndex),
           status.role === 'leader' || status.removed ? '-' : String(lag.get(status.nodeId) ?? '?'),
           status.ready ? style.green('yes') : style.yellow('no'),
-          escapeLine(status.stateDigest.slice(0, 12)),
+          escapeLine(status.stateDigest.slice(0, 8)),
         ],
   )
   const lines = table(
-    ['NODE', 'ADDRESS', 'ROLE', 'MEMBER AS', 'TERM', 'COMMIT', 'APPLIED', 'LAG', 'READY', 'STATE'],
+    ['NODE', 'ADDRESS', 'ROLE', 'MEMBER', 'TERM', 'COMMIT', 'APPLIED', 'LAG', 'READY', 'STATE'],
     rows,
   )
   if (first !== undefined) {
@@ -84,12 +85,13 @@ function humanLines(answers: readonly Answer[], style: Style, nowMs: number): st
     lines.push(
       '',
       `cluster "${escapeLine(first.clusterName)}" ${escapeLine(first.clusterId.slice(0, 16))}..., feature level ${String(first.featureLevel)}, log time ${timeText(first.logTime)}`,
-      `changes: ${counts.length === 0 ? 'none' : counts.map(([state, count]) => `${String(count)} ${escapeLine(state)}`).join(', ')}; refused attempts on record: ${String(first.refusals)}`,
+      `changes: ${counts.length === 0 ? 'none' : counts.map(([state, count]) => `${String(count)} ${escapeLine(state)}`).join(', ')}; refused attempts: ${String(first.refusals)}`,
     )
     if (first.auditLog !== null) lines.push(auditLogLine(first.auditLog))
     if (first.noise > 0) {
       lines.push(
-        style.red(`${String(first.noise)} forged entries stand in the log: a leader cheated`),
+        style.red(`forged entries in the log: ${String(first.noise)}. A leader was tampered with.`),
+        '  They had no effect. See docs/runbook.md#forged-entries-in-the-log',
       )
     }
   }
@@ -106,38 +108,42 @@ function humanLines(answers: readonly Answer[], style: Style, nowMs: number): st
     if (text !== null) lines.push(style.yellow(text))
   }
   for (const id of first?.isolated ?? []) {
-    const why = '`countersign autopilot show` says why'
-    lines.push(style.yellow(`${escapeLine(id)} is isolated, and serves nobody: ${why}`))
+    const next = 'See `countersign autopilot show`.'
+    lines.push(style.yellow(`${escapeLine(id)} is isolated and serves no clients. ${next}`))
   }
   lines.push(...misplacedLines(known).map((line) => style.yellow(line)))
   for (const problem of certificateProblems(answers)) lines.push(style.yellow(escapeLine(problem)))
   for (const line of identityLines(known)) lines.push(style.red(line))
   const heldBack = leader?.timeHeldBack ?? null
-  if (heldBack !== null) lines.push(style.yellow(`log time stands still: ${escapeLine(heldBack)}`))
+  if (heldBack !== null)
+    lines.push(style.yellow(`log time has stopped: ${escapeLine(plainWords(heldBack))}`))
   const clockProblem = (leader ?? first)?.clockProblem ?? null
   if (clockProblem !== null) lines.push(style.yellow(escapeLine(clockProblem)))
   for (const peer of leader?.peers ?? []) {
     const lacks = promotionText(peer)
     if (lacks !== null)
-      lines.push(style.yellow(`${escapeLine(peer.nodeId)} is no voter yet: ${lacks}`))
+      lines.push(style.yellow(`${escapeLine(peer.nodeId)} is not a voter yet: ${lacks}`))
   }
   if (leader === undefined)
-    lines.push(style.yellow('no leader is known: nothing can be written now'))
+    lines.push(
+      style.yellow('no leader: nothing can be changed until a majority of the nodes is connected'),
+    )
   const differing = new Set(known.flatMap(({ auditLog }) => auditLog?.differing ?? []))
   for (const id of differing) {
-    const what = `${escapeLine(id)} has made another audit log than other nodes: DIVERGED`
+    const what = `${escapeLine(id)} has a different audit log from the other nodes (DIVERGED)`
     lines.push(
       style.red(what),
-      'Delete nothing: it was altered, or the others went back (docs/runbook.md).',
+      '  Either it was altered, or the others run on older copies of their disks.',
+      '  Delete nothing. See docs/runbook.md#a-node-has-diverged',
     )
   }
   if (agreement(known) === 'differs') {
-    lines.push(style.red('nodes at the same index hold DIFFERENT states: stop and investigate'))
+    lines.push(style.red('nodes at the same index have DIFFERENT states: stop and investigate'))
   }
   return lines
 }
 
-/** A node that has moved knows its old address only; those to whom it comes know from where. */
+/** A node that has moved knows only its old address. The peers that it connects to see the new one. */
 function misplacedLines(known: readonly StatusView[]): readonly string[] {
   const all = known.flatMap(({ misplaced }) => misplaced)
   const ids = [...new Set(all.map(({ nodeId }) => nodeId))]
@@ -148,7 +154,7 @@ function misplacedLines(known: readonly StatusView[]): readonly string[] {
     const to = one.from === null ? 'HOST' : escapeLine(one.from)
     const next = `countersign node move ${escapeLine(id)} --to ${to}`
     return [
-      `${escapeLine(id)} is not found at ${escapeLine(one.address)}: if it has moved, ${next}`,
+      `${escapeLine(id)} is not reachable at ${escapeLine(one.address)}. If it has moved: ${next}`,
     ]
   })
 }

@@ -18,8 +18,8 @@ interface Options {
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .option('--every <time>', 'how often the cluster is asked', '1s')
-    .option('--once', 'print it, and end; so does an output that is no terminal')
+    .option('--every <time>', 'refresh interval', '1s')
+    .option('--once', 'print once and exit (the default if the output is not a terminal)')
     .addHelpText('after', remarks)
     .action(async ({ every, once = false }: Options) => {
       const session = open()
@@ -49,7 +49,8 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-With --json it prints a line each time, or one with --once. Rates are those of the last ten seconds.`
+With --json it prints one line per refresh, or a single line with --once.
+Rates are averages over the last ten seconds.`
 
 interface Running {
   readonly everyMs: number

@@ -13,15 +13,12 @@ interface Options {
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .option('--to <node>', 'the voter that shall lead; else the one that is furthest')
-    .option(
-      '--config <file>',
-      'node.json of any member, whose certificate is used; else the first node of <dir>',
-    )
+    .option('--to <node>', 'the new leader (default: the most up-to-date voter)')
+    .option('--config <file>', 'node.json of any member (default: the first node in <dir>)')
     .addHelpText(
       'after',
-      '\nIt speaks to the peer port of the nodes with the certificate of a member, so it runs where' +
-        '\nthe files of a node are.',
+      '\nRun this on a machine that has the files of a node. It connects to the peer' +
+        '\nport with the certificate of that node.',
     )
     .action(async (options: Options) => {
       const session = open()
@@ -36,8 +33,8 @@ export function define(command: Command, open: OpenSession): void {
       })
       output.result({ ...result }, () => [
         result.leader === result.before
-          ? `${escapeLine(result.leader)} leads already, in term ${String(result.term)}`
-          : `${escapeLine(result.leader)} leads, in term ${String(result.term)}; before it ${escapeLine(result.before)}`,
+          ? `${escapeLine(result.leader)} is already the leader (term ${String(result.term)})`
+          : `${escapeLine(result.leader)} is now the leader (term ${String(result.term)}), taking over from ${escapeLine(result.before)}`,
       ])
     })
 }
@@ -47,5 +44,8 @@ async function configOf(session: Session, options: Options): Promise<string> {
   const { nodes } = await session.cluster()
   const first = nodes.find(({ joined }) => joined !== true) ?? nodes[0]
   if (first !== undefined) return path.join(session.directory, 'nodes', first.id, 'node.json')
-  throw usage('The cluster directory names no node.', 'Say whose files to use: `--config FILE`.')
+  throw usage(
+    'The cluster directory lists no nodes.',
+    'Pass the node.json of a member: `--config FILE`.',
+  )
 }

@@ -1,5 +1,5 @@
 /**
- * Asks a cluster again and again how it stands. Each node is asked by itself, so that one that hangs holds
+ * Asks a cluster again and again for its state. Each node is asked separately, so that one that hangs holds
  * nothing up; what all of them know comes from whichever answers.
  */
 import { setTimeout as pause } from 'node:timers/promises'
@@ -176,7 +176,7 @@ export function leaderStatus({ nodes }: Pick<Picture, 'nodes'>): StatusView | un
   return leaders.sort((a, b) => b.term - a.term)[0]
 }
 
-/** What keeps a change from taking effect: empty seats first. */
+/** What keeps a change from taking effect: missing approvals first. */
 function missingText({ state, explanation }: ChangeView): string {
   const empty = new Map<string, number>()
   for (const { group, filledBy } of explanation.seats) {

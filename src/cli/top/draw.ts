@@ -46,9 +46,9 @@ function pageLines({ page, scrolled }: View, rows: number): readonly string[] {
 }
 
 function keysText({ page, isTyping, filter, sort }: View): string {
-  if (isTyping) return `filter: ${escapeLine(filter)}_   enter keeps it, esc drops it`
+  if (isTyping) return `filter: ${escapeLine(filter)}_   enter: apply   esc: clear`
   if (page !== null) return 'up, down, space: scroll   esc: back'
-  const filtered = filter === '' ? '/ filter' : `filter: ${escapeLine(filter)} (esc drops it)`
+  const filtered = filter === '' ? '/ filter' : `filter: ${escapeLine(filter)} (esc: clear)`
   return `q quit   s sort: ${sort}   up, down, enter: open   ${filtered}`
 }
 
@@ -70,7 +70,7 @@ function clusterLines(picture: Picture, view: View, paper: Paper): string[] {
       ),
     },
     {
-      title: 'GOING OUT IN STAGES',
+      title: 'STAGED ROLLOUTS',
       lines: (newest?.rollouts ?? []).map(({ changeId, title, ...rollout }) =>
         named(changeId, title, rolloutText(rollout, { style, nowMs })),
       ),
@@ -88,14 +88,14 @@ function headLines(picture: Picture, { style, nowMs }: Paper): string[] {
   const rate = (value: number | undefined) => (value === undefined ? '-' : value.toFixed(1))
   const led =
     leader === undefined
-      ? style.red('NO LEADER: nothing can be written')
-      : `${escapeLine(leader.nodeId)} leads in term ${String(leader.term)}`
+      ? style.red('NO LEADER: nothing can be changed')
+      : `leader ${escapeLine(leader.nodeId)}, term ${String(leader.term)}`
   return [
     newest === undefined
       ? style.red('no node answers')
       : `${style.bold(escapeLine(newest.clusterName))}: ${led}, feature level ${String(newest.featureLevel)}`,
     `${timeText(nowMs).slice(11)}   entries/s ${rate(perSecond?.entries)}   new changes/s ${rate(perSecond?.changes)}` +
-      (problem === null ? '' : `   ${style.yellow(`changes are of before: ${problem}`)}`),
+      (problem === null ? '' : `   ${style.yellow(`changes are out of date: ${problem}`)}`),
   ]
 }
 
@@ -147,7 +147,7 @@ function roleText(role: string, isRemoved: boolean, style: Style): string {
 
 function healthText(symptoms: readonly string[], isIsolated: boolean, style: Style): string {
   const bad = [...(isIsolated ? ['ISOLATED'] : []), ...symptoms.map(escapeLine)]
-  return bad.length === 0 ? 'well' : style.yellow(bad.join(', '))
+  return bad.length === 0 ? 'healthy' : style.yellow(bad.join(', '))
 }
 
 type Order = (a: HeardNode, b: HeardNode) => number
@@ -196,7 +196,7 @@ function incidentLines({ incidents }: Picture, { style, nowMs }: Paper): string[
       incidentStateText(state, style),
       escapeLine(trigger ?? '-'),
       distanceText(detectedAt, Math.max(nowMs, detectedAt)),
-      `back after ${tookText(timeToRestoreMs)}`,
+      `time to restore ${tookText(timeToRestoreMs)}`,
       escapeLine(title),
     ]),
   )

@@ -1,6 +1,8 @@
 /**
- * The whole terminal for one command, and back as it was: at the end, on a signal, when the program crashes,
- * and while it is stopped with Ctrl-Z. Codes of ECMA-48 and of xterm, which every terminal of today knows.
+ * Takes over the whole terminal for one command, and restores it: at the end, on a signal, after a crash, and during
+ * Ctrl-Z. It uses ECMA-48 and xterm codes, which all current terminals know.
+ *
+ * No library: the view is plain rows, which tests can read as text. Ink would bring React, and blessed is unmaintained.
  */
 import { emitKeypressEvents } from 'node:readline'
 import type { Key } from './view.js'
@@ -57,7 +59,7 @@ export function openScreen(
   const keyed = (text: string | undefined, key: { name?: string; ctrl?: boolean }): void => {
     const { name = '', ctrl = false } = key
     if (ctrl && name === 'c') interrupted()
-    // To the whole group, as the terminal does: the shell waits for whoever it has started.
+    // To the whole group, as the terminal does: the shell waits for the process that it started.
     else if (ctrl && name === 'z') process.kill(0, 'SIGTSTP')
     else if (!ctrl) pressed({ name, text: text !== undefined && /^\P{C}$/u.test(text) ? text : '' })
   }

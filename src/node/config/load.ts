@@ -80,7 +80,10 @@ async function readValues(file: string): Promise<Values> {
 
 function collect(value: unknown, at: string, into: Values): void {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-    throw invalid(at, at === '' ? 'must be an object of keys' : 'must be a section of keys')
+    throw invalid(
+      at,
+      at === '' ? 'must be a JSON object' : 'must be an object with keys of its own',
+    )
   }
   for (const [name, inner] of Object.entries(value)) {
     const path = at === '' ? name : `${at}.${name}`
@@ -158,7 +161,7 @@ function parseList(key: SettingKey, text: string, source: string): unknown {
   try {
     return JSON.parse(text)
   } catch {
-    throw invalid(key, `must be a list in JSON, not ${JSON.stringify(text)} (${source})`)
+    throw invalid(key, `must be a JSON array, not ${JSON.stringify(text)} (${source})`)
   }
 }
 
@@ -242,11 +245,11 @@ function checkTogether(
     throw invalid('raft.inflightBytesMax', 'must be at least raft.appendBytesMax')
   }
   if (config.join !== (config.incarnation !== undefined)) {
-    throw invalid('incarnation', 'stands there exactly when `join` is true')
+    throw invalid('incarnation', 'must be set if `join` is true, and only then')
   }
   for (const option of ['admitForged', 'powerCut'] as const) {
     if (!test[option] || environment[testSwitch] === '1') continue
-    throw invalid(`test.${option}`, `is only for tests: it asks for ${testSwitch}=1`)
+    throw invalid(`test.${option}`, `is only for tests and needs ${testSwitch}=1`)
   }
 }
 

@@ -11,13 +11,16 @@ export function renderConfigurationDocs(): string {
     '',
     '# Configuration of a node',
     '',
-    'A node is started with `countersign node --config FILE`. The file is JSON with the keys below,',
-    'sections nested: `{"raft": {"tickMs": 10}}`. `countersign init` writes a complete one.',
+    '```sh',
+    'countersign node --config node.json',
+    `${environmentName('log.level')}=debug countersign node --config node.json   # override one key`,
+    '```',
     '',
-    'Order of precedence: defaults, then the file, then the environment, then flags. The variable of',
-    `a key is its name in capitals: \`raft.tickMs\` is \`${environmentName('raft.tickMs')}\`.`,
-    'Relative paths are relative to the file. An unknown key is refused. `GET /status` shows what the',
-    'node really runs with.',
+    '- `countersign init` writes a complete `node.json`. A dot in a key means nesting: `{"raft": {"tickMs": 10}}`.',
+    `- Every key has an environment variable: \`raft.tickMs\` is \`${environmentName('raft.tickMs')}\`. Write lists as JSON.`,
+    '- Variables override the file, and the file overrides the defaults.',
+    '- Relative paths start at the folder of the file. An unknown key is an error.',
+    '- `GET /status` shows the configuration that a node is running with.',
     '',
     '| key | type | default | meaning |',
     '|---|---|---|---|',
@@ -42,10 +45,10 @@ function typeText(setting: Setting): string {
 }
 
 function defaultText(setting: Setting): string {
-  if (setting.defaultsTo !== undefined) return `that of \`${setting.defaultsTo}\``
+  if (setting.defaultsTo !== undefined) return `same as \`${setting.defaultsTo}\``
   const mayBeAbsent = ['addresses', 'members', 'witnesses', 'sources', 'webhooks'].includes(
     setting.type,
   )
   if (mayBeAbsent || setting.isOptional === true) return 'none'
-  return setting.default === undefined ? 'must be given' : `\`${String(setting.default)}\``
+  return setting.default === undefined ? 'required' : `\`${String(setting.default)}\``
 }

@@ -39,72 +39,75 @@ export const patternWords: ReadonlyMap<unknown, string> = new Map([
   [address, 'host:port, such as 127.0.0.1:7100'],
   [nodeName, 'lower-case letters, digits and "-", at most 63'],
   [incarnation, '32 hex digits'],
-  [audience, '1 to 100 printable characters without blanks'],
+  [audience, '1 to 100 printable characters without spaces'],
 ])
 
 export const settings = {
   nodeId: {
     type: 'string',
     pattern: nodeName,
-    description:
-      'Which node this is: one of genesis, or one that a change under `/sys/nodes/` adds.',
+    description: 'Id of this node, from the genesis file or from a change under `/sys/nodes/`.',
   },
   dataDirectory: {
     type: 'string',
     isPath: true,
     description:
-      'Where the stores are. Made by `countersign init`, never by the node; never shared by two nodes.',
+      'Directory with the data of this node. `countersign init` creates it; the node never does. Never share it between nodes.',
   },
   genesisFile: {
     type: 'string',
     isPath: true,
-    description: 'The founding document of the cluster; the same bytes on every node.',
+    description: 'The genesis file of the cluster. It must be identical on every node.',
   },
   'tls.caFile': {
     type: 'string',
     isPath: true,
     description:
-      'PEM of the CA that signed the certificates of all nodes, or of several. These three files are read again while the node runs.',
+      'CA that signed the node certificates (PEM, may hold several). The three `tls` files are reloaded while the node runs.',
   },
   'tls.certificateFile': {
     type: 'string',
     isPath: true,
     description:
-      'PEM certificate of this node, with the name `<nodeId>.node` and the addresses that clients dial.',
+      'Certificate of this node (PEM). It must name `<nodeId>.node` and the addresses that clients use.',
   },
-  'tls.keyFile': { type: 'string', isPath: true, description: 'PEM key of that certificate.' },
+  'tls.keyFile': {
+    type: 'string',
+    isPath: true,
+    description: 'Private key of that certificate (PEM).',
+  },
   nodeKeyFile: {
     type: 'string',
     isPath: true,
-    description: 'Key that signs this node\u2019s stamps of log time (Ed25519, PKCS#8 PEM).',
+    description: 'Key that signs this node’s timestamps for log time (Ed25519, PKCS#8 PEM).',
   },
   logKeyFile: {
     type: 'string',
     isPath: true,
     isOptional: true,
     description:
-      'Key with which this node signs checkpoints as the audit log. Left out: `log.key.pem` beside the node key, if it is there.',
+      'Key that signs audit log checkpoints. Default: `log.key.pem` next to the node key, if it exists.',
   },
   cosignerKeyFile: {
     type: 'string',
     isPath: true,
     isOptional: true,
     description:
-      'Key that cosigns checkpoints that this node has verified. Left out: `cosigner.key.pem` beside the node key, if it is there.',
+      'Key that cosigns the checkpoints this node has verified. Default: `cosigner.key.pem` next to the node key, if it exists.',
   },
   analyserKeyFile: {
     type: 'string',
     isPath: true,
     isOptional: true,
     description:
-      'Key that signs risk reports on proposed changes while this node leads. Left out: `analyser.key.pem` beside the node key, if it is there; a node without one makes no reports.',
+      'Key that signs risk reports while this node is the leader. Default: `analyser.key.pem` next to the node key, if it exists. Without a key the node makes no reports.',
   },
   detectorKeyFile: {
     type: 'string',
     isPath: true,
     isOptional: true,
     description:
-      'Key with which the detector of this node blames a change for what a signal shows. Left out: `detector.key.pem` beside the node key, if it is there; a node without one watches nothing.',
+      'Key with which this node’s detector blames a change for a bad signal. Default: `detector.key.pem` next to the node key, if it exists. Without a key the detector is off.',
   },
   'listen.peer': {
     type: 'string',
@@ -123,93 +126,93 @@ export const settings = {
     pattern: address,
     default: '127.0.0.1:7300',
     description:
-      'Address of health, status, metrics and the page: plain HTTP without a login, so keep it on loopback or behind a proxy.',
+      'Address for health checks, status, metrics and the web page. Plain HTTP without a login: keep it on loopback or behind a proxy.',
   },
   'advertise.client': {
     type: 'string',
     pattern: address,
     defaultsTo: 'listen.client',
-    description: 'Address that other nodes tell clients when this node leads.',
+    description: 'Address that other nodes give to clients while this node is the leader.',
   },
   peers: {
     type: 'addresses',
     description:
-      'Peer addresses that differ from genesis: node id to host:port. In the environment: `node-2=host:port,node-3=host:port`.',
+      'Overrides the peer addresses of other nodes. As a variable: `node-2=host:port,node-3=host:port`.',
   },
   join: {
     type: 'boolean',
     default: false,
     description:
-      'This node is not in genesis: it waits until the cluster takes it in. Written by `countersign node add`; says nothing once the node is a member.',
+      'Set for a node that is not in the genesis file: it waits until the cluster adds it. `countersign node add` writes it. No effect once the node is a member.',
   },
   incarnation: {
     type: 'string',
     pattern: incarnation,
     isOptional: true,
     description:
-      'Which life of this node id its data directory belongs to, as the cluster knows it: 16 bytes in hex. Only with `join`; a node of genesis has it there.',
+      'Ties this node id to its data directory: 16 bytes in hex, as registered in the cluster. Only with `join`; founding nodes have it in the genesis file.',
   },
   members: {
     type: 'members',
     description:
-      'Nodes known beside genesis, so that a joining node can dial and be dialled: a list of `{id, address, incarnation, nodeKey}`. In the environment: the same as JSON.',
+      'Members that are not in the genesis file, so that a joining node can connect to them: a list of `{id, address, incarnation, nodeKey}`.',
   },
   witnesses: {
     type: 'witnesses',
     description:
-      'External witnesses of the audit log: a list of `{key, url}`, with the verifier key that `countersign witness init` printed and the address that `add-checkpoint` is below; the same on every node. In the environment: the same as JSON.',
+      'External [witnesses](audit.md#witnesses) of the audit log: a list of `{key, url}`, the same on every node. `key` is the verifier key that `countersign witness init` prints. `url` is the address without `/add-checkpoint`.',
   },
   signals: {
     type: 'sources',
     description:
-      'Where this node finds the sources of signals ([response.md](response.md#signals)): a list of `{source, url, user, secretFile}`. With `url`: that of a Prometheus; the first line of `secretFile` is its bearer token or, with `user`, the password. Without: exporters of OpenTelemetry feed the source, and that line is their token. In the environment: the same as JSON.',
+      'Sources of [signals](rollback.md): a list of `{source, url, user, secretFile}`. With `url`, the node queries that Prometheus; the first line of `secretFile` is the bearer token, or the password of `user`. Without `url`, OpenTelemetry exporters push to the node, and that line is their token.',
   },
   webhooks: {
     type: 'webhooks',
     description:
-      'Whom this node tells of changes, incidents and nodes while it leads ([operating.md](operating.md#webhooks)): a list of `{url, secretFile, events}`; the same on every node. Without `events`: all of them. In the environment: the same as JSON.',
+      '[Webhooks](operating.md#webhooks) that the leader notifies about changes, incidents and nodes: a list of `{url, secretFile, events}`, the same on every node. Without `events` a webhook gets all events.',
   },
   'response.mode': {
     type: 'string',
     choices: responseModes,
     default: 'act',
     description:
-      'What the detector of this node does when a signal goes wrong ([response.md](response.md#what-happens-by-itself)). `act`: it signs which change is to blame, and [which node is sick](response.md#sick-nodes). `watch`: it only logs what it would sign.',
+      'What this node’s [detector](rollback.md) does about a bad signal or an unhealthy node. `act`: it signs a statement that names the change or the node. `watch`: it only logs what it would sign.',
   },
   'http.config': {
     type: 'string',
     choices: configCallers,
     default: 'loopback',
     description:
-      'Who may read the configuration over HTTP at `listen.status` ([edge.md](edge.md#over-http)). `loopback`: programs of this machine, not through a proxy. `open`: everybody who reaches that port. `off`: nobody.',
+      'Who can read the configuration [over HTTP](reading-configuration.md#http) at `listen.status`. `loopback`: programs on this machine, not through a proxy. `open`: everybody who reaches the port. `off`: nobody.',
   },
   'http.messages': {
     type: 'string',
     choices: configCallers,
     default: 'loopback',
     description:
-      'Who may hand in signed decisions over HTTP at `listen.status`, as the page does ([security.md](security.md#signing-in-the-browser)). The same words as for `http.config`.',
+      'Who can submit signed decisions over HTTP at `listen.status`, as the [web page](security.md) does. Same values as `http.config`.',
   },
   'access.audience': {
     type: 'string',
     pattern: audience,
     default: 'countersign',
     description:
-      'The name for which tokens of readers have to be made ([read-access.md](read-access.md)). Servers that trust each other share it.',
+      'Audience that [reader tokens](security.md#read-access) must be issued for. Servers that trust each other share it.',
   },
   'raft.tickMs': {
     type: 'integer',
     default: 10,
     minimum: 1,
     maximum: 1000,
-    description: 'Length of a tick in milliseconds; all other times of Raft count ticks.',
+    description: 'Length of a tick in milliseconds. All other Raft times are in ticks.',
   },
   'raft.heartbeatTicks': {
     type: 'integer',
     default: 10,
     minimum: 1,
     maximum: 1000,
-    description: 'A leader is heard at least this often.',
+    description: 'Longest interval between two heartbeats of the leader.',
   },
   'raft.electionTicksMin': {
     type: 'integer',
@@ -217,14 +220,14 @@ export const settings = {
     minimum: 2,
     maximum: 100_000,
     description:
-      'Least silence after which a follower asks for an election. Above `raft.heartbeatTicks`; with less than ten heartbeats a busy machine elects without need.',
+      'Shortest election timeout: how long a follower waits for the leader before it starts an election. Must be above `raft.heartbeatTicks`. Less than ten heartbeats causes needless elections on a busy machine.',
   },
   'raft.electionTicksMax': {
     type: 'integer',
     default: 200,
     minimum: 3,
     maximum: 100_000,
-    description: 'Greatest such silence; it is drawn anew between the two each time.',
+    description: 'Longest election timeout. Each timeout is chosen at random between the two.',
   },
   'raft.refusalTicksMax': {
     type: 'integer',
@@ -232,7 +235,7 @@ export const settings = {
     minimum: 0,
     maximum: 1000,
     description:
-      'After the leader\u2019s process is seen to be gone (its port refuses), the others campaign in turn, in the order of their ids, and none later than after this many ticks.',
+      'When the leader’s port refuses connections, the others campaign one after the other, in the order of their ids. None waits longer than this.',
   },
   'raft.electionTicksFloor': {
     type: 'integer',
@@ -240,7 +243,7 @@ export const settings = {
     minimum: 2,
     maximum: 100_000,
     description:
-      'Both follow what a node measures ([operating.md](operating.md#timing-of-elections)): the least silence goes down to this where the leader is heard regularly. `raft.electionTicksMin` or more: it does not go down.',
+      'The election timeout [adapts](runbook.md#the-leader-changes-often) down to this when heartbeats arrive regularly. Set it to `raft.electionTicksMin` or more to turn that off.',
   },
   'raft.electionTicksCeiling': {
     type: 'integer',
@@ -248,35 +251,35 @@ export const settings = {
     minimum: 2,
     maximum: 100_000,
     description:
-      'And up to this where the others or their disks are far. `raft.electionTicksMin` or less: it does not go up.',
+      'The election timeout adapts up to this when the network or the disks are slow. Set it to `raft.electionTicksMin` or less to turn that off.',
   },
   'raft.appendBytesMax': {
     type: 'integer',
     default: mebibyte,
     minimum: 1024,
     maximum: 3 * mebibyte,
-    description: 'Payload of one append message in bytes; gRPC\u2019s own limit is 4 MiB.',
+    description: 'Largest payload of one append message. The limit of gRPC is 4 MiB.',
   },
   'raft.inflightMessagesMax': {
     type: 'integer',
     default: 256,
     minimum: 1,
     maximum: 65_536,
-    description: 'Append messages on their way to one peer.',
+    description: 'Unacknowledged append messages per peer.',
   },
   'raft.inflightBytesMax': {
     type: 'integer',
     default: 8 * mebibyte,
     minimum: 1024,
     maximum: 1024 * mebibyte,
-    description: 'Bytes on their way to one peer.',
+    description: 'Unacknowledged bytes per peer.',
   },
   'raft.uncommittedBytesMax': {
     type: 'integer',
     default: 64 * mebibyte,
     minimum: 1024,
     maximum: 1024 * mebibyte,
-    description: 'Bytes not yet committed; above it commands are refused with `BUSY`.',
+    description: 'Bytes that are not committed yet. Above it, commands get `BUSY`.',
   },
   'raft.applyingBytesMax': {
     type: 'integer',
@@ -291,14 +294,14 @@ export const settings = {
     minimum: 1,
     maximum: 100_000_000,
     description:
-      'A snapshot of the state is saved after so many applied entries; then the log behind it is cut. Beyond 16 MiB it also waits until a tenth of its size was applied, since each one writes the whole state.',
+      'Save a snapshot and compact the log after this many applied entries. Once a snapshot is over 16 MiB, the next also waits until a tenth of that size has been applied, because each one writes the whole state.',
   },
   'raft.snapshotBytes': {
     type: 'integer',
     default: 64 * mebibyte,
     minimum: 1024,
     maximum: 16_384 * mebibyte,
-    description: 'The same, counted in bytes of applied commands: whichever comes first.',
+    description: 'The same in bytes of applied commands. The limit that is reached first counts.',
   },
   'raft.keptEntries': {
     type: 'integer',
@@ -306,7 +309,7 @@ export const settings = {
     minimum: 0,
     maximum: 100_000_000,
     description:
-      'Entries kept behind a snapshot, so that a node that was away for a while needs no snapshot.',
+      'Entries kept when the log is compacted, so that a node can catch up after a short outage without a snapshot.',
   },
   'raft.pinTicksMax': {
     type: 'integer',
@@ -314,14 +317,14 @@ export const settings = {
     minimum: 1,
     maximum: 1_000_000,
     description:
-      'A node that fetches a snapshot keeps the log behind it from being cut, for so many ticks without progress.',
+      'While a peer fetches a snapshot, the entries after it are kept. This ends after this many ticks without progress.',
   },
   'raft.pinnedBytesMax': {
     type: 'integer',
     default: 256 * mebibyte,
     minimum: 1024,
     maximum: 16_384 * mebibyte,
-    description: 'Most bytes of log that are kept for such a node.',
+    description: 'Most bytes of log kept for such a peer.',
   },
   'scrub.everyHours': {
     type: 'integer',
@@ -329,21 +332,21 @@ export const settings = {
     minimum: 0,
     maximum: 8760,
     description:
-      'How often the newest snapshot, the log and the audit log are read from the disk and verified while the node runs, in hours; 0: never. The first two are verified at each start.',
+      'Hours between background checks of the newest snapshot, the Raft log and the audit log on disk. 0 turns them off. The first two are also checked at every start.',
   },
   'limits.commandsInFlightMax': {
     type: 'integer',
     default: 4096,
     minimum: 1,
     maximum: 1_000_000,
-    description: 'Commands that wait for their result on this node; above it `BUSY`.',
+    description: 'Commands that wait for their result on this node. Above it: `BUSY`.',
   },
   'limits.watchersMax': {
     type: 'integer',
     default: 1000,
     minimum: 0,
     maximum: 1_000_000,
-    description: 'Watches served at one time; above it `BUSY`.',
+    description: 'Concurrent watches. Above it: `BUSY`.',
   },
   'limits.personMessagesPerSecond': {
     type: 'integer',
@@ -351,22 +354,21 @@ export const settings = {
     minimum: 1,
     maximum: 1_000_000,
     description:
-      'Signed messages of one person that this node takes in a second, over all connections; five times as many at once. Above it `RATE_LIMITED`.',
+      'Signed messages per person and second on this node, over all connections. Bursts can be five times as large. Above it: `RATE_LIMITED`.',
   },
   'limits.personReadsPerSecond': {
     type: 'integer',
     default: 500,
     minimum: 1,
     maximum: 1_000_000,
-    description:
-      'The same for reads of somebody who says who he is ([read-access.md](read-access.md)).',
+    description: 'The same for [authenticated reads](security.md#read-access).',
   },
   'tracing.url': {
     type: 'string',
     isOptional: true,
     pattern: '^https?://[^\\s?#@]+$',
     description:
-      'Where this node sends spans ([operating.md](operating.md#one-request-followed)): a collector of OpenTelemetry over HTTP, with its path, like `http://127.0.0.1:4318/v1/traces`. Left out: nothing is traced, and nothing is loaded for it.',
+      'OpenTelemetry collector (HTTP) for [traces](operating.md#monitoring), with its path: `http://127.0.0.1:4318/v1/traces`. Without it, tracing is off and not loaded.',
   },
   'tracing.share': {
     type: 'integer',
@@ -374,31 +376,33 @@ export const settings = {
     minimum: 1,
     maximum: 100,
     description:
-      'Percent of the requests that are traced, the same ones on every node with the same share.',
+      'Percentage of requests to trace. Nodes with the same share trace the same requests.',
   },
   'log.level': {
     type: 'string',
     choices: logLevels,
     default: 'info',
     description:
-      '`fatal`: the node ends. `error`: something is lost or wrong. `warn`: look at it some day. `info`: a life of the node in a page. `debug`: each connection and election. `trace`: each transition of Raft.',
+      '`fatal`: the node exits. `error`: something is lost or wrong. `warn`: needs attention, not urgently. `info`: main events. `debug`: every connection and election. `trace`: every Raft transition.',
   },
   'log.pretty': {
     type: 'boolean',
     default: false,
-    description: 'One readable line an event instead of one JSON object.',
+    description: 'Log readable lines instead of JSON.',
   },
+  // Test options ship in the real build, so that tests run what users run. They also need a variable in the
+  // environment, so one line in a file cannot turn them on. None of them may weaken a check of the state machine.
   'test.admitForged': {
     type: 'boolean',
     default: false,
     description:
-      'This node, when it leads, puts commands into the log without looking at them: a cheating leader, for demonstrations. Refused unless COUNTERSIGN_TEST_OPTIONS=1 is set.',
+      'For demos and tests: as leader, this node appends commands without checking them. Every node still rejects a forged one when it applies it. Needs `COUNTERSIGN_TEST_OPTIONS=1`.',
   },
   'test.powerCut': {
     type: 'boolean',
     default: false,
     description:
-      'What this node writes and does not sync is kept in memory only, so that ending the process with SIGKILL is a power cut. Refused unless COUNTERSIGN_TEST_OPTIONS=1 is set.',
+      'For tests: unsynced writes stay in memory, so SIGKILL acts as a power cut. Nothing acknowledged is lost. Needs `COUNTERSIGN_TEST_OPTIONS=1`.',
   },
 } as const satisfies Record<string, Setting>
 

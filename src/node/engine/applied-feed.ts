@@ -107,7 +107,7 @@ export function logEvent(
       const { changeId, mode } = event.activation
       const paths = event.written.length
       const facts = { changeId, revision: index, paths, mode, ...entry.requestId() }
-      log.info(facts, mode === 'rollback' ? 'a change was taken back' : 'a change is active')
+      log.info(facts, mode === 'rollback' ? 'a change was rolled back' : 'a change is active')
       return
     }
     case 'staged': {
@@ -117,16 +117,10 @@ export function logEvent(
       return
     }
     case 'paused':
-      log.info(
-        { index, changeId: event.changeId, ...entry.requestId() },
-        'a change is held back at its stage',
-      )
+      log.info({ index, changeId: event.changeId, ...entry.requestId() }, 'a rollout was paused')
       return
     case 'resumed':
-      log.info(
-        { index, changeId: event.changeId, ...entry.requestId() },
-        'a change may go on to its next stage',
-      )
+      log.info({ index, changeId: event.changeId, ...entry.requestId() }, 'a rollout was resumed')
       return
     case 'stateChanged': {
       // With a code the cluster decided it and not a person: STALE, EXPIRED, VOIDED.
@@ -140,7 +134,7 @@ export function logEvent(
     }
     case 'unratified': {
       const facts = { index, changeId: event.changeId, code: event.refusal.code }
-      log.warn(facts, 'nobody ratified an emergency in time, and it could not be undone')
+      log.warn(facts, 'an emergency change was not ratified in time and could not be rolled back')
       return
     }
     case 'refused': {
@@ -154,7 +148,7 @@ export function logEvent(
     case 'noise':
       log.error(
         { index, term, code: event.refusal.code },
-        'the leader of this term wrote an unchecked command',
+        'forged entry ignored: the leader of this term wrote an unchecked command',
       )
       return
     default:

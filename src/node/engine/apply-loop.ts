@@ -199,7 +199,7 @@ export class ApplyLoop {
     if (info === null) {
       throw new CountersignError(
         'STORE_DAMAGED',
-        `The snapshot at ${String(index)}, which was installed, is not in the snapshot store.`,
+        `The installed snapshot at index ${String(index)} is missing from the snapshot store.`,
         { details: { index } },
       )
     }

@@ -239,7 +239,10 @@ export async function startOwnClock(memory: ClockMemory, log: Logger): Promise<O
     if (written !== null && Math.abs(apart(moment, written)) < movedMs) return Promise.resolve()
     written = moment
     writing = memory.write(moment).catch((error: unknown) => {
-      log.warn({ error }, 'the clock is not remembered: a restart takes the wall clock for right')
+      log.warn(
+        { error },
+        'cannot save clock.json: after a restart the node will trust the system clock',
+      )
     })
     return writing.finally(() => {
       writing = null
@@ -268,13 +271,13 @@ function say(log: Logger, news: ClockNews): void {
     case 'held back':
       log.warn(
         { aheadMs: news.aheadMs },
-        'the wall clock has jumped ahead: time goes on from before until that has lasted',
+        'the system clock has jumped ahead: ignoring the jump for now',
       )
       return
     case 'believed':
-      log.warn('the wall clock is believed: it stayed ahead, or the other nodes say the same')
+      log.warn('clock jump accepted: the clock stayed ahead, or the other nodes agree with it')
       return
     case 'right again':
-      log.info('the wall clock has come back')
+      log.info('the system clock is back to normal')
   }
 }

@@ -81,8 +81,8 @@ export class LeadershipRecord {
 
 /**
  * Between two leaders a command is held for a moment instead of being refused: an election after a
- * refused redial takes a few round trips and syncs, less than a client needs to go round by itself,
- * and whoever waits here adds no load while the others vote.
+ * refused redial takes a few round trips and syncs, less than a client needs to try the others,
+ * and a request that waits here adds no load while the others vote.
  */
 export class LeaderWait {
   readonly #leadership: LeadershipRecord
@@ -144,12 +144,12 @@ export class LeaderHint {
   }
 
   notLeader(): CountersignError {
-    return this.#refusal('NOT_LEADER', 'does not lead')
+    return this.#refusal('NOT_LEADER', 'is not the leader')
   }
 
   /** The answer to every client of an isolated node. */
   isolated(): CountersignError {
-    return this.#refusal('NODE_ISOLATED', 'is isolated and serves nobody')
+    return this.#refusal('NODE_ISOLATED', 'is isolated and serves no clients')
   }
 
   #refusal(code: 'NOT_LEADER' | 'NODE_ISOLATED', why: string): CountersignError {
@@ -158,9 +158,9 @@ export class LeaderHint {
     const clientAddress = this.addressOf(leader)
     const where =
       leader === null
-        ? 'no leader is known now; try again in a moment'
-        : `ask ${leader}${clientAddress === null ? '' : ` at ${clientAddress}`}`
-    return new CountersignError(code, `${identity.nodeId} ${why}: ${where}.`, {
+        ? 'No leader is known. Try again in a moment'
+        : `Ask ${leader}${clientAddress === null ? '' : ` at ${clientAddress}`}`
+    return new CountersignError(code, `${identity.nodeId} ${why}. ${where}.`, {
       details: { leaderId: leader, term, clientAddress },
     })
   }
@@ -173,6 +173,6 @@ export function nodeStopping(): CountersignError {
 export function noQuorum(): CountersignError {
   return new CountersignError(
     'NO_QUORUM',
-    'No majority of nodes answered, so this node cannot know whether its state is current. Try again.',
+    'This node cannot reach a majority, so its data may be out of date. Try again.',
   )
 }

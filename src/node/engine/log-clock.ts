@@ -2,7 +2,7 @@
  * Log time, outside of apply. The leader collects signed stamps of exactly a majority (its own
  * among them) and proposes them as a Tick: at the next deadline, within a second when a start waits
  * for it, at least every ten seconds while something timed is pending, and before the first command
- * after an idle spell. Every node signs stamps for whoever asks; followers watch that the leader does
+ * after an idle spell. Every node signs stamps on request; followers watch that the leader does
  * not hold time back.
  */
 import type { Command, TimedPending } from '../../state-machine/index.js'
@@ -115,7 +115,7 @@ export class LogClock {
   }
 
   stampRequested(from: NodeId, request: { readonly id: number; readonly lastIndex: number }): void {
-    // A log that has not reached the last Tick cannot vouch that the stamp was made after it.
+    // A log that has not reached the last Tick cannot prove that the stamp was made after it.
     if (this.#stopped || this.#ports.lastIndex() < request.lastIndex) return
     this.#ports.sendStamp(from, { id: request.id, envelope: this.#ownStamp() })
   }
@@ -289,8 +289,8 @@ export class LogClock {
     this.#behindSinceMs = null
     const why =
       quietMs > stallMs
-        ? 'the leader sends no Tick although a deadline is pending'
-        : 'log time stays behind the clocks of a majority although Ticks come'
+        ? 'the leader does not advance log time although a deadline is pending'
+        : 'the leader keeps log time behind the clocks of a majority'
     const laterThanMs = machine.logTime + (quietMs > stallMs ? 0 : stallMs)
     if (clock.wallMs() <= laterThanMs) return
     this.#doubt = { why, round: this.#ask(laterThanMs) }

@@ -153,7 +153,7 @@ export class NodeEngine {
     this.membership.ticked()
   }
 
-  /** Whoever waits for an answer is told that there will be none, and nothing is begun any more. */
+  /** Fails all waiting requests, and starts nothing new. */
   close(): void {
     this.logClock.stop()
     this.audit.stop()

@@ -45,7 +45,7 @@ export function createPeerEvents(parts: PeerEventsParts): PeerEvents {
       identities.sendStand(peer)
     },
     introduced: (peer) => {
-      log.info({ peer: peer.id, address: peer.address }, 'a node that is not known here')
+      log.info({ peer: peer.id, address: peer.address }, 'an unknown node has introduced itself')
       membership.introduced(peer)
     },
     disconnected: (peer, why) => {
@@ -61,7 +61,7 @@ export function createPeerEvents(parts: PeerEventsParts): PeerEvents {
     },
     displaced: loop.fail,
     fetched: (peer, wanted) => {
-      log.info({ peer, ...wanted }, 'a peer fetches')
+      log.info({ peer, ...wanted }, 'a peer is fetching data')
       return engine.snapshots.counted(peer, wanted, answerFetch(wanted, held))
     },
     removedBy: (peer) => {

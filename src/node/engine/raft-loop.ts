@@ -291,7 +291,7 @@ export class AppliedGuard {
       const [first] = persist?.entries ?? []
       throw new CountersignError(
         'RAFT_SAFETY_VIOLATION',
-        `The log would be cut after entry ${String(after)}, and entry ${String(this.#applied)} is ` +
+        `Refused to truncate the log after entry ${String(after)}: entry ${String(this.#applied)} is already ` +
           'applied. Nothing was written.',
         {
           details: {

@@ -103,7 +103,7 @@ export class Reads {
 }
 
 /**
- * Whoever has seen a revision that a restore has undone must look at everything again. So must who wants
+ * A client that saw a revision undone by a restore must read everything again. So must one that wants
  * proof of what happened before: the log that proves it has ended. Throws COMPACTED.
  */
 export function refuseLost(
@@ -114,7 +114,7 @@ export function refuseLost(
   if (afterRevision <= lost.after && !isProven) return
   throw new CountersignError(
     'COMPACTED',
-    `The cluster was restored: what took effect after revision ${String(lost.after)} is lost, and of what was before only what stands is proven.`,
+    `The cluster was restored. Changes after revision ${String(lost.after)} are lost. Of earlier changes, only the values that are still current can be verified.`,
     { details: { lostAfter: lost.after, goesOnAt: lost.before } },
   )
 }

@@ -84,7 +84,7 @@ export class Submissions {
       this.#refused.commandsWaiting += 1
       throw new CountersignError(
         'BUSY',
-        `${String(this.size)} commands wait on this node. Send the same bytes again in a moment.`,
+        `${String(this.size)} commands are waiting on this node. Retry in a moment.`,
       )
     }
     const payload = encodeCommand(command)
@@ -103,7 +103,7 @@ export class Submissions {
     const found = machine.check(tick, verify, this.#builds())
     const isTooHigh = found.kind === 'noise' && found.refusal.code === 'LEVEL_UNSUPPORTED'
     const why = isTooHigh ? found.refusal.message : null
-    if (why !== null && why !== this.#heldBack) log.warn({ why }, 'log time is held back')
+    if (why !== null && why !== this.#heldBack) log.warn({ why }, 'log time has stopped')
     this.#heldBack = why
     if (why !== null) return
     this.propose(tick).catch((error: unknown) => {
@@ -142,7 +142,7 @@ export class Submissions {
     if (waiting === undefined) return
     this.#appended.delete(index)
     if (waiting.term === term && result !== null) waiting.resolve(result)
-    else waiting.reject(unknownOutcome('another leader filled its place in the log'))
+    else waiting.reject(unknownOutcome('another leader overwrote its entry'))
   }
 
   /** This node stepped down: what it appended may be committed by the next leader, or not. */
@@ -209,13 +209,13 @@ function rejectAll(waiting: Map<number, Waiting>, error: () => CountersignError)
 function unknownOutcome(why: string): CountersignError {
   return new CountersignError(
     'UNKNOWN_OUTCOME',
-    `The command was in the log when ${why}; it may or may not be committed. Send the same bytes again.`,
+    `The command may or may not be committed: ${why}. Send the same signed message again. It counts only once.`,
   )
 }
 
 function busy(): CountersignError {
   return new CountersignError(
     'BUSY',
-    'Too many bytes wait to be committed; nothing was written. Send the same bytes again in a moment.',
+    'Too much data is waiting to be committed. Nothing was written. Retry in a moment.',
   )
 }

@@ -82,16 +82,16 @@ export class ClockWatch {
     this.#compare()
   }
 
-  /** About once a second. `members`: whoever is none any more is forgotten. */
+  /** About once a second. Nodes that are not in `members` are forgotten. */
   examine(members: readonly NodeId[]): void {
     for (const id of this.#records.keys()) if (!members.includes(id)) this.#records.delete(id)
     this.#compare()
     const problem = clockProblem(this.#options.nodeId, this.#verdict)
     this.#problem = problem ?? this.#jump()
-    this.#tellLog(problem)
+    this.#logProblem(problem)
   }
 
-  #tellLog(problem: string | null): void {
+  #logProblem(problem: string | null): void {
     const { log } = this.#options
     const wrong = this.#verdict.clocks.flatMap(({ node, isWrong }) => (isWrong ? [node] : []))
     const now = problem === null ? null : wrong.join()
@@ -144,7 +144,7 @@ export class ClockWatch {
   }
 }
 
-const setIt = 'Set it, and look whether the time service of that machine runs.'
+const setIt = 'Correct it, and check the time service (NTP) on that machine.'
 
 /**
  * What a person has to know of clocks that are wrong, and what to do, as `own` knows it. Null: none is known to be
@@ -157,12 +157,12 @@ function clockProblem(own: string, { clocks, apartMs }: ClockVerdict): string | 
   }
   if (apartMs === null) return null
   const others = clocks.filter(({ node }) => node !== own).map((one) => offText(one, own))
-  return `The clocks of the nodes are up to ${lengthInWords(apartMs)} apart, and no majority agrees on the time: ${others.join(', ')}. Compare them with a clock that you trust, and set those that are wrong.`
+  return `The clocks of the nodes are up to ${lengthInWords(apartMs)} apart, and no majority agrees on the time: ${others.join(', ')}. Compare them with a clock that you trust, and correct the wrong ones.`
 }
 
 /** All clocks may have made it, so that they agree. */
 function jumpProblem(own: string, aheadMs: number): string {
-  return `The clock of ${own} has jumped ${lengthInWords(aheadMs)} ahead, which is not believed yet. If it is wrong, set it.`
+  return `The clock of ${own} has jumped ${lengthInWords(aheadMs)} ahead. The node ignores the jump for now. If the clock is wrong, correct it.`
 }
 
 function offText({ node, aheadMs }: CheckedClock, than: string): string {

@@ -1,6 +1,10 @@
 /**
- * A leader that fares badly hands leadership over by itself. What is wrong may be wrong everywhere, or with the
- * judgement: so the more often the leader has changed lately, whoever caused it, the longer a leader stays.
+ * An unhealthy leader hands leadership over. The problem may be on every node, or the rating may be wrong. So the more
+ * often the leader has changed recently, for whatever reason, the longer a leader stays.
+ *
+ * Each node also adapts its own election timeout. That is safe, because the safety of Raft never depends on time and
+ * no two nodes need the same timing. One timing in the log could not change without a leader, which is when it
+ * matters. The heartbeat interval is fixed: a shorter one costs idle CPU time and finds a failure no sooner.
  */
 import type { Logger } from 'pino'
 import { chooseSuccessor, type NodeHealth } from '../../incidents/index.js'
@@ -55,7 +59,7 @@ export class Handover {
     this.#changed()
     this.#count += 1
     const { symptoms, why } = own
-    log.warn({ to, symptoms, why }, 'this leader is unfit and hands leadership over')
+    log.warn({ to, symptoms, why }, 'this leader is unhealthy or isolated: handing over leadership')
     push({ kind: 'transferLeadership', to })
   }
 
@@ -87,7 +91,7 @@ export class Pace {
     this.#options = options
   }
 
-  /** About once a second. `yields`: this node fares badly, and another one does not. */
+  /** About once a second. `yields`: this node is unhealthy, and another one is healthy. */
   measured(measured: Measured, yields: boolean): void {
     const { bounds, timing, push } = this.#options
     const wanted: RaftTiming = { ...fittingTiming(measured, bounds), yields }
@@ -152,7 +156,7 @@ export function fittingTiming(
     electionTicksMin: min,
     electionTicksMax: Math.ceil((min * electionTicksMax) / electionTicksMin),
     turnTicks,
-    // Whoever knows that the leader is gone waits no longer than who only misses it.
+    // A node that knows the leader is gone must not wait longer than one that only hears nothing.
     refusalTicksMax: Math.min(Math.ceil((refusalTicksMax * turnTicks) / 2), min),
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Nodes tell each other how they fare. Each word answers the last one of the other side and says how long that
+ * Nodes exchange their measurements. Each message answers the last one of the other side and says how long that
  * has lain there: so both learn the way there and back, and what the clock of the other shows, without a message
  * more.
  */

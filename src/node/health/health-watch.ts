@@ -1,6 +1,11 @@
 /**
- * How the nodes of the cluster fare: each measures itself and its links, tells the others, and judges all. What
- * follows for this node alone it does at once: it hands leadership over, and waits longer or shorter for others.
+ * The health of all nodes. Each node measures itself and its links, sends that to the others once a second, and rates
+ * all members. It acts at once on what concerns only itself: it hands leadership over, and adapts its election timing.
+ *
+ * None of this goes through the log, so it needs no feature level and works without a majority. A leader rates
+ * itself because a handover takes milliseconds and loses no write, while an election by timeout takes a second. An
+ * unhealthy node campaigns late, but it does campaign: an unhealthy leader is better than none. A node that lies about
+ * its measurements can cost speed, never safety.
  */
 import type { Logger } from 'pino'
 import {
@@ -155,7 +160,7 @@ export class HealthWatch implements HealthPort {
     return trips[Math.floor(voters.length / 2) - 1] ?? null
   }
 
-  /** Whom the others do not hear cannot know how they fare: it campaigns as ever, with pre-votes. */
+  /** A node that is cut off cannot know the health of the others: it campaigns as usual, with pre-votes. */
   #yields(all: readonly NodeHealth[]): boolean {
     const { nodeId, raft } = this.#options
     const { voters, leader } = raft.status()
@@ -312,7 +317,7 @@ export class BeatWatch {
     this.#latest = { leader: from, atMs }
   }
 
-  /** Whoever comes back over a new stream was really gone. */
+  /** A peer that comes back over a new stream was really gone. */
   broke(peer: NodeId): void {
     if (this.#left?.leader === peer) this.#left = null
     if (this.#latest?.leader === peer) this.#latest = null

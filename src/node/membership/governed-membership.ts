@@ -63,7 +63,7 @@ export class GovernedMembership {
       mayAsk,
       push,
       refused: (facts) => {
-        log.error(facts, 'the governed nodes make no consensus configuration')
+        log.error(facts, 'the nodes under /sys/nodes/ do not form a valid Raft configuration')
       },
     })
   }
@@ -105,7 +105,7 @@ export class GovernedMembership {
   }
 
   configurationChanged({ configuration, index }: ConfigurationInForce): void {
-    this.#log.info({ ...configuration, index }, 'configuration in force')
+    this.#log.info({ ...configuration, index }, 'membership configuration is active')
     this.applied()
   }
 
@@ -152,7 +152,7 @@ export class GovernedMembership {
     this.#wasRemoved = true
     this.#log.warn(
       { code: 'NODE_REMOVED' },
-      'this node was removed from the cluster; stop it, its id is not used again',
+      'this node was removed from the cluster: stop it; its id cannot be used again',
     )
   }
 }

@@ -1,6 +1,10 @@
 /**
- * Is each node one process on one disk that only grows? Nodes tell each other what their disks hold, and so notice
- * copies, and disks that went back.
+ * Checks that each node is one process on one disk that only grows. Nodes tell each other what their disks hold, and
+ * so notice copies and disks that were set back. A lock or a file could not: it would be copied with the rest.
+ *
+ * A node that was set back keeps running, and is reported until it is replaced. Stopping it would be an outage when a
+ * majority was restored from images. While a member has the entries that it lost, it votes for no node that lacks
+ * them: otherwise two of three nodes on old disks could elect each other and lose what the third still has.
  */
 import type { Logger } from 'pino'
 import { CountersignError } from '../../base/errors.js'
@@ -75,7 +79,7 @@ export class IdentityWatch {
     const known = this.#setBack.all.length
     this.#ends.set(from, stand)
     this.#setBack.standHeard(from, stand)
-    // Whoever went back has to know before it votes.
+    // A node that was set back has to know before it votes.
     if (this.#setBack.all.length > known) this.sendStand(from)
     const own = this.#own
     if (own === undefined || this.#isWarned) return
@@ -271,8 +275,8 @@ export class HistoryOverwritten extends CountersignError {
     const { leader, index } = evidence
     super(
       'RAFT_SAFETY_VIOLATION',
-      `${leader} leads with another entry ${String(index)} than the one that is committed here. Either this node was ` +
-        'altered, or the others went back to older disks and this is the only copy of what they lost. Nothing was written.',
+      `The leader ${leader} has a different entry ${String(index)} from the one committed here. Either this node was ` +
+        'altered, or the others run on older copies of their disks and only this node has what they lost. Nothing was written.',
       { details: { ...evidence } },
     )
     this.evidence = evidence

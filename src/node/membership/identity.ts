@@ -43,8 +43,8 @@ export function findSelf(genesis: Genesis, config: NodeConfig): Self {
   const founders = genesis.nodes.map(({ id }) => id)
   throw new CountersignError(
     'CONFIG_INVALID',
-    `\`nodeId\` is ${config.nodeId}, and the nodes of genesis are ${founders.join(', ')}. ` +
-      'A node that is added later has `join` and `incarnation` in its configuration (`countersign node add`).',
+    `\`nodeId\` is ${config.nodeId}, but the genesis file lists only ${founders.join(', ')}. ` +
+      'A node that is added later needs `join` and `incarnation` in its configuration. `countersign node add` writes both.',
     { details: { key: 'nodeId', founders } },
   )
 }
@@ -55,11 +55,9 @@ export async function readNodeKey(file: string, self: Self): Promise<Signer> {
   if (self.nodeKey === null) return signer
   const expected = decodePublicKey(self.nodeKey)
   if (expected.kind === 'ok' && expected.keyId === signer.keyId) return signer
-  throw new CountersignError(
-    'KEY_FILE',
-    `${file} is not the node key that the cluster knows of ${self.id}.`,
-    { details: { file } },
-  )
+  throw new CountersignError('KEY_FILE', `${file} is not the node key registered for ${self.id}.`, {
+    details: { file },
+  })
 }
 
 /** Everybody whom genesis and the node's own configuration name. */
@@ -155,7 +153,7 @@ export function requireKnownKeys(
   ]
   for (const { what, file, signer, publicKey } of pairs) {
     if (isKeyOf(signer, publicKey)) continue
-    const message = `${file} is not the ${what} key that the cluster knows of ${node}.`
+    const message = `${file} is not the ${what} key registered for ${node}.`
     throw new CountersignError('KEY_FILE', message, { details: { file } })
   }
 }

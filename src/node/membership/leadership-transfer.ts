@@ -1,4 +1,11 @@
-/** Handing leadership over by a person's wish (3.10): asks the core, and waits for the new leader. */
+/**
+ * Leadership transfer on request (dissertation 3.10): asks the core, and waits for the new leader.
+ *
+ * The request comes over the peer port, with the certificate of a current member. Its holder can disturb elections
+ * anyway, so the call gives nobody a new power. The client and status ports do not authenticate callers by
+ * certificate, and a signed message would need a policy and a leader that still works. A follower does not forward
+ * the request: it names the leader.
+ */
 import { featureLevelMax } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { NodeId } from '../../raft/index.js'
@@ -26,7 +33,7 @@ export async function transferLeadership(
   const { options, engine } = node
   const { nodeId } = options.identity
   const { leadership, loop } = engine
-  options.log.info({ to }, 'a transfer of leadership was asked for')
+  options.log.info({ to }, 'leadership transfer requested')
   if (!leadership.leads) return leaderKnown(engine, false)
   const { voters } = options.raft.status()
   if (to === nodeId) return leaderKnown(engine, true)
@@ -34,8 +41,8 @@ export async function transferLeadership(
     throw new CountersignError(
       'INPUT_INVALID',
       to === null
-        ? `${nodeId} is the only voter: nobody can take over.`
-        : `${to} is no voter. Voters are ${voters.join(', ')}.`,
+        ? `${nodeId} is the only voter, so no other node can take over.`
+        : `${to} is not a voter. The voters are ${voters.join(', ')}.`,
     )
   }
   loop.push({ kind: 'transferLeadership', to })
@@ -47,11 +54,11 @@ export async function transferLeadership(
   if (moved) return leaderKnown(engine, true)
   throw new CountersignError(
     'TRANSFER_FAILED',
-    `${to ?? 'No other voter'} did not take over from ${nodeId}. Look at \`countersign status\` and try again.`,
+    `${to === null ? 'No other voter took' : `${to} did not take`} over from ${nodeId}. Check \`countersign status\` and try again.`,
   )
 }
 
-/** For a node that is about to stop: whoever can takes over, within an election timeout or not at all. */
+/** For a node that is about to stop: another voter takes over, within an election timeout or not at all. */
 export async function handOverLeadership(node: LeadingNode): Promise<void> {
   const { leadership, loop } = node.engine
   const { raft, clock, log } = node.options
@@ -136,7 +143,7 @@ function resultOf(result: TransferResult, to: string | null): TransferResult {
   if (to === null || result.leader === to) return result
   throw new CountersignError(
     'TRANSFER_FAILED',
-    `${result.leader} leads now, not ${to}. Look at \`countersign status\` and try again.`,
+    `${result.leader} became the leader instead of ${to}. Check \`countersign status\` and try again.`,
     { details: { ...result } },
   )
 }
@@ -144,7 +151,7 @@ function resultOf(result: TransferResult, to: string | null): TransferResult {
 function notLed(id: string): CountersignError {
   return new CountersignError(
     'NOT_LEADER',
-    `${id} does not lead, and no leader is known now. Try again in a moment.`,
+    `${id} is not the leader and knows no leader. Try again in a moment.`,
   )
 }
 

@@ -1,11 +1,12 @@
 /**
- * Who this node may talk to: the members that the applied state names, those that the consensus
- * configuration still holds, and, until it is one of them, those that a joining node was told of.
+ * The nodes that this node talks to: the members in the applied state, those still in the Raft configuration, and,
+ * until it is a member itself, those that a joining node was configured with.
  *
- * A node that was away while all others were replaced knows nobody who leads, and learns who does
- * only from the log, which the leader brings. So a node that has heard no leader for long lets those
- * in whom it does not know, as a joining one does, and takes their word for who they are: the CA of
- * the cluster stands behind it. They stay known until the log names them.
+ * A node that was down while the others were replaced does not know the leader, and could learn of it only from the
+ * leader's log. So after two election timeouts without a leader it admits any node with a certificate of the
+ * cluster's CA, as a joining node does, but never a removed id or a known id with another incarnation. Such nodes
+ * stay known until the log names them. They are not admitted at other times, because a certificate is issued before
+ * its node is approved.
  */
 import type { Logger } from 'pino'
 import { membersOf, type Configuration, type NodeId } from '../../raft/index.js'
@@ -174,8 +175,8 @@ export class Misplaced {
       log.warn(
         { peer: id, address, from, next },
         id === nodeId
-          ? 'no other node finds this one at the address of its document: if it has moved, propose the new one'
-          : 'a node comes from elsewhere, and is not found at the address of its document',
+          ? 'no peer reaches this node at its registered address: if it has moved, propose the new address'
+          : 'a peer connects from another address and is not reachable at its registered one',
       )
     }
     this.#nodes = nodes

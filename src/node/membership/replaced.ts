@@ -18,7 +18,7 @@ export class Replaced extends CountersignError {
     const places = nodes.map(({ id, address }) => `${id} at ${address}`)
     super(
       'EPOCH_ENDED',
-      `This node was replaced: the cluster was restored and goes on with ${places.join(', ')}.`,
+      `This node was replaced: the cluster was restored and now runs on ${places.join(', ')}.`,
       { details: { epoch, nodes: places } },
     )
     this.epoch = epoch
@@ -55,11 +55,11 @@ export class Replacement {
     const old = body && readOldCluster(body.reason).old
     // Of a drill, or of a time when nobody was asked whether the old cluster is gone.
     if (body === null || old === null || old === 'lives') {
-      this.#say('warn', 'a restore was shown to this node that does not prove that it was replaced')
+      this.#say('warn', 'restore notice ignored: it does not prove that this node was replaced')
       return 'unproven'
     }
     if (old === 'silent' && this.#wasThere(body)) {
-      this.#say('error', 'a restored cluster runs beside this one, which never was gone: stop one')
+      this.#say('error', 'a restored copy of this cluster is running too: stop one of the two')
       return 'lives'
     }
     if (asks || this.#isEnding) return 'ends'
@@ -145,13 +145,13 @@ export class ReplacedNodes {
       const nodes = living.map(({ id, address }) => `${id} at ${address}`)
       const code = 'OLD_CLUSTER_ANSWERS'
       if (!this.#isWarned)
-        log.error({ code, nodes }, 'the old cluster runs beside this one: stop one')
+        log.error({ code, nodes }, 'the old cluster is still running: stop one of the two')
       this.#isWarned = true
       return
     }
     const back = asked.filter(({ outcome }) => outcome === 'ends')
     for (const { id, address } of await this.#show(back, { restore: signed, asks: false })) {
-      log.warn({ peer: id, address }, 'an old node came back: it was told that it is replaced')
+      log.warn({ peer: id, address }, 'an old node came back: notified it that it was replaced')
     }
   }
 

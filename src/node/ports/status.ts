@@ -149,7 +149,7 @@ export interface NodeStatus {
   readonly audit: AuditLogFacts | null
   /** In the order of the configuration. */
   readonly witnesses: readonly WitnessFacts[]
-  /** How the nodes fare, as this one finds; one row a member. */
+  /** The health of the nodes, as this one sees it; one row a member. */
   readonly health: readonly NodeHealth[]
   /** Between all members, as each end told last. */
   readonly measuredLinks: readonly MeasuredLink[]
@@ -183,7 +183,7 @@ export interface MeasuredLink {
   readonly silentMs: number
 }
 
-/** How the nodes of the cluster fare, as this node finds. */
+/** The health of the nodes, as this node sees it. */
 export interface HealthPort {
   /** One row a member, in the order of their ids. */
   all(): readonly NodeHealth[]
@@ -259,7 +259,7 @@ export interface SignalsPort {
   exporter(token: string): Exporter | null
 }
 
-/** A signal that is bad now, and for which a change may be taken back. */
+/** A signal that is bad now, and for which a change may be rolled back. */
 export interface SignalFinding {
   readonly signal: string
   /** The first bad sample. */

@@ -133,7 +133,7 @@ export function heldLogOf(raft: Raft): HeldLog {
 }
 
 function gone(what: string): CountersignError {
-  return new CountersignError('FETCH_GONE', `This node does not hold ${what} any more.`)
+  return new CountersignError('FETCH_GONE', `This node no longer has ${what}.`)
 }
 
 /**
@@ -248,5 +248,5 @@ function held<Found>(found: Found | null): Found {
 }
 
 function lacking(): CountersignError {
-  return new CountersignError('FETCH_GONE', 'This node does not hold that part of the audit log.')
+  return new CountersignError('FETCH_GONE', 'This node does not have that part of the audit log.')
 }

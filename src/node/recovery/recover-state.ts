@@ -1,9 +1,17 @@
 /**
- * The state machine as it stands after a restart: from the state store when that is whole, else
- * from the newest snapshot or from genesis, and the log is applied again. The state store is not
- * synced, so an older or torn one is an ordinary thing after a power cut; its digest, worked out
- * again, tells. Nor are the newest leaves of the audit log: a state that they belong to is no use without
- * them, since only the log applied again makes them again.
+ * The state machine after a restart. In order of preference it comes from:
+ *
+ * 1. the newest snapshot, plus the records of the state store that changed since;
+ * 2. all records of the state store;
+ * 3. the newest snapshot or genesis, and the log applied again.
+ *
+ * The state store is not synced, so an old or torn one is normal after a power cut. Its digest is computed again to
+ * find that out. The newest leaves of the audit log are not synced either. A state without its leaves is useless,
+ * because only applying the log again can rebuild them.
+ *
+ * The state is always checked before the node serves, also after a clean stop: restarts must be fast after a kill.
+ * With 1, a damaged record from before the snapshot is not read, and nothing is answered from it. The next snapshot
+ * finds it: the node then exits, and its next start rebuilds the state.
  */
 import type { Genesis } from '../../approval/index.js'
 import { decodeLeaf } from '../../audit/index.js'
@@ -72,8 +80,8 @@ export async function recoverState(options: RecoverStateOptions): Promise<Recove
 }
 
 async function misfit(leaves: PlacedAuditLog, machine: Machine): Promise<string | null> {
-  if (!(await leaves.continueAt(machine))) return 'the audit log has lost leaves that belong to it'
-  if (!(await leaves.namesStateOf(machine))) return 'the audit log names another state'
+  if (!(await leaves.continueAt(machine))) return 'the audit log has lost leaves'
+  if (!(await leaves.namesStateOf(machine))) return 'the audit log does not match the state'
   return null
 }
 
@@ -87,7 +95,7 @@ async function fromSnapshot(
   if (machine.status().stateDigest !== snapshot.stateDigest) {
     throw new CountersignError(
       'STORE_DAMAGED',
-      `The records of the snapshot at ${String(index)} do not make the state that it names.`,
+      `The records of the snapshot at ${String(index)} do not match its state digest.`,
       { details: { index } },
     )
   }
@@ -99,7 +107,7 @@ async function fromSnapshot(
 function missingSnapshot(firstIndex: number): CountersignError {
   return new CountersignError(
     'STORE_DAMAGED',
-    `The log begins at ${String(firstIndex)}, and the snapshot that covers what is before it is missing.`,
+    `The log begins at ${String(firstIndex)}, but the snapshot of the earlier entries is missing.`,
     { details: { firstIndex } },
   )
 }
@@ -145,20 +153,20 @@ async function readStored(options: RecoverStateOptions): Promise<Stored> {
       const { thrownAway } = stateStore
       if (thrownAway !== undefined) return { kind: 'broken', why: thrownAway }
       if (records.length === 0) return { kind: 'none' }
-      return { kind: 'broken', why: 'it has records but no applied point' }
+      return { kind: 'broken', why: 'it has records but no applied index' }
     }
     if (applied.index > lastIndex) {
       return { kind: 'broken', why: 'it is ahead of the durable log' }
     }
     if (applied.index + 1 < firstIndex) {
-      return { kind: 'broken', why: 'it is older than what the log still holds' }
+      return { kind: 'broken', why: 'it is older than the first entry of the log' }
     }
     const machine = restoreMachine(genesis, clusterId, records)
     if (machine.status().stateDigest !== applied.digest) {
-      return { kind: 'broken', why: 'its digest does not fit its records' }
+      return { kind: 'broken', why: 'its digest does not match its records' }
     }
     if (machine.status().appliedIndex !== applied.index) {
-      return { kind: 'broken', why: 'its records are not those of its applied point' }
+      return { kind: 'broken', why: 'its records do not match its applied index' }
     }
     return { kind: 'whole', machine, applied }
   } catch (thrown) {
@@ -201,7 +209,7 @@ class PlacedAuditLog {
   async namesStateOf(machine: Machine): Promise<boolean> {
     const facts = machine.audit()
     if (facts === null) return true
-    // What is damaged there is found by whoever reads it.
+    // What is damaged there is found when it is read.
     const bytes = await this.#store.entry(facts.size - 1).catch(() => null)
     const leaf = bytes === null ? null : decodeLeaf(bytes)
     return leaf?.kind !== 'ok' || leaf.value.post === toHex(facts.post)

@@ -104,7 +104,8 @@ export class RepairMode {
       log.warn({ fetched, dropped, snapshot: snapshot?.index ?? null }, 'repaired')
       return true
     }
-    if (this.#rounds === 1) log.warn({ missing: outcome.missing }, 'nobody can help yet')
+    if (this.#rounds === 1)
+      log.warn({ missing: outcome.missing }, 'no peer has the missing entries yet: waiting')
     this.#missing = outcome.missing
     await this.#pause.for(roundGapMs)
     return false
@@ -121,7 +122,7 @@ export class RepairMode {
       clusterId: report.identity.clusterId,
       stateCheck: (peer) => this.#trust.checkOf(peer, () => !this.#stopped),
       noHelp: (peer, { code, message }) => {
-        log.debug({ peer, code, reason: message }, 'no help for the repair')
+        log.debug({ peer, code, reason: message }, 'a peer cannot help with the repair')
       },
     })
   }
@@ -153,7 +154,10 @@ export class RepairMode {
 }
 
 function repairing(): CountersignError {
-  return new CountersignError('NODE_STARTING', 'This node repairs its log and leads nothing.')
+  return new CountersignError(
+    'NODE_STARTING',
+    'This node is repairing its log and is not the leader.',
+  )
 }
 
 /**

@@ -121,7 +121,7 @@ export class Scrub {
       return
     }
     const { code, message, details } = damage
-    log.error({ code, ...details }, `${message} Everything from there on is fetched again`)
+    log.error({ code, ...details }, `${message} Fetching everything from there on again`)
     leavesLost()
   }
 }

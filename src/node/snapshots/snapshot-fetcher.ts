@@ -191,7 +191,7 @@ function checked(answer: FetchAnswer | null, source: Source, clusterId: string):
   const { snapshot } = answer
   if (wanted !== offered.index && snapshot.clusterId === clusterId) {
     if (snapshot.index >= offered.index) return snapshot
-    throw new CountersignError('FETCH_GONE', `${from} has no snapshot that reaches as far.`)
+    throw new CountersignError('FETCH_GONE', `${from} has no snapshot that is recent enough.`)
   }
   const isTheOffered =
     snapshot.clusterId === clusterId &&
@@ -201,7 +201,7 @@ function checked(answer: FetchAnswer | null, source: Source, clusterId: string):
   if (isTheOffered) return snapshot
   throw new CountersignError(
     'MALFORMED_REQUEST',
-    `${from} hands out another snapshot than was offered.`,
+    `${from} sent a different snapshot from the one offered.`,
   )
 }
 

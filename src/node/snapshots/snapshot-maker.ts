@@ -150,7 +150,7 @@ export class SnapshotMaker {
       saved(metaOf(info))
       const fedNow = fed()
       await snapshotStore.removeBelow(Math.min(info.index, ...fedNow))
-      // Whoever takes over an older one asks for the leaves of that.
+      // A peer that installs an older one asks for the leaves of that.
       if (fedNow.length === 0) await olderRemoved(portion.leaves)
     } catch (thrown) {
       if (!(thrown instanceof Interrupted)) failed(thrown)
@@ -179,7 +179,7 @@ export class SnapshotMaker {
     await this.#ports.stateStore.forgetChanges()
     throw new CountersignError(
       'STORE_DAMAGED',
-      `The state store does not hold the state of index ${String(applied.index)} that was applied. ` +
+      `The state store does not match the state applied at index ${String(applied.index)}. ` +
         'Start the node again: it rebuilds the state from snapshot and log.',
       { details: { index: applied.index } },
     )

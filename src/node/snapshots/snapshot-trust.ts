@@ -92,7 +92,7 @@ export class SnapshotTrust {
     const { size } = tree
     for (let round = 0; round < roundsMax && isWanted(); round += 1) {
       const vouching: NodeId[] = []
-      let why = 'nobody can show its audit log'
+      let why = 'no peer can show its audit log'
       let isLate = false
       for (const peer of [from, ...this.#others(from)]) {
         const word = await this.#ask(peer, { tree, epoch })
@@ -113,15 +113,18 @@ export class SnapshotTrust {
         const isAlone = vouching.every((peer) => peer === from)
         if (isAlone && this.#hasOthers(from)) await relied({ on: from, size })
         const level = isAlone ? 'warn' : 'info'
-        log[level]({ from, size, vouching, why }, 'the snapshot is not certified as it stands')
+        log[level](
+          { from, size, vouching, why },
+          'snapshot accepted without a certified checkpoint',
+        )
         return
       }
       await this.#pause.for(roundMs)
     }
     throw new CountersignError(
       'SNAPSHOT_UNCERTIFIED',
-      `The snapshot of ${from} is newer than what the cluster has certified, and not every node in ` +
-        'contact knows its audit log.',
+      `The snapshot of ${from} is newer than the last certified checkpoint, and not every connected ` +
+        'node could confirm it.',
       { details: { from, size } },
     )
   }
@@ -183,17 +186,17 @@ interface Stated {
 }
 
 function refused(from: NodeId, by: NodeId, why: string): CountersignError {
-  const whose = by === from ? '' : `, by the word of ${by}`
+  const whose = by === from ? '' : `, according to ${by}`
   return new CountersignError(
     'SNAPSHOT_REFUSED',
-    `The snapshot of ${from} is not what this cluster has certified${whose}: ${why}.`,
+    `The snapshot of ${from} does not match what this cluster has certified${whose}: ${why}.`,
     { details: { from, by, why } },
   )
 }
 
 const confirmationRoundMs = 1000
 
-interface SecondWordPorts {
+interface ConfirmationPorts {
   readonly machine: Pick<Machine, 'audit'>
   readonly peers: Pick<Peers, 'fetch' | 'links'>
   readonly signedTrees: Pick<SignedTreeStore, 'reliance' | 'rely'>
@@ -207,13 +210,13 @@ interface SecondWordPorts {
  * and in it the state that this node has now.
  */
 export class SnapshotConfirmation {
-  readonly #ports: SecondWordPorts
+  readonly #ports: ConfirmationPorts
   readonly #pause: Pause
   readonly #contradicting = new Set<NodeId>()
   #isAsking = false
   #stopped = false
 
-  constructor(ports: SecondWordPorts) {
+  constructor(ports: ConfirmationPorts) {
     this.#ports = ports
     this.#pause = new Pause(ports.clock)
   }
@@ -223,14 +226,14 @@ export class SnapshotConfirmation {
     const { signedTrees, log } = this.#ports
     if (this.#isAsking || !this.#isNeeded()) return
     this.#isAsking = true
-    log.warn({ ...signedTrees.reliance }, 'cosigning nothing until another node has the same state')
+    log.warn({ ...signedTrees.reliance }, 'not cosigning until a second node confirms this state')
     while (this.#isNeeded()) {
       const by = await this.#findSecond()
       if (by === null) {
         await this.#pause.for(confirmationRoundMs)
       } else if (this.#isNeeded()) {
         await signedTrees.rely(null)
-        log.info({ by }, 'another node has the same state: cosigning again')
+        log.info({ by }, 'a second node has confirmed this state: cosigning again')
       }
     }
     this.#isAsking = false
@@ -266,13 +269,19 @@ export class SnapshotConfirmation {
         if (verdict.kind !== 'refused') return true
         if (!this.#contradicting.has(peer)) {
           const { why } = verdict
-          log.error({ code: 'SNAPSHOT_REFUSED', peer, why }, 'a node contradicts the state here')
+          log.error(
+            { code: 'SNAPSHOT_REFUSED', peer, why },
+            'a peer contradicts the state of this node',
+          )
         }
         this.#contradicting.add(peer)
         return false
       }
     } catch (thrown) {
-      log.info({ peer, code: CountersignError.from(thrown).code }, 'a node cannot tell now')
+      log.info(
+        { peer, code: CountersignError.from(thrown).code },
+        'a peer cannot confirm this state yet',
+      )
     }
     return false
   }

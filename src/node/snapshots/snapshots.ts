@@ -79,7 +79,7 @@ export class Snapshots {
       },
       gaveUp: ({ from, snapshot }, { code, message }) => {
         const facts = { from, index: snapshot.index, code, reason: message }
-        log.warn(facts, 'snapshot not fetched; the leader offers again')
+        log.warn(facts, 'snapshot fetch failed: the leader will offer it again')
       },
     })
   }
@@ -156,7 +156,7 @@ interface RetentionPorts {
  * (`/sys/cluster/auditFrom`). It happens behind a snapshot. Some leaves stay:
  *
  * - the last one of the snapshot: by it a peer that takes it over checks the state;
- * - changes of members, up to the first checkpoint that covers them: whoever knows genesis alone follows
+ * - changes of members, up to the first checkpoint that covers them: a verifier that knows only genesis follows
  *   the nodes by them, so each new receipt shows them.
  *
  * `leaves`: in the audit log as the oldest snapshot has it that is still handed out.
@@ -176,12 +176,12 @@ export async function removeOldEntries(
     }
   } catch (thrown) {
     const { code, message } = CountersignError.from(thrown)
-    log.warn({ code, reason: message }, 'old leaves are not removed now')
+    log.warn({ code, reason: message }, 'cannot remove old audit log leaves now')
     return
   }
   await auditLog.removeEntries(end, kept)
   const { entriesFrom } = auditLog
-  if (entriesFrom > before) log.info({ entriesFrom }, 'old leaves of the audit log removed')
+  if (entriesFrom > before) log.info({ entriesFrom }, 'old audit log leaves removed')
 }
 
 async function lastNeeded(auditLog: AuditLogStore, leaf: number): Promise<number> {

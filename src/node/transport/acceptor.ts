@@ -130,8 +130,8 @@ export class Acceptor {
       if (peer === null || this.#memberList.admits(peer) || isSpared(peer.id)) continue
       const isRemoved = this.#memberList.isRemoved(peer)
       const message = isRemoved
-        ? `${peer.id} was removed from the cluster; an id is never used twice.`
-        : `${peer.id} is not the member of that name any more.`
+        ? `${peer.id} was removed from the cluster. Its id cannot be used again.`
+        : `${peer.id} is no longer the member with that id.`
       stream.dismiss(new CountersignError(isRemoved ? 'NODE_REMOVED' : 'PEER_REFUSED', message))
     }
   }

@@ -79,7 +79,7 @@ export async function* fetchFrom(
       stall.start()
     }
   } catch (thrown) {
-    if (stall.hasFired) throw new CountersignError('UNREACHABLE', `${peer.id} sends nothing more.`)
+    if (stall.hasFired) throw new CountersignError('UNREACHABLE', `${peer.id} has stopped sending.`)
     throw isServiceError(thrown) ? refusalOf(thrown) : CountersignError.from(thrown)
   } finally {
     stall.stop()
@@ -121,7 +121,7 @@ function identify(
   answer: FetchAnswer,
 ): void {
   if (answer.kind !== 'hello') {
-    throw new CountersignError('MALFORMED_REQUEST', `${peer.id} did not say Hello first.`)
+    throw new CountersignError('MALFORMED_REQUEST', `${peer.id} did not send Hello first.`)
   }
   const { hello } = answer
   const names = stream.getAuthContext()?.sslPeerCertificate?.subjectaltname
@@ -154,7 +154,10 @@ export class FetchService {
     this.#running += 1
     try {
       if (this.#running > fetchesMax) {
-        throw new CountersignError('BUSY', 'Enough nodes fetch from this one already. Try later.')
+        throw new CountersignError(
+          'BUSY',
+          'Too many nodes are fetching from this one. Try again later.',
+        )
       }
       await this.#answer(call, parts)
       call.end()
@@ -189,7 +192,7 @@ export class FetchService {
   #count(peer: NodeId, change: 1 | -1): void {
     const running = (this.#runningOf.get(peer) ?? 0) + change
     if (running > fetchesOfOneMax) {
-      throw new CountersignError('BUSY', `${peer} fetches enough from this node already.`)
+      throw new CountersignError('BUSY', `${peer} has too many fetches running on this node.`)
     }
     if (running === 0) this.#runningOf.delete(peer)
     else this.#runningOf.set(peer, running)
@@ -229,7 +232,7 @@ export async function askForTransfer(
   )
   const { clusterId, nodeId } = outcome.hello
   if (clusterId === speaker.clusterId && nodeId === peer.id) return outcome
-  throw new CountersignError('PEER_REFUSED', `${peer.address} is another node than ${peer.id}.`)
+  throw new CountersignError('PEER_REFUSED', `The node at ${peer.address} is not ${peer.id}.`)
 }
 
 /** One question and its answer, over a connection of its own. */

@@ -1,7 +1,7 @@
 /**
  * The listening socket of the peer port, in front of TLS. A connection that has not been admitted
  * (TLS done, Hello checked) within its time is cut, and only so many may be on their way at once:
- * whoever sends garbage, never finishes TLS, or never says Hello costs one socket for some seconds.
+ * a client that sends garbage, never finishes TLS, or never says Hello costs one socket for some seconds.
  */
 import net from 'node:net'
 import { CountersignError } from '../../base/errors.js'

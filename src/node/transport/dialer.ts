@@ -14,7 +14,7 @@ import { parseAddress, type HostPort } from '../../base/address.js'
 import { PeerCertificate, probe, shownCertificate, tlsFailure, type Probe } from './probe.js'
 import type { MemberList } from './peer-identity.js'
 
-/** A stream that stood this long was a good one: the next backoff begins anew. */
+/** A stream that lasted this long was a good one: the backoff is reset. */
 const steadyAfterMs = 1000
 /** The reason of a failed handshake is looked for this often. */
 const lookAgainMs = 10_000
@@ -49,7 +49,10 @@ export class Dialer {
   ) {
     const address = parseAddress(peer.address)
     if (address === null) {
-      throw new CountersignError('CONFIG_INVALID', `The peer address "${peer.address}" is none.`)
+      throw new CountersignError(
+        'CONFIG_INVALID',
+        `The peer address "${peer.address}" is not valid.`,
+      )
     }
     this.#options = options
     this.#timing = timing
@@ -141,7 +144,7 @@ export class Dialer {
         this.#hello = hello
         this.#lastError = null
         this.#helloTimeoutMs = this.#timing.helloTimeoutMs
-        this.#options.log?.info({ peer: this.#peer.id }, 'peer stream stands')
+        this.#options.log?.info({ peer: this.#peer.id }, 'connected to peer')
         this.#events.connected(this.#peer.id, hello)
       },
       copySeen: (address) => {
@@ -201,7 +204,7 @@ export class Dialer {
   #note(error: CountersignError): void {
     if (this.#lastError !== error.message) {
       const facts = { peer: this.#peer.id, code: error.code, reason: error.message }
-      this.#options.log?.warn(facts, 'no peer stream')
+      this.#options.log?.warn(facts, 'no peer stream: cannot connect')
     }
     this.#lastError = error.message
   }

@@ -171,7 +171,7 @@ export class InboundStream {
     if (frame.kind === 'messages') {
       const { nodeId } = this.#options
       if (frame.messages.some((message) => message.from !== peer.id || message.to !== nodeId)) {
-        const why = 'A message names another sender or receiver than the stream.'
+        const why = 'The sender or receiver of a message does not match the stream.'
         this.#refuse(new CountersignError('MALFORMED_REQUEST', why))
         return
       }

@@ -1,8 +1,12 @@
 /**
- * Two processes with the identity of one node could vote twice and acknowledge what the other one does not hold. A
- * process that says Hello for a node which is here already is not heard before that is settled: the one that was
- * here is asked whether it is still there. If it is, the younger of the two is told to stop. If it is not, as
- * after a restart or a cut of the network, or if it is being stopped, the newcomer takes its place.
+ * Two processes with one node id could vote twice, and acknowledge entries that the other does not have. So when a
+ * process says Hello for a node that is already connected, it waits while the first one is asked whether it is still
+ * there. If it is, the younger of the two must stop. If it is not (after a restart or a network cut), or is shutting
+ * down, the new one takes its place.
+ *
+ * Age is how long a process has run: start counters are copied with the disk, and wall clocks differ. If the newer
+ * stream simply won, two copies would push each other out for ever. A lying peer can stop a process by calling it the
+ * younger one, but such a peer can stop the cluster anyway.
  */
 import { randomBytes } from 'node:crypto'
 import { CountersignError } from '../../base/errors.js'
@@ -30,7 +34,7 @@ const admitted: Admission = { kind: 'admitted' }
 /**
  * Two streams say that they are of the same node: is that one process which dials again, or are there two? And
  * which of the two is the younger one? A clock is of no use for that, since each machine has its own: each says how
- * long it runs, and whoever hears both compares.
+ * long it runs, and a node that hears both compares.
  */
 export async function admitOne(
   { nowMs, rollCallMs, standing, copied }: OneIdentityPorts,
@@ -61,7 +65,7 @@ export function copiedError(
   nowMs: number,
 ): CountersignError {
   const seconds = String(Math.round((nowMs - (run?.startedMs ?? nowMs)) / 1000))
-  const message = `Another process, at ${address}, is ${nodeId} too. It has run for ${seconds} s, longer than this one.`
+  const message = `Another process already runs as ${nodeId}, at ${address}. It has run for ${seconds} s, longer than this one.`
   return new CountersignError('NODE_COPIED', message, { details: { nodeId, address } })
 }
 

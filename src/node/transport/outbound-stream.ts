@@ -71,7 +71,7 @@ export class OutboundStream {
     const stream: Stream = this.#client.makeBidiStreamRequest(exchange.path, asBuffer, asBytes)
     this.#stream = stream
     this.#helloTimer = setTimeout(() => {
-      this.#end(new CountersignError('UNREACHABLE', 'The peer did not say Hello in time.'))
+      this.#end(new CountersignError('UNREACHABLE', 'The peer did not send Hello in time.'))
     }, this.#timing.helloTimeoutMs)
     stream.on('data', (bytes: Uint8Array) => {
       this.#receive(bytes)
@@ -250,7 +250,7 @@ export class Outbox {
       return
     }
     this.#stuckTimer ??= setTimeout(() => {
-      this.#giveUp(`it took nothing for ${String(this.#options.stuckAfterMs)} ms`)
+      this.#giveUp(`the peer read nothing for ${String(this.#options.stuckAfterMs)} ms`)
     }, this.#options.stuckAfterMs)
   }
 

@@ -98,7 +98,7 @@ export class OwnAddress {
     const own = this.#presence.run.known(nowMs)
     if (comer.run?.id === own.id) return { kind: 'greeted' }
     if (this.#presence.isLeaving) {
-      const error = new CountersignError('NODE_STOPPING', `${nodeId} is being stopped here.`)
+      const error = new CountersignError('NODE_STOPPING', `${nodeId} is shutting down.`)
       return { kind: 'refused', error }
     }
     this.#events.copySeen({ node: nodeId, address: comer.address })

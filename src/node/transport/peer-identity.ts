@@ -88,7 +88,7 @@ interface PeerRefused {
 }
 
 function removed(nodeId: string): PeerRefused {
-  const message = `${quoted(nodeId)} was removed from the cluster; an id is never used twice.`
+  const message = `${quoted(nodeId)} was removed from the cluster. Its id cannot be used again.`
   return {
     kind: 'refused',
     error: new CountersignError('NODE_REMOVED', message, { details: { nodeId } }),
@@ -96,7 +96,7 @@ function removed(nodeId: string): PeerRefused {
 }
 
 function refused(field: string, ours: string, theirs: string): PeerRefused {
-  const message = `The peer was refused: ${field} is ${quoted(theirs)}, here it is ${quoted(ours)}.`
+  const message = `The peer was refused: ${field} is ${quoted(theirs)}, expected ${quoted(ours)}.`
   return {
     kind: 'refused',
     error: new CountersignError('PEER_REFUSED', message, { details: { field, ours, theirs } }),

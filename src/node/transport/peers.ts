@@ -158,7 +158,7 @@ export function createPeers(options: PeersOptions): GrpcPeers {
     fetch(from, wanted) {
       const peer = memberList.members.find(({ id }) => id === from)
       if (peer === undefined) {
-        throw new CountersignError('UNREACHABLE', `${from} is no member that is known here.`)
+        throw new CountersignError('UNREACHABLE', `${from} is not a known member.`)
       }
       return fetchFrom(options, timing, memberList, peer, wanted)
     },

@@ -149,7 +149,7 @@ export function tlsFailure(
     let timer = setTimeout(end, waitMs, null)
     socket.once('error', ({ message }: Error) => {
       if (message.includes('certificate has expired')) {
-        end(`${endedAt(peer.id, ca)} It is refused here.`)
+        end(`${expiredText(peer.id, ca)} This node refuses it.`)
         return
       }
       // Without an error of its own the socket failed, not the check of the certificate.
@@ -161,7 +161,7 @@ export function tlsFailure(
       const refused = (): void => {
         const { validTo, subject } = new X509Certificate(certificate)
         if (Date.parse(validTo) <= Date.now()) {
-          end(`${endedAt(subject.replace(/^CN=/, ''), ca)} ${peer.id} refuses it.`)
+          end(`${expiredText(subject.replace(/^CN=/, ''), ca)} ${peer.id} refuses it.`)
           return
         }
         end(
@@ -176,10 +176,10 @@ export function tlsFailure(
   })
 }
 
-/** What has ended when the certificate of a node is refused for that, and what to do. */
-function endedAt(node: string, ca: string): string {
+/** What has expired when the certificate of a node is refused for that, and what to do. */
+function expiredText(node: string, ca: string): string {
   const isCa = certificatesIn(ca).every(({ validTo }) => Date.parse(validTo) <= Date.now())
   return isCa
-    ? 'The CA of this cluster has ended: replace it with `countersign certificate new-ca`.'
-    : `The certificate of ${node} has ended: renew it with \`countersign certificate renew ${node}\`.`
+    ? 'The CA of this cluster has expired. Replace it with `countersign certificate new-ca`.'
+    : `The certificate of ${node} has expired. Renew it with \`countersign certificate renew ${node}\`.`
 }

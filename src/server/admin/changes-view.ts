@@ -64,7 +64,7 @@ export interface RiskRow {
     readonly path: string | null
   }[]
   readonly findingCount: number
-  /** Paths that cannot be taken back. */
+  /** Paths that cannot be rolled back. */
   readonly stays: readonly string[]
 }
 

@@ -30,7 +30,12 @@ export function addExportRoute(server: FastifyInstance, signals: SignalsPort): v
           const [, token = ''] = /^bearer (\S+)$/i.exec(request.headers.authorization ?? '') ?? []
           const exporter = signals.exporter(token)
           if (exporter === null) {
-            next(new CountersignError('TOKEN_UNKNOWN', 'No source of this node has this token.'))
+            next(
+              new CountersignError(
+                'TOKEN_UNKNOWN',
+                'The token does not match any signal source of this node.',
+              ),
+            )
             return
           }
           exporters.set(request, exporter)
@@ -55,14 +60,14 @@ async function unpacked(request: FastifyRequest<{ Body: Buffer }>): Promise<Buff
   const encoding = request.headers['content-encoding'] ?? 'identity'
   if (encoding === 'identity') return request.body
   if (encoding !== 'gzip') {
-    throw new CountersignError('MALFORMED_REQUEST', `The encoding ${encoding} is not known here.`)
+    throw new CountersignError('MALFORMED_REQUEST', `The encoding ${encoding} is not supported.`)
   }
   try {
     return await promisify(gunzip)(request.body, { maxOutputLength: exportBytesMax })
   } catch (cause) {
     const isLarge = (cause as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE'
     throw isLarge
-      ? new CountersignError('TOO_LARGE', 'The export is too large when it is unpacked.')
+      ? new CountersignError('TOO_LARGE', 'The export is too large after decompression.')
       : new CountersignError('MALFORMED_REQUEST', 'The export is not gzip.', { cause })
   }
 }

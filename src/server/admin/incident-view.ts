@@ -33,7 +33,7 @@ interface DetectionAnswer extends Omit<DetectionView, 'detached' | 'envelope' | 
   readonly evidence: Json | null
 }
 
-/** Undefined when the change was neither blamed nor taken back. */
+/** Undefined when the change was neither blamed nor rolled back. */
 export function incidentAnswer(
   reads: Pick<ConfigReads, 'incident' | 'change'>,
   changeId: string,
@@ -123,7 +123,7 @@ interface Window {
   readonly to: number
 }
 
-/** Undefined when the change was neither blamed nor taken back. */
+/** Undefined when the change was neither blamed nor rolled back. */
 export function signalsAround(
   reads: Pick<ConfigReads, 'incident' | 'change' | 'changes'>,
   signals: Pick<SignalsPort, 'list' | 'samplesOf' | 'roundsOf' | 'readerOf'> | undefined,

@@ -3,7 +3,7 @@
 /** Every page, scraper and probe of a cluster fits in; the rest waits or is refused. */
 export const connectionsMax = 256
 
-/** Requests here have no body and short addresses; whoever is slow to send one is cut. */
+/** Requests here have no body and short addresses; a slow sender is disconnected. */
 export const bodyBytesMax = 1024
 export const headerBytesMax = 8192
 export const requestTimeoutMs = 10_000

@@ -73,7 +73,7 @@ export class Live {
   /** Throws BUSY when there are enough listeners. */
   refuseWhenFull(): void {
     if (this.#listeners.size < this.#options.listenersMax) return
-    const message = `There are ${String(this.#options.listenersMax)} live listeners already.`
+    const message = `This node has reached its limit of ${String(this.#options.listenersMax)} live listeners.`
     throw new CountersignError('BUSY', message)
   }
 
@@ -123,7 +123,7 @@ export class Live {
     this.#making = true
     const touched = this.#touched
     this.#touched = new Set()
-    // So many changes at once are quicker sent anew than one by one.
+    // So many changes at once are quicker sent as a snapshot than one by one.
     if (touched.size > changesToldMax) this.#forget()
     const isWholeWanted = [...this.#listeners].some(({ knows }) => knows !== 'all')
     try {
@@ -135,7 +135,7 @@ export class Live {
       for (const listener of this.#listeners) this.#give(listener, event)
     }
     this.#making = false
-    // Whoever came in the meantime need not wait for the next second.
+    // A listener that came in the meantime need not wait for the next second.
     if ([...this.#listeners].some(({ knows }) => knows === 'nothing')) void this.#send()
   }
 

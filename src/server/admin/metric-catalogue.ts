@@ -37,75 +37,77 @@ export const latencyBuckets = [
 export const metricCatalogue = {
   buildInfo: gauge(
     'countersign_build_info',
-    'Always 1; the labels say which build of which node.',
+    'Always 1. The labels identify the build and the node.',
     ['version', 'node', 'cluster'],
   ),
   ready: gauge('countersign_ready', '1 when the node knows a leader and has caught up.'),
   loopBusy: counter(
     'countersign_loop_busy_seconds_total',
-    'Time in which the loop of the process had work; its rate is the saturation, and 1 is full.',
+    'Time the event loop was busy. A rate of 1 means that it is saturated.',
   ),
   repairing: gauge(
     'countersign_repairing',
-    '1 while the node repairs its log from the others; then only these, `ready` and the loop are told.',
+    '1 while the node repairs its log from its peers. It then reports only the repair, `ready` and event loop metrics.',
   ),
   repairRounds: counter(
     'countersign_repair_rounds_total',
-    'Rounds in which the others were asked for what is damaged.',
+    'Rounds in which peers were asked for damaged data.',
   ),
   repairMissing: gauge(
     'countersign_repair_missing_entries',
-    'Entries that nobody could give in the latest round of the repair; absent before its end.',
+    'Entries that no peer could supply in the last repair round. Absent until a round has ended.',
   ),
   logLinesLost: counter(
     'countersign_log_lines_lost_total',
-    'Lines of the log that could not be written: its disk is full, or nobody reads them.',
+    'Log lines that could not be written: the disk is full, or nothing reads the output.',
   ),
   watchers: gauge('countersign_watchers', 'Clients that watch the configuration on this node.'),
 
-  role: gauge('countersign_raft_role', '1 for the role that the node has, else 0.', ['role']),
+  role: gauge('countersign_raft_role', '1 for the current role of the node, 0 for the others.', [
+    'role',
+  ]),
   leaderKnown: gauge('countersign_raft_leader_known', '1 when a leader of this term is known.'),
   term: gauge('countersign_raft_term', 'Current term.'),
   lastIndex: gauge('countersign_raft_last_index', 'Last index of the log.'),
-  firstIndex: gauge('countersign_raft_first_index', 'First index that the log still holds.'),
-  logEntries: gauge('countersign_raft_log_entries', 'Entries that the log still holds.'),
-  logBytes: gauge('countersign_raft_log_bytes', 'Payload bytes of the entries of the log.'),
+  firstIndex: gauge('countersign_raft_first_index', 'First index still in the log.'),
+  logEntries: gauge('countersign_raft_log_entries', 'Entries still in the log.'),
+  logBytes: gauge('countersign_raft_log_bytes', 'Payload bytes in the log.'),
   oldestLogAge: gauge(
     'countersign_raft_oldest_log_age_seconds',
-    'How far back the log reaches at least, by the first Tick near its beginning; absent without one.',
+    'Minimum age of the log, from the first time entry (Tick) near its start. Absent without one.',
   ),
   auditSize: gauge(
     'countersign_audit_size',
-    'Leaves of the audit log, up to what is applied; absent below its feature level.',
+    'Leaves in the audit log, up to the applied index. Absent at feature levels without an audit log.',
   ),
   auditFlushed: gauge(
     'countersign_audit_flushed',
-    'Leaves of the audit log that are durable in tiles on this disk.',
+    'Audit log leaves that are durable on this disk.',
   ),
   auditMissing: gauge(
     'countersign_audit_missing',
-    'Leaves of the audit log that this node still has to fetch from the others.',
+    'Audit log leaves that this node still has to fetch from its peers.',
   ),
   auditDiffering: gauge(
     'countersign_audit_differing_nodes',
-    'Nodes that have signed another audit log than this node has made.',
+    'Nodes that have signed a different audit log from that of this node.',
   ),
   auditCertified: gauge(
     'countersign_audit_certified_size',
-    'Leaves of the latest tree that enough nodes have cosigned; absent before the first.',
+    'Leaves in the latest checkpoint that enough nodes have cosigned. Absent before the first.',
   ),
   auditCertifiedAge: gauge(
     'countersign_audit_certified_age_seconds',
-    'Time since the newest cosignature of that tree; absent before the first.',
+    'Time since the newest cosignature of that checkpoint. Absent before the first.',
   ),
   witnessedSize: gauge(
     'countersign_witnessed_size',
-    'Leaves of the tree that the external witness has cosigned last for this node; absent before the first.',
+    'Leaves in the last checkpoint that the witness cosigned for this node. Absent before the first.',
     ['witness'],
   ),
   witnessedAge: gauge(
     'countersign_witnessed_age_seconds',
-    'Time since that cosignature, by the time that the witness states.',
+    'Time since that cosignature, by the timestamp of the witness.',
     ['witness'],
   ),
   witnessAlarm: gauge(
@@ -115,42 +117,39 @@ export const metricCatalogue = {
   ),
   certificateEnds: gauge(
     'countersign_certificate_expires_seconds',
-    'When the certificate ends, in seconds since the Unix epoch: `ca`, this node, and each peer as it was seen.',
+    'Expiry as Unix time, for `ca`, this node, and each peer as last seen.',
     ['certificate'],
   ),
   diskStalled: gauge(
     'countersign_disk_stalled',
-    '1 while a write of the log has not come back for longer than an election timeout.',
+    '1 while a log write has been pending for longer than an election timeout.',
   ),
   persist: histogram(
     'countersign_raft_persist_seconds',
-    'Time of one write of the log, until it is durable on this disk.',
+    'Time until a log write is durable on this disk.',
   ),
   commit: histogram(
     'countersign_raft_commit_seconds',
-    'Time of an entry from the log of this leader until it is committed and durable here.',
+    'Time from appending an entry on this leader until it is committed and durable here.',
   ),
   apply: histogram(
     'countersign_raft_apply_seconds',
-    'Time of an entry from its commit until the state machine has applied it.',
+    'Time from committing an entry until it is applied.',
   ),
-  snapshotIndex: gauge('countersign_snapshot_index', 'Index of the newest snapshot; 0: none.'),
-  snapshotBytes: gauge('countersign_snapshot_bytes', 'Bytes of the newest snapshot.'),
+  snapshotIndex: gauge('countersign_snapshot_index', 'Index of the newest snapshot, or 0.'),
+  snapshotBytes: gauge('countersign_snapshot_bytes', 'Size of the newest snapshot.'),
   snapshotFetched: gauge(
     'countersign_snapshot_fetched_bytes',
-    'Bytes stored of the snapshot that is being fetched from a peer; 0 when none is.',
+    'Bytes received so far of the snapshot that is being fetched, or 0.',
   ),
-  snapshotSent: counter(
-    'countersign_snapshot_sent_bytes_total',
-    'Bytes of snapshots that peers fetched from this node.',
-  ),
+  snapshotSent: counter('countersign_snapshot_sent_bytes_total', 'Snapshot bytes sent to peers.'),
   lastRestore: gauge(
     'countersign_last_restore_seconds',
-    'How long the last restore of the state from a snapshot took; 0 before the first.',
+    'Duration of the last restore from a snapshot. 0 before the first.',
   ),
-  members: gauge('countersign_raft_members', 'Members of the configuration in force.', ['role']),
-  removed: gauge('countersign_removed', '1 when the cluster has given this node up.'),
-  durableIndex: gauge('countersign_raft_durable_index', 'Last index that is safe on this disk.'),
+  members: gauge('countersign_raft_members', 'Members in the active Raft configuration.', ['role']),
+  removed: gauge('countersign_removed', '1 when this node has been removed from the cluster.'),
+  durableIndex: gauge('countersign_raft_durable_index', 'Last index that is durable on this disk.'),
   commitIndex: gauge('countersign_raft_commit_index', 'Last index known to be committed.'),
   appliedIndex: gauge(
     'countersign_raft_applied_index',
@@ -179,27 +178,27 @@ export const metricCatalogue = {
   ),
   proposalsRefused: counter(
     'countersign_raft_proposals_refused_total',
-    'Commands that this node did not put into the log: it did not lead, too many bytes or commands waited.',
+    'Commands not appended because this node was not the leader, or too many bytes or commands were waiting.',
     ['reason'],
   ),
 
   electionTimeout: gauge(
     'countersign_raft_election_timeout_seconds',
-    'Least silence of a leader after which this node asks for an election; it follows what the node measures.',
+    'Current shortest election timeout. It adapts to what the node measures.',
   ),
   nodeSymptom: gauge(
     'countersign_node_symptom',
-    '1 for each thing that is wrong with a member, as this node finds: flapping, paused, silent, slow-disk, slow-link.',
+    '1 for each symptom that this node sees in a member: flapping, paused, silent, slow-disk, slow-link.',
     ['peer', 'symptom'],
   ),
   nodeIsolated: gauge(
     'countersign_node_isolated',
-    '1 for each member that votes and stores and serves nobody, since the cluster has decided so.',
+    '1 for each isolated member. It still votes and stores, but serves no clients.',
     ['peer'],
   ),
   clockOffset: gauge(
     'countersign_peer_clock_offset_seconds',
-    'How far the clock of a node, also of this one, is ahead of that of a majority; of that of this node while no majority agrees.',
+    'How far the clock of each node, including this one, is ahead of the majority. Relative to this node while no majority agrees.',
     ['peer'],
   ),
   memberSetBack: gauge(
@@ -209,55 +208,55 @@ export const metricCatalogue = {
   ),
   nodeCopied: gauge(
     'countersign_node_copied',
-    '1 for each node as which two processes run, since its folder or its machine was copied.',
+    '1 for each node that runs twice because its folder or machine was copied.',
     ['peer'],
   ),
   handovers: counter(
     'countersign_handovers_total',
-    'How often this leader found itself unfit and asked another node to lead.',
+    'Times this node, as an unhealthy or isolated leader, asked another node to take over.',
   ),
 
-  peerConnected: gauge('countersign_peer_connected', '1 when our stream to the peer stands.', [
-    'peer',
-  ]),
+  peerConnected: gauge(
+    'countersign_peer_connected',
+    '1 while this node is connected to the peer.',
+    ['peer'],
+  ),
   peerLag: gauge(
     'countersign_peer_lag_entries',
-    'Entries of the log that the peer is not known to hold. Only of a leader.',
+    'Entries that the peer has not acknowledged. Leader only.',
     ['peer'],
   ),
   peerSilence: gauge(
     'countersign_peer_silent_seconds',
-    'Time since the peer was last heard. Only of a leader.',
+    'Time since the last message from the peer. Leader only.',
     ['peer'],
   ),
   peerState: gauge(
     'countersign_peer_state',
-    '1 for how the log is sent to the peer: probe, replicate, or snapshot. Only of a leader.',
+    '1 for the replication mode of the peer: probe, replicate or snapshot. Leader only.',
     ['peer', 'state'],
   ),
   peerMatch: gauge(
     'countersign_peer_match_index',
-    'Last index that the peer is known to hold. Only of a leader.',
+    'Last index that the peer has acknowledged. Leader only.',
     ['peer'],
   ),
-  peerNext: gauge(
-    'countersign_peer_next_index',
-    'Index of the entry that is sent to the peer next. Only of a leader.',
-    ['peer'],
-  ),
+  peerNext: gauge('countersign_peer_next_index', 'Next index to send to the peer. Leader only.', [
+    'peer',
+  ]),
   peerCatchUpRounds: gauge(
     'countersign_peer_catch_up_rounds',
-    'Catch-up rounds of a learner that shall be promoted. Only of a leader.',
+    'Catch-up rounds of a learner that waits for promotion. Leader only.',
     ['peer'],
   ),
   peerInflightMessages: gauge(
     'countersign_peer_inflight_messages',
-    'Messages with entries sent to the peer and not acknowledged. Only of a leader.',
+    'Append messages that the peer has not acknowledged. Leader only.',
     ['peer'],
   ),
   peerInflightBytes: gauge(
     'countersign_peer_inflight_bytes',
-    'Bytes sent to the peer and not acknowledged. Only of a leader.',
+    'Bytes sent to the peer and not acknowledged. Leader only.',
     ['peer'],
   ),
 
@@ -268,67 +267,68 @@ export const metricCatalogue = {
   signalAge: gauge('countersign_signal_age_seconds', 'Age of that sample.', ['signal', 'source']),
   signalFresh: gauge(
     'countersign_signal_fresh',
-    '1 while the source gives samples, 0 when none came for three intervals.',
+    '1 while the source delivers samples, 0 after three intervals without one.',
     ['signal', 'source'],
   ),
   signalFailing: gauge(
     'countersign_signal_failing',
-    '1 while a critical signal has no source that gives samples on this node: treat it as a failure.',
+    '1 while no source of a critical signal delivers samples to this node. Treat it as a failure.',
     ['signal'],
   ),
 
   signalBad: gauge(
     'countersign_signal_bad',
-    '1 while the detector of this node finds a signal bad for which a change may be taken back.',
+    '1 while the detector of this node sees a bad signal that can trigger a rollback.',
     ['signal', 'blamed'],
   ),
   statementsSigned: counter(
     'countersign_detector_statements_total',
-    'Statements that the detector of this node has signed: a change is to blame.',
+    'Statements signed by the detector of this node that blame a change.',
   ),
   noticesWaiting: gauge(
     'countersign_notices_waiting',
-    'Notices that a webhook has not taken yet. Only of a leader.',
+    'Notifications not yet delivered to the webhook. Leader only.',
     ['webhook'],
   ),
   noticesTaken: counter(
     'countersign_notices_taken_total',
-    'Notices that a webhook took since the process started.',
+    'Notifications delivered to the webhook.',
     ['webhook'],
   ),
-  noticesFailed: counter(
-    'countersign_notices_failed_total',
-    'Attempts that a webhook did not take.',
-    ['webhook'],
-  ),
+  noticesFailed: counter('countersign_notices_failed_total', 'Failed delivery attempts.', [
+    'webhook',
+  ]),
   noticesGivenUp: counter(
     'countersign_notices_given_up_total',
-    'Notices that a webhook did not take within an hour: somebody was not told.',
+    'Notifications dropped because they could not be delivered within an hour.',
     ['webhook'],
   ),
 
   webhookGone: gauge(
     'countersign_webhook_gone',
-    '1 when a webhook has answered that it wants no more notices (HTTP 410); it gets none until this node starts again.',
+    '1 when the webhook has answered HTTP 410. It gets nothing more until this node restarts.',
     ['webhook'],
   ),
 
   changes: gauge('countersign_changes', 'Changes by state.', ['state']),
   unratified: gauge(
     'countersign_unratified_emergencies',
-    'Emergencies that have to be ratified; `overdue`: in vain so far, and they could not be undone.',
+    'Emergency changes that need ratification. `overdue`: the deadline has passed, and they could not be rolled back.',
     ['state'],
   ),
   rollouts: gauge(
     'countersign_rollouts',
-    'Changes that go out in stages and have not reached everybody. `held`: its time is over, and something is in the way of the next stage.',
+    'Staged rollouts in progress. `held`: the next stage is due, but something blocks it.',
     ['state'],
   ),
   featureLevel: gauge('countersign_feature_level', 'Feature level that the cluster has committed.'),
-  logTime: gauge('countersign_log_time_seconds', 'Log time, seconds since the Unix epoch.'),
+  logTime: gauge(
+    'countersign_log_time_seconds',
+    'Log time, the clock that the nodes agree on, as Unix time.',
+  ),
   clockHeldBack: gauge(
     'countersign_clock_held_back_seconds',
-    'How far the wall clock of this machine is ahead of the time that the node believes; 0 when they agree.',
+    'Size of a forward jump of the system clock that the node ignores for now, or 0.',
   ),
   refusals: counter(
     'countersign_refusals_total',
@@ -336,11 +336,11 @@ export const metricCatalogue = {
   ),
   noise: counter(
     'countersign_noise_total',
-    'Entries of the log that no known key has signed (noise); each accuses a leader.',
+    'Forged entries: log entries that no known key has signed. Each means that a leader was tampered with.',
   ),
   personLimited: counter(
     'countersign_person_limited_total',
-    'Calls refused since one person did too much at once; `kind`: messages or reads.',
+    'Calls refused by the rate limit per person. `kind` is messages or reads.',
     ['kind'],
   ),
   appliedEntries: counter(
@@ -360,7 +360,7 @@ export const metricCatalogue = {
   ),
   staged: counter(
     'countersign_stages_begun_total',
-    'Stages of changes that began after the first, since the process started.',
+    'Rollout stages started, not counting the first of each change.',
   ),
   enteredState: counter(
     'countersign_changes_entered_total',

@@ -48,7 +48,7 @@ export async function startRepairStatus(options: RepairStatusOptions): Promise<S
   server.setNotFoundHandler((_request, reply) => {
     const [damage] = facts().damages
     const what = damage === undefined ? '' : `: ${damage.file}, ${damage.key}`
-    const message = `The node repairs its log from the other nodes${what}. GET /status tells how far.`
+    const message = `The node is repairing its log from the other nodes${what}. GET /status shows the progress.`
     return answerError(reply, new CountersignError('NODE_STARTING', message))
   })
   const url = await listenOn(server, listen, 'status')

@@ -28,7 +28,7 @@ const immutable = 'public, max-age=31536000, immutable'
 /**
  * The audit log as static files below `/tlog`, where C2SP tlog-tiles has them: the latest certified checkpoint,
  * tiles and entry bundles of the certified tree; and detached parts by their digest. Below `/tlog/witnessed` it is
- * the same log up to what the external witnesses have cosigned: whoever asks for their cosignatures finds them on
+ * the same log up to what the external witnesses have cosigned: a client that needs their cosignatures finds them on
  * each checkpoint there.
  */
 function addAuditLogRoutes(server: FastifyInstance, audit: AuditPort): void {
@@ -74,12 +74,12 @@ function lacking(path: string, entriesFrom: number): CountersignError {
   const isRemoved =
     named?.kind === 'entries' && (named.tile.index + 1n) * BigInt(tileWidthMax) <= entriesFrom
   if (!isRemoved) {
-    const message = 'This node holds no such tile, bundle or part of the certified audit log.'
+    const message = 'This node has no such tile, bundle or part of the certified audit log.'
     return new CountersignError('UNKNOWN_TILE', message)
   }
   const message =
-    `The cluster has removed what these leaves say: it keeps them from ${String(entriesFrom)} on ` +
-    '(/sys/cluster/auditFrom). Their hashes are here for ever.'
+    `The content of these leaves was removed. The cluster keeps them from ${String(entriesFrom)} on ` +
+    '(/sys/cluster/auditFrom). Their hashes are still available.'
   return new CountersignError('UNKNOWN_TILE', message, { details: { entriesFrom } })
 }
 
@@ -95,46 +95,46 @@ interface RouteParts {
 
 /** Shown by the answer to an unknown route. */
 export const routes: readonly RouteRow[] = [
-  { path: '/', what: 'the page for people' },
-  { path: '/healthz', what: 'the process answers' },
+  { path: '/', what: 'the web page' },
+  { path: '/healthz', what: '200 while the process runs' },
   { path: '/readyz', what: '200 when the node can serve, else 503' },
   { path: '/status', what: "this node's view as JSON" },
   { path: '/changes', what: 'latest changes as JSON; query: limit, before, state, prefix, author' },
   {
     path: '/changes/<changeId>',
-    what: 'one change with its signed bytes, for those who may read the configuration here',
+    what: 'one change with its signed bytes, for callers with read access',
   },
   { path: '/messages', what: 'POST: a signed decision, as the page sends it' },
   {
     path: '/incidents',
-    what: 'changes that were blamed or taken back, as JSON; query: limit, before',
+    what: 'changes that were blamed or rolled back, as JSON; query: limit, before',
   },
-  { path: '/incidents/<changeId>', what: 'one of them: its timeline, and what the detectors saw' },
+  { path: '/incidents/<changeId>', what: 'one incident: its timeline, and what the detectors saw' },
   {
     path: '/incidents/<changeId>/signals',
-    what: 'what this node measured around it, and which changes went live then',
+    what: 'signals around the incident, and the changes activated at that time',
   },
   {
     path: '/config/<path>',
-    what: 'the value at a path, or with a "/" at the end what is below it; also as Server-Sent Events',
+    what: 'the value at a path, or all values under a path that ends in "/"; also as Server-Sent Events',
   },
   {
     path: '/events',
-    what: 'status and changes as Server-Sent Events: all at first, then what is new',
+    what: 'status and changes as Server-Sent Events: a snapshot, then updates',
   },
   {
     path: '/tlog/checkpoint',
-    what: 'the audit log as static tiles (C2SP tlog-tiles); beside it /tlog/tile/ and /tlog/parts/',
+    what: 'the audit log as static tiles (C2SP tlog-tiles); see also /tlog/tile/ and /tlog/parts/',
   },
   {
     path: '/tlog/witnessed/checkpoint',
     what: 'the same log, as far as external witnesses have cosigned it',
   },
-  { path: '/receipts/<changeId>', what: 'the receipt of a change that took effect' },
-  { path: '/verify', what: 'a page that judges a receipt' },
+  { path: '/receipts/<changeId>', what: 'the receipt of an activated change' },
+  { path: '/verify', what: 'a page that verifies a receipt' },
   {
     path: '/v1/metrics',
-    what: 'POST: metrics of OpenTelemetry (OTLP over HTTP) for signals, with the token of a source',
+    what: 'POST: OpenTelemetry metrics (OTLP over HTTP) for signals, with the token of a source',
   },
   { path: '/metrics', what: 'metrics in the Prometheus text format' },
 ]
@@ -184,7 +184,7 @@ export function addRoutes(server: FastifyInstance, parts: RouteParts): void {
       ? 'it is isolated'
       : status.raft.leader === null
         ? 'no leader is known'
-        : 'it has not caught up'
+        : 'it is still catching up'
     const message = `The node is not ready: ${why}.`
     return answerError(reply, new CountersignError('NODE_STARTING', message))
   })
@@ -230,7 +230,7 @@ function addIncidentRoutes(server: FastifyInstance, { node, signals, clock }: Ro
   const schema = { params: changeParams }
   const found = <T>(changeId: string, answer: T | undefined): T => {
     if (answer !== undefined) return answer
-    const message = `The change ${changeId} was neither blamed nor taken back.`
+    const message = `The change ${changeId} was neither blamed nor rolled back.`
     throw new CountersignError('UNKNOWN_INCIDENT', message, { details: { changeId } })
   }
   server.get<{ Params: { changeId: string } }>(

@@ -1,5 +1,5 @@
 /**
- * One change with the bytes that people signed, and what stands or stood at its paths: whoever shows it
+ * One change with the bytes that people signed, and what stands or stood at its paths: a client that shows it
  * computes what it says, and need not believe this node. It holds values, so it is for those who may read
  * the configuration here.
  */
@@ -156,7 +156,7 @@ export function addMessageRoute(
       refuseOtherPages(request)
       const waitMs = noise.waitMs(request.ip)
       if (waitMs > 0) {
-        const message = `Too many messages that nobody signed. Wait ${String(waitMs)} ms.`
+        const message = `Too many messages without a valid signature. Wait ${String(waitMs)} ms.`
         throw new CountersignError('RATE_LIMITED', message, { details: { retryAfterMs: waitMs } })
       }
       try {
@@ -172,11 +172,14 @@ export function addMessageRoute(
   )
 }
 
-/** A page of somebody else must not even hand in what it has picked up; browsers say whose page asks. */
+/** Another site must not even replay a message that it has picked up. Browsers say which site is asking. */
 function refuseOtherPages({ headers }: FastifyRequest): void {
   const site = headers['sec-fetch-site']
   if (site === undefined || site === 'same-origin') return
-  throw new CountersignError('CALLER_REFUSED', 'Only the page of this node sends messages here.')
+  throw new CountersignError(
+    'CALLER_REFUSED',
+    'Requests from other sites are refused. Use the web page of this node.',
+  )
 }
 
 function messageIn({ envelope: json, detached }: Body): Parameters<MessagesPort['submit']>[0] {
@@ -185,7 +188,7 @@ function messageIn({ envelope: json, detached }: Body): Parameters<MessagesPort[
   const { envelope } = decoded
   const word = payloadWord(envelope.type)
   if (word === null || !words.includes(word)) {
-    throw new CountersignError('BAD_TYPE', `This port takes ${words.join(', ')}.`)
+    throw new CountersignError('BAD_TYPE', `This port accepts only ${words.join(', ')}.`)
   }
   return {
     envelope,
@@ -197,7 +200,7 @@ function messageIn({ envelope: json, detached }: Body): Parameters<MessagesPort[
   }
 }
 
-/** Or whoever reaches this port could use up what the node that leads bears from this one. */
+/** Otherwise anybody who reaches this port could use up the rate limit that the leader applies to this node. */
 async function requireSigned(node: NodeReads, envelope: Envelope): Promise<void> {
   const { value: entry } = await node.read('local', (reads) =>
     reads.get(`/sys/keys/${envelope.keyId}`),
@@ -206,9 +209,12 @@ async function requireSigned(node: NodeReads, envelope: Envelope): Promise<void>
   const spki = (document as { readonly publicKey?: string } | null)?.publicKey
   const key = spki === undefined ? null : decodePublicKey(spki)
   if (key?.kind !== 'ok') {
-    const message = 'No person of this cluster owns the signing key.'
+    const message = 'The signing key is not registered in this cluster.'
     throw new CountersignError('UNKNOWN_KEY', message, { details: { keyId: envelope.keyId } })
   }
   if (verifyEnvelope(envelope, key.publicKey)) return
-  throw new CountersignError('BAD_SIGNATURE', 'The key that is named did not sign this message.')
+  throw new CountersignError(
+    'BAD_SIGNATURE',
+    'The signature does not match the key that the message names.',
+  )
 }

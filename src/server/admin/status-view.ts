@@ -64,7 +64,7 @@ export interface StatusView {
   readonly signals: readonly SignalFacts[]
   /** Null: this node has no detector. */
   readonly response: ResponseFacts | null
-  /** How the members fare, as this node finds. */
+  /** The health of the members, as this node sees it. */
   readonly health: NodeStatus['health']
   /** Between all members, as each end told last. */
   readonly measuredLinks: NodeStatus['measuredLinks']
@@ -110,7 +110,7 @@ export interface StatusView {
     readonly timing: {
       readonly electionMsMin: number
       readonly electionMsMax: number
-      /** It fares badly, and lets others campaign first. */
+      /** It is unhealthy, and lets others campaign first. */
       readonly yields: boolean
     }
     readonly counters: Readonly<Record<string, number>>

@@ -178,7 +178,7 @@ async function readAuditLogHead(directory: string, files: Files): Promise<AuditL
   })
   if (bytes === null) return { size: 0n, root: emptyRoot(), gap: null, entriesFrom: 0n }
   const head = decode(bytes)
-  if (head === null) throw tilesDamaged(path, 'does not fit its digest')
+  if (head === null) throw tilesDamaged(path, 'does not match its digest')
   return head
 }
 

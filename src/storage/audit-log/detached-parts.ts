@@ -65,7 +65,7 @@ export class DetachedParts implements PartStore {
     const bytes = (await db.get(keyOf(digest))) as Buffer | undefined
     if (bytes === undefined) return null
     if (detachedDigest(bytes) !== digest) {
-      throw tilesDamaged(this.#file, `has a part ${digest} that does not fit its digest`)
+      throw tilesDamaged(this.#file, `has a part ${digest} that does not match its digest`)
     }
     return new Uint8Array(bytes)
   }

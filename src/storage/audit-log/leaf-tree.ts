@@ -142,7 +142,7 @@ export class LeafTree {
 export class LeafTail {
   /** The tree that they stand on. */
   #base: Frontier = emptyFrontier
-  /** Only ever appended to: whoever reads the tree may have it in hand, as long as it was then. */
+  /** Only ever appended to: a reader of the tree may have it in hand, as long as it was then. */
   #leaves: PendingLeaf[] = []
   readonly #parts = new Map<string, Uint8Array>()
 

@@ -209,8 +209,9 @@ async function readNote(path: string, files: Files): Promise<SignedCheckpoint | 
   })
   if (bytes === null) return null
   const note = parseNote(bytes)
-  if (note.kind === 'refused') throw tilesDamaged(path, `is no note: ${note.why}`)
+  if (note.kind === 'refused') throw tilesDamaged(path, `is not a signed note: ${note.why}`)
   const checkpoint = parseCheckpoint(note.value.text)
-  if (checkpoint.kind === 'refused') throw tilesDamaged(path, `is none: ${checkpoint.why}`)
+  if (checkpoint.kind === 'refused')
+    throw tilesDamaged(path, `is not a checkpoint: ${checkpoint.why}`)
   return { note: note.value, checkpoint: checkpoint.value }
 }

@@ -174,7 +174,7 @@ export class PendingLeaves {
     const { file, writing } = each
     if (file === null) return
     each.file = null
-    // Whoever appended hears of a failure.
+    // A failure is reported to the caller that appended.
     await writing.catch(() => undefined)
     await guarded(this.#directory, file.close())
   }

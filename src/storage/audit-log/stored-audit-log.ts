@@ -291,7 +291,7 @@ export class StoredAuditLog implements AuditLogStore {
 
   #flushBehind(): void {
     this.#flushIsDue = true
-    // Whoever listens hears of a failure.
+    // A failure is reported to the listener.
     this.#writer
       .write(async () => {
         this.#flushIsDue = false
@@ -350,7 +350,7 @@ export class StoredAuditLog implements AuditLogStore {
 
   readonly #requireSame = (held: Frontier, right: Frontier): void => {
     if (isSameFrontier(held, right)) return
-    const problem = `does not give the tree of ${String(right.size)} leaves that the state has`
+    const problem = `does not match the tree of ${String(right.size)} leaves in the state`
     throw tilesDamaged(this.#directory, problem)
   }
 }

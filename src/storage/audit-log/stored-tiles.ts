@@ -89,13 +89,14 @@ export class StoredTiles {
     if (found === null) return null
     const { bytes, width, file, tile } = found
     const decoded = decodeBundle(bytes, width)
-    if (decoded.kind === 'refused') throw tilesDamaged(file, `is no bundle: ${decoded.why}`)
+    if (decoded.kind === 'refused')
+      throw tilesDamaged(file, `is not a valid bundle: ${decoded.why}`)
     const entries = decoded.value.slice(0, tile.width)
     const hashes = await this.tile(tile)
     const wrong = entries.findIndex((entry, at) => !isSameHash(leafHash(entry), hashIn(hashes, at)))
     if (wrong < 0) return entries
     const at = index * BigInt(tileWidthMax) + BigInt(wrong)
-    throw tilesDamaged(file, `has an entry ${String(at)} that does not give its leaf hash`, at)
+    throw tilesDamaged(file, `has an entry ${String(at)} that does not match its leaf hash`, at)
   }
 
   /** Throws RangeError outside the tree. */
@@ -259,7 +260,7 @@ export async function checkTiles(
   if (!isSameHash(rootOf(frontier), root)) {
     throw tilesDamaged(
       join(tiles.directory, 'tile'),
-      'does not give the root of the checkpoint at its right edge',
+      'does not match the root of the checkpoint at its right edge',
     )
   }
   const path = new SoundTiles(tiles)
@@ -306,7 +307,7 @@ class SoundTiles {
   async descendTo(index: bigint): Promise<void> {
     for (let level = this.#levels - 1; level >= 0; level--) {
       const tile = tileAt(level, index >> BigInt(tileHeight * level), this.#tiles.size)
-      // Above the end of a full tile nothing stands yet: the root has vouched for what is below.
+      // Above the end of a full tile there is nothing yet: the root has verified what is below.
       if (tile === null || this.#path.get(level)?.tile.index === tile.index) continue
       const bytes = await this.#tiles.tile(tile)
       this.#checkBelow(tile, bytes)
@@ -322,6 +323,6 @@ class SoundTiles {
     const hash = hashIn(above.bytes, Number(tile.index % BigInt(tileWidthMax)))
     if (isSameHash(subtreeRoot(bytes, 0, tileWidthMax), hash)) return
     const file = join(this.#tiles.directory, pathOf({ kind: 'hashes', tile }))
-    throw tilesDamaged(file, 'does not give the hash above it')
+    throw tilesDamaged(file, 'does not match the hash above it')
   }
 }

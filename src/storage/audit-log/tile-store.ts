@@ -75,7 +75,7 @@ export class TileStore {
     const tiles = new StoredTiles(directory, size, files, { entriesFrom: () => entriesFrom })
     const frontier = await tiles.read(size, (read) => readFrontier(size, read))
     if (!isSameHash(rootOf(frontier), root)) {
-      throw tilesDamaged(join(directory, 'tile'), 'does not give the root of the checkpoint')
+      throw tilesDamaged(join(directory, 'tile'), 'does not match the root of the checkpoint')
     }
     const edgeTiles = new Map<number, Uint8Array>()
     for (const tile of edgeTilesOf(size)) {
@@ -121,7 +121,7 @@ export class TileStore {
 
   /**
    * Makes all that was appended durable, then has the record written that covers it. A partial tile
-   * or bundle is written for the size of each record, since whoever has that checkpoint asks for it;
+   * or bundle is written for the size of each record, since a client with that checkpoint asks for it;
    * once the full one is covered the partial ones are removed (C2SP tlog-tiles allows both).
    */
   async commit(writeRecord: () => Promise<void>): Promise<void> {

@@ -208,7 +208,7 @@ class MemoryStateStore implements StateStore {
     const { applied: before, written } = this.#disk
     if (before !== null && applied.index > before.index) {
       const keys = writes.map(({ key }) => key)
-      // What a power cut took back is made anew.
+      // What a power cut undid is made again.
       const kept = written.filter(({ to }) => to <= before.index)
       this.#disk.written = [...kept, { from: before.index, to: applied.index, keys }]
     }

@@ -117,7 +117,7 @@ export class PowerCutFiles implements Files {
 
   async #apply(operation: Waiting): Promise<void> {
     if (operation.kind === 'remove') {
-      // What was written to it goes with it: a file of the same name may be made anew.
+      // What was written to it goes with it: a file of the same name may be made again.
       this.#waiting = this.#waiting.filter(
         (each) => each.kind !== 'write' || !isWithin(each.path, operation.path),
       )
@@ -234,7 +234,7 @@ export class PowerCutLevel {
       await compactRange(from, to)
     }
     db.getMany = (keys: readonly Buffer[]) => Promise.all(keys.map((key) => db.get(key)))
-    // Whoever reads it all makes it durable: the system writes back what it likes, when it likes.
+    // Reading it all makes it durable: the system writes back what it likes, when it likes.
     const settled = async function* (settle: () => Promise<void>, options: object) {
       await settle()
       yield* iterator(options)
@@ -306,7 +306,7 @@ export function powerCutStateStore(below: StateStore): StateStore {
       const last = waiting.at(-1)
       return last === undefined ? below.readApplied() : Promise.resolve(last.applied)
     },
-    // Whoever reads it all makes it durable: the system writes back what it likes, when it likes.
+    // Reading it all makes it durable: the system writes back what it likes, when it likes.
     async *readAll() {
       await pass(waiting.length)
       yield* below.readAll()

@@ -86,7 +86,7 @@ async function verifySnapshot(
     for await (const block of blocksOf(file, scan)) if ('why' in block) return block.why
     const { info } = scan
     if (info === null) return 'ends too early'
-    if ((await file.size()) !== info.size) return 'goes on after its end'
+    if ((await file.size()) !== info.size) return 'has extra data after its end'
     return info.clusterId === clusterId ? info : 'belongs to another cluster'
   } catch (thrown) {
     const failure = openFailure(path, thrown)
@@ -248,7 +248,7 @@ export class FileSnapshotStore implements SnapshotStore {
     }
   }
 
-  /** Removes this one, whoever reads it. */
+  /** Removes this one, even while it is being read. */
   async discard(index: number): Promise<void> {
     const path = this.#pathOf(index)
     this.#infos.delete(index)

@@ -14,6 +14,9 @@
  * The record stream is: key length u32, key as UTF-16 big-endian, value length u32, value; keys in
  * code-unit order. Equal states make equal files, so a transfer may go on from another peer. The
  * digest of the end block fixes every byte before it: it is the digest of the file.
+ *
+ * Why blocks: with a single digest at the end, damage would show only after the last byte, and a transfer could not
+ * resume. A copy of the LevelDB files would differ between nodes.
  */
 import type { Configuration, LogIndex, Term } from '../../raft/index.js'
 import { sha256 } from '../../signing/index.js'
@@ -72,14 +75,14 @@ function readBlock(bytes: Buffer, number: number): ReadBlock {
     length > max ||
     (kind === 'head') !== (number === 0)
   )
-    return { kind: 'bad', why: `block ${String(number)} has no valid beginning` }
+    return { kind: 'bad', why: `block ${String(number)} has no valid header` }
   const size = frameBytes + length + digestBytes
   if (bytes.length < size) return { kind: 'short', missing: size - bytes.length }
   const whole = bytes.subarray(0, size)
   const frame = whole.subarray(0, size - digestBytes)
   const digest = whole.subarray(size - digestBytes)
   if (!digest.equals(digestOf(frame))) {
-    return { kind: 'bad', why: `block ${String(number)} does not fit its digest` }
+    return { kind: 'bad', why: `block ${String(number)} does not match its digest` }
   }
   return {
     kind: 'block',
@@ -249,14 +252,14 @@ export class SnapshotScan {
   take(
     bytes: Buffer,
   ): { readonly block: Block } | { readonly missing: number } | { readonly why: string } {
-    if (this.#digest !== null) return { why: 'goes on after its end' }
+    if (this.#digest !== null) return { why: 'has extra data after its end' }
     const read = readBlock(bytes, this.#digests.length)
     if (read.kind === 'bad') return { why: read.why }
     if (read.kind === 'short') return { missing: read.missing }
     const { block } = read
     if (block.kind === 'head') {
       this.#head = decodeHead(block.content)
-      if (this.#head === null) return { why: 'has a head of an unknown format' }
+      if (this.#head === null) return { why: 'has a header in an unknown format' }
     }
     if (block.kind === 'end') {
       if (!block.content.equals(totalOf(this.#digests)))

@@ -49,7 +49,7 @@ export class FileSnapshotReceiver implements SnapshotReceiver {
     return this.#options.info.digest === info.digest && this.#options.info.index === info.index
   }
 
-  /** The transfer begins anew at `storedBytes`: an unfinished block comes again. */
+  /** The transfer resumes at `storedBytes`: an unfinished block comes again. */
   goOn(): void {
     this.#rest = Buffer.alloc(0)
     this.#needed = 0
@@ -58,8 +58,8 @@ export class FileSnapshotReceiver implements SnapshotReceiver {
   async write(part: Uint8Array): Promise<void> {
     this.#refuseUnless(this.#isOpen, 'is not being received any more')
     this.#rest = Buffer.concat([this.#rest, part])
-    const room = this.#options.info.size - this.#scan.bytes
-    this.#refuseUnless(this.#rest.length <= room, 'is longer than announced')
+    const remaining = this.#options.info.size - this.#scan.bytes
+    this.#refuseUnless(this.#rest.length <= remaining, 'is longer than announced')
     while (this.#rest.length > 0 && this.#rest.length >= this.#needed) {
       const position = this.#scan.bytes
       const taken = this.#scan.take(this.#rest)
@@ -88,7 +88,7 @@ export class FileSnapshotReceiver implements SnapshotReceiver {
     const received = this.#scan.info
     if (received === null || !isSame(received, announced)) {
       await this.abort()
-      throw this.#refusal(received === null ? 'is not whole' : 'is not the announced one')
+      throw this.#refusal(received === null ? 'is incomplete' : 'is not the announced one')
     }
     this.#isOpen = false
     ended()
@@ -103,7 +103,7 @@ export class FileSnapshotReceiver implements SnapshotReceiver {
     }
     if (placed !== null) return placed
     await this.#options.files.remove(draft)
-    throw this.#refusal('does not hold the state that it names')
+    throw this.#refusal('does not match its state digest')
   }
 
   async abort(): Promise<void> {
@@ -122,7 +122,7 @@ export class FileSnapshotReceiver implements SnapshotReceiver {
     const { index } = this.#options.info
     return new CountersignError(
       'FETCHED_DAMAGED',
-      `The snapshot at ${String(index)} ${why}. Nothing of that part was kept; ask another peer.`,
+      `The snapshot at ${String(index)} ${why}. That part was discarded. Try another peer.`,
       { details: { index, problem: why } },
     )
   }

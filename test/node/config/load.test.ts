@@ -68,7 +68,7 @@ await t.test('lists from the environment are JSON', async (t) => {
   t.same((await loadNodeConfig({ file, environment })).witnesses, witnesses)
   await t.rejects(loadNodeConfig({ file, environment: { COUNTERSIGN_WITNESSES: 'w' } }), {
     code: 'CONFIG_INVALID',
-    message: /`witnesses` must be a list in JSON/,
+    message: /`witnesses` must be a JSON array/,
   })
 })
 
@@ -90,7 +90,7 @@ const member = { id: 'node-2', address: '10.0.0.2:7100', incarnation, nodeKey: '
 const refused: readonly (readonly [name: string, content: unknown, message: RegExp])[] = [
   ['a misspelt key', { ...least, raft: { tickMS: 5 } }, /raft\.tickMS.*mean `raft\.tickMs`/],
   ['a misspelt section', { ...least, rafft: { tickMs: 5 } }, /no key `rafft`/],
-  ['a section that is no object', { ...least, raft: 7 }, /`raft`.*section/],
+  ['a section that is no object', { ...least, raft: 7 }, /`raft` must be an object/],
   ['a missing key', { ...least, nodeId: undefined }, /`nodeId`.*missing/],
   ['a number as text', { ...least, raft: { tickMs: '5' } }, /`raft\.tickMs`.*integer/],
   ['a fraction', { ...least, raft: { tickMs: 1.5 } }, /`raft\.tickMs`.*integer/],

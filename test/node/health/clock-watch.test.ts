@@ -93,7 +93,7 @@ await t.test('it is said once when it begins, and once when it is over', (t) => 
   t.same(cluster.offBy(), [0, 360, 0], 'at first it cannot know who is right')
   cluster.pass(60)
   t.same(cluster.offBy(), [0, 0, 0])
-  const setIt = 'Set it, and look whether the time service of that machine runs.'
+  const setIt = 'Correct it, and check the time service (NTP) on that machine.'
   const begun = ['a', 'b', 'c'].map(
     (id) => `${id}: The clock of b is 6 minutes ahead of the others. ${setIt}`,
   )

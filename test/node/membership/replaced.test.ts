@@ -69,7 +69,7 @@ for (const [name, situation, expected] of cases) {
     t.equal(outcome, expected)
     t.equal(ends.length, expected === 'ends' ? 1 : 0)
     if (expected === 'ends')
-      t.match(ends[0], { code: 'EPOCH_ENDED', message: /goes on with restored-1-1 at / })
+      t.match(ends[0], { code: 'EPOCH_ENDED', message: /now runs on restored-1-1 at / })
     t.end()
   })
 }

@@ -146,7 +146,7 @@ const bad: [string, (scene: Scene) => Uint8Array[], RegExp][] = [
       encodeFrame(helloOf(stolen)),
       encodeFrame({ kind: 'messages', messages: [heartbeat('node-2', 'node-3', 1)] }),
     ],
-    /another sender or receiver/,
+    /sender or receiver of a message does not match/,
   ],
   [
     'a second Hello',

@@ -149,7 +149,7 @@ await t.test('a queue that does not empty within an election timeout gives up', 
   fill(stream)
   stream.outbox.send([append(17)])
   await new Promise((resolve) => setTimeout(resolve, 40))
-  t.match(stream.stuck, [/took nothing for 20 ms/])
+  t.match(stream.stuck, [/read nothing for 20 ms/])
 })
 
 await t.test('a queue that emptied in time does not', async (t) => {

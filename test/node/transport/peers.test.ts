@@ -211,17 +211,17 @@ await t.test(
     const third = at(await group(3), 2)
     const foreign = await tlsOf(await newAuthority('foreign'), 'node-2')
     const rows: [string, Partial<PeersOptions>, RegExp][] = [
-      ['another cluster', { clusterId: 'dd'.repeat(32) }, /clusterId is "dddd.*here it is "c1c1/],
+      ['another cluster', { clusterId: 'dd'.repeat(32) }, /clusterId is "dddd.*expected "c1c1/],
       [
         'another incarnation, as after a wiped disk',
         { incarnation: 'f'.repeat(32) },
-        /incarnation is "ffff.*here it is "2222/,
+        /incarnation is "ffff.*expected "2222/,
       ],
-      ['an unknown id', { nodeId: third.nodeId }, /nodeId is "node-3", here it is "node-2"/],
+      ['an unknown id', { nodeId: third.nodeId }, /nodeId is "node-3", expected "node-2"/],
       [
         'the certificate of another node',
         { tls: first.tls },
-        /certificate is "node-1.node", here it is "node-2.node"/,
+        /certificate is "node-1.node", expected "node-2.node"/,
       ],
       [
         'a certificate of another authority',

@@ -125,7 +125,7 @@ await t.test(
     await t.rejects(tiles.entry(300n), { code: 'TILES_DAMAGED', details: { index: '300' } })
     t.equal(Buffer.from(await tiles.entry(301n)).toString(), 'entry 301', 'others are still read')
     files.contents.set('log/tile/entries/001', bundle.subarray(0, 100))
-    await t.rejects(tiles.entry(301n), { code: 'TILES_DAMAGED', message: /is no bundle/ })
+    await t.rejects(tiles.entry(301n), { code: 'TILES_DAMAGED', message: /is not a valid bundle/ })
   },
 )
 
@@ -193,7 +193,7 @@ await t.test('files behind the record, or of another tree, are refused', async (
   })
   await t.rejects(TileStore.open('log', { size: 300n, root: tree.root(299) }, files), {
     code: 'TILES_DAMAGED',
-    message: /does not give the root/,
+    message: /does not match the root/,
   })
   files.contents.set('log/tile/0/001.p/44', files.contents.get('log/tile/0/001.p/44')!.subarray(1))
   await t.rejects(TileStore.open('log', headAt(300), files), {
@@ -213,14 +213,14 @@ await t.test('the check names the first file and entry that are wrong', async (t
   }
   // `entry NNN` after two bytes of length: the last byte of entry 300 stands in the 45th place.
   for (const [file, change, problem, index] of [
-    ['entries/001', flip(44 * 11 + 10), 'has an entry 300 that does not give', '300'],
-    ['entries/004.p/76', flip(2), 'has an entry 1024 that does not give', '1024'],
-    ['entries/002', flip(1), 'is no bundle', undefined],
-    ['entries/003', (bytes: Buffer) => bytes.subarray(0, -1), 'is no bundle', undefined],
-    ['0/002', flip(100), 'does not give the hash above it', undefined],
+    ['entries/001', flip(44 * 11 + 10), 'has an entry 300 that does not match', '300'],
+    ['entries/004.p/76', flip(2), 'has an entry 1024 that does not match', '1024'],
+    ['entries/002', flip(1), 'is not a valid bundle', undefined],
+    ['entries/003', (bytes: Buffer) => bytes.subarray(0, -1), 'is not a valid bundle', undefined],
+    ['0/002', flip(100), 'does not match the hash above it', undefined],
     ['0/003', (bytes: Buffer) => bytes.subarray(32), 'has 8160 bytes', undefined],
-    ['0/004.p/76', flip(0), 'does not give the root', undefined],
-    ['1/000.p/4', flip(40), 'does not give the root', undefined],
+    ['0/004.p/76', flip(0), 'does not match the root', undefined],
+    ['1/000.p/4', flip(40), 'does not match the root', undefined],
     ['entries/000', null, 'is missing', undefined],
     ['0/001', null, 'is missing', undefined],
   ] as const) {
