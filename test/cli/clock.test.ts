@@ -35,7 +35,7 @@ const setBack = () => json('clock', 'set-back', '--as', 'alice')
 
 await t.test('a clock that is right is left alone', async (t) => {
   await tick(machine, directory)
-  t.match((await setBack()).error, { code: 'INPUT_INVALID', message: /time is right/ })
+  t.match((await setBack()).error, { code: 'INPUT_INVALID', message: /time is not ahead/ })
 })
 
 await t.test('people set it back', async (t) => {
