@@ -325,7 +325,7 @@ const sections = [
         'warning time before a change expires; at most a quarter of its lifetime',
         '`change.expiring`',
       ],
-      pathsToldMax: ['paths listed for one change', 'the rest is left out'],
+      pathsListedMax: ['paths listed for one change', 'the rest is left out'],
     },
   },
   {
