@@ -124,8 +124,7 @@ export class EdgePort implements ConfigPort {
   async #answer<T>(consistency: Consistency, read: () => T): Promise<Awaited<T>> {
     this.#refuseWhenPartial()
     if (consistency === 'local') return await read()
-    const message =
-      'An edge serves only local reads. Add --local (`local: true` in a client), or ask a node.'
+    const message = 'An edge serves only `local` reads, because its copy may be behind.'
     throw new CountersignError('ASK_A_NODE', message)
   }
 

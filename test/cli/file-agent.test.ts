@@ -312,7 +312,7 @@ await t.test('a command that hangs is ended', async (t) => {
   const { agent, at } = await shop(t, 'timeout: 300ms')
   await writeFile(at('service.mjs'), 'setInterval(() => undefined, 1000)')
   const { stderr } = await agent(standing(1), '--once')
-  t.match(stderr, /timed out after 0\.3 s\. .*, but the command timed out after .* with them too/)
+  t.match(stderr, /timed out after 0\.3 s\. .*, but the second reload also timed out/)
   t.equal(await stat(at('a.conf')).catch(() => null), null, 'there was none before')
 })
 

@@ -40,10 +40,7 @@ await t.test('nodes, the log, and changes with who has signed', async (t) => {
   await picture(page, 'wide-light')
   t.equal(await page.title(), 'example – node-1')
   t.match(await row(page, 'node-1'), /leader[^]*2 behind/)
-  t.match(
-    await row(page, 'node-2'),
-    /follower\s+healthy seen 70 ms ago\s+–\s+up to date \(index 120\)/,
-  )
+  t.match(await row(page, 'node-2'), /follower\s+healthy 70 ms ago\s+–\s+up to date \(120\)/)
   t.match(await row(page, 'node-3'), /a write of its log takes 600 ms[^]*3 behind/)
   const waiting = page.getByRole('table', { name: 'Waiting for approval' })
   t.match(await waiting.innerText(), /Raise the daily limit[^]*bob\s+approvers\s+approvers/)
@@ -215,4 +212,14 @@ await t.test('of ten thousand changes a page is shown at a time', async (t) => {
   await page.getByRole('link', { name: 'Older' }).click()
   await page.getByText('Change 50', { exact: true }).waitFor()
   t.equal(await rows.count(), 50)
+})
+
+await t.test('each column that the style sheet names by its title exists', async (t) => {
+  const { status, page } = await scene(t)
+  const styles = await (await fetch(`${status.url}/page/main.css`)).text()
+  const titles = [...styles.matchAll(/\[data-label=["']?([^"'\]]+)/g)].map(([, title]) => title)
+  t.ok(titles.length > 0)
+  for (const title of new Set(titles)) {
+    t.ok(await page.locator(`td[data-label="${String(title)}"]`).count(), title)
+  }
 })

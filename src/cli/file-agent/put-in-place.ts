@@ -110,7 +110,7 @@ function reloadFailed({ service, reload }: Plan, first: string, second: string |
   const now =
     second === null
       ? `Restored the previous files and reloaded ${service}.`
-      : `Restored the previous files, but the command ${second} with them too. Check ${service}.`
+      : `Restored the previous files, but the second reload also ${second}. Check ${service}.`
   return new CountersignError('RELOAD_FAILED', `\`${command}\` ${first}. ${now}`)
 }
 

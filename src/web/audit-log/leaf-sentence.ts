@@ -36,7 +36,7 @@ const sentences: Readonly<Record<LeafType, (body: Body, actor: string, subj: str
     `${text(person)} ${words[text(decision)] ?? `says “${text(decision)}”`}`,
   risk: ({ tier, person }) => `${text(person)} reports ${text(tier)} risk`,
   state: ({ to, message }) =>
-    `it becomes ${text(to).toLowerCase().replaceAll('_', ' ')}${because(message)}`,
+    `its state changes to ${text(to).toLowerCase().replaceAll('_', ' ')}${because(message)}`,
   activated: ({ written, counted }) =>
     `it takes effect: ${pathsIn(written)}${byPeople('approved', counted)}`,
   staged: ({ stage, stages }) => `stage ${String(Number(stage) + 1)} of ${text(stages)} begins`,

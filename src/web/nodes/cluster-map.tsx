@@ -153,7 +153,7 @@ export function NodeTable({ members }: { readonly members: readonly Member[] }) 
           of: ({ id, isSelf }) => (
             <>
               <a href={linkTo(['nodes', id])}>{id}</a>
-              {isSelf && <span class="quiet"> (this node)</span>}
+              {isSelf && <span class="quiet"> (here)</span>}
             </>
           ),
         },
@@ -186,7 +186,7 @@ function Health({ isConnected, trouble, silentMs }: Member) {
   }
   return (
     <Badge tone="good">
-      healthy{silentMs !== null && <span class="quiet"> seen {duration(silentMs)} ago</span>}
+      healthy{silentMs !== null && <span class="quiet"> {duration(silentMs)} ago</span>}
     </Badge>
   )
 }
@@ -194,7 +194,7 @@ function Health({ isConnected, trouble, silentMs }: Member) {
 function Track({ lag, holds, span, catchesUp }: Member & { readonly span: number }) {
   if (lag === null) return <span class="quiet">unknown</span>
   const share = Math.max(0, 1 - lag / span)
-  const text = lag === 0 ? `up to date (index ${String(holds)})` : `${String(lag)} behind`
+  const text = lag === 0 ? `up to date (${String(holds)})` : `${String(lag)} behind`
   return (
     <span class="track">
       <svg viewBox="0 0 100 6" preserveAspectRatio="none" aria-hidden="true">
