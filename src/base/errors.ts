@@ -18,21 +18,21 @@ export type GrpcStatusName =
   | 'CANCELLED'
   | 'INTERNAL'
 
-/** Of the command line. */
+/** Exit codes of the command line. */
 export const exitCodes = {
   0: 'done',
-  1: 'a checked file is doubtful, or differs',
-  2: 'usage or input',
+  1: 'a checked file looks wrong, or differs from the cluster',
+  2: 'wrong usage or input',
   3: 'malformed message',
   4: 'refused by the state of the cluster',
   5: 'not authenticated or not allowed',
   6: 'not found',
   7: 'limit reached',
   8: 'not available now, try again',
-  9: 'evidence of damage or fork',
-  10: 'cannot tell: evidence is missing',
-  11: 'an audit log contradicts itself, or what it has shown before',
-  70: 'internal',
+  9: 'evidence of damage or of a fork',
+  10: 'cannot be verified: evidence is missing',
+  11: 'an audit log contradicts itself or an earlier checkpoint',
+  70: 'internal error',
   130: 'cancelled',
 } as const
 
@@ -42,9 +42,12 @@ export interface ErrorRow {
   readonly exit: keyof typeof exitCodes
   /** The same bytes may be sent again without another decision by a person. */
   readonly retryable: boolean
-  /** What is wrong and what to do. */
+  /**
+   * One sentence on what is wrong, then what to do. The command line prints all but the first sentence as the next
+   * step, under the message of the error, so that part must read well alone. Never recorded: it may be reworded.
+   */
   readonly sentence: string
-  /** Entry of docs/runbook.md. Whatever a node may end with has one: those with the HTTP status 500 or 507. */
+  /** Entry of docs/runbook.md. Every error that can stop a node has one: those with HTTP status 500 or 507. */
   readonly runbook?: string
   /** Nothing returns it, so docs/errors.md leaves it out. The code is kept, so that it never means something else. */
   readonly isReserved?: true
@@ -65,7 +68,7 @@ export const errorTable = {
     exit: 3,
     retryable: false,
     sentence:
-      'The payload type is unknown or does not fit the call. Use the type that belongs to this message.',
+      'The payload type is unknown, or wrong for this call. Use the type of this message (docs/protocol.md#signing).',
   },
   VALUE_NOT_CANONICAL: {
     grpc: 'INVALID_ARGUMENT',
@@ -73,37 +76,36 @@ export const errorTable = {
     exit: 3,
     retryable: false,
     sentence:
-      'A value is outside I-JSON: numbers up to 2^53-1, no lone surrogates, no duplicate names, depth at most 32.',
+      'A value is not valid I-JSON. Keep numbers within 2^53-1 and nesting within 32 levels. Remove duplicate names and lone surrogates.',
   },
   TOO_LARGE: {
     grpc: 'INVALID_ARGUMENT',
     http: 413,
     exit: 3,
     retryable: false,
-    sentence: 'The message is over a documented limit. Make it smaller or split the change.',
+    sentence:
+      'The message exceeds a limit. Make it smaller, or split the change. See docs/limits.md.',
   },
   BODY_INVALID: {
     grpc: 'INVALID_ARGUMENT',
     http: 400,
     exit: 3,
     retryable: false,
-    sentence:
-      'A field is missing, unknown or out of range. Correct the named field and sign again.',
+    sentence: 'A field is missing, unknown or out of range. Correct the field and try again.',
   },
   KIND_MISMATCH: {
     grpc: 'INVALID_ARGUMENT',
     http: 400,
     exit: 3,
     retryable: false,
-    sentence: 'The paths belong to another kind, or to several kinds. Split the change by kind.',
+    sentence: 'The paths do not match the kind of the change. Propose one change for each kind.',
   },
   WRONG_CLUSTER: {
     grpc: 'INVALID_ARGUMENT',
     http: 400,
     exit: 3,
     retryable: false,
-    sentence:
-      'The message was signed for another cluster. Sign it for the cluster that you are talking to.',
+    sentence: 'The message was signed for another cluster. Sign it with the id of this cluster.',
   },
   FEATURE_LEVEL: {
     grpc: 'FAILED_PRECONDITION',
@@ -111,7 +113,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'The cluster has not committed the feature level that this needs. Raise /sys/cluster/featureLevel first.',
+      'This needs a higher feature level than the cluster has. Raise /sys/cluster/featureLevel first (docs/operating.md#upgrade).',
   },
   LEVEL_UNSUPPORTED: {
     grpc: 'FAILED_PRECONDITION',
@@ -119,7 +121,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'Not every member is known to know the feature level. Upgrade and start the nodes that the message names, or remove them, then send it again.',
+      'Some nodes may not support this feature level. Upgrade and start those nodes, or remove them. Then try again.',
   },
   UNKNOWN_KEY: {
     grpc: 'UNAUTHENTICATED',
@@ -127,7 +129,7 @@ export const errorTable = {
     exit: 5,
     retryable: false,
     sentence:
-      'No person of this cluster owns the signing key. Register the key with an identity change.',
+      'The signing key is not registered in this cluster. Ask for its registration with `countersign key request`.',
   },
   KEY_REVOKED: {
     grpc: 'UNAUTHENTICATED',
@@ -149,29 +151,28 @@ export const errorTable = {
     exit: 5,
     retryable: false,
     sentence:
-      'The key was registered too late to approve this change. Approve with an older key, or propose again later.',
+      'The key is too new to approve this change. Approve with an older key, or have the change proposed again after the cool-off.',
   },
   KEY_USE: {
     grpc: 'UNAUTHENTICATED',
     http: 401,
     exit: 5,
     retryable: false,
-    sentence: 'The key is not registered for this use. Sign with a key that has the use.',
+    sentence: 'The key is not registered for this action. Sign with a key that is.',
   },
   BAD_SIGNATURE: {
     grpc: 'UNAUTHENTICATED',
     http: 401,
     exit: 5,
     retryable: false,
-    sentence:
-      'The signature does not verify over exactly these bytes. Sign the bytes that you send.',
+    sentence: 'The signature does not match the message. Sign exactly the bytes that you send.',
   },
   PERSON_INACTIVE: {
     grpc: 'PERMISSION_DENIED',
     http: 403,
     exit: 5,
     retryable: false,
-    sentence: 'The person is suspended or removed. Another person must act.',
+    sentence: 'The person is suspended or removed. Ask somebody else to do this.',
   },
   NOT_IN_GROUP: {
     grpc: 'PERMISSION_DENIED',
@@ -179,21 +180,21 @@ export const errorTable = {
     exit: 5,
     retryable: false,
     sentence:
-      'The person holds no group that this action asks for. Ask a member of the named groups.',
+      'The person is not in a group that may do this. Ask somebody who is: `countersign people` lists the groups.',
   },
   SELF_APPROVAL: {
     grpc: 'PERMISSION_DENIED',
     http: 403,
     exit: 5,
     retryable: false,
-    sentence: 'An author or sponsor of the change cannot approve it. Ask somebody else.',
+    sentence: 'The author or sponsor of a change cannot approve it. Ask somebody else.',
   },
   AGENT_CANNOT_APPROVE: {
     grpc: 'PERMISSION_DENIED',
     http: 403,
     exit: 5,
     retryable: false,
-    sentence: 'Only humans approve. Ask a human approver.',
+    sentence: 'Agents and services cannot approve. Ask a human approver.',
   },
   AUTHOR_NOT_ALLOWED: {
     grpc: 'PERMISSION_DENIED',
@@ -201,7 +202,7 @@ export const errorTable = {
     exit: 5,
     retryable: false,
     sentence:
-      'No rule lets this author propose on the named path. Ask somebody whom the policy names.',
+      'No rule lets this author propose changes to this path. See who may with `countersign policy show`.',
   },
   UNKNOWN_CHANGE: {
     grpc: 'NOT_FOUND',
@@ -223,7 +224,7 @@ export const errorTable = {
     exit: 6,
     retryable: false,
     sentence:
-      'There is no such signal, or no such source of it. See `countersign signal list` and `signal show`.',
+      'There is no such signal or source. Check the names with `countersign signal list` and `countersign signal show`.',
   },
   UNKNOWN_INCIDENT: {
     grpc: 'NOT_FOUND',
@@ -231,7 +232,7 @@ export const errorTable = {
     exit: 6,
     retryable: false,
     sentence:
-      'Nobody has blamed this change, and it was not taken back. See `countersign incident list`.',
+      'This change was not blamed or rolled back. List the incidents with `countersign incident list`.',
   },
   NOT_A_POSTER: {
     grpc: 'PERMISSION_DENIED',
@@ -239,7 +240,7 @@ export const errorTable = {
     exit: 5,
     retryable: false,
     sentence:
-      'The signal does not name this service in `posters` of the source. Change it, or post as one that it names.',
+      'This service may not post samples to this source. Add it to `posters` of the source, or post as a service that is listed there.',
   },
   TOKEN_UNKNOWN: {
     grpc: 'UNAUTHENTICATED',
@@ -247,7 +248,7 @@ export const errorTable = {
     exit: 5,
     retryable: false,
     sentence:
-      'The bearer token belongs to no source of this node. Compare it with `signals` in the configuration of the node.',
+      'The bearer token does not match any source on this node. Compare it with `signals` in the configuration of the node.',
   },
   TOKEN_NEEDED: {
     grpc: 'UNAUTHENTICATED',
@@ -255,7 +256,7 @@ export const errorTable = {
     exit: 5,
     retryable: false,
     sentence:
-      'Only named people and services may read this, and nobody said who asks. Name yourself with `--as`, or send a token (docs/security.md#read-access).',
+      'Reading this requires authentication. Add `--as NAME`, or send a token (docs/security.md#read-access).',
   },
   TOKEN_REFUSED: {
     grpc: 'UNAUTHENTICATED',
@@ -263,7 +264,7 @@ export const errorTable = {
     exit: 5,
     retryable: false,
     sentence:
-      'The token does not prove who reads. Make a new one with an active key, for this cluster and this server.',
+      'The read token is not valid. Make a new one with an active key, for this cluster and this server.',
   },
   NOT_A_READER: {
     grpc: 'PERMISSION_DENIED',
@@ -271,36 +272,38 @@ export const errorTable = {
     exit: 5,
     retryable: false,
     sentence:
-      'This is closed to you. Ask somebody who may change policies to name you in the document at /sys/readers/.',
+      'You do not have read access to this. Ask somebody who can change policies to add you under /sys/readers/.',
   },
   REPLAYED: {
     grpc: 'ALREADY_EXISTS',
     http: 409,
     exit: 4,
     retryable: false,
-    sentence: 'An older or equal sequence number was used already. Sign again with the next one.',
+    sentence:
+      'This message or its sequence number was already used. Sign a new message, with the next sequence number if it has one.',
   },
   WRONG_REVISION: {
     grpc: 'FAILED_PRECONDITION',
     http: 409,
     exit: 4,
     retryable: false,
-    sentence: 'The change has a newer revision. Look at it and decide again.',
+    sentence:
+      'The change has a newer revision. Review it with `countersign show` and decide again.',
   },
   CONTENT_MISMATCH: {
     grpc: 'FAILED_PRECONDITION',
     http: 409,
     exit: 4,
     retryable: false,
-    sentence: 'The content digest is not that of the revision. Look at the change again.',
+    sentence:
+      'The content is not that of the current revision. Review the change again with `countersign show`.',
   },
   RULES_CHANGED: {
     grpc: 'FAILED_PRECONDITION',
     http: 409,
     exit: 4,
     retryable: false,
-    sentence:
-      'The rules that bind this change have changed. Look again and sign the new rules digest.',
+    sentence: 'The rules for this change have changed. Review the change and sign again.',
   },
   RISK_CHANGED: {
     grpc: 'FAILED_PRECONDITION',
@@ -308,7 +311,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'A risk report has come, or a graver one. Do the same again: it shows the report before you sign.',
+      'The change has a new risk report. Run the command again: it shows the report before you sign.',
   },
   SEEN_TOO_OLD: {
     grpc: 'FAILED_PRECONDITION',
@@ -323,7 +326,8 @@ export const errorTable = {
     http: 409,
     exit: 4,
     retryable: false,
-    sentence: 'The pinned log head is not certified here. Refresh and sign again.',
+    sentence:
+      'The checkpoint in `seen` is not accepted. Use the genesis head (docs/protocol.md#signing) and sign again.',
   },
   STALE_BASE: {
     grpc: 'FAILED_PRECONDITION',
@@ -331,7 +335,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'A path has moved since the change was written. Propose it anew on the current base: `countersign propose --like CHANGE`.',
+      'Somebody changed one of the paths first. Propose again on the current values: `countersign propose --like CHANGE`.',
   },
   ORIGIN_INVALID: {
     grpc: 'FAILED_PRECONDITION',
@@ -339,7 +343,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'Another cluster does not prove this change as it is proposed. Compare /sys/federation/<name> with its nodes and people, or propose the change without `origin`.',
+      'The proof from the other cluster does not match this change. Compare /sys/federation/NAME with the nodes and people of that cluster, or propose the change without `origin`.',
   },
   ORIGIN_STALE: {
     grpc: 'FAILED_PRECONDITION',
@@ -347,7 +351,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'The change has been taken back in the other cluster, a later one of it was taken already, or its proof is too old. Get the receipt anew; `countersign federation status` shows where each change stands.',
+      'The change was rolled back in the other cluster, a later one is already here, or the proof is too old. Check it with `countersign federation status`, and get a new receipt.',
   },
   ORIGIN_TOO_EARLY: {
     grpc: 'FAILED_PRECONDITION',
@@ -355,7 +359,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'The change has not stood in the other cluster for as long as is asked. Wait, or propose it without `origin`.',
+      'The change has not been active in the other cluster for long enough. Wait, or propose it without `origin`.',
   },
   NOTHING_TO_DELETE: {
     grpc: 'FAILED_PRECONDITION',
@@ -363,7 +367,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'The change deletes a path that does not exist. Leave that operation out, or look at the path: `countersign list`.',
+      'The change deletes a path that does not exist. Check the path with `countersign list`, or leave it out.',
   },
   NODE_ID_USED: {
     grpc: 'ALREADY_EXISTS',
@@ -379,7 +383,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'Incarnation and keys of a node never change and are never used again. Replace the node: `countersign node replace OLD --with NEW`.',
+      'The incarnation and keys of a node cannot be changed or reused. Replace the node: `countersign node replace OLD --with NEW`.',
   },
   NODE_KEY_USED: {
     grpc: 'FAILED_PRECONDITION',
@@ -395,14 +399,15 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'The voters after this change could not go on. Keep 1 to 9 voters, most of them nodes of today; add others as learners first.',
+      'The new set of voters is not safe. Keep 1 to 9 voters, with a majority of existing nodes. Add new nodes as learners first.',
   },
   ASSERT_FAILED: {
     grpc: 'FAILED_PRECONDITION',
     http: 409,
     exit: 4,
     retryable: false,
-    sentence: 'A path that the change relies on has moved. Look at it and revise the change.',
+    sentence:
+      'Somebody changed a path that this change relies on. Check its current value, then propose again.',
   },
   DEP_NOT_READY: {
     grpc: 'FAILED_PRECONDITION',
@@ -416,7 +421,8 @@ export const errorTable = {
     http: 409,
     exit: 4,
     retryable: false,
-    sentence: 'An overlapping change is still in its bake. Wait until it is over.',
+    sentence:
+      'An earlier change to the same path is still in its bake time. Wait until that is over.',
   },
   ROLLBACK_CONFLICT: {
     grpc: 'FAILED_PRECONDITION',
@@ -424,7 +430,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'A later write stands on the paths to roll back. Propose a change that says what is wanted now.',
+      'The old values cannot be restored, usually because of a later change. Propose a new change with the values that you want.',
   },
   GRANT_USED: {
     grpc: 'FAILED_PRECONDITION',
@@ -432,7 +438,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'The change has been taken back already, and that works once. Propose what is wanted now.',
+      'The change was already rolled back. Propose a new change with the values that you want.',
   },
   NO_GRANT: {
     grpc: 'FAILED_PRECONDITION',
@@ -440,7 +446,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'Nobody may take this change back without new approvals. Propose it: `countersign rollback CHANGE --propose`.',
+      'A rollback of this change needs new approvals. Propose it: `countersign rollback CHANGE --propose`.',
   },
   NO_AUTOPILOT: {
     grpc: 'FAILED_PRECONDITION',
@@ -448,7 +454,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'People have not allowed the nodes to do this by themselves. `countersign autopilot show` says how to.',
+      'No autopilot allows the nodes to do this. See `countersign autopilot show` for how to set one.',
   },
   NODE_NEEDED: {
     grpc: 'FAILED_PRECONDITION',
@@ -456,7 +462,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'Without this node no majority of the voters would be well. Bring another node back first, or add one.',
+      'Without this node, the healthy voters would not be a majority. Repair or add another node first.',
   },
   ACTION_HELD: {
     grpc: 'FAILED_PRECONDITION',
@@ -464,7 +470,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'Nodes do not do this by themselves: it failed the last time, or has not proved itself yet. Look why, then set the autopilot again.',
+      'The autopilot does not take this action, because it failed last time or is untested. Find the cause, then set the autopilot again.',
   },
   EPOCH_ENDED: {
     grpc: 'FAILED_PRECONDITION',
@@ -472,7 +478,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'The cluster was restored since, and this is of the time before (docs/operating.md#backup-and-restore). Look at what stands now, and do it again.',
+      'This is from before the cluster was restored. Check the current values, then do it again (docs/operating.md#backup-and-restore).',
   },
   OLD_CLUSTER_ANSWERS: {
     grpc: 'FAILED_PRECONDITION',
@@ -480,7 +486,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'A node of the cluster that is to be restored still answers, and two clusters would answer for one. Switch it off first (docs/operating.md#backup-and-restore).',
+      'A node of the old cluster is still running. Stop it before you restore, or two clusters will have the same id (docs/operating.md#backup-and-restore).',
   },
   SEAL_MISFIT: {
     grpc: 'INVALID_ARGUMENT',
@@ -488,7 +494,7 @@ export const errorTable = {
     exit: 3,
     retryable: false,
     sentence:
-      'A sealed value is not what its reference says. Seal it for this path and these services with `--seal`.',
+      'A sealed value does not match its path or its key reference. Seal it again with `--seal`, for this path and these services.',
   },
   RECIPIENT_CHANGED: {
     grpc: 'FAILED_PRECONDITION',
@@ -496,7 +502,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'A value is sealed for a recipient that the service does not have now. Seal it again, for the recipient at /sys/services/.',
+      'The value is not sealed for the current recipient of the service. Seal it again, for the recipient under /sys/services/.',
   },
   CANNOT_OPEN: {
     grpc: 'PERMISSION_DENIED',
@@ -504,21 +510,22 @@ export const errorTable = {
     exit: 5,
     retryable: false,
     sentence:
-      'No identity at hand opens the sealed value. Use the identity file of a service that it is sealed for, or have it sealed again.',
+      'No identity given can decrypt the sealed value. Use the identity file of a service that it is sealed for, or have it sealed again.',
   },
   SCHEMA_INVALID: {
     grpc: 'FAILED_PRECONDITION',
     http: 409,
     exit: 4,
     retryable: false,
-    sentence: 'A value does not pass the schema in force. Correct the value.',
+    sentence: 'A value does not match its schema. Correct the value.',
   },
   POLICY_BELOW_FLOOR: {
     grpc: 'FAILED_PRECONDITION',
     http: 409,
     exit: 4,
     retryable: false,
-    sentence: 'A rule asks for fewer approvers than the floor of genesis. Add seats.',
+    sentence:
+      'A rule requires fewer approvals than the minimum of the cluster. Raise the `count` in that rule.',
   },
   POLICY_UNSATISFIABLE: {
     grpc: 'FAILED_PRECONDITION',
@@ -526,7 +533,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'Nobody could satisfy the policy. Change the named rule or the members of its groups.',
+      'Too few people could approve under this policy. Change the rule, or add people to its groups.',
   },
   WOULD_STRAND_QUORUM: {
     grpc: 'FAILED_PRECONDITION',
@@ -534,21 +541,22 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'After this change a rule could not be satisfied any more. Replace the person or key in the same change.',
+      'After this change, too few people could approve under a rule. Add a replacement for the person or key, first or in the same change.',
   },
   OUTSIDE_WINDOW: {
     grpc: 'FAILED_PRECONDITION',
     http: 409,
     exit: 4,
     retryable: false,
-    sentence: 'No window of the matching rules is open. Wait for the next opening.',
+    sentence:
+      'The change may not be activated at this time. Wait for its window, schedule or delay: `countersign show` has the time.',
   },
   FROZEN: {
     grpc: 'FAILED_PRECONDITION',
     http: 409,
     exit: 4,
     retryable: false,
-    sentence: 'A freeze covers a path of this change. Wait until it ends.',
+    sentence: 'A path of this change is frozen. Wait until the freeze ends.',
   },
   HELD: {
     grpc: 'FAILED_PRECONDITION',
@@ -556,7 +564,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'The next stage of the change does not begin. `countersign show` says whom or what it waits for.',
+      'The next stage of the change is on hold. Run `countersign show` to see what it waits for.',
   },
   EXPIRED: {
     grpc: 'FAILED_PRECONDITION',
@@ -577,14 +585,14 @@ export const errorTable = {
     http: 503,
     exit: 8,
     retryable: true,
-    sentence: 'Leadership was not handed over in time. Look at `countersign status` and try again.',
+    sentence: 'The leadership transfer timed out. Check `countersign status` and try again.',
   },
   NOT_APPROVED: {
     grpc: 'FAILED_PRECONDITION',
     http: 409,
     exit: 4,
     retryable: false,
-    sentence: 'The change lacks approvals. `countersign show` names the missing seats.',
+    sentence: 'The change needs more approvals. Run `countersign show` to see who can approve.',
   },
   NOT_ACTIVE: {
     grpc: 'FAILED_PRECONDITION',
@@ -592,7 +600,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'The change has not taken effect, so there is no receipt of it, and nothing to take back. `countersign show` says how it stands.',
+      'The change was never active, so it has no receipt and cannot be rolled back. Check its state with `countersign show`.',
   },
   NOTHING_TO_RATIFY: {
     grpc: 'FAILED_PRECONDITION',
@@ -600,7 +608,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'Only an emergency that is active is ratified, and only once. `countersign status` names those that wait for it.',
+      'Only an active emergency change can be ratified, and only once. Run `countersign status` to see which ones wait for it.',
   },
   UNRATIFIED: {
     grpc: 'FAILED_PRECONDITION',
@@ -608,7 +616,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'An emergency was not ratified in time. It was undone; or it stands and something is in the way: ratify it, or take it back with `countersign rollback CHANGE --propose`.',
+      'An emergency change was not ratified in time. If it is still active, ratify it, or roll it back with `countersign rollback CHANGE --propose`.',
   },
   TRANSITION_NOT_ALLOWED: {
     grpc: 'FAILED_PRECONDITION',
@@ -616,29 +624,28 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'The state of the change, or of the key, does not allow this. `countersign show` or `countersign people` says what is possible.',
+      'This is not possible in the current state of the change or key. Check it with `countersign show` or `countersign people`.',
   },
   RATE_LIMITED: {
     grpc: 'RESOURCE_EXHAUSTED',
     http: 429,
     exit: 7,
     retryable: true,
-    sentence: 'Too many requests. Wait for the named time.',
+    sentence: 'Too many requests. Wait, then try again.',
   },
   QUOTA_EXCEEDED: {
     grpc: 'RESOURCE_EXHAUSTED',
     http: 429,
     exit: 7,
     retryable: false,
-    sentence: 'A quota is used up. Close open changes, or wait.',
+    sentence: 'A quota is used up. Withdraw open changes, or wait.',
   },
   BUSY: {
     grpc: 'RESOURCE_EXHAUSTED',
     http: 429,
     exit: 7,
     retryable: true,
-    sentence:
-      'The node has too much work in flight; nothing was written. Send the same bytes again in a moment.',
+    sentence: 'The node is overloaded and wrote nothing. Try again in a moment.',
   },
   SLOW_WATCHER: {
     grpc: 'RESOURCE_EXHAUSTED',
@@ -646,7 +653,7 @@ export const errorTable = {
     exit: 7,
     retryable: true,
     sentence:
-      'The watcher did not read and was cut off. Resume after the last revision that you have.',
+      'The watcher read too slowly and was disconnected. Resume after the last revision that you received.',
   },
   FORK_EVIDENCE: {
     grpc: 'DATA_LOSS',
@@ -663,7 +670,7 @@ export const errorTable = {
     exit: 2,
     retryable: false,
     sentence:
-      'The file is no trust policy (C2SP tlog-policy). Correct the named line; docs/audit.md has the form.',
+      'The file is not a valid trust policy (C2SP tlog-policy). Correct it; the format is in docs/audit.md#trust-policy.',
   },
   PROOF_MALFORMED: {
     grpc: 'INVALID_ARGUMENT',
@@ -671,7 +678,7 @@ export const errorTable = {
     exit: 3,
     retryable: false,
     sentence:
-      'The file is neither a receipt nor a proof (C2SP tlog-proof), so it proves nothing. Get it again from whoever gave it.',
+      'The file is not a receipt or a proof (C2SP tlog-proof). Ask the sender for a new copy.',
   },
   EXPORT_ALTERED: {
     grpc: 'DATA_LOSS',
@@ -679,7 +686,7 @@ export const errorTable = {
     exit: 9,
     retryable: false,
     sentence:
-      'Lines of this export are missing or were altered. Export the log again, and ask who could write the file.',
+      'Lines of this export are missing or were altered. Export the log again, and find out who can write to the file.',
   },
   REPLAY_DIFFERS: {
     grpc: 'DATA_LOSS',
@@ -687,7 +694,7 @@ export const errorTable = {
     exit: 9,
     retryable: false,
     sentence:
-      'The audit log breaks the rules of its own cluster at this leaf. Keep the log; ask every node for its own.',
+      'The audit log breaks the rules of its cluster at this leaf. Keep the log, and compare it with the log of every node.',
   },
   REPLAY_UNDECIDED: {
     grpc: 'FAILED_PRECONDITION',
@@ -695,15 +702,14 @@ export const errorTable = {
     exit: 10,
     retryable: false,
     sentence:
-      'What the leaf names by digest is not at hand, so the rest cannot be judged. Replay from a node or a mirror that has it.',
+      'Data that the leaf refers to is missing, so the replay cannot continue. Replay from a node or a mirror that has it.',
   },
   PROOF_INVALID: {
     grpc: 'DATA_LOSS',
     http: 422,
     exit: 9,
     retryable: false,
-    sentence:
-      'The proof contradicts itself, the leaf or a trusted key. Do not act on it; keep it and ask who made it.',
+    sentence: 'The proof is not valid. Do not rely on it. Keep it, and find out who made it.',
   },
   PROOF_UNDECIDED: {
     grpc: 'FAILED_PRECONDITION',
@@ -711,7 +717,7 @@ export const errorTable = {
     exit: 10,
     retryable: false,
     sentence:
-      'Nothing in the proof is wrong, but evidence is missing. Get the leaf, the policy or the cosignatures that the message names; until then take it as unproven.',
+      'The proof cannot be verified, because evidence is missing. Get the missing leaf, trust policy or cosignatures. Do not rely on it until then.',
   },
   ASK_A_NODE: {
     grpc: 'FAILED_PRECONDITION',
@@ -719,7 +725,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'An edge holds what its nodes have shown it, and cannot say whether that is the latest. Read with `local` (`--local`), or ask a node.',
+      'An edge cannot tell whether its values are the latest. Read with `--local` (`local` in the API), or ask a node.',
   },
   UNPROVEN: {
     grpc: 'FAILED_PRECONDITION',
@@ -727,7 +733,7 @@ export const errorTable = {
     exit: 10,
     retryable: false,
     sentence:
-      'No node could prove what it says by a receipt, so it was not taken. `details.finding` says what is wrong or missing. Keep the values that you have, and look at the nodes.',
+      'No node sent a valid receipt for its answer, so the answer was ignored. Keep your current values, and check the nodes. The reason is in `details.finding`.',
   },
   CHECKPOINT_MALFORMED: {
     grpc: 'INVALID_ARGUMENT',
@@ -735,7 +741,7 @@ export const errorTable = {
     exit: 3,
     retryable: false,
     sentence:
-      'This is no checkpoint (C2SP tlog-checkpoint). Check the address: `<url>/checkpoint` is where a log has it.',
+      'This is not a checkpoint (C2SP tlog-checkpoint). Check the address: a log serves its checkpoint at `<url>/checkpoint`.',
   },
   CHECKPOINT_INVALID: {
     grpc: 'DATA_LOSS',
@@ -743,7 +749,7 @@ export const errorTable = {
     exit: 9,
     retryable: false,
     sentence:
-      'A key that the policy knows has a bad signature on the checkpoint, or it is of another log. Do not act on it; keep it and ask whoever runs the log.',
+      'The checkpoint has a bad signature from a trusted key, or belongs to another log. Do not rely on it. Keep it, and contact the operator of the log.',
   },
   CHECKPOINT_UNDECIDED: {
     grpc: 'FAILED_PRECONDITION',
@@ -751,7 +757,7 @@ export const errorTable = {
     exit: 10,
     retryable: false,
     sentence:
-      'Nothing in the checkpoint is wrong, but the policy does not know its log, or cosignatures are missing. Wait for the witnesses, or correct the policy; until then take it as unproven.',
+      'The trust policy does not list this log, or the checkpoint lacks cosignatures. Wait for the witnesses, or correct the trust policy. Do not rely on the checkpoint until then.',
   },
   LOG_CONTRADICTED: {
     grpc: 'DATA_LOSS',
@@ -759,7 +765,7 @@ export const errorTable = {
     exit: 11,
     retryable: false,
     sentence:
-      'The log contradicts what it has shown before, or its own entries. Keep the mirror and the evidence file as they are, and show the evidence to others who follow this log.',
+      'The log contradicts an earlier checkpoint or its own entries. Keep the mirror and the evidence file unchanged. Share the evidence with others who follow this log.',
   },
   HISTORY_CONTRADICTED: {
     grpc: 'DATA_LOSS',
@@ -767,7 +773,7 @@ export const errorTable = {
     exit: 9,
     retryable: false,
     sentence:
-      'An external witness has cosigned a history that this cluster does not have: it was set back to an older state, or shows two. Stop changes, keep every data directory and the evidence in `/status`, and find out which history is the true one.',
+      'A witness has cosigned a history that this cluster does not have. The cluster was reset to an older state, or shows two histories. Stop all changes. Keep every data directory and the evidence in `/status`. Then find out which history is correct.',
     runbook: 'a-witness-contradicts-the-cluster',
   },
   LOG_UNAVAILABLE: {
@@ -776,7 +782,7 @@ export const errorTable = {
     exit: 8,
     retryable: true,
     sentence:
-      'The log does not answer as it should, which says nothing about what is in it. Check the address and the network, and try again.',
+      'The log did not answer properly, so nothing was checked. Check the address and the network, and try again.',
   },
   TILES_DAMAGED: {
     grpc: 'DATA_LOSS',
@@ -784,7 +790,7 @@ export const errorTable = {
     exit: 9,
     retryable: false,
     sentence:
-      'Stored tiles or entries of a log are missing, or do not fit its checkpoint. Keep the folder, and mirror the log anew into another one.',
+      'Stored tiles or entries of a log are missing, or do not match its checkpoint. Keep the folder, and mirror the log again into a new one.',
     runbook: 'leaves-of-the-audit-log-are-damaged-or-missing',
   },
   NOT_CERTIFIED: {
@@ -793,7 +799,7 @@ export const errorTable = {
     exit: 6,
     retryable: true,
     sentence:
-      'Enough nodes have not cosigned the audit log that far yet. Ask again in a moment; `countersign status` shows nodes that are missing. Below feature level 3 there is no such log.',
+      'Too few nodes have cosigned this part of the audit log so far. Try again in a moment, and check `countersign status` for missing nodes. The audit log needs feature level 3.',
   },
   UNKNOWN_TILE: {
     grpc: 'NOT_FOUND',
@@ -801,7 +807,7 @@ export const errorTable = {
     exit: 6,
     retryable: false,
     sentence:
-      'There is no such tile, bundle or part of the certified audit log here. Ask for what a certified checkpoint covers, or ask another node. With `entriesFrom` the cluster has removed what older leaves say.',
+      'This node does not have that tile, bundle or part of the audit log. Ask for one that a certified checkpoint covers, or ask another node. Entries before `entriesFrom` have been deleted.',
   },
   RAFT_SAFETY_VIOLATION: {
     grpc: 'DATA_LOSS',
@@ -809,7 +815,7 @@ export const errorTable = {
     exit: 9,
     retryable: false,
     sentence:
-      'The log of consensus would give up an entry that was committed: this node was altered, or the others went back to older disks. The node stops before it does. Delete nothing before you know which.',
+      'The node stopped because it was about to lose a committed entry. Either this node was altered, or the others run on older copies of their disks. Delete nothing until you know which.',
     runbook: 'two-histories',
   },
   MEMBER_SET_BACK: {
@@ -818,7 +824,7 @@ export const errorTable = {
     exit: 9,
     retryable: false,
     sentence:
-      'A member no longer holds entries that it had acknowledged: it runs on an older copy of its disk, and may have forgotten how it voted. Replace it, then stop it: `countersign node replace OLD --with NEW`.',
+      'A node runs on an older copy of its disk, so it has lost entries and may have forgotten its votes. Replace it with `countersign node replace OLD --with NEW`, then stop it.',
     runbook: 'a-node-was-set-back-to-an-older-disk',
   },
   NOT_LEADER: {
@@ -826,7 +832,7 @@ export const errorTable = {
     http: 503,
     exit: 8,
     retryable: true,
-    sentence: 'This node is not the leader. Follow the hint, or try another node.',
+    sentence: 'This node is not the leader. Ask the leader, or try another node.',
   },
   NODE_ISOLATED: {
     grpc: 'UNAVAILABLE',
@@ -834,7 +840,7 @@ export const errorTable = {
     exit: 8,
     retryable: true,
     sentence:
-      'This node is isolated: it votes and stores, and serves nobody. Ask another node; `countersign status` says why.',
+      'This node is isolated and does not serve clients. Ask another node. Run `countersign status` to see the reason.',
   },
   NO_QUORUM: {
     grpc: 'UNAVAILABLE',
@@ -842,7 +848,7 @@ export const errorTable = {
     exit: 8,
     retryable: true,
     sentence:
-      'No majority of nodes answers. Read again; of a command the outcome is unknown: send the same bytes again.',
+      'No majority of the nodes answers. Start the missing nodes, then try again. To read the last known values, add `--local`. A write that was already sent may still be committed.',
   },
   UNKNOWN_OUTCOME: {
     grpc: 'UNAVAILABLE',
@@ -850,7 +856,7 @@ export const errorTable = {
     exit: 8,
     retryable: true,
     sentence:
-      'The answer was lost; the command may or may not be committed. Send the same bytes again: it is applied once.',
+      'The answer was lost, so the message may or may not be committed. Check with `countersign show`, or send the same signed message again: it is applied only once.',
   },
   UNCERTIFIED: {
     grpc: 'UNAVAILABLE',
@@ -866,7 +872,7 @@ export const errorTable = {
     exit: 8,
     retryable: true,
     sentence:
-      'No external witness has cosigned this. Ask for the node-certified level, or try again.',
+      'No witness has cosigned this yet. Try again later, or ask for the level `certified`.',
   },
   NODE_STOPPING: {
     grpc: 'UNAVAILABLE',
@@ -887,7 +893,8 @@ export const errorTable = {
     http: 503,
     exit: 8,
     retryable: false,
-    sentence: 'Every local node has ended by itself. Its log says why; mend that and start again.',
+    sentence:
+      'All local nodes have exited. Find the cause in their logs, fix it, and start them again.',
   },
   UNREACHABLE: {
     grpc: 'UNAVAILABLE',
@@ -895,7 +902,7 @@ export const errorTable = {
     exit: 8,
     retryable: true,
     sentence:
-      'No node answered at the given addresses. Start the nodes: `countersign up` in the folder that has them. If they run, check the addresses.',
+      'No node answered. Start the nodes with `countersign up` in their folder. If they are running, check the addresses.',
   },
   CERTIFICATE_MISFIT: {
     grpc: 'UNAUTHENTICATED',
@@ -903,7 +910,7 @@ export const errorTable = {
     exit: 5,
     retryable: false,
     sentence:
-      'The certificate of the node does not fit: `ca.pem` is not of this cluster, or the port is not the client port. Check `--dir` and the addresses. One that has ended is renewed: `countersign certificate renew`.',
+      'The TLS certificate of the node is not accepted. Check that `--dir` has the `ca.pem` of this cluster, and that the address is a client address. If the certificate has expired, run `countersign certificate renew`.',
   },
   COMPACTED: {
     grpc: 'OUT_OF_RANGE',
@@ -911,7 +918,7 @@ export const errorTable = {
     exit: 6,
     retryable: false,
     sentence:
-      'The revision is no longer kept. Take a snapshot at the current revision and resume after it.',
+      'This revision is no longer kept. List the current values, then watch from their revision.',
   },
   MALFORMED_REQUEST: {
     grpc: 'INVALID_ARGUMENT',
@@ -926,14 +933,14 @@ export const errorTable = {
     exit: 5,
     retryable: false,
     sentence:
-      'This port does not serve this caller. Ask from the same machine and without a proxy, or let the operator set `http.config` or `http.messages` (docs/configuration.md).',
+      'This port does not accept requests from this caller. Call from the same machine without a proxy, or have the operator set `http.config` or `http.messages` (docs/configuration.md).',
   },
   UNKNOWN_ROUTE: {
     grpc: 'NOT_FOUND',
     http: 404,
     exit: 6,
     retryable: false,
-    sentence: 'The status endpoint has no such resource. The answer lists those that exist.',
+    sentence: 'The status port has no such route. Use one of the routes in the answer.',
   },
   PEER_REFUSED: {
     grpc: 'PERMISSION_DENIED',
@@ -941,15 +948,14 @@ export const errorTable = {
     exit: 5,
     retryable: false,
     sentence:
-      'The peer is not who it says it is. Check cluster id, node id, incarnation and certificate.',
+      'The identity of a peer could not be verified. Check its cluster id, node id, incarnation and certificate.',
   },
   FETCH_GONE: {
     grpc: 'NOT_FOUND',
     http: 404,
     exit: 6,
     retryable: true,
-    sentence:
-      'The peer does not hold what was fetched from it. Ask another peer, or for a newer one.',
+    sentence: 'The peer does not have the requested data. Ask another peer, or ask for newer data.',
   },
   NODE_REMOVED: {
     grpc: 'FAILED_PRECONDITION',
@@ -957,7 +963,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'The node was removed from the cluster and its id is not used again. Stop it; add a new node with a new id.',
+      'This node was removed from the cluster. Stop it. To use the machine again, add a node with a new id.',
     runbook: 'a-node-was-removed',
   },
   NODE_COPIED: {
@@ -966,7 +972,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'Two processes run as the same node, since its folder or its machine was copied. The younger one stops. Keep one, and never start the other again.',
+      'Two processes run as the same node, because its folder or machine was copied. The newer process stops. Keep one copy, and never start the other again.',
     runbook: 'a-node-runs-twice',
   },
   CONFIG_INVALID: {
@@ -975,7 +981,7 @@ export const errorTable = {
     exit: 2,
     retryable: false,
     sentence:
-      'The configuration is not valid. Correct the named key; docs/configuration.md lists them all.',
+      'The configuration is not valid. Correct the key; docs/configuration.md lists all keys.',
     runbook: 'a-node-does-not-start',
   },
   NO_IDENTITY: {
@@ -984,7 +990,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'The data directory holds no node identity, and a node never makes one itself. Mount its own directory; a member whose disk is lost is replaced: `countersign node replace OLD --with NEW`. Only a new cluster begins with `countersign init`.',
+      'The data directory has no node identity. Mount the right directory. If the disk is lost, replace the node: `countersign node replace OLD --with NEW`. Use `countersign init` only for a new cluster.',
     runbook: 'a-node-does-not-start',
   },
   IDENTITY_MISMATCH: {
@@ -1002,7 +1008,7 @@ export const errorTable = {
     exit: 9,
     retryable: true,
     sentence:
-      'What a peer sent does not fit its digest. Nothing of it was kept; another peer is asked.',
+      'Data from a peer does not match its digest. The node discards it and asks another peer.',
     runbook: 'a-peer-sends-damaged-data',
   },
   SNAPSHOT_REFUSED: {
@@ -1011,7 +1017,7 @@ export const errorTable = {
     exit: 9,
     retryable: true,
     sentence:
-      'The snapshot of a peer is not a state that the cluster has certified. Nothing of it was kept and another peer is asked; find out what is wrong with the one that is named.',
+      'A peer sent a snapshot that the cluster has not certified. The node discards it and asks another peer. Check the peer that sent it.',
     runbook: 'a-peer-sends-damaged-data',
   },
   SNAPSHOT_UNCERTIFIED: {
@@ -1020,7 +1026,7 @@ export const errorTable = {
     exit: 8,
     retryable: true,
     sentence:
-      'Nobody can vouch for the snapshot of a peer yet. It is fetched again; see that the nodes in contact follow the leader and cosign the audit log.',
+      'The snapshot of a peer cannot be verified yet. The node will fetch it again. Check that the other nodes follow the leader and cosign the audit log.',
   },
   GUARD_LOST: {
     grpc: 'DATA_LOSS',
@@ -1028,7 +1034,7 @@ export const errorTable = {
     exit: 9,
     retryable: false,
     sentence:
-      'The node no longer knows what it voted, so it cannot take part under this identity again. Replace it with `countersign node replace`.',
+      'The node has lost the record of its votes, so it cannot rejoin under this identity. Replace it: `countersign node replace OLD --with NEW`.',
     runbook: 'a-damaged-store',
   },
   DIVERGED: {
@@ -1037,7 +1043,7 @@ export const errorTable = {
     exit: 9,
     retryable: false,
     sentence:
-      'The node has made another audit log than the majority: it was altered, or the others went back to older disks. Delete nothing before you know which.',
+      'The audit log of this node differs from that of the majority. Either this node was altered, or the others run on older copies of their disks. Delete nothing until you know which.',
     runbook: 'a-node-that-differs',
   },
   WITNESS_STATE_LOST: {
@@ -1046,7 +1052,7 @@ export const errorTable = {
     exit: 9,
     retryable: false,
     sentence:
-      'The witness no longer knows what it has cosigned, so it could sign a second history. Give it its own state, never an older copy; else found another witness with another key: `countersign witness init`.',
+      'The witness has lost the record of what it cosigned, so it could sign a second history. Give it back its current state, never an older copy. If that is lost, create a witness with a new key: `countersign witness init`.',
     runbook: 'a-witness-forgot-what-it-has-signed',
   },
   STORE_DAMAGED: {
@@ -1055,7 +1061,7 @@ export const errorTable = {
     exit: 9,
     retryable: false,
     sentence:
-      'A stored record fails its check. The node does not start; keep the directory: the other nodes hold the log.',
+      'A stored record is damaged, so the node does not start. Keep the data directory. The other nodes still have the log.',
     runbook: 'a-damaged-store',
   },
   STORE_LOCKED: {
@@ -1072,7 +1078,7 @@ export const errorTable = {
     exit: 7,
     retryable: false,
     sentence:
-      'This process may not open enough files. Raise the limit (`ulimit -Hn`, `LimitNOFILE` of systemd), then start it again.',
+      'The limit on open files is too low. Raise it (`ulimit -Hn`, or `LimitNOFILE` in systemd), then start again.',
     runbook: 'too-few-files-may-be-open',
   },
   STORE_FAILED: {
@@ -1080,7 +1086,8 @@ export const errorTable = {
     http: 500,
     exit: 8,
     retryable: false,
-    sentence: 'A write to disk failed. The node stops; check disk and space, then start it again.',
+    sentence:
+      'A write to disk failed, so the node stops. Check the disk and its free space, then start the node again.',
     runbook: 'a-write-fails',
   },
   DISK_FULL: {
@@ -1104,14 +1111,14 @@ export const errorTable = {
     http: 409,
     exit: 4,
     retryable: false,
-    sentence: 'There is cluster material in this directory already. Choose another directory.',
+    sentence: 'This directory already has cluster files. Choose another directory.',
   },
   GENESIS_INVALID: {
     grpc: 'FAILED_PRECONDITION',
     http: 500,
     exit: 4,
     retryable: false,
-    sentence: 'The genesis document is not valid. Correct what the message names.',
+    sentence: 'The genesis document is not valid. Correct it and try again.',
     runbook: 'a-node-does-not-start',
   },
   KEY_FILE: {
@@ -1127,7 +1134,7 @@ export const errorTable = {
     http: 400,
     exit: 2,
     retryable: false,
-    sentence: 'The input is not valid. Correct what the message names.',
+    sentence: 'The input is not valid. Correct it and try again.',
   },
   USAGE: {
     grpc: 'INVALID_ARGUMENT',
@@ -1142,7 +1149,7 @@ export const errorTable = {
     exit: 1,
     retryable: false,
     sentence:
-      'Files and the configuration in effect differ. Propose what the files say with `countersign import`, or correct the files.',
+      'The files differ from the active configuration. Propose their values with `countersign import`, or correct the files.',
   },
   RELOAD_FAILED: {
     grpc: 'FAILED_PRECONDITION',
@@ -1150,7 +1157,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'A service did not take its new files, and has those of before. What its command said stands above. Correct the value or the template.',
+      'A service rejected its new files, and keeps the old ones. Read the output of its command above, then correct the value or the template.',
   },
   VALUE_TYPE: {
     grpc: 'FAILED_PRECONDITION',
@@ -1158,7 +1165,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'A value is not of the type that a service expects, so the service goes on with its default. Correct the value, or the default in the service.',
+      'A value does not have the type that a service expects, so the service uses its default. Correct the value, or the default in the service.',
   },
   CACHE_FAILED: {
     grpc: 'UNAVAILABLE',
@@ -1166,7 +1173,7 @@ export const errorTable = {
     exit: 8,
     retryable: false,
     sentence:
-      'A service cannot keep its configuration on its disk, so it could not start while the cluster is gone. Check the folder, its permissions and its space.',
+      'A service cannot write its cache, so it could not start while the cluster is down. Check the folder, its permissions and its free space.',
     runbook: 'a-write-fails',
   },
   VALUES_DOUBTFUL: {
@@ -1175,7 +1182,7 @@ export const errorTable = {
     exit: 1,
     retryable: false,
     sentence:
-      'Values of a configuration file are not such as their keys can have. Correct what the findings name, or add a file that shows them to the known-good ones.',
+      'Some values in a configuration file look wrong. Correct them. If they are right, add a file that has them to the known-good files.',
   },
   CANCELLED: {
     grpc: 'CANCELLED',
@@ -1213,6 +1220,11 @@ export interface Refusal {
   readonly details?: ErrorDetails
 }
 
+/**
+ * The wording of a refusal that `apply` of the state machine can reach is frozen. Message and details go into audit
+ * leaves and the state digest byte for byte, so an old log would no longer replay if one letter changed. To make such a
+ * message easier to read, add a row to src/client/review/plain-words.ts.
+ */
 export function refusal(code: ErrorCode, message: string, details?: ErrorDetails): Refusal {
   return details === undefined ? { code, message } : { code, message, details }
 }
