@@ -123,7 +123,7 @@ const genesisDocument = object<Genesis>({
 
 function checkLevel(genesis: Genesis): Refusal | null {
   if (genesis.featureLevel > featureLevelMax) {
-    const message = `genesis asks for feature level ${genesis.featureLevel}, this build knows ${featureLevelMax}`
+    const message = `genesis needs feature level ${genesis.featureLevel}, but this build supports only up to ${featureLevelMax}`
     return refusal('VERSION_UNKNOWN', message, {
       needed: genesis.featureLevel,
       level: featureLevelMax,
@@ -143,8 +143,9 @@ function checkKeys(genesis: Genesis): string | null {
     if (owner === undefined) return `key ${one.keyId} belongs to ${one.person}, who is unknown`
     const uses = checkUses(one, owner, `keys ${one.keyId}`, genesis.featureLevel)
     if (uses !== null) return uses.message
-    if (one.proof !== undefined) return `key ${one.keyId} carries a proof; a genesis key has none`
-    if (one.status !== 'active') return `key ${one.keyId} is revoked from the beginning`
+    if (one.proof !== undefined)
+      return `key ${one.keyId} has a proof, which a genesis key must not have`
+    if (one.status !== 'active') return `key ${one.keyId} is revoked; a genesis key must be active`
     seen.add(one.publicKey)
   }
   for (const one of genesis.nodes) {
@@ -165,7 +166,7 @@ function checkNodes({ nodes, featureLevel }: Genesis): string | null {
   if (voters.length === 0) return 'no node is a voter'
   if (featureLevel < 2) return null
   if (voters.length > limits.votersMax) {
-    return `${voters.length} nodes are voters; at most ${limits.votersMax} may`
+    return `${voters.length} nodes are voters, and the limit is ${limits.votersMax}`
   }
   for (const one of nodes) {
     const fault = node(one as unknown as Json, `node ${one.id}`)
@@ -186,7 +187,7 @@ function checkMembers(genesis: Genesis): string | null {
   const twice = detectorNodes
     .sort(compareCodeUnits)
     .find((name, i, sorted) => i > 0 && sorted[i - 1] === name)
-  if (twice !== undefined) return `two detectors run beside node ${twice}`
+  if (twice !== undefined) return `two detectors are assigned to node ${twice}`
   for (const one of genesis.groups) {
     const unknown = one.members.find((member) => !people.has(member))
     if (unknown !== undefined) return `group ${one.name} has the member ${unknown}, who is unknown`

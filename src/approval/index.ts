@@ -139,7 +139,7 @@ export {
 // For editors and the CLI. Apply never asks the schema: the decoder above is what counts there.
 export { policySchema, schemaFaults } from './documents/policy-schema.js'
 
-// A cluster that begins anew.
+// A restored cluster.
 export {
   beginningAfter,
   beginningOf,

@@ -137,10 +137,10 @@ export function checkRecovery(input: RecoveryInput): RecoveryCheck {
   })
   const { have, need, by } = quorum.floor
   if (have >= need) return { kind: 'ok', body, signers: by }
-  const who = by.length === 0 ? 'Nobody' : by.join(', ')
+  const who = by.length === 0 ? 'none of them' : by.join(', ')
   return refused(
     'NOT_APPROVED',
-    `${who} of those who may approve changes of the nodes has signed it; it takes ${String(need)}.`,
+    `The restore needs signatures from ${String(need)} of the people who can approve node changes. Signed so far: ${who}.`,
   )
 }
 

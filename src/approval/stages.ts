@@ -34,7 +34,7 @@ export function isReachedAt(
   return stage === 0 || !isReached(stages, stage - 1, changeId, reader)
 }
 
-/** 0 to 99. Each change draws anew, so that no unit is always the first. */
+/** 0 to 99. Each change draws again, so that no unit is always the first. */
 function lotOf(changeId: Hex16, unit: string): number {
   const digest = sha256(new TextEncoder().encode(`${changeId}${unit}`))
   return new DataView(digest.buffer, digest.byteOffset).getUint32(0) % 100

@@ -64,7 +64,7 @@ export type Stage =
   /** Readers that have all of these labels. */
   | { readonly labels: readonly Label[]; readonly bake: Duration }
 
-/** Whoever reads the configuration and names itself: one process or host. */
+/** A process or host that reads the configuration and gives its name. */
 export interface Reader {
   readonly unit: string
   readonly labels?: readonly Label[]

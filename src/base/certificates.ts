@@ -15,7 +15,7 @@ export function certificatesIn(pem: string): readonly X509Certificate[] {
   const blocks = pem.split(begin).slice(1)
   return blocks.map((rest) => {
     const at = rest.indexOf(end)
-    if (at < 0) throw new Error('a certificate in it is cut off')
+    if (at < 0) throw new Error('a certificate in it is truncated')
     return new X509Certificate(`${begin}${rest.slice(0, at)}${end}\n`)
   })
 }
@@ -65,21 +65,21 @@ export function identityProblem(
   const chain = read(identity.certificate)
   if (typeof chain === 'string') return `the certificate cannot be used: ${chain}`
   const [own] = chain
-  if (own === undefined) return 'the file of the certificate has none'
-  if (!isKeyOf(own, identity.key)) return 'the key is not that of the certificate'
+  if (own === undefined) return 'the certificate file contains no certificate'
+  if (!isKeyOf(own, identity.key)) return 'the key does not match the certificate'
   const at = nowMs ?? Date.parse(own.validFrom)
-  if (Date.parse(own.validTo) <= at) return `the certificate ended on ${own.validTo}`
+  if (Date.parse(own.validTo) <= at) return `the certificate expired on ${own.validTo}`
   if (Date.parse(own.validFrom) > at) return `the certificate is valid only from ${own.validFrom}`
   if (name !== undefined && own.checkHost(name) === undefined) {
-    return `the certificate does not carry the name ${name}`
+    return `the certificate is not valid for the name ${name}`
   }
   if (anyIssuer) return null
   const authorities = read(identity.ca)
   if (typeof authorities === 'string') return `the CA cannot be used: ${authorities}`
   const issuers = chain.flatMap((certificate) => issuerOf(certificate, authorities) ?? [])
-  if (issuers.length === 0) return 'the certificate is of no CA that is trusted here'
+  if (issuers.length === 0) return 'the certificate is not signed by a trusted CA'
   if (issuers.every(({ validTo }) => Date.parse(validTo) <= at)) {
-    return `the CA of the certificate ended on ${issuers[0]?.validTo ?? ''}`
+    return `the CA of the certificate expired on ${issuers[0]?.validTo ?? ''}`
   }
   return null
 }
@@ -221,7 +221,7 @@ export class FollowedIdentity implements LiveIdentity {
       this.#said = why
       log.warn(
         { files, problem: why },
-        'new certificate files are refused: those before stay in use',
+        'new certificate files are refused: the old ones stay in use',
       )
     }
     this.#seen = why
@@ -235,7 +235,7 @@ export class FollowedIdentity implements LiveIdentity {
         listener()
       } catch (thrown) {
         const problem = thrown instanceof Error ? thrown.message : String(thrown)
-        this.#options.log.warn({ problem }, 'a port goes on with the certificate from before')
+        this.#options.log.warn({ problem }, 'a port keeps using the old certificate')
       }
     }
   }
@@ -301,8 +301,8 @@ export function checkEnds<Known extends KnownCertificate>(
 
 function when(endsAtMs: number, nowMs: number): string {
   const date = new Date(endsAtMs).toISOString().slice(0, 10)
-  if (endsAtMs <= nowMs) return `ended on ${date}`
+  if (endsAtMs <= nowMs) return `expired on ${date}`
   const days = Math.round((endsAtMs - nowMs) / dayMs)
-  if (days === 0) return `ends today or tomorrow, at ${new Date(endsAtMs).toISOString()}`
-  return `ends in ${String(days)} ${days === 1 ? 'day' : 'days'}, on ${date}`
+  if (days === 0) return `expires today or tomorrow, at ${new Date(endsAtMs).toISOString()}`
+  return `expires in ${String(days)} ${days === 1 ? 'day' : 'days'}, on ${date}`
 }

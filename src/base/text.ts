@@ -22,7 +22,7 @@ export function decodeText(
     const why = `is not ${encoding === 'utf-8' ? 'UTF-8' : 'UTF-16'} text. Save it as UTF-8`
     return { kind: 'refused', why }
   }
-  if (text.includes('\0')) return { kind: 'refused', why: 'is no text: it holds zero bytes' }
+  if (text.includes('\0')) return { kind: 'refused', why: 'is not text: it contains NUL bytes' }
   return { kind: 'ok', text: keepsLineEnds ? text : text.replace(/\r\n?/g, '\n') }
 }
 

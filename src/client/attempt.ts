@@ -78,7 +78,11 @@ export function failureOf(error: ServiceError, address: string): Failure {
     case status.RESOURCE_EXHAUSTED:
       return refusedAs('TOO_LARGE', `${address}: ${words}`, error)
     case status.UNIMPLEMENTED:
-      return refusedAs('MALFORMED_REQUEST', `${address} does not know this call: ${words}`, error)
+      return refusedAs(
+        'MALFORMED_REQUEST',
+        `${address} does not support this call: ${words}`,
+        error,
+      )
     case status.INTERNAL:
     case status.UNKNOWN:
       // A connection that breaks in the middle of a frame ends as INTERNAL too.
@@ -109,7 +113,7 @@ function lost(address: string, words: string, wasSent: boolean): Failure {
   if (!wasSent && hasEnded(words)) {
     const error = new CountersignError(
       'CERTIFICATE_MISFIT',
-      `The certificate of the node at ${address} has ended, or that of the CA. Who keeps the key of the CA renews it, while the node runs: \`countersign certificate renew\`.`,
+      `The certificate of the node at ${address}, or of its CA, has expired. Run \`countersign certificate renew\` where the CA key is. The node can keep running.`,
       { cause: words },
     )
     return { kind: 'lost', wasSent, error }
@@ -120,7 +124,7 @@ function lost(address: string, words: string, wasSent: boolean): Failure {
       ? new CountersignError('UNREACHABLE', `${address} did not answer: ${reasonIn(words)}`)
       : new CountersignError(
           'CERTIFICATE_MISFIT',
-          `${address} is not taken for a node of this cluster: ${misfit}. Check that ca.pem is of this cluster (--dir), and that the address is a client address.`,
+          `${address} cannot be verified as a node of this cluster: ${misfit}. Check that ca.pem belongs to this cluster (--dir), and that the address is a client address.`,
           { cause: words },
         )
   return { kind: 'lost', wasSent, error }
@@ -129,7 +133,8 @@ function lost(address: string, words: string, wasSent: boolean): Failure {
 /** Of grpc-js' words the part that tells a person something. */
 function reasonIn(words: string): string {
   if (words.includes('ECONNREFUSED')) return 'nothing listens there'
-  if (/ENOTFOUND|EAI_AGAIN|Name resolution failed/.test(words)) return 'its name is not known'
+  if (/ENOTFOUND|EAI_AGAIN|Name resolution failed/.test(words))
+    return 'its host name does not resolve'
   return words
     .replace(/^No connection established\. Last error: (Error: )?/, '')
     .replace(/\.? Resolution note: $/, '')
@@ -161,7 +166,7 @@ function hasEnded(words: string): boolean {
 
 /**
  * Why the handshake showed that the node is not one of this cluster, in words for people. Null when the words tell
- * of something else, which may mend itself.
+ * of something else, which may pass.
  */
 function misfitIn(words: string): string | null {
   return reasons.find(([pattern]) => pattern.test(words))?.[1] ?? null

@@ -237,7 +237,7 @@ export class Tried {
     if (facts.isOutcomeOpen) {
       return new CountersignError(
         'UNKNOWN_OUTCOME',
-        `No answer within ${String(deadlineMs)} ms (tried ${names}); the command may or may not be committed. Send the same bytes again: it is applied once.`,
+        `No answer within ${String(deadlineMs)} ms (tried ${names}). The message may or may not be committed. It is safe to send the same signed message again.`,
         options,
       )
     }

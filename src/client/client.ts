@@ -294,7 +294,7 @@ async function allPages<T>(
  * A call that resolves is `committed`: the message is in the log and took effect. A call that rejects
  * left the message without effect (`refused`), or nobody can say (`unknown`): then the same bytes
  * are sent again until the answer is one of the other two. They take effect once at most
- * (docs/decisions/015-client-sessions.md), so sending again is always safe; signing anew is not.
+ * (docs/protocol.md#retries), so sending again is always safe; signing again is not.
  */
 export type SubmitOutcome = 'committed' | 'refused' | 'unknown'
 

@@ -48,8 +48,8 @@ export async function readClusterDirectory(directory: string): Promise<ClusterDi
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw readFailure(file, error)
     throw badInput(
-      `There is no cluster material in ${directory}.`,
-      'Make it with `countersign init --example`, or say where it is with --dir.',
+      `There are no cluster files in ${directory}.`,
+      'Point --dir at them, or create an example cluster with `countersign init --example`.',
     )
   }
   const cluster = decodeClusterFile(text, file)
@@ -65,7 +65,7 @@ export async function readClusterDirectory(directory: string): Promise<ClusterDi
     // What is wrong with the document itself says more.
     openGenesis(bytes)
     throw badInput(
-      `${file} names another cluster than ${genesisFile}.`,
+      `${file} and ${genesisFile} belong to different clusters.`,
       'Take both files from the same `countersign init`.',
     )
   }
@@ -141,7 +141,7 @@ export function currentCa(file: string, first: string): () => string {
       const text = textIn(readFileSync(file))
       if (text !== latest && certificatesIn(text).length > 0) latest = text
     } catch {
-      // What was read last is good until somebody mends the file.
+      // What was read last is good until somebody fixes the file.
     }
     return latest
   }

@@ -128,7 +128,7 @@ export class Connections {
       if (!isLoopback(host)) {
         throw new CountersignError(
           'INPUT_INVALID',
-          `Without TLS only loopback addresses are dialled, and ${address} is none.`,
+          `${address} needs TLS. Only loopback addresses can be used without it.`,
         )
       }
       return new Client(address, credentials.createInsecure(), options)

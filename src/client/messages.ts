@@ -88,7 +88,7 @@ export interface ProposeInput extends Signatory {
   readonly base: readonly PathRevision[]
   /** Follows from the paths when absent. */
   readonly kind?: ChangeKind
-  /** What a change of kind `rollback` takes back. */
+  /** What a change of kind `rollback` rolls back. */
   readonly target?: ProposeBody['target']
   /** Default: a new one. With `revision` and `previousDigest`, see `nextRevisionOf`. */
   readonly changeId?: Hex16
@@ -192,13 +192,13 @@ export function composePropose(input: ProposeInput): Composed<ProposeBody> {
 export function composeDecision(input: DecisionInput): Composed<DecisionBody> {
   const { change, decision } = input
   if (decision === 'reject' && (input.comment ?? '') === '') {
-    throw invalid('a reject needs a reason')
+    throw invalid('Give a reason for the rejection.')
   }
   const opened = openRead(input)
   if ((decision === 'approve' || decision === 'ratify') && opened.missing.length > 0) {
     throw new CountersignError(
       'CONTENT_MISMATCH',
-      'A detached value of this revision is missing, so nobody can see what would be signed.',
+      'A detached value of this revision is missing, so it cannot be reviewed. Nothing was signed.',
       { details: { missing: opened.missing } },
     )
   }
@@ -218,7 +218,7 @@ export function composeDecision(input: DecisionInput): Composed<DecisionBody> {
   return composed(decision, body, detached)
 }
 
-/** Withdraw, activate or take back the latest revision, which is opened and checked first. */
+/** Withdraw, activate or roll back the latest revision, which is opened and checked first. */
 export function composeAction(input: ActionInput): Composed<ActionBody> {
   const opened = openRead(input)
   const detached: Uint8Array[] = []
@@ -286,9 +286,13 @@ function signed<Body extends { readonly keyId: Hex32 }>(
   coveredBy: (message: Uint8Array) => Uint8Array,
 ): SignedMessage {
   if (signer.keyId !== message.body.keyId) {
-    throw new CountersignError('KEY_USE', 'The body names another key than the one that signs.', {
-      details: { bodyKeyId: message.body.keyId, signerKeyId: signer.keyId },
-    })
+    throw new CountersignError(
+      'KEY_USE',
+      'The `keyId` in the body is not that of the signing key.',
+      {
+        details: { bodyKeyId: message.body.keyId, signerKeyId: signer.keyId },
+      },
+    )
   }
   const { type, bytes, detached } = message
   const signature = signer.sign(coveredBy(pae(type, bytes)))
@@ -332,7 +336,7 @@ function checkedRulesDigest(change: ChangeView): Hex32 {
   if (computed === change.rulesDigest) return computed
   throw new CountersignError(
     'RULES_CHANGED',
-    'The server claims a rules digest that is not that of the rules it shows. Nothing was signed.',
+    'The server sent a rules digest that does not match its rules. Nothing was signed.',
     { details: { claimed: change.rulesDigest, computed } },
   )
 }
@@ -383,7 +387,7 @@ function salt(): string {
 function sortedByPath<T extends { readonly path: Path }>(items: readonly T[]): readonly T[] {
   const sorted = items.toSorted((a, b) => compareCodeUnits(a.path, b.path))
   const twice = sorted.find((item, i) => i > 0 && item.path === sorted[i - 1]?.path)
-  if (twice !== undefined) throw invalid(`${twice.path} stands twice in the change`)
+  if (twice !== undefined) throw invalid(`${twice.path} appears twice in the change`)
   return sorted
 }
 

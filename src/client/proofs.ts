@@ -35,7 +35,7 @@ export interface ProvenWrites {
   readonly laterStages: readonly { readonly index: number; readonly at: number }[]
   /** It may write over a change that has not reached everybody. */
   readonly mayCutIn: boolean
-  /** What its way back wrote later. */
+  /** What its rollback wrote later. */
   readonly takenBack?: ProvenWrites
 }
 
@@ -67,16 +67,20 @@ export class Proofs {
     if (policy !== undefined) {
       const parsed = parseTrustPolicy(bytesOf(policy))
       if (parsed.kind === 'refused') {
-        throw new CountersignError('TRUST_POLICY_INVALID', `The trust policy: ${parsed.why}.`)
+        throw new CountersignError(
+          'TRUST_POLICY_INVALID',
+          `The trust policy is not valid: ${parsed.why}.`,
+        )
       }
       this.#trust = { kind: 'policy', policy: parsed.value }
     } else if (founding !== null) {
       this.#trust = { kind: 'genesis', clusterId: founding.clusterId }
     } else {
-      throw new CountersignError('INPUT_INVALID', 'Trust needs a genesis, a policy, or both.')
+      throw new CountersignError('INPUT_INVALID', '`trust` needs a genesis, a policy, or both.')
     }
     if (level === 'witnessed' && policy === undefined) {
-      const message = 'Genesis names no external witnesses: for this level trust needs a policy.'
+      const message =
+        'The level `witnessed` needs a trust policy, because genesis lists no witnesses.'
       throw new CountersignError('INPUT_INVALID', message)
     }
   }
@@ -85,7 +89,8 @@ export class Proofs {
   open(receipt: Uint8Array): ProvenWrites {
     const decoded = decodeReceiptFile(receipt)
     if (decoded.kind === 'refused') throw unproven(`the receipt: ${decoded.why}`)
-    if (decoded.value.kind === 'promise') throw unproven('it is promised and not certified')
+    if (decoded.value.kind === 'promise')
+      throw unproven('the receipt is only promised, not certified')
     if (decoded.value.kind === 'stood') return this.#stood(decoded.value)
     const { verdict, findings, change } = checkReceipt(
       decoded.value.receipt,
@@ -110,11 +115,11 @@ export class Proofs {
     const [first] = stood
     if (first === undefined) {
       const fault = findings.find((each) => each.verdict === verdict)
-      throw unproven(fault?.found ?? 'nothing stood there')
+      throw unproven(fault?.found ?? 'the receipt contains no value')
     }
     const { changeId, modRevision: index } = first
     if (stood.some((other) => other.changeId !== changeId))
-      throw unproven('it is of several changes')
+      throw unproven('the receipt covers several changes')
     const written = stood.map(({ path, modRevision, content }) => {
       return [path, { modRevision, content, previousModRevision: 0 }] as const
     })
@@ -138,19 +143,21 @@ export class Proofs {
       ...{ changeId: provenId, modRevision: written.get(path)?.modRevision ?? index },
       content: written.get(path)?.content ?? null,
     })
-    if (!isThis) throw unproven(`the receipt proves something else at ${path}`)
+    if (!isThis) throw unproven(`the receipt does not match the value at ${path}`)
   }
 
   /** Throws UNPROVEN. */
   checkFounded({ path, modRevision, content }: EntryView): void {
     if (this.#founded === null) {
-      throw unproven(`${path} is of genesis, which the trust of this client does not name`)
+      throw unproven(
+        `${path} comes from genesis, and this client was not given the genesis to trust`,
+      )
     }
     const value = this.#founded.get(path)
     const isThis =
       value !== undefined &&
       same({ modRevision, content }, { modRevision: genesisRevision, content: valueOf(value) })
-    if (!isThis) throw unproven(`genesis wrote something else at ${path}`)
+    if (!isThis) throw unproven(`genesis has a different value at ${path}`)
   }
 
   /**
@@ -176,14 +183,15 @@ export class Proofs {
         ...{ changeId: proven.changeId, written: due },
       },
     )
-    if (!isThis) throw unproven(`the receipt of change ${changeId} proves something else`)
+    if (!isThis)
+      throw unproven(`the receipt of change ${changeId} does not match what the node sent`)
     const left = all.filter((one) => !due.includes(one)).map(({ path }) => path)
     return { left, mayCutIn: proven.mayCutIn }
   }
 }
 
 export function unproven(finding: string): CountersignError {
-  const message = `A node could not prove what it says: ${finding}.`
+  const message = `The answer of a node could not be verified: ${finding}.`
   return new CountersignError('UNPROVEN', message, { details: { finding } })
 }
 
@@ -209,7 +217,7 @@ function writesIn({ revision, parts }: Receipt): Pick<ProvenWrites, 'written' | 
   }
 }
 
-/** Those of the change itself, or of its way back. */
+/** Those of the change itself, or of its rollback. */
 function writesAt(change: ProvenWrites, revision: number): ProvenWrites {
   return change.takenBack?.index === revision ? change.takenBack : change
 }

@@ -53,7 +53,7 @@ export class ProvenReads {
   get(path: string, options: ConfigReadOptions): Promise<ProvenRead<EntryView>> {
     return this.#untilProven(options, async (from) => {
       const { value: entry, revision } = await this.#reads.get(path, from)
-      if (entry.path !== path) throw unproven(`asked for ${path} it answered with ${entry.path}`)
+      if (entry.path !== path) throw unproven(`it sent ${entry.path} instead of ${path}`)
       const receipt = await this.#prove(entry.changeId, [entry], from)
       return {
         ...{ value: entry, revision: provenRevision([entry], revision) },
@@ -81,7 +81,7 @@ export class ProvenReads {
   async #list(prefix: string, from: ReadFrom): Promise<Required<Snapshot>> {
     const { value: entries, revision } = await this.#reads.list(prefix, from)
     const stray = entries.find(({ path }) => !isBelow(path, prefix))
-    if (stray !== undefined) throw unproven(`${stray.path} is not below ${prefix}`)
+    if (stray !== undefined) throw unproven(`${stray.path} is not under ${prefix}`)
     const changes = [...byChange(entries)]
     const receipts = new Map<string, Uint8Array>()
     for (let at = 0; at < changes.length; at += receiptsAtOnce) {
@@ -102,7 +102,7 @@ export class ProvenReads {
       const receipt = await this.#reads.receipt(restoreId, { ...from, level: this.#proofs.level })
       const { changeId, index } = this.#proofs.open(receipt)
       if (changeId !== restoreId)
-        throw unproven('it shows another receipt than that of the restore')
+        throw unproven('the receipt that it sent is not that of the restore')
       return index
     } catch (thrown) {
       if (CountersignError.from(thrown).code === 'UNKNOWN_CHANGE') return 0

@@ -68,7 +68,7 @@ export function openRevision(
   const number = options.revision ?? change.revision
   const view = change.revisions.find(({ revision }) => revision === number)
   if (view === undefined) {
-    throw mismatch(`The server handed over no revision ${String(number)}.`, {})
+    throw mismatch(`The server did not send revision ${String(number)}.`, {})
   }
   const opened = openContent(view.envelope, view.detached)
   const { body } = opened
@@ -97,7 +97,7 @@ export function openContent(
   detached: readonly Uint8Array[],
 ): Omit<OpenedRevision, 'contentDigest'> {
   const signed = signedIn(revision)
-  if (signed.word !== 'propose') throw mismatch('The revision is no proposal.', {})
+  if (signed.word !== 'propose') throw mismatch('The revision is not a proposal.', {})
   return { body: signed.body, ...partsOf(signed.body, detached) }
 }
 
@@ -138,7 +138,7 @@ export function openRisk(
   if (risk?.digest === riskDigest && risk.body.contentDigest === opened.contentDigest) return risk
   throw new CountersignError(
     'RISK_CHANGED',
-    'The server claims a risk report that it does not show for this revision. Nothing was signed.',
+    'The server did not send the risk report that it names for this revision. Nothing was signed.',
     { details: { claimed: riskDigest } },
   )
 }
@@ -149,7 +149,8 @@ export function openReport({
   detached,
 }: Pick<RiskReportView, 'envelope' | 'detached'>): OpenedRisk {
   const signed = signedIn(envelope)
-  if (signed.word !== 'risk') throw mismatch('What the server shows as risk report is none.', {})
+  if (signed.word !== 'risk')
+    throw mismatch('The server sent something else in place of a risk report.', {})
   const { body } = signed
   const report = openParts(detached).get(body.reportDigest)
   return { body, report, digest: messageDigest(envelope.type, envelope.body) }
@@ -159,7 +160,7 @@ export function openReport({
 export function openEvidence(detection: DetectionView): Json | undefined {
   const { word, body } = signedIn(detection.envelope)
   if (word !== 'detect' || 'node' in body) {
-    throw mismatch('What the server shows as word of a detector is none.', {})
+    throw mismatch('The server sent something else in place of a detector report.', {})
   }
   agree('person', detection.person, body.person)
   agree('trigger', detection.trigger, body.trigger)
@@ -197,7 +198,7 @@ export function diffOps(
   })
 }
 
-/** What the change names for its own way back, without a look at what stands now. */
+/** What the change names for its own rollback, without a look at what stands now. */
 export function diffWayBack({
   body,
   values,
@@ -250,8 +251,11 @@ export function kindOfPaths(paths: readonly Path[]): ChangeKind {
 function kindOf(path: Path): ChangeKind {
   const kind = kindOfPath(path)
   if (kind !== null) return kind
-  throw new CountersignError('KIND_MISMATCH', `${path} is no place for a document.`, {
-    details: { path, next: 'Write it like /sys/policies/prod; a name has a-z, 0-9 and "-".' },
+  throw new CountersignError('KIND_MISMATCH', `${path} is not a valid path under /sys/.`, {
+    details: {
+      path,
+      next: 'Use a path like /sys/policies/prod. A name consists of a-z, 0-9 and "-".',
+    },
   })
 }
 
@@ -290,7 +294,7 @@ function partsOf(
   const parts = openParts(detached)
   const values = new Map<Hex32, Json>()
   const missing: Hex32[] = []
-  // What the way back would write is signed as well.
+  // What the rollback would write is signed as well.
   for (const op of [...body.ops, ...(body.rollback?.ops ?? [])]) {
     if (op.action === 'delete' || !('detached' in op)) continue
     const value = parts.get(op.detached.digest)
@@ -313,10 +317,11 @@ function openParts(detached: readonly Uint8Array[]): ReadonlyMap<Hex32, Json> {
 
 function agree(field: string, claimed: unknown, signed: unknown): void {
   if (claimed === signed) return
-  throw mismatch(
-    `The server claims another ${field} than the signed bytes say. Nothing was signed.`,
-    { field, claimed, signed },
-  )
+  throw mismatch(`The server's ${field} does not match the signed message. Nothing was signed.`, {
+    field,
+    claimed,
+    signed,
+  })
 }
 
 function mismatch(message: string, details: Record<string, unknown>): CountersignError {

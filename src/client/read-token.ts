@@ -29,7 +29,7 @@ export interface ReadAs {
   readonly clockWrong?: (problem: string) => void
 }
 
-/** Whoever takes a token from the wire has it for so long; servers take none for more than 10 minutes. */
+/** A stolen token is valid for this long; servers take none for more than 10 minutes. */
 export const lifeMs = 5 * 60 * 1000
 
 /** For an `authorization` header: `Bearer <token>`. */
@@ -65,7 +65,7 @@ export class TokenClocks {
   readonly #hopeless = new Map<string, CountersignError>()
   #isSaid = false
 
-  /** `say` is told once which clock is wrong. */
+  /** `say` is called once with which clock is wrong. */
   constructor(say: (problem: string) => void) {
     this.#say = say
   }
@@ -101,8 +101,8 @@ export class TokenClocks {
     this.#aheadMs.set(address, aheadMs)
     this.#hopeless.delete(address)
     if (Math.abs(aheadMs - byMs) >= sameTimeMs && aheadMs <= forwardMsMax) return
-    const message = `The token is not taken for its time. ${this.#problemWith(address, aheadMs)}`
-    const next = '`timedatectl` says on a machine whether its time service runs.'
+    const message = `The read token was refused because the clocks differ. ${this.#problemWith(address, aheadMs)}`
+    const next = 'Run `timedatectl` on that machine to see whether its clock is synchronised.'
     const details = { ...error.details, next }
     this.#hopeless.set(
       address,
@@ -116,7 +116,7 @@ export class TokenClocks {
     if (this.#agreeing.size === 0) {
       return `This machine's clock is ${length} ${aheadMs > 0 ? 'behind' : 'ahead of'} the cluster's. Set it.`
     }
-    return `The clock of the server at ${address} is ${length} ${aheadMs > 0 ? 'ahead of' : 'behind'} this machine's, with which others agree. Set it there.`
+    return `The clock of the server at ${address} is ${length} ${aheadMs > 0 ? 'ahead of' : 'behind'} this machine's. Other servers agree with this machine, so set the clock of that server.`
   }
 }
 

@@ -70,7 +70,7 @@ export async function openSealed(
   const file = fromBase64(ciphertext)
   const stanzas = file && readAgeHeader(file)
   if (services === null || file === null || stanzas === null) {
-    throw cannotOpen(path, `its key is ${keyReference}, which is none of a service`)
+    throw cannotOpen(path, `it is sealed with the key ${keyReference}, not for a service`)
   }
   const age = await import('age-encryption')
   const decrypter = new age.Decrypter()
@@ -82,7 +82,7 @@ export async function openSealed(
     secret = await decrypter.decrypt(file)
   } catch {
     const names = services.map(({ service }) => service).join(', ')
-    throw cannotOpen(path, `it is sealed for ${names}, and no identity in the file fits`)
+    throw cannotOpen(path, `it is sealed for ${names}, and no identity in the file matches`)
   }
   // Only now is the header known to be that of whoever sealed the value.
   if (sealedPlace(stanzas) !== path) throw cannotOpen(path, 'it was sealed for another path')

@@ -2,6 +2,9 @@
  * Many signed messages on one stream. Each is kept until its answer is here; when the stream breaks
  * or moves to another leader, all that are unanswered are sent again, the same bytes in the same
  * order.
+ *
+ * A message on a stream costs the client about a fifth of the processor time of a call. So a busy client moves further
+ * messages to a stream. The price: when that stream breaks, all of them are sent again and may come back as `repeated`.
  */
 import type { Client, ClientDuplexStream, ServiceError } from '@grpc/grpc-js'
 import { pause, type Backoff } from '../base/backoff.js'

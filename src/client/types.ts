@@ -52,7 +52,7 @@ export interface ConnectOptions {
   /**
    * Take configuration only with proof: `get`, `list` and `watch` then hand out nothing but what the
    * receipt of its activation proves, whatever node answers. A node that proves nothing is left for
-   * another; when none does, they fail with UNPROVEN (docs/audit.md, "Take only what is proven").
+   * another; when none does, they fail with UNPROVEN (docs/audit.md#receipts).
    */
   readonly trust?: TrustOptions
   /**
@@ -63,7 +63,7 @@ export interface ConnectOptions {
   readonly reader?: Reader
   /** Proves who reads, for paths that are closed to others (docs/security.md#read-access). */
   readonly readAs?: ReadAs
-  /** Is told of each call; without it a call only has an id. */
+  /** Is notified of each call; without it a call only has an id. */
   readonly tracing?: ClientTracing
   /**
    * Told by `notAfter` when the cluster's time is more than 5 minutes ahead of the clock of this machine: one of
@@ -144,7 +144,7 @@ export interface ReadOptions extends CallOptions {
 }
 
 export interface ConfigReadOptions extends ReadOptions {
-  /** Instead of the client's. `tree`: what was written last, whoever has it by now; to propose changes. */
+  /** Instead of the client's. `tree`: the latest write, even if it is not fully rolled out; use it to propose changes. */
   readonly reader?: Viewer
 }
 
@@ -199,7 +199,7 @@ export type WatchEvent =
   /** Nothing under the prefix happened up to this revision: the word of the node, also with `trust`. */
   | { readonly kind: 'progress'; readonly revision: Revision }
   /**
-   * The stream broke, or the node did not prove what it said (UNPROVEN): the watch goes on by itself with
+   * The stream broke, or the node did not prove what it said (UNPROVEN): the watch continues automatically with
    * another node.
    */
   | { readonly kind: 'resuming'; readonly error: CountersignError }
@@ -238,7 +238,7 @@ export interface CountersignClient {
   decide(message: SignedMessage, options?: CallOptions): Promise<SubmitResult>
   withdraw(message: SignedMessage, options?: CallOptions): Promise<SubmitResult>
   activate(message: SignedMessage, options?: CallOptions): Promise<SubmitResult>
-  /** Takes an active change back by the way back that was approved with it. */
+  /** Asks for the rollback that was approved with an active change. */
   rollback(message: SignedMessage, options?: CallOptions): Promise<SubmitResult>
   /** Holds the next stages of a change back, or lets them come again. */
   stage(message: SignedMessage, options?: CallOptions): Promise<SubmitResult>
@@ -259,32 +259,32 @@ export interface CountersignClient {
     changeId: Hex16,
     options?: ReadOptions & { readonly asker?: string },
   ): Promise<Read<ChangeView>>
-  /** Newest first; asks for further pages by itself. */
+  /** Newest first; fetches further pages automatically. */
   listChanges(query?: ChangesQuery): Promise<Read<readonly ChangeSummary[]>>
 
-  /** Changes that were blamed or taken back, newest first; asks for further pages by itself. */
+  /** Changes that were blamed or rolled back, newest first; fetches further pages automatically. */
   listIncidents(
     query?: ReadOptions & { readonly limit?: number },
   ): Promise<Read<readonly IncidentSummary[]>>
   /** Rejects with UNKNOWN_INCIDENT when the change was neither. */
   getIncident(changeId: Hex16, options?: ReadOptions): Promise<Read<IncidentView>>
 
-  /** Which nodes are isolated, and what nodes may do about a sick one by themselves. */
+  /** Which nodes are isolated, and what the autopilot may do. */
   getHealing(options?: ReadOptions): Promise<Read<HealingView>>
 
   /** Rejects with UNKNOWN_PATH when nothing is set. */
   get(path: Path, options?: ConfigReadOptions): Promise<ProvenRead<EntryView>>
   /**
-   * By path; asks for further pages by itself. `revision` is that of the *first* page: a watch after
+   * By path; fetches further pages automatically. `revision` is that of the *first* page: a watch after
    * it misses nothing. Later pages may show activations after it already. With `trust` it is no later
    * than the newest of the entries, which is proven.
    */
   list(prefix: string, options?: ConfigReadOptions): Promise<Read<readonly EntryView[]>>
-  /** Newest first; asks for further pages by itself. */
+  /** Newest first; fetches further pages automatically. */
   history(path: Path, query?: HistoryQuery): Promise<Read<readonly HistoryView[]>>
   /**
    * Begins with the first `next`; runs until `return` (leaving the loop), the signal, or an error
-   * that no node can mend.
+   * that no other node can avoid.
    */
   watch(options: WatchOptions): AsyncIterableIterator<WatchEvent>
 

@@ -82,7 +82,7 @@ export async function* watch(plan: WatchPlan): AsyncIterableIterator<WatchEvent>
     if (error.code === 'COMPACTED') {
       const { value, ...shown } = await plan.snapshot()
       if (beginningOf(shown.revision) < beginningOf(cursor.complete ?? 0)) {
-        yield { kind: 'resuming', error: unproven('it shows a time before the restore') }
+        yield { kind: 'resuming', error: unproven('it sent a state from before the restore') }
       } else {
         cursor.completeAt(shown.revision)
         yield { kind: 'snapshot', ...shown, entries: value, reason: error }
@@ -283,12 +283,12 @@ export class ProvenCursor implements Cursor {
     const undoes = written.some((one) => (this.#handedOut.get(one.path) ?? 0) > one.modRevision)
     if (revision <= before || undoes) {
       this.complete = before
-      return unproven(`it sends revision ${String(revision)} after ${String(before)}`)
+      return unproven(`it sent revision ${String(revision)} after ${String(before)}`)
     }
     const gap = this.#gapBefore(message, proven)
     if (gap !== undefined) {
       this.complete = this.#latest(gap.path)
-      return unproven(`it kept back revision ${String(gap.revision)} of ${gap.path}`)
+      return unproven(`it left out revision ${String(gap.revision)} of ${gap.path}`)
     }
     for (const { path, modRevision } of written) this.#handedOut.set(path, modRevision)
     return true

@@ -71,7 +71,7 @@ export async function writeKeyFile(
     await file.sync()
   } catch (cause) {
     const exists = codeOf(cause) === 'EEXIST'
-    throw keyFile(path, exists ? 'it exists already' : 'it cannot be written', cause)
+    throw keyFile(path, exists ? 'it already exists' : 'it cannot be written', cause)
   } finally {
     await file?.close()
   }
@@ -104,7 +104,7 @@ async function readPrivate(path: string): Promise<string> {
     // Windows has no such mode bits.
     if (process.platform !== 'win32' && (mode & othersMask) !== 0) {
       const found = (mode & 0o777).toString(8).padStart(4, '0')
-      throw keyFile(path, `others may use it (mode ${found}); run \`chmod 600 ${path}\``)
+      throw keyFile(path, `other users can access it (mode ${found}); run \`chmod 600 ${path}\``)
     }
     if (size > fileBytesMax) throw keyFile(path, 'it is too large for a key')
     return textIn(await file.readFile())
@@ -143,7 +143,7 @@ async function parsePem(
       failure ??= cause
     }
   }
-  const why = encrypted ? 'the passphrase does not open it' : 'the PEM is damaged'
+  const why = encrypted ? 'the passphrase is wrong' : 'the PEM is damaged'
   throw keyFile(path, why, failure)
 }
 
@@ -158,11 +158,11 @@ async function unsealed(
     case 'opened':
       return createPrivateKey({ key: opened.key, format: 'der', type: 'pkcs8' })
     case 'passphrase':
-      throw keyFile(path, 'the passphrase does not open it')
+      throw keyFile(path, 'the passphrase is wrong')
     case 'cost':
-      throw keyFile(path, 'it asks for more or less work than any build of countersign writes')
+      throw keyFile(path, 'its scrypt parameters are outside the accepted range')
     default:
-      throw keyFile(path, 'the sealed key is damaged, or of a later version')
+      throw keyFile(path, 'the sealed key is damaged, or was written by a newer version')
   }
 }
 

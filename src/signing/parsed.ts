@@ -1,6 +1,6 @@
 /**
  * What a parser of a text format gives: the value, or why the bytes are none. Formats of others
- * (C2SP) are refused in words; the code of errors.ts is chosen by whoever asked.
+ * (C2SP) are refused in words; the code of errors.ts is chosen by the caller.
  */
 export type Parsed<Value> =
   | { readonly kind: 'ok'; readonly value: Value }

@@ -110,6 +110,10 @@ type Read = { readonly kind: 'ok'; readonly reading: Reading } | Refused
  * What a signed message says, before anything is asked of the state: checks 1 to 3 of
  * docs/protocol.md#approval-model, its detached parts, its digest, and whether a key signed it. All of it
  * follows from the bytes and the feature level alone.
+ *
+ * The leader keeps it from its check before the log until apply, so each node decodes and verifies a message once.
+ * Signatures are verified on the main thread: handing one to a worker costs more than the check, and pays only where
+ * cores are idle. Verifying on a follower before it acknowledges an append would delay the commit.
  */
 class Reading {
   readonly message: Message
@@ -150,7 +154,7 @@ class Reading {
 /**
  * The readings of one machine. The leader needs each twice, before it appends a command and when it applies it. So
  * what the first check found out is kept with the command object until apply asks; a follower, which decodes the
- * command anew, asks once. The answer is the same either way.
+ * command again, asks once. The answer is the same either way.
  */
 export class Readings {
   private readonly kept = new WeakMap<Submit, { readonly level: number; readonly read: Read }>()

@@ -337,7 +337,7 @@ function riskToName(
   return isKnown ? named : current
 }
 
-/** A low tier holds only as long as whoever said it may still speak. */
+/** A low tier holds only as long as its analyser is still active. */
 export function isReportTrusted({ state }: ReadContext, { changeId, risk }: ChangeRow): boolean {
   if (risk === undefined || risk.tier === 'high') return true
   const report = state.riskIndex.of(changeId).find((row) => row.messageDigest === risk.digest)

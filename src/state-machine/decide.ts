@@ -121,7 +121,7 @@ export function checkContent(
   })
 }
 
-/** A reject needs its reason, a revoke an approval of its own to take back. */
+/** A reject needs its reason, a revoke an approval by the same person. */
 function checkStandpoint(
   { state }: ApplyContext,
   change: ChangeRow,

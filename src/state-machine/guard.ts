@@ -103,7 +103,7 @@ export function bakesUnder(
   change: ChangeRow,
 ): readonly { readonly change: Hex16; readonly path: Path; readonly until?: Ms }[] {
   if (change.kind === 'emergency') return []
-  // Whoever rolls a change back need not wait until it has proved itself.
+  // A rollback does not wait for the bake time of its target.
   const target = change.kind === 'rollback' ? reader.body(change).target?.changeId : undefined
   return change.paths.flatMap((path) => {
     const writer = lastWriter(state, path)

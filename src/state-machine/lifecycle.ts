@@ -90,7 +90,7 @@ export function reconsider(
 
 /**
  * Its deadline has passed and the next Tick closes it. Else whoever revokes late and approves again
- * at once would start `use` anew.
+ * at once would start `use` again.
  */
 function isOverdue({ state }: ApplyContext, change: ChangeRow): boolean {
   const deadline = deadlineOf(change)

@@ -135,15 +135,15 @@ function levelOf(ops: readonly Op[]): number {
 
 function textOf(level: number, behind: readonly MemberBuild[], wasSent: boolean): string {
   if (behind.length === 0) {
-    return `This build does not know feature level ${String(level)}. Upgrade it.`
+    return `This build does not support feature level ${String(level)}. Upgrade it.`
   }
   const each = behind.map(({ id, featureLevelMax: known }) =>
     known === null
-      ? `${id} has not been heard since the leader's process started`
-      : `${id} knows ${String(known)}`,
+      ? `${id} has not answered since the leader started`
+      : `${id} supports up to ${String(known)}`,
   )
   return (
-    `Not every member is known to know feature level ${String(level)}: ${each.join('; ')}. ` +
-    `Upgrade and start these nodes, or remove them${wasSent ? ', then send it again' : ''}.`
+    `Some nodes may not support feature level ${String(level)}: ${each.join('; ')}. ` +
+    `Upgrade and start these nodes, or remove them${wasSent ? ', then try again' : ''}.`
   )
 }

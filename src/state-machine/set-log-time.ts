@@ -74,7 +74,7 @@ function openSince(context: ApplyContext, change: ChangeRow, now: Ms): ChangeRow
     ['openedAt', 'approvedAt', 'openFrom'],
     now,
   )
-  // Without `useFrom` delay and `use` begin anew with the next Tick.
+  // Without `useFrom` delay and `use` begin again with the next Tick.
   const approved =
     useFrom === undefined || useFrom > now
       ? {}

@@ -82,7 +82,7 @@ export function decodeFetchRequest(bytes: Uint8Array): {
   readonly wanted: Wanted
 } {
   const wire: WireRequest = decodeBytes(FetchRequest, bytes, 'The request')
-  if (!wire.hello) throw malformed('The request does not say who asks')
+  if (!wire.hello) throw malformed('The request does not name its sender')
   return { hello: helloFromWire(wire.hello), wanted: wantedFromWire(wire) }
 }
 
@@ -97,7 +97,7 @@ function wantedFromWire(wire: WireRequest): Wanted {
     case 'entries': {
       const from = indexFromWire(wire.entries.from, 'entries.from')
       const to = indexFromWire(wire.entries.to, 'entries.to')
-      if (from < 1 || to < from) throw malformed('The range of entries is none')
+      if (from < 1 || to < from) throw malformed('The range of entries is not valid')
       return { kind: 'entries', from, to }
     }
     case 'holding':
@@ -110,13 +110,13 @@ function wantedFromWire(wire: WireRequest): Wanted {
     case 'leaves': {
       const from = safeInteger(wire.leaves.from, 'leaves.from')
       const size = safeInteger(wire.leaves.size, 'leaves.size')
-      if (from >= size) throw malformed('The range of leaves is none')
+      if (from >= size) throw malformed('The range of leaves is not valid')
       return { kind: 'leaves', from, size }
     }
     case 'tree':
       return { kind: 'tree', size: safeInteger(wire.tree.size, 'tree.size') }
     case undefined:
-      throw malformed('The request wants nothing known')
+      throw malformed('The request is of no known kind')
   }
 }
 
@@ -198,7 +198,7 @@ function leafFromWire({ leaf, parts }: WireLeaf): FetchedLeaf {
 function pathFromWire(hashes: readonly Uint8Array[] | null = []): readonly Uint8Array[] {
   if (hashes === null) return []
   if (hashes.length > hashPathMax || hashes.some((hash) => hash.length !== hashBytes)) {
-    throw malformed('The proof is none')
+    throw malformed('The proof is not valid')
   }
   return hashes.map(ownBytes)
 }
@@ -207,7 +207,7 @@ function pathFromWire(hashes: readonly Uint8Array[] | null = []): readonly Uint8
 function tileFromWire(bytes: Uint8Array): Uint8Array {
   const width = bytes.length / hashBytes
   if (Number.isInteger(width) && width >= 1 && width <= tileWidthMax) return ownBytes(bytes)
-  throw malformed('The hashes of leaves are none')
+  throw malformed('The leaf hashes are not valid')
 }
 
 function treeToWire(tree: TreeEvidence | null): WireTree {

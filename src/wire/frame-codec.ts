@@ -217,7 +217,7 @@ function frameToWire(frame: Frame): WireFrame {
 }
 
 function exactBytes(value: Uint8Array | null | undefined, length: number, field: string) {
-  if (value?.length !== length) throw malformed(`${field} has not ${String(length)} bytes`)
+  if (value?.length !== length) throw malformed(`${field} is not ${String(length)} bytes long`)
   return value.slice()
 }
 
@@ -275,7 +275,7 @@ function standFromWire(wire: WireStand): ToldStand {
   }
 }
 
-/** What nodes tell each other of how they fare. */
+/** What nodes tell each other about their health. */
 type WireVitals = countersign.peer.v1.Vitals.$Properties
 
 function vitalsToWire({ id, answeredId, heldMs, wallMs, vitals }: ToldVitals): WireVitals {

@@ -1,7 +1,9 @@
 /**
- * One id for a request, wherever it is spoken of: in the client's error, in the logs of all nodes, as the id of
- * its trace. A signed message is named by its own bytes, so every node knows the id without being told
- * (docs/decisions/072-one-id-a-request.md). It travels as a W3C `traceparent`.
+ * One id for a request: in the client's error, in the logs of all nodes, and as the id of its trace. It travels as a
+ * W3C `traceparent`.
+ *
+ * The id of a signed message is the first half of its digest, so every node computes it from the log entry. An id
+ * stored in the entry would make the log depend on tracing. One sent beside it would be lost when a follower catches up.
  */
 import { messageDigest, type Envelope } from '../signing/index.js'
 
@@ -23,7 +25,7 @@ export function newRequestId(): string {
 interface Traceparent {
   readonly traceId: string
   readonly spanId: string
-  /** Whoever sent it records the trace. */
+  /** The sender records the trace. */
   readonly isSampled: boolean
 }
 
@@ -64,7 +66,7 @@ export function writeNotCounted({
   return `${nobody}${why}. ${next}`
 }
 
-/** Why the reader is answered as everybody; null when he is answered as himself. */
+/** Why the reader is treated as anonymous; null when the token counted. */
 export function readNotCounted(header: unknown): string | null {
   if (typeof header !== 'string' || !header.startsWith(nobody)) return null
   return header.slice(nobody.length)

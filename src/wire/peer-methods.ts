@@ -62,7 +62,7 @@ export function encodeTransferRequest({ hello, to }: TransferWish): Uint8Array {
 /** Hostile bytes throw MALFORMED_REQUEST only, as in all that follows. */
 export function decodeTransferRequest(bytes: Uint8Array): TransferWish {
   const { hello, to } = decodeBytes(TransferRequest, bytes, 'The request')
-  if (!hello) throw malformed('The request does not say who asks')
+  if (!hello) throw malformed('The request does not name its sender')
   return { hello: helloFromWire(hello), to: word(to, 'to') || null }
 }
 
@@ -79,7 +79,7 @@ export function encodeTransferAnswer(outcome: TransferOutcome): Uint8Array {
 
 export function decodeTransferAnswer(bytes: Uint8Array): TransferOutcome {
   const wire = decodeBytes(TransferAnswer, bytes, 'The answer')
-  if (!wire.hello) throw malformed('The answer does not say who answers')
+  if (!wire.hello) throw malformed('The answer does not name its sender')
   return {
     hello: helloFromWire(wire.hello),
     asked: wire.asked,
@@ -111,7 +111,7 @@ export function encodeRestoreShown({ restore, asks }: RestoreShown): Uint8Array 
 export function decodeRestoreShown(bytes: Uint8Array): RestoreShown {
   const { restore, asks } = decodeBytes(RestoreShown, bytes, 'The request')
   const decoded = decodeCanonical(restore)
-  if (decoded.kind === 'refused') throw malformed('The restore is no canonical JSON')
+  if (decoded.kind === 'refused') throw malformed('The restore is not canonical JSON')
   return { restore: decoded.value, asks }
 }
 

@@ -1,5 +1,5 @@
 /**
- * Client sessions (docs/decisions/015-client-sessions.md): however often the same bytes come, in
+ * Client sessions (docs/protocol.md#retries): however often the same bytes come, in
  * whatever order, before or after a restart from a snapshot, there is one effect and one result.
  */
 import fc from 'fast-check'

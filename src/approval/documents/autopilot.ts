@@ -1,5 +1,5 @@
 /**
- * What people allow the nodes to do about a sick one among them, `/sys/cluster/autopilot`, and which nodes stand
+ * What people allow the nodes to do about an unhealthy one among them, `/sys/cluster/autopilot`, and which nodes stand
  * apart now, `/sys/cluster/isolated` (docs/rollback.md).
  */
 import type { Refusal } from '../../base/errors.js'
@@ -27,7 +27,7 @@ import { notUsedYet } from './cluster-settings.js'
 import { neverWeakens, type DocumentKind } from './document-kind.js'
 import type { Duration, Id, NodeAction } from '../types.js'
 
-/** What detectors may do about sick nodes, at `/sys/cluster/autopilot`. */
+/** What detectors may do about unhealthy nodes, at `/sys/cluster/autopilot`. */
 export interface Autopilot {
   /** Learners that may take the place of a dead voter; the first that can goes first. */
   readonly standby: readonly Id[]

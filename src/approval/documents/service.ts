@@ -98,7 +98,7 @@ function isAsVisible(
 const oneWayText = (one: Service | undefined): string =>
   canonicalText((one?.oneWay ?? []).toSorted(compareCodeUnits))
 
-/** A signal is of one service. Whoever else claims it hides whose it is, and with it who may have made it sick. */
+/** A signal is of one service. Whoever else claims it hides whose it is, and with it who may have made it unhealthy. */
 function takesSignal(name: Id, after: Service | undefined, { services, watched }: Watch): boolean {
   const owned = services.get(name)?.signals ?? []
   const others = [...services].flatMap(([other, { signals = [] }]) =>

@@ -129,7 +129,7 @@ function blockedFor(
   { now, then, steps, input }: Both & { readonly steps: readonly Ms[]; readonly input: GapInput },
 ): ApprovalGap | undefined {
   const atOnce = stuckAuthors(then, effective, 0)
-  // Whoever waits, waits less and less: what can be approved now can be approved later.
+  // Waiting times only shrink: what can be approved now can be approved later.
   if (atOnce.length === 0) return undefined
   const lastWorse = steps.findLastIndex((wait) => {
     const before = new Set(was === undefined ? [] : stuckAuthors(now, was, wait))

@@ -1,5 +1,5 @@
 /**
- * When a decision counts (docs/protocol.md#approval-model). Judged anew at each look, because people, keys and
+ * When a decision counts (docs/protocol.md#approval-model). Checked again every time, because people, keys and
  * rules move.
  */
 import { refusal, type Refusal } from '../../base/errors.js'

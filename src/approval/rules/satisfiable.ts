@@ -163,7 +163,7 @@ function countSeats(rule: Rule, tier: Tier): number {
 
 /**
  * Each line of `rollback.by` holds either humans or services; one of services counts at least two,
- * and there is always one of humans: enough silent detectors must not hold the way back.
+ * and there is always one of humans: enough silent detectors must not block the rollback.
  */
 function checkRollbackLines(inspection: Inspection, effective: EffectiveRule): Refusal | null {
   const { rule } = effective
@@ -251,7 +251,7 @@ function tiersOf(rules: readonly EffectiveRule[]): readonly Tier[] {
   return rules.some(({ rule }) => rule.risk !== undefined) ? tiers : ['low']
 }
 
-/** Whoever may be author or sponsor; for a rule without `propose` any member of its groups. */
+/** Possible authors and sponsors; for a rule without `propose` any member of its groups. */
 function mayBeOut(inspection: Inspection, { rule }: EffectiveRule): (person: Id) => boolean {
   const groups = rule.propose?.groups ?? linesAt(rule, 'high').map((line) => line.group)
   const agents = rule.propose?.agents === 'sponsored'

@@ -143,7 +143,7 @@ function intersectionOf(a: readonly Span[], b: readonly Span[]): readonly Span[]
   return common
 }
 
-/** Who may take a change back: a line of each of these rules has to be filled. */
+/** Who may roll a change back: a line of each of these rules has to be filled. */
 export interface GrantRule {
   readonly policy: Id
   readonly rule: Id
@@ -151,7 +151,7 @@ export interface GrantRule {
 }
 
 /**
- * The way back that approvers sign with a change: what its rules and its author say of it. The paths that it
+ * The rollback that approvers sign with a change: what its rules and its author say of it. The paths that it
  * covers, and the values that stood there, are known to the state machine.
  */
 export interface GrantTerms {

@@ -1,6 +1,6 @@
 /**
  * Does a value pass a schema? Judged at apply by every node, so it is our own code over an explicit list of
- * keywords (docs/decisions/039-schemas.md), and its work is counted: a schema can ask for more
+ * keywords (docs/policies.md#schemas), and its work is counted: a schema can ask for more
  * than its size and that of the value let one expect.
  */
 import { canonicalText, type Json, type JsonObject } from '../../signing/index.js'

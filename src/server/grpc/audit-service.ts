@@ -39,6 +39,6 @@ async function proofBetween(
   if (known === 0 || known === other) return []
   const path = await audit.consistency(Math.min(known, other), Math.max(known, other))
   if (path !== null) return path
-  const message = `There is no proof here that leads from ${String(known)} leaves to ${String(other)}.`
+  const message = `This node has no consistency proof from ${String(known)} leaves to ${String(other)}.`
   throw new CountersignError('UNKNOWN_TILE', message, { details: { known, size: other } })
 }

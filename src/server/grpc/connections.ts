@@ -74,7 +74,7 @@ export async function listen(options: {
     if (sockets.size - surplus.size < connectionsMax) return true
     if (performance.now() - saidFullAtMs >= sayFullEveryMs) {
       saidFullAtMs = performance.now()
-      logger.warn({ connections: sockets.size }, 'all client connections are taken')
+      logger.warn({ connections: sockets.size }, 'the limit of client connections is reached')
     }
     const [oldest] = unused
     if (oldest === undefined) return false
@@ -301,12 +301,12 @@ export function openFilesMax(): number | null {
 /** The part of the wanted connections that fits, from 0 to 1. Throws FILE_LIMIT when hardly any would. */
 export function fittingShare(filesMax: number | null, wanted: number): number {
   if (filesMax === null) return 1
-  const room = filesMax - ownFiles
-  if (room >= connectionsMin) return Math.min(1, room / wanted)
+  const spare = filesMax - ownFiles
+  if (spare >= connectionsMin) return Math.min(1, spare / wanted)
   const needed = ownFiles + connectionsMin
   throw new CountersignError(
     'FILE_LIMIT',
-    `This process may have ${String(filesMax)} files open, and needs at least ${String(needed)}; ${String(ownFiles + wanted)} for all clients that it could serve.`,
+    `The limit on open files is ${String(filesMax)}. This process needs at least ${String(needed)}, and ${String(ownFiles + wanted)} to serve the maximum number of clients.`,
     { details: { filesMax, needed } },
   )
 }

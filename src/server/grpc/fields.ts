@@ -16,7 +16,7 @@ export function path(text: string): string {
 /** A path, a path with `/` behind it, or `/` for everything. */
 export function prefix(text: string): string {
   if (text === '/' || isPath(text.endsWith('/') ? text.slice(0, -1) : text)) return text
-  throw invalid('prefix', 'is neither a path nor a path that ends in "/"')
+  throw invalid('prefix', 'is not a path, or a prefix that ends in "/"')
 }
 
 export function changeId(text: string): string {
@@ -28,7 +28,7 @@ export function changeId(text: string): string {
 export function optionalId(text: string, field: string): string | undefined {
   if (text === '') return undefined
   if (isId(text)) return text
-  throw invalid(field, 'is not an id: a to z, 0 to 9 and "-", at most 63')
+  throw invalid(field, 'is not an id: a to z, 0 to 9 and "-", at most 63 characters')
 }
 
 /** Absent means nobody in particular; a service alone is one unit. */
@@ -37,7 +37,7 @@ export function reader(given: Reader | undefined, service?: string): Reader | un
   const { unit, labels = [] } = given
   if (!isWord(unit)) throw invalid('reader.unit', 'is not the name of a process or host')
   if (labels.length > readerLabelsMax || !labels.every(isLabel)) {
-    throw invalid('reader.labels', `are not at most ${String(readerLabelsMax)} short labels`)
+    throw invalid('reader.labels', `must be at most ${String(readerLabelsMax)} short labels`)
   }
   return given
 }

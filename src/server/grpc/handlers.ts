@@ -141,7 +141,7 @@ export function logFailure(
 ): void {
   const error = CountersignError.from(thrown)
   if (error.code === 'INTERNAL') {
-    logger.error({ ...call, error: thrown }, 'a call failed in a way that nobody foresaw')
+    logger.error({ ...call, error: thrown }, 'a call failed unexpectedly')
   } else {
     logger.debug({ ...call, code: error.code }, 'call refused')
   }
@@ -188,7 +188,7 @@ export class Gate {
     if (this.#inFlight >= this.#callsInFlightMax) {
       throw new CountersignError(
         'BUSY',
-        'Too many calls wait on this node. Try again in a moment.',
+        'Too many calls are waiting on this node. Try again in a moment.',
         {
           details: { inFlight: this.#inFlight },
         },
@@ -245,7 +245,7 @@ function addressOf(peer: string): string {
 function rateLimited(who: string, waitMs: number): CountersignError {
   return new CountersignError(
     'RATE_LIMITED',
-    `Too many refused messages of ${who}. Wait ${String(waitMs)} ms.`,
+    `Too many refused messages from ${who}. Wait ${String(waitMs)} ms.`,
     { details: { retryAfterMs: waitMs } },
   )
 }

@@ -28,7 +28,7 @@ export function incidentsService(
         reads.incident(id),
       )
       if (value !== undefined) return { incident: value, revision }
-      const message = `The change ${id} was neither blamed nor taken back.`
+      const message = `The change ${id} was not blamed or rolled back.`
       throw new CountersignError('UNKNOWN_INCIDENT', message, { details: { changeId: id } })
     }),
   }

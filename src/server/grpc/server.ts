@@ -131,7 +131,7 @@ export function startApi(options: ApiOptions): Promise<Api> {
   })
 }
 
-/** Whoever asks how the node fares is answered. */
+/** Status requests are always answered. */
 const nobody = (): void => undefined
 
 /** The same port with nothing but the configuration and its proofs. Throws as `startApi` does. */
@@ -156,7 +156,7 @@ async function serve(
   if (options.tls === 'plaintext' && !isLoopback(splitAddress(options.listen).host)) {
     throw new CountersignError(
       'CONFIG_INVALID',
-      `Plaintext is for loopback only, and ${options.listen} is not. Give a certificate.`,
+      `${options.listen} is not a loopback address, so it needs TLS. Configure a certificate.`,
     )
   }
   let listener: Listener | null = null
@@ -164,7 +164,7 @@ async function serve(
     limits,
     began: (peer) => listener?.used(peer),
     cut: (peer) => {
-      logger.info({ peer }, 'a caller that does not complete its request was cut')
+      logger.info({ peer }, 'disconnected a caller that did not complete its request')
       listener?.cut(peer)
     },
   })
@@ -186,7 +186,8 @@ async function serve(
   const services: string[] = []
   const refuseSurplus = (peer: string): void => {
     if (listener?.isSurplus(peer) !== true) return
-    const message = 'All client connections of this node are taken. Ask another one, or try again.'
+    const message =
+      'This node has reached its limit of client connections. Ask another node, or try again.'
     throw new CountersignError('BUSY', message)
   }
   const addService: Add = (methods, serviceFor) => {
@@ -202,7 +203,7 @@ async function serve(
   const isReady = (): boolean => source.status().ready
   const health = addHealth(server, { services, isReady, ...(isLeader && { isLeader }) })
   if (options.reflection !== false && !addReflection(server, services)) {
-    logger.warn({}, 'no proto files beside this build: reflection is off')
+    logger.warn({}, 'reflection is off: this build has no proto files')
   }
   try {
     const credentials = credentialsOf(options.tls)

@@ -118,7 +118,7 @@ function withinLimit(field: string, size: number, limit: number): void {
 function badType(what: string, words: readonly PayloadWord[]): CountersignError {
   return new CountersignError(
     'BAD_TYPE',
-    `This call takes ${words.join(', ')}, and the envelope says ${what}.`,
+    `This call accepts ${words.join(', ')}, but got ${what}.`,
     { details: { takes: words } },
   )
 }
@@ -145,21 +145,21 @@ function explained(times: Record<'notAfter' | 'logTime' | 'nodeClock', Ms>): [st
   const cluster = `the cluster's time is ${timeText(logTime)}`
   if (notAfter > logTime) {
     return [
-      `The message is good until ${timeText(notAfter)}, more than 30 days ahead: ${cluster}.`,
+      `The message is valid until ${timeText(notAfter)}, more than 30 days ahead: ${cluster}.`,
       'Set the clock of the machine that signed it, and sign again.',
     ]
   }
-  const good = `The message was good until ${timeText(notAfter)}, and ${cluster}`
+  const expired = `The message expired at ${timeText(notAfter)}, and ${cluster}`
   const aheadMs = logTime - nodeClock
   if (aheadMs > clocksDifferMs) {
     return [
-      `${good}. That is ${spanText(aheadMs)} ahead of the clock of this node: clocks of the nodes were wrong before.`,
-      'Set it back with `countersign clock set-back`. Until then, sign with a program that goes by the time of the cluster, as the command line does.',
+      `${expired}. That is ${spanText(aheadMs)} ahead of this node's clock, because the clocks of the nodes were wrong earlier.`,
+      'Set it back with `countersign clock set-back`. Until then, sign with a program that uses the time of the cluster, such as the command line.',
     ]
   }
   return [
-    `${good}, as the clock of this node has it. The message was signed long ago, or by a clock that is ${spanText(logTime - notAfter)} or more behind.`,
-    'Compare the clock of the machine that signed it, and sign again.',
+    `${expired}. This node's clock agrees. The message was signed long ago, or by a clock that is ${spanText(logTime - notAfter)} or more behind.`,
+    'Check the clock of the machine that signed it, and sign again.',
   ]
 }
 

@@ -73,7 +73,7 @@ export class Watches {
       closed: (why) => {
         this.#open.delete(stream)
         if (why === 'stalled') {
-          this.#logger.info({ peer: call.getPeer() }, 'a watcher that does not read was cut')
+          this.#logger.info({ peer: call.getPeer() }, 'disconnected a watcher that stopped reading')
         }
       },
       cut: this.#cut,
@@ -94,7 +94,7 @@ export class Watches {
     clearInterval(this.#timer)
     const error = new CountersignError(
       'NODE_STOPPING',
-      'This node is shutting down. Watch another.',
+      'This node is shutting down. Watch another node.',
     )
     for (const stream of [...this.#open]) stream.fail(error)
   }
@@ -110,7 +110,7 @@ export class Watches {
 function notReady(): CountersignError {
   return new CountersignError(
     'NODE_STARTING',
-    'This node knows no leader or has not caught up yet. Watch another node, or try again.',
+    'This node has no leader or has not caught up yet. Watch another node, or try again.',
   )
 }
 
@@ -326,7 +326,7 @@ class WatchStream {
   #cutOff(): void {
     const error = new CountersignError(
       'SLOW_WATCHER',
-      'The watcher read nothing for too long and was cut off. Resume after the last revision.',
+      'The watcher stopped reading and was disconnected. Resume after the last revision.',
       { details: { stallMs: this.#limits.watchStallMs } },
     )
     this.#end('stalled')
@@ -352,6 +352,7 @@ class WatchStream {
 
 /** An edge tells it as one batch, which may be of any size and has no receipt of its own. */
 function restored(goesOnAt: number): CountersignError {
-  const message = 'The cluster was restored: look at everything again, and go on from there.'
+  const message =
+    'The cluster was restored. List the current values, then watch from their revision.'
   return new CountersignError('COMPACTED', message, { details: { goesOnAt } })
 }

@@ -36,7 +36,7 @@ function concat(parts: readonly Uint8Array[]): Bytes {
   return new Bytes(parts.flatMap((part) => [...part]))
 }
 
-/** What is no such text gives other bytes, as in Node: who asks compares the way back. */
+/** What is no such text gives other bytes, as in Node: the caller encodes them again and compares. */
 function decoded(text: string, encoding: Encoding): Bytes {
   if (encoding === 'hex') {
     return new Bytes((text.match(/[0-9a-f]{2}/g) ?? []).map((pair) => parseInt(pair, 16)))

@@ -1,6 +1,6 @@
 /**
  * The audit log replayed by a state machine of one's own, from the leaves alone: every signature, every
- * policy and every root is checked anew, and each leaf must come out as it stands in the log. Entries without an
+ * policy and every root is checked again, and each leaf must come out as it stands in the log. Entries without an
  * effect have no leaf: they are passed over, and the time that Ticks among them brought is taken from the next leaf.
  */
 import { decodeLeaf, GrowingTree, partsIn, type LeafFields } from '../../audit/index.js'
@@ -75,7 +75,7 @@ export class EntryReplay {
     const index = Number(this.tree.size)
     this.tree.append(bytes)
     const decoded = decodeLeaf(bytes)
-    if (decoded.kind === 'refused') return differs(index, `it is no leaf: ${decoded.why}`)
+    if (decoded.kind === 'refused') return differs(index, `it is not a valid leaf: ${decoded.why}`)
     const leaf = { index, bytes, fields: decoded.value }
     const { made } = this.#options
     if (index < made.length) return compare([leaf], made.slice(index, index + 1))
@@ -92,10 +92,10 @@ export class EntryReplay {
     const { k, n, ri } = fields
     const [first] = this.#open
     if (first !== undefined && first.fields.ri !== ri) {
-      return `the entry ${first.fields.ri} before it has ${first.fields.n} leaves, and not all are there`
+      return `the entry ${first.fields.ri} before it has ${first.fields.n} leaves, and some are missing`
     }
     if (k === this.#open.length) return null
-    return `it is leaf ${k} (from 0) of the ${n} of its entry, and those before it are not there`
+    return `it is leaf ${k} (from 0) of the ${n} of its entry, and earlier ones are missing`
   }
 
   #replay(entry: readonly ReadLeaf[]): Replayed {
@@ -106,7 +106,7 @@ export class EntryReplay {
     const found = commandInLeaf(first.fields, part)
     if (found.kind === 'none') return differs(first.index, found.why)
     if (found.kind === 'missing') {
-      const why = `the detached part ${found.digest} is not at hand`
+      const why = `the detached part ${found.digest} is not available`
       return { kind: 'unchecked', index: first.index, why, entry: entry.map(({ bytes }) => bytes) }
     }
     const passed = this.#pass(first)
@@ -122,15 +122,15 @@ export class EntryReplay {
     const { machine } = this.#options
     const { ri, ts, type } = fields
     const { appliedIndex } = machine.status()
-    if (ri <= appliedIndex) return differs(index, `its entry ${ri} was told before`)
+    if (ri <= appliedIndex) return differs(index, `its entry ${ri} has appeared before`)
     // A Tick brings its time itself.
     const ms = type === 'tick' ? machine.logTime : ts
     if (ri === appliedIndex + 1) {
-      return machine.logTime === ms ? fits : differs(index, 'log time moved, and no entry moved it')
+      return machine.logTime === ms ? fits : differs(index, 'log time moved without an entry')
     }
     if (ms < machine.logTime) return differs(index, 'log time went back')
     if (machine.elapse(ri - 1, ms).leaves.length === 0) return fits
-    return differs(index, 'the time before it had an effect, and no leaf says so')
+    return differs(index, 'a leaf is missing for something that was due before it')
   }
 
   /** Apply checks the signatures only: each node compares the root with its own tree before. */
@@ -138,7 +138,7 @@ export class EntryReplay {
     const size = Number(fields.body['size'])
     const own = this.tree.rootAt(BigInt(size))
     if (own !== null && toHex(own) === fields.body['root']) return fits
-    return differs(index, `the nodes have certified another tree of ${size} leaves`)
+    return differs(index, `the nodes have certified a different tree of ${size} leaves`)
   }
 
   /** What the rules say to a change that the log calls approved or active. */
@@ -210,14 +210,14 @@ function otherEvent(
   for (const [at, { index, fields }] of standing.entries()) {
     const made = judged[at]
     if (made?.type === fields.type && made.subj === fields.subj) continue
-    const instead = made === undefined ? 'nothing more happens' : `it is ${eventText(made)}`
-    const why = `${eventText(fields)} stands there, judged again ${instead}`
+    const instead = made === undefined ? 'nothing' : eventText(made)
+    const why = `the log has ${eventText(fields)}, but the replay gives ${instead}`
     return { index, why, stands: fields.type, judged: made?.type ?? 'none' }
   }
   const [last] = standing.slice(-1)
   const left = judged[standing.length]
   if (last === undefined || left === undefined) return null
-  const why = `${eventText(left)} has to follow in its entry, and is not there`
+  const why = `${eventText(left)} should follow in its entry, but is missing`
   return { index: last.index, why, stands: 'none', judged: left.type }
 }
 
@@ -245,7 +245,7 @@ function otherLeaf({ index, bytes, fields }: ReadLeaf, made: Leaf | undefined): 
   const judged = fieldsOf(made.bytes)
   const name = order.find((each) => text(fields[each]) !== text(judged[each])) ?? 'v'
   const [stands, comes] = [fields[name] as Json, judged[name] as Json]
-  const why = `${words[name] ?? name} is ${short(stands)}, judged again it is ${short(comes)}`
+  const why = `${words[name] ?? name} is ${short(stands)}, but the replay gives ${short(comes)}`
   return { index, why, stands, judged: comes }
 }
 
@@ -282,7 +282,7 @@ function commandInLeaf(
   const { body, type } = fields
   if (type === 'tick') {
     const stamps = stampsIn(body['stamps'])
-    if (stamps === null) return { kind: 'none', why: 'its stamps are none' }
+    if (stamps === null) return { kind: 'none', why: 'its stamps are not valid' }
     return { kind: 'command', command: { kind: 'tick', stamps } }
   }
   if (type === 'checkpoint') {

@@ -53,7 +53,7 @@ export interface ReceiptEvidence extends ActivationEvidence {
 /** Its leaf is in the log of an epoch that has ended. */
 export interface StoodEvidence extends Pick<ReceiptEvidence, 'genesis'> {
   readonly changeId: Hex16
-  /** The signed document with which the cluster began anew. */
+  /** The signed document with which the cluster was restored. */
   readonly epoch: JsonObject
 }
 
@@ -74,14 +74,14 @@ export function evidenceOf({ state, law }: ReadContext, changeId: Hex16): FoundE
   }
   const activation = state.activationOf(change)
   if (activation === undefined) {
-    const message = `The change ${changeId} is ${change.state}: it has not taken effect.`
+    const message = `Change ${changeId.slice(0, 8)} is ${change.state}. It was never active, so it has no receipt.`
     return refuse(refusal('NOT_ACTIVE', message, { changeId, state: change.state }))
   }
   const own = activationEvidence(state, change)
   const text = state.rules.get(activation.rulesDigest)?.text
   if (own === undefined || text === undefined) {
     if (epoch !== null) return { kind: 'stood', evidence: { changeId, epoch, genesis } }
-    const message = `The change took effect before the audit log began (feature level ${String(auditLevel)}): there is no receipt of it.`
+    const message = `The change has no receipt: it was activated before the audit log began (feature level ${String(auditLevel)}).`
     return refuse(refusal('FEATURE_LEVEL', message, { changeId, index: activation.index }))
   }
   const rules = JSON.parse(text) as Json

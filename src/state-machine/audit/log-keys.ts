@@ -32,7 +32,7 @@ export function keysAt(state: State, size: number): readonly LogKeyRow[] {
     .sort((a, b) => (a.node < b.node ? -1 : 1))
 }
 
-/** Of a row, whose keys were checked when it was made: to check a point anew costs as much as a signature. */
+/** Of a row, whose keys were checked when it was made: to check a point again costs as much as a signature. */
 export function rawKeyOf(spkiBase64: string): Uint8Array {
   const spki = fromBase64(spkiBase64)
   const publicKey = spki === null ? null : rawPublicKey(spki)

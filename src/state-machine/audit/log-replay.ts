@@ -121,10 +121,10 @@ export class LogReplay {
   end(checkpoint: Checkpoint, note: Uint8Array): LogVerdict {
     const root = this.#tree.rootAt(checkpoint.size)
     if (root === null || !isSameHash(root, checkpoint.root)) {
-      return { kind: 'differs', why: 'the checkpoint is of another tree than that of the leaves' }
+      return { kind: 'differs', why: 'the checkpoint does not match the leaves' }
     }
     if (!this.isWhole) {
-      return { kind: 'differs', why: 'the last entry has more leaves than the log' }
+      return { kind: 'differs', why: 'the log ends in the middle of an entry' }
     }
     const { unjudged } = this
     if (unjudged !== null || this.#machine === null) {
@@ -164,7 +164,8 @@ export class LogReplay {
     const leaves: ReadLeaf[] = []
     for (const [index, bytes] of start.entries()) {
       const decoded = decodeLeaf(bytes)
-      if (decoded.kind === 'refused') return differs(index, `it is no leaf: ${decoded.why}`)
+      if (decoded.kind === 'refused')
+        return differs(index, `it is not a valid leaf: ${decoded.why}`)
       leaves.push({ index, bytes, fields: decoded.value })
     }
     if (leaves[0]?.fields.type !== 'epoch_start') return raisedMachine(this.#options, leaves)
@@ -226,7 +227,7 @@ class LeavesAlone {
   /** The next leaf; `index` is its place in the log. Null: nothing is wrong with it. */
   take(index: number, bytes: Uint8Array): Difference | null {
     const decoded = decodeLeaf(bytes)
-    if (decoded.kind === 'refused') return { index, why: `it is no leaf: ${decoded.why}` }
+    if (decoded.kind === 'refused') return { index, why: `it is not a valid leaf: ${decoded.why}` }
     const { value: fields } = decoded
     const why = this.#whyWrong(fields)
     return why === null ? null : { index, why }
@@ -249,13 +250,13 @@ class LeavesAlone {
     const envelope = envelopeInLeaf(fields)
     if (envelope === null) return null
     const { type, body, keyId } = envelope
-    if (messageDigest(type, body) !== fields.cmdHash) return 'its command has another digest'
+    if (messageDigest(type, body) !== fields.cmdHash) return 'its command does not match its digest'
     const key = this.#keys.get(keyId)
     if (key === undefined) {
       this.unknownKeys += 1
     } else {
       if (!verifyEnvelope(envelope, key, this.#verify)) {
-        return `the signature of ${fields.actor} does not verify over its command`
+        return `the signature of ${fields.actor} does not match its command`
       }
       this.signatures += 1
     }

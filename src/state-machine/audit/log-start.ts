@@ -61,10 +61,11 @@ interface Options {
  */
 export function raisedMachine(options: Options, leaves: readonly ReadLeaf[]): Raised {
   const { ri = 0, rt = 0, ts = 0, type } = leaves[0]?.fields ?? {}
-  if (type !== 'log_start' || ri === 0) return differs(0, 'a log begins with what stood before it')
+  if (type !== 'log_start' || ri === 0)
+    return differs(0, 'the log does not begin with the state from before it')
   const start = startOf({ ri, rt, ts }, { clusterId: options.clusterId, index: ri })
   return machineBeside(options, leaves, {
-    ...{ appliedIndex: ri, logTime: ts, missing: 'the state that older entries had made' },
+    ...{ appliedIndex: ri, logTime: ts, missing: 'the state from before the log' },
     draft: (parts) => [start, ...stoodLeaves(start, parts.map(detachedDigest))],
   })
 }
@@ -84,7 +85,7 @@ export function epochMachine(
   const signed = signedIn(leaves[0])
   const decoded = signed && decodeRecovery(signed)
   if (signed === null || decoded?.kind !== 'ok') {
-    return differs(0, 'nothing signed begins the epoch')
+    return differs(0, 'the epoch does not begin with a signed restore')
   }
   const { body } = decoded
   const raised = machineBeside(options, leaves, {
@@ -118,10 +119,10 @@ function machineBeside(
   const entry = leaves.map(({ bytes }) => bytes)
   const parts = leaves.flatMap(({ fields }) => partsIn(fields.body)).map(part)
   if (!parts.every((each) => each !== undefined)) {
-    return { kind: 'unchecked', index: 0, why: `${missing} is not at hand`, entry }
+    return { kind: 'unchecked', index: 0, why: `${missing} is not available`, entry }
   }
   const records = recordsInParts(parts)
-  if (records === null) return differs(0, 'the state beside it is none')
+  if (records === null) return differs(0, 'the state stored with it cannot be read')
   const meta: MetaRow = { appliedIndex, logTime, lastTickIndex: 0, refusals: 0, noise: 0 }
   const machine = restored(genesis, clusterId, [
     ...records,
@@ -130,9 +131,10 @@ function machineBeside(
     ...(epoch ? [[`epoch/${epochRowId}`, encodeCanonical({ ...epoch })] as const] : []),
   ])
   const facts = machine?.audit() ?? null
-  if (machine === null || facts === null) return differs(0, 'the state beside it is damaged')
+  if (machine === null || facts === null) return differs(0, 'the state stored with it is damaged')
   const root = toHex(facts.post)
-  if (post !== undefined && post !== root) return differs(0, 'people have signed another state')
+  if (post !== undefined && post !== root)
+    return differs(0, 'the restore was signed for a different state')
   const drafts = draft(parts)
   const place = { origin: facts.origin, post: root, n: drafts.length }
   const made = drafts.map((each, k) => ({ bytes: encodeLeaf(each, { ...place, k }), parts: [] }))

@@ -66,18 +66,18 @@ export function renderStateProof(
 export function parseStateProof(bytes: Uint8Array): Parsed<StateProof> {
   const file = objectIn(bytes)
   if (file?.['format'] !== stateProofFormat)
-    return malformed('it is no state proof of this version')
+    return malformed('it is not a state proof of this version')
   const { path, record = null, inclusion } = file
   if (typeof path !== 'string' || typeof inclusion !== 'string') {
-    return malformed('path and inclusion are texts')
+    return malformed('path and inclusion must be strings')
   }
   const map = mapProofIn(file['map'])
   const leaf = bytesIn(file['leaf'])
-  if (map === null || leaf === null) return malformed('map or leaf has another form')
+  if (map === null || leaf === null) return malformed('map or leaf is malformed')
   const proof = parseProofFile(new TextEncoder().encode(inclusion))
   if (proof.kind === 'refused') return proof
   const row = record as unknown as EntryRow | null
-  if (row !== null && row.path !== path) return malformed('the record is of another path')
+  if (row !== null && row.path !== path) return malformed('the record is for a different path')
   return parsed({ path, record: row, map, leaf, inclusion: proof.value })
 }
 
@@ -93,21 +93,21 @@ export function checkStateProof(proof: StateProof, policy: TrustPolicy): ProofRe
 function checkState({ path, record, map, leaf, inclusion }: StateProof): Finding {
   const wrong = (found: string): Finding => ({ step: 'state', verdict: 'invalid', found })
   const decoded = decodeLeaf(leaf)
-  if (decoded.kind === 'refused') return wrong(`the leaf is none of a cluster: ${decoded.why}`)
+  if (decoded.kind === 'refused') return wrong(`the leaf is not valid: ${decoded.why}`)
   const { post, origin } = decoded.value
-  if (origin !== inclusion.checkpoint.origin) return wrong(`the leaf is of the log ${origin}`)
+  if (origin !== inclusion.checkpoint.origin) return wrong(`the leaf belongs to the log ${origin}`)
   const root = fromHex(post) ?? new Uint8Array()
   const key = entryKey(path)
   const place = `after leaf ${inclusion.index}`
   if (record === null) {
     return verifyAbsence(root, key, map)
-      ? { step: 'state', verdict: 'valid', found: `nothing stood at ${path} ${place}` }
-      : wrong(`it does not show that nothing stood at ${path}`)
+      ? { step: 'state', verdict: 'valid', found: `${path} was not set ${place}` }
+      : wrong(`it does not show that ${path} was unset`)
   }
   const hash = fromHex(recordHashHex(key, encodeCanonical({ ...record })))
   return hash !== null && verifyPresence(root, key, hash, map)
-    ? { step: 'state', verdict: 'valid', found: `this record stood at ${path} ${place}` }
-    : wrong(`the record did not stand at ${path}`)
+    ? { step: 'state', verdict: 'valid', found: `${path} had this record ${place}` }
+    : wrong(`${path} did not have this record`)
 }
 
 /** Of the config tree, in the state map. */

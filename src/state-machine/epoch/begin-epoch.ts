@@ -125,7 +125,7 @@ export function beginEpoch(ended: EndedState, signed: JointEnvelope, verify: Ver
     body.root === toHex(rootIn(state.tree)) &&
     body.revision === state.stored.appliedIndex
   if (!isThis || begunAnew(law, state, body) !== body.post) {
-    const message = 'What was signed goes on from another state than the one that is here.'
+    const message = 'The restore was signed for a different state than the one here.'
     throw new CountersignError('CONTENT_MISMATCH', message)
   }
   const parts = statePartsOf(state)
@@ -143,7 +143,7 @@ export function beginEpoch(ended: EndedState, signed: JointEnvelope, verify: Ver
 function auditedState({ records }: EndedState): State {
   const state = stateFrom(records)
   if (state.isAudited) return state
-  const message = 'The cluster has no audit log (feature level 3), on which a restore rests.'
+  const message = 'A restore needs the audit log (feature level 3), and this cluster has none.'
   throw new CountersignError('FEATURE_LEVEL', message)
 }
 

@@ -1,4 +1,4 @@
-/** What the approved documents say of sick nodes, and how many voters are left to serve. */
+/** What the approved documents say of unhealthy nodes, and how many voters are left to serve. */
 import {
   autopilotPath,
   durationMs,
@@ -95,7 +95,7 @@ export interface Held {
 
 /**
  * The first of these symptoms for which detectors may not do it by themselves. What people have not called safe has
- * to prove itself first; after one failure detectors do it no more, until people have written the autopilot anew.
+ * to prove itself first; after one failure detectors do it no more, until people have written the autopilot again.
  */
 export function heldFor(
   { experience }: State,

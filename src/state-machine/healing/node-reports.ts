@@ -1,6 +1,6 @@
 /**
  * The word of a detector about a node. Once enough nodes say the same, what the autopilot allows is done at
- * that very index: the sick node is isolated, it serves again, or a standby takes the place of a dead one.
+ * that very index: the unhealthy node is isolated, it serves again, or a standby takes the place of a dead one.
  */
 import {
   durationMs,

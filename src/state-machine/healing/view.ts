@@ -1,4 +1,4 @@
-/** What readers get to see of sick nodes, and what detectors choose by. */
+/** What readers get to see of unhealthy nodes, and what detectors choose by. */
 import type { Id, IsolatedNode, Ms, Revision } from '../../approval/index.js'
 import { durationMs, later } from '../../approval/index.js'
 import type { EpisodeRow, ExperienceRow } from '../state/records.js'
@@ -37,7 +37,7 @@ export interface HealingView {
   readonly isolated: readonly IsolatedNodeView[]
   /** Learners that may take the place of a dead voter now, the first choice first. */
   readonly standbys: readonly Id[]
-  /** Of each node that was ever sick the latest one, by node. */
+  /** Of each node that was ever unhealthy the latest one, by node. */
   readonly episodes: readonly EpisodeRow[]
   readonly experience: readonly ExperienceView[]
 }

@@ -107,36 +107,34 @@ function textOf(
   const who = by.join(', ')
   switch (what) {
     case 'activated':
-      return `it takes effect, approved by ${who}`
+      return `activated, approved by ${who}`
     case 'staged':
-      return `its stage ${String(stage + 1)} begins`
+      return `stage ${String(stage + 1)} begins`
     case 'paused':
-      return by.length === 0
-        ? 'it is paused: an emergency wrote over it'
-        : `it is paused, by the word of ${who}`
+      return by.length === 0 ? 'paused: an emergency change overwrote it' : `paused by ${who}`
     case 'resumed':
-      return `it goes on, by the word of ${who}`
+      return `resumed by ${who}`
     case 'blamed': {
       const word = detections.find((detection) => detection.index === index)
       if (word === undefined) return `${who} blames it again`
       // Without a score it is one of several that may have done it.
       const speaks = word.scorePpm === 0 ? 'suspects' : 'blames'
-      return `${who} beside ${word.node} ${speaks} it for ${word.trigger}, ${wishes[word.action]}`
+      return `${who} on ${word.node} ${speaks} it for ${word.trigger} and asks for ${wishes[word.action]}`
     }
     case 'asked':
       return through === undefined
-        ? `${who} asks for the way back`
-        : `${who} proposes the change ${shortId(through)}, to take it back`
+        ? `${who} asks for a rollback`
+        : `${who} proposes a rollback, change ${shortId(through)}`
     case 'frozen':
-      return `its paths are frozen, by the word of ${who}`
+      return `paths frozen by ${who}`
     case 'rolled-back':
-      if (by.length === 0) return 'undone: nobody had ratified this emergency'
+      if (by.length === 0) return 'rolled back: the emergency change was not ratified in time'
       return through === undefined
-        ? `taken back, by the word of ${who}`
-        : `taken back by the change ${shortId(through)}, approved by ${who}`
+        ? `rolled back by ${who}`
+        : `rolled back by change ${shortId(through)}, approved by ${who}`
   }
 }
 
-const wishes = { rollback: 'to take it back', freeze: 'to freeze its paths' } as const
+const wishes = { rollback: 'a rollback', freeze: 'a freeze' } as const
 
 const shortId = (changeId: Hex16): string => changeId.slice(0, 8)

@@ -49,15 +49,15 @@ export function incidentOf(context: ReadContext, changeId: Hex16): IncidentView 
   const summary = summaryOf(context, changeId, began)
   if (summary === undefined) return undefined
   const shown = state.detectionIndex.of(changeId, wordsShownMax)
-  const wayBack = change.state === 'ACTIVE' ? rollbackView(context, change) : undefined
+  const rollback = change.state === 'ACTIVE' ? rollbackView(context, change) : undefined
   const leaves = state.subjects.get(`change/${changeId}`)
   return {
     ...summary,
     timeline: timelineOf(state, change, shown),
     detections: firstOfEach(shown),
     omitted: state.detectionIndex.countOf(changeId) - shown.length,
-    obstacle: wayBack?.why ?? '',
-    inTheWay: wayBack?.first ?? [],
+    obstacle: rollback?.why ?? '',
+    inTheWay: rollback?.first ?? [],
     ...(leaves !== undefined && {
       leaves: {
         last: leaves.last,

@@ -1,4 +1,4 @@
-/** Why a change is where it is, and who can move it: what `countersign show` prints. */
+/** What blocks a change, and who can unblock it: what `countersign show` prints. */
 import {
   decodeBody,
   isActiveHuman,
@@ -56,11 +56,11 @@ function explainOpen(context: ReadContext, change: ChangeRow): Explanation {
 function withBlockers(context: ReadContext, change: ChangeRow, obstacle: Refusal): Refusal {
   if (obstacle.code === 'FROZEN') {
     const freezes = freezesOver(context, change)
-    const which = freezes.map(({ freeze, path }) => `/sys/freezes/${freeze} stops ${path}`)
+    const which = freezes.map(({ freeze, path }) => `${path} is frozen by /sys/freezes/${freeze}`)
     const lift = freezes.map(({ freeze }) => `--delete /sys/freezes/${freeze}`).join(' ')
     return {
       ...obstacle,
-      message: `Frozen: ${which.join(', ')}. Wait for its end, or lift it by an approved change: countersign propose ${lift}`,
+      message: `${which.join(', ')}. Wait until the freeze ends, or propose to lift it: countersign propose ${lift}`,
       details: { ...obstacle.details, freezes },
     }
   }
@@ -69,7 +69,7 @@ function withBlockers(context: ReadContext, change: ChangeRow, obstacle: Refusal
     const which = bakes.map((bake) => `change ${bake.change.slice(0, 8)} wrote ${bake.path}`)
     return {
       ...obstacle,
-      message: `In bake: ${which.join(', ')} and is still watched. Wait for the end of the bake, or have that change taken back (countersign rollback); a change of other paths need not wait.`,
+      message: `An earlier change is still in its bake time: ${which.join(', ')}. Wait until that is over, or roll it back (countersign rollback). Changes to other paths do not have to wait.`,
       details: { ...obstacle.details, bakes },
     }
   }
@@ -208,7 +208,7 @@ function nextOf(context: ReadContext, change: ChangeRow): Explanation['next'] {
 }
 
 /**
- * What a refusal says to whoever asks. Its text in the log stays as apply wrote it; who else could approve,
+ * What a refusal says to the caller. Its text in the log stays as apply wrote it; who else could approve,
  * and from when, is looked up at the moment of the answer.
  */
 export function explainRefusal(context: ReadContext, command: Command, refusal: Refusal): Refusal {
@@ -222,7 +222,7 @@ export function explainRefusal(context: ReadContext, command: Command, refusal: 
   const binding = atTopTier(context.reader.bindingOf(body))
   const { able, waiting } = approversOf(context, body, binding)
   const need = Math.max(floorNeedIn(refusal), ...binding.rules.map(seatsAtTop))
-  // Enough have come of age since: the first answer to these bytes stays what it is.
+  // Enough keys have passed their cool-off since. The first answer to these bytes still holds.
   if (able.length >= need) return refusal
   const who = able.length === 0 ? 'Nobody' : `Only ${listed(able)}`
   const { coolOff } = context.law.genesis
@@ -238,8 +238,8 @@ export function explainRefusal(context: ReadContext, command: Command, refusal: 
     other !== undefined
       ? `Propose it after that, or let ${other} propose it now.`
       : waiting.length === 0
-        ? 'Let another person join the group first: `countersign person groups <person> --join <group>`.'
-        : 'Propose it after that. An approval counts only in changes that were proposed after its key began to count.'
+        ? 'Add another person to the group first: `countersign person groups <person> --join <group>`.'
+        : 'Propose it after that. A new key can approve only changes that are proposed after its cool-off.'
   return {
     ...refusal,
     message: `${who} can approve this now, and ${String(need)} ${need === 1 ? 'is' : 'are'} needed.${ages.join('')}`,
@@ -247,7 +247,7 @@ export function explainRefusal(context: ReadContext, command: Command, refusal: 
   }
 }
 
-/** Whose own key is new can still propose: then it is for the others to approve. */
+/** A person with a new key can still propose, and then the others approve. */
 function couldPass(
   context: ReadContext,
   body: ProposeBody,

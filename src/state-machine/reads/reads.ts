@@ -85,7 +85,7 @@ export interface MachineReads {
   /** Undefined when the change was neither blamed nor rolled back. */
   incident(changeId: Hex16): IncidentView | undefined
   preview(command: Command): PreviewView
-  /** The refusal of this command, with what helps whoever sent it. */
+  /** The refusal of this command, with what helps its sender. */
   explained(command: Command, refusal: Refusal): Refusal
   /** What analyses are given of a change, to be used at once; undefined when a part of it is sealed. */
   subject(changeId: Hex16): Subject | undefined
@@ -101,7 +101,7 @@ export interface MachineReads {
   settledServices(): readonly (readonly [Path, Json])[]
   /** Of the latest changes that detectors have blamed. */
   blameRecord(): BlameRecord
-  /** Which nodes are sick, and what may be done about them. */
+  /** Which nodes are unhealthy, and what may be done about them. */
   healing(): HealingView
   isolated(): readonly Id[]
   /** Why detectors may not do this about such a node; undefined: nothing that was learnt speaks against it. */
@@ -109,7 +109,7 @@ export interface MachineReads {
   status(): MachineStatus
 }
 
-/** `sight` answers anew at each read: a snapshot may have replaced the whole state. */
+/** `sight` answers again at each read: a snapshot may have replaced the whole state. */
 export function createReads(sight: () => ReadContext, attempt: Attempt): MachineReads {
   return {
     get: (path, viewer) => entryView(sight(), path, viewer),
@@ -235,10 +235,10 @@ function historyView({ state }: ReadContext, row: WriteRow): HistoryView {
     at,
     changeId,
     title: isRollback
-      ? `Taken back: ${title}`
+      ? `Rolled back: ${title}`
       : healed === undefined
         ? title
-        : `Node ${healed} was ${activation?.mode ?? ''}, by: ${title}`,
+        : `Node ${healed} was ${activation?.mode ?? ''} automatically: ${title}`,
     author: isRollback || healed !== undefined ? '' : (change?.author ?? ''),
     approvers: activation?.counted.map(({ person }) => person) ?? [],
     content,

@@ -35,13 +35,13 @@ export interface EntryView {
   readonly rollout?: EntryRollout
 }
 
-/** Whose eyes the configuration is read with. `tree`: what stands there, whoever has it by now. */
+/** Who reads the configuration. `tree`: the latest write, even if it is not fully rolled out. */
 export type Viewer = Reader | 'tree'
 
 /** A value that goes out in stages. Whoever has it sees its `modRevision` as that of the entry. */
 export interface EntryRollout extends RolloutProgress {
   readonly changeId: Hex16
-  /** Whoever proposes takes this one as the base. */
+  /** The base for a proposal. */
   readonly modRevision: Revision
 }
 

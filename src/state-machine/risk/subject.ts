@@ -172,7 +172,7 @@ const pastMax = 400
 /** Of past values altogether, the latest first. */
 const pastBytesMax = 4 * 1024 * 1024
 
-/** Whoever rolls a change back does so within days; after that it is taken as good. */
+/** Rollbacks happen within days; after that a change counts as good. */
 const quietMs = 7 * 24 * 60 * 60 * 1000
 
 interface Remembered {
@@ -236,7 +236,7 @@ function writtenAt(state: State, path: Path, revision: number): Json | undefined
 }
 
 /**
- * Taken back: soon after it each of its paths got the value from before again. Both ends are for good: what
+ * Rolled back: soon after it each of its paths got the value from before again. Both ends are for good: what
  * comes later takes nothing back any more.
  */
 function outcomeOf(

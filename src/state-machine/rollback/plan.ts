@@ -110,7 +110,7 @@ function opOf(path: Path, content: EntryContent | undefined): Op {
 
 /**
  * A change goes out in stages so that it can be stopped before everybody has it. So it has to have a rollback,
- * and one that takes all of it back: a path that stays would have gone to some readers for good.
+ * and one that covers all of it: a path that stays would have gone to some readers for good.
  */
 export function checkStaged(
   context: ReadContext,

@@ -20,7 +20,7 @@ function isNextDue(context: ReadContext, change: Staged): boolean {
   return holdsOn(context, change).length === 0
 }
 
-/** What keeps the next stage from beginning when the time of this one is over. */
+/** What holds the next stage back when the time of this one is over. Only shown, never recorded. */
 export function holdsOn(context: ReadContext, change: Staged): readonly Refusal[] {
   const { logTime } = context.state
   const { paused } = change.rollout
@@ -29,12 +29,14 @@ export function holdsOn(context: ReadContext, change: Staged): readonly Refusal[
     holds.push(refusal('HELD', why, next === undefined ? undefined : { next }))
   }
   if (paused?.emergency !== undefined) {
-    hold(`It is paused since the emergency ${paused.emergency} wrote over a path of it.`)
+    hold(
+      `It is paused because the emergency change ${paused.emergency.slice(0, 8)} overwrote one of its paths.`,
+    )
   } else if (paused !== undefined) {
     hold(`It was paused by ${paused.by.join(', ')}.`)
   }
   const blamed = blamedUntil(context, change.changeId)
-  if (blamed !== undefined) hold('A detector blames it, and that still counts.', blamed)
+  if (blamed !== undefined) hold('A detector has blamed it recently.', blamed)
   const frozen = frozenUntil(context, change)
   if (frozen !== undefined) {
     holds.push(refusal('FROZEN', 'A freeze covers a path of the change.', { next: frozen }))

@@ -259,7 +259,7 @@ export interface NodeWordRow extends Pick<
   readonly messageDigest: Hex32
 }
 
-/** `episode/<node>`: what was done last because the node was sick (feature level 7). */
+/** `episode/<node>`: what was done last because the node was unhealthy (feature level 7). */
 export interface EpisodeRow {
   readonly node: Id
   readonly action: LearnedAction
@@ -283,7 +283,7 @@ export interface ExperienceRow {
   readonly symptom: Id
   readonly worked: number
   readonly failed: number
-  /** Of the latest failure: detectors may not do it until people have written the autopilot anew. */
+  /** Of the latest failure: detectors may not do it until people have written the autopilot again. */
   readonly failedIndex?: Revision
 }
 
@@ -348,7 +348,7 @@ export interface TreeRow {
   }
 }
 
-/** `epoch/state`: how the cluster last began anew. Not in the state map, which it names itself. */
+/** `epoch/state`: the latest restore. Not in the state map, which it names itself. */
 export interface EpochRow {
   /** The document with its signatures, as a DSSE JSON envelope. */
   readonly signed: JsonObject

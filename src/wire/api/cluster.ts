@@ -167,7 +167,7 @@ const autopilot = message(() => v1.AutopilotInForce, {
       (document) => encodeCanonical(document as unknown as Json),
       (wire) => {
         const decoded = decodeCanonical(wire ?? new Uint8Array())
-        if (decoded.kind !== 'ok') throw malformed('The autopilot is no canonical JSON')
+        if (decoded.kind !== 'ok') throw malformed('The autopilot is not canonical JSON')
         // Its form was validated before it came into force.
         return decoded.value as unknown as AutopilotInForce['document']
       },

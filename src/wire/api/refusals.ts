@@ -54,7 +54,7 @@ export const refusalTrailer = 'countersign-refusal-bin'
 /**
  * A refusal for tools that know gRPC and nothing of us: a `google.rpc.Status` with one `ErrorInfo`,
  * in the trailer where they look for it (https://google.aip.dev/193). The facts are not in it; they
- * travel typed in our own trailer (docs/decisions/020).
+ * travel in our own trailer, because the metadata of an `ErrorInfo` can hold only strings.
  */
 export const statusDetailsTrailer = 'grpc-status-details-bin'
 

@@ -83,7 +83,7 @@ export interface StatusView {
   readonly unratified: readonly WaitingReview[]
   /** Changes that go out in stages now, the oldest first. */
   readonly rollouts: readonly RunningRollout[]
-  /** How the members fare, as this node finds; empty: an older build. */
+  /** The health of the members, as this node sees it; empty: an older build. */
   readonly health: readonly NodeHealthView[]
   /** As far as this node knows them, its own among them; empty: an older build. */
   readonly clocks: readonly NodeClockView[]

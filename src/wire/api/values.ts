@@ -87,7 +87,7 @@ export const standingContent = custom<StandingContent, V1Content>(contentToWire,
   return found
 })
 
-/** The text of the rules as the node gave it. Whoever signs computes its digest again. */
+/** The text of the rules as the node gave it. The signer computes its digest again. */
 export const rules = custom<Rules, Uint8Array>(
   (value) => encodeCanonical(value as unknown as Json),
   (wire, name) => {
