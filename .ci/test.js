@@ -1,7 +1,7 @@
 /**
- * `npm test`: every test file, as the build compiled it. But not those of the page, which need a
- * browser, of the installation from a git URL, which need the npm registry, and of the house: they
- * test the rules that `npm run check` runs, and run there.
+ * `npm test`: every test file, as the build compiled it. It leaves out the tests that need more than
+ * Node: test/web (a browser), test/install (the npm registry) and test/python (Python with gRPC). It
+ * also leaves out test/house, which tests the rules of `npm run check` and runs there.
  * `npm test -- raft client` takes the files with one of these words in their path. With `--every-case`
  * dear properties leave no case out (test/property-seed.ts).
  *
@@ -35,7 +35,7 @@ const files = readdirSync(path.join(root, 'test'), { recursive: true })
   .map((name) => name.split(path.sep).join('/'))
   .filter((name) => name.endsWith('.test.ts'))
   .filter((name) =>
-    ['web', 'install'].every(
+    ['web', 'install', 'python'].every(
       (folder) =>
         !name.startsWith(`${folder}/`) || words.some((word) => word.startsWith(`test/${folder}`)),
     ),
