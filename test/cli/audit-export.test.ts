@@ -52,9 +52,14 @@ await t.test(
 
 await t.test('a file is checked by itself, and against the log', async (t) => {
   const { log, url, exporting, file } = await served(t, small.note)
-  await exporting(url, '--out', 'out')
-  const text = await readFile(file, 'utf8')
   const last = small.size - 1
+  const [first, again] = [
+    await exporting(url, '--out', 'out'),
+    await exporting(url, '--out', 'out'),
+  ]
+  t.match(first.stdout, new RegExp(`^leaves 0 to ${last} of `), 'the range that --check names')
+  t.match(again.stdout, /^no new leaves of /)
+  const text = await readFile(file, 'utf8')
   t.match((await exporting('--check', 'out', '--json')).json.result, { first: 0, last })
   t.equal((await exporting(url, '--check', 'out')).exit, 0)
   const lines = text.trimEnd().split('\n')

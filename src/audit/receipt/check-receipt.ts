@@ -115,7 +115,7 @@ export function checkReceipt(
     return { ...reportOf(findings), cosignatures: proven.cosignatures, isUnwitnessed }
   }
   if (level === 'witnessed' && !isWitnessed) {
-    const found = 'no external witness is required; use a trust policy that requires one'
+    const found = 'the level witnessed needs a trust policy that requires an external witness'
     const report = reportOf([...findings, missing('cosignatures', found)])
     return { ...report, cosignatures: proven.cosignatures, isUnwitnessed: true }
   }

@@ -72,8 +72,9 @@ async function write(session: Session, place: string | undefined, options: Optio
     }
     if (file === null) return
     const result = { origin, from: String(from), size: String(size), file: resolve(out ?? '') }
+    const range = from === size ? 'no new leaves' : `leaves ${String(from)} to ${String(size - 1n)}`
     output.result(result, () => [
-      `leaves ${String(from)} to ${String(size)} of ${escapeLine(shortOrigin(origin))}: ${escapeLine(out ?? '')}`,
+      `${range} of ${escapeLine(shortOrigin(origin))}: ${escapeLine(out ?? '')}`,
     ])
   } finally {
     await file?.close()
