@@ -38,7 +38,7 @@ export function define(command: Command, open: OpenSession): void {
       },
       () =>
         table(
-          ['NODE', 'ADDRESS', 'MEMBERSHIP', 'OWNER', 'ROLE', 'READY', ''],
+          ['NODE', 'ADDRESS', 'MEMBER', 'OWNER', 'ROLE', 'READY', ''],
           [
             ...rows.map(({ node, status }) => [
               node.id,
