@@ -72,7 +72,10 @@ await t.test('each field: missing, unknown, out of range', (t) => {
   t.match(refusedBy({ ...bare, featureLevel: 2 }), /must be host:port/)
   const ten = Array.from({ length: 10 }, (_, i) => nodeOf(`node-${String(i)}`))
   t.equal(refusedBy({ ...good, nodes: ten }), 'ok')
-  t.match(refusedBy({ ...good, nodes: ten, featureLevel: 2 }), /10 nodes are voters; at most 9/)
+  t.match(
+    refusedBy({ ...good, nodes: ten, featureLevel: 2 }),
+    /10 nodes are voters, and the limit is 9/,
+  )
   const unknown = featureLevelMax + 1
   t.match(refusedBy({ ...good, featureLevel: unknown }), /VERSION_UNKNOWN .*feature level/)
   t.end()
@@ -90,7 +93,7 @@ await t.test('keys: owners, uses, possession, no key twice', (t) => {
       /may not hold approve/,
     ],
     'a human who detects': [keys(keyOf('bob', ['detect'], 'bob 2')), /may not hold detect/],
-    'a proof': [keys({ ...keyOf('bob', ['approve'], 'bob 2'), proof: {} }), /carries a proof/],
+    'a proof': [keys({ ...keyOf('bob', ['approve'], 'bob 2'), proof: {} }), /has a proof/],
     'a revoked key': [keys({ ...keyOf('bob', ['approve'], 'b2'), status: 'revoked' }), /revoked/],
     'the same key twice': [keys(alice), /duplicate/],
     'a keyId of another key': [

@@ -29,7 +29,7 @@ await t.test('what becomes another file keeps its line ends', (t) => {
 await t.test('what is no text is refused with the reason', (t) => {
   t.match(decodeText(Buffer.from('na\xefve', 'latin1')), { why: /not UTF-8 text/ })
   t.match(decodeText(Buffer.from([0xff, 0xfe, 0x61])), { why: /not UTF-16 text/ })
-  t.match(decodeText(Buffer.from('a\0b')), { why: /no text/ })
+  t.match(decodeText(Buffer.from('a\0b')), { why: /not text/ })
   t.end()
 })
 

@@ -62,12 +62,12 @@ const cases: readonly [string, readonly number[], string][] = [
   [
     'the leader is ahead',
     [6 * minute, 0, 0],
-    'The clock of the server at LEADER is 6 minutes ahead of this machine’s, with which others agree. Set it there.',
+    'The clock of the server at LEADER is 6 minutes ahead of this machine’s. Other servers agree with this machine, so set the clock of that server.',
   ],
   [
     'the leader is a year behind',
     [-year, 0, 0],
-    'The clock of the server at LEADER is 365 days behind this machine’s, with which others agree. Set it there.',
+    'The clock of the server at LEADER is 365 days behind this machine’s. Other servers agree with this machine, so set the clock of that server.',
   ],
   [
     'this machine is behind',

@@ -65,7 +65,7 @@ await t.test('under a passphrase', async (t) => {
   await t.rejects(readKeyFile(path), { code: 'KEY_FILE', message: /needs its passphrase/ })
   for (const passphrase of ['', 'correct horse ']) {
     const reading = readKeyFile(path, { passphrase })
-    await t.rejects(reading, { code: 'KEY_FILE', message: /passphrase does not open it/ })
+    await t.rejects(reading, { code: 'KEY_FILE', message: /passphrase is wrong/ })
   }
   const second = { passphrase: 'wrong', otherwise: ['neither', 'correct horse'] }
   t.ok(isUsable(await readKeyFile(path, second), signer))
@@ -90,7 +90,7 @@ await t.test('encrypted PKCS#8 of earlier builds is still read', async (t) => {
   await t.rejects(readKeyFile(path), { code: 'KEY_FILE', message: /needs its passphrase/ })
   await t.rejects(readKeyFile(path, { passphrase: 'wrong' }), {
     code: 'KEY_FILE',
-    message: /passphrase does not open it/,
+    message: /passphrase is wrong/,
   })
 })
 
@@ -133,7 +133,7 @@ await t.test('a sealed key: every byte counts, and its cost is bounded', async (
 await t.test('a file is never replaced', async (t) => {
   const path = join(t.testdir({ 'ana.key.pem': 'precious' }), 'ana.key.pem')
   const writing = writeKeyFile(path, generateSigner())
-  await t.rejects(writing, { code: 'KEY_FILE', message: /exists already/ })
+  await t.rejects(writing, { code: 'KEY_FILE', message: /already exists/ })
   t.equal(await readFile(path, 'utf8'), 'precious')
 })
 

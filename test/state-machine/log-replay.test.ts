@@ -62,7 +62,10 @@ await t.test('a value that was written past the log is named by the next leaf', 
   const index = world.leaves.length
   world.propose({ by: 'alice', set: { '/prod/b': 1 } })
   world.propose({ by: 'alice', set: { '/prod/c': 1 } })
-  t.match(judged(world).difference, { index, why: /^the state after it is [0-9a-f]{64}, judged/ })
+  t.match(judged(world).difference, {
+    index,
+    why: /^the state after it is [0-9a-f]{64}, but the replay gives/,
+  })
   t.end()
 })
 
@@ -78,7 +81,7 @@ await t.test('an activation without its approvals is named, with what the rules 
   t.match(fieldsOf(leaves[index] as Uint8Array), { type: 'state', body: { to: 'APPROVED' } })
   t.match(
     why,
-    /"state" of change\/.* stands there, judged again nothing more happens\. Missing: 1 of operators/,
+    /the log has "state" of change\/.*, but the replay gives nothing\. Missing: 1 of operators/,
   )
   t.end()
 })
@@ -117,7 +120,7 @@ await t.test('a leaf of another cluster is named', (t) => {
   const { difference } = judged(world, bytesOf(world).with(3, foreign))
   t.match(difference, { index: 3 })
   const beginning = judged(world, bytesOf(other)).difference
-  t.match(beginning, { index: 0, why: /^origin is other\/.*, judged again it is example\// })
+  t.match(beginning, { index: 0, why: /^origin is other\/.*, but the replay gives example\// })
   t.end()
 })
 
@@ -130,7 +133,7 @@ await t.test(
     t.equal(judged(world).difference, null)
     const index = world.leaves.length
     world.apply(world.checkpointCommand({ root: new Uint8Array(32) }))
-    t.match(judged(world).difference, { index, why: /certified another tree/ })
+    t.match(judged(world).difference, { index, why: /certified a different tree/ })
     t.end()
   },
 )
@@ -203,7 +206,7 @@ await t.test(
     t.match(replay.unjudged, { from: 0, signatures: signed.length, unknownKeys: 0 })
     const { root, size, origin } = factsOf(world.machine)
     const checkpoint = { origin, root, size: BigInt(size) }
-    t.match(replay.end(checkpoint, new Uint8Array()), { kind: 'undecided', why: /not at hand/ })
+    t.match(replay.end(checkpoint, new Uint8Array()), { kind: 'undecided', why: /not available/ })
     const other = { ...checkpoint, root: new Uint8Array(32) }
     t.match(replay.end(other, new Uint8Array()), { kind: 'differs' })
 
@@ -213,7 +216,7 @@ await t.test(
     const forged = encodeCanonical({ ...fields, sigs })
     t.match(judged(world, bytesOf(world).with(index, forged), isKept).difference, {
       index,
-      why: /signature of .* does not verify/,
+      why: /signature of .* does not match its command/,
     })
     const gap = world.fields.findIndex(({ subjSeq, type }) => subjSeq > 1 && type === 'decided')
     const torn = judged(world, bytesOf(world).toSpliced(gap, 1), isKept).difference

@@ -464,7 +464,7 @@ await t.test('the feature level', async (t) => {
     const answer = answerTo(2, 1, null)
     t.match(answer, { kind: 'noise', refusal: { code: 'LEVEL_UNSUPPORTED' } })
     if (answer.kind === 'noise') {
-      t.match(answer.refusal.message, /node-2 knows 1; node-3 has not been heard/)
+      t.match(answer.refusal.message, /node-2 supports up to 1; node-3 has not answered/)
       t.match(answer.refusal.details, {
         level: 2,
         behind: [{ id: 'node-2' }, { id: 'node-3', featureLevelMax: null }],

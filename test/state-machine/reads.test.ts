@@ -198,12 +198,12 @@ await t.test('an explanation lists every obstacle in the order of the guard', as
   t.match(world.change(changeId).explanation.blocked.slice(1), [
     { details: { next: monday + 8 * day + 8 * hour } },
     {
-      message: /\/sys\/freezes\/audit stops \/prod\/a\..* --delete \/sys\/freezes\/audit$/,
+      message: /\/prod\/a is frozen by \/sys\/freezes\/audit\..* --delete \/sys\/freezes\/audit$/,
       details: { next: until, freezes: [{ freeze: 'audit', path: '/prod/a', until }] },
     },
     { details: { changes: [{ changeId: other.changeId, state: 'OPEN' }] } },
     {
-      message: new RegExp(`change ${first.changeId.slice(0, 8)} wrote /prod/a `),
+      message: new RegExp(`change ${first.changeId.slice(0, 8)} wrote /prod/a\\. `),
       details: {
         next: monday + day + 8 * hour + 96 * hour,
         bakes: [{ change: first.changeId, path: '/prod/a' }],

@@ -239,12 +239,12 @@ await t.test('what a peer may not say is refused with a sentence', (t) => {
     [
       'a short root',
       wireFrame.encode({ cosignature: { size: 1, root: new Uint8Array(31) } }).finish(),
-      /cosignature.root has not 32 bytes/,
+      /cosignature.root is not 32 bytes long/,
     ],
     [
       'no cosignature in a cosignature',
       wireFrame.encode({ cosignature: { size: 1, root: new Uint8Array(32) } }).finish(),
-      /cosignature.signature has not 72 bytes/,
+      /cosignature.signature is not 72 bytes long/,
     ],
     ['a stamp without envelope', wireFrame.encode({ stamp: { id: 1 } }).finish(), /no envelope/],
     [

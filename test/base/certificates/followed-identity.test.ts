@@ -22,16 +22,16 @@ await t.test('what can be used, and what is wrong with the rest', async (t) => {
     ['a renewed one', next, null],
     ['of the second of two CAs of one name', { ...ofComing, ca: both }, null],
     ['of the first of them', { ...first, ca: both }, null],
-    ['of another CA of that name', { ...ofComing, ca: first.ca }, /of no CA that is trusted/],
-    ['the key of another', { ...next, key: first.key }, /key is not that/],
-    ['half a key', { ...next, key: next.key.slice(0, 80) }, /key is not that/],
-    ['half a certificate', { ...next, certificate: next.certificate.slice(0, 200) }, /cut off/],
-    ['an empty file', { ...next, certificate: '' }, /has none/],
-    ['an empty CA', { ...next, ca: '' }, /of no CA that is trusted/],
-    ['half of the second CA', { ...next, ca: both.slice(0, -100) }, /CA cannot be used.*cut off/],
-    ['one that has ended', ended, /ended on/],
-    ['that of another node', other, /does not carry the name node-1\.node/],
-    ['of a CA that has ended', await identityOf(endedCa, nowMs), /CA of the certificate ended/],
+    ['of another CA of that name', { ...ofComing, ca: first.ca }, /not signed by a trusted CA/],
+    ['the key of another', { ...next, key: first.key }, /key does not match/],
+    ['half a key', { ...next, key: next.key.slice(0, 80) }, /key does not match/],
+    ['half a certificate', { ...next, certificate: next.certificate.slice(0, 200) }, /truncated/],
+    ['an empty file', { ...next, certificate: '' }, /contains no certificate/],
+    ['an empty CA', { ...next, ca: '' }, /not signed by a trusted CA/],
+    ['half of the second CA', { ...next, ca: both.slice(0, -100) }, /CA cannot be used.*truncated/],
+    ['one that has ended', ended, /^the certificate expired on/],
+    ['that of another node', other, /is not valid for the name node-1\.node/],
+    ['of a CA that has ended', await identityOf(endedCa, nowMs), /CA of the certificate expired/],
   ]
   for (const [what, identity, sentence] of cases) {
     const problem = identityProblem(identity, { nowMs, name })
@@ -67,9 +67,9 @@ await t.test('new files are taken together, bad ones are refused with one line',
   await put(first)
   t.same(await followed.look(), { kind: 'unchanged' })
   await put({ certificate: next.certificate })
-  t.match(await followed.look(), { kind: 'refused', problem: /key is not that/ })
+  t.match(await followed.look(), { kind: 'refused', problem: /key does not match/ })
   await followed.look()
-  t.match(lines, [/refused: those before stay in use/], 'said once')
+  t.match(lines, [/refused: the old ones stay in use/], 'said once')
   t.equal(followed.certificate, first.certificate)
   await put({ key: next.key })
   t.same(await followed.look(), { kind: 'renewed' })

@@ -19,7 +19,7 @@ const newest: WorldOptions = { genesis: { featureLevel: 9 } }
 const withRollback: WorldOptions = {
   ...newest,
   prod: {
-    bake: { for: '1h', watch: [] },
+    bake: { for: '1h', watch: ['errors'] },
     rollback: { plan: 'inverse', by: [{ count: 1, group: 'operators' }] },
   },
 }

@@ -15,9 +15,9 @@ await t.test('the time of the cluster is ahead', (t) => {
   t.equal(code, 'EXPIRED')
   t.match(
     message,
-    /good until 2026-01-11T12:00:00Z, and the cluster's time is 2026-01-13T12:01:30Z/,
+    /expired at 2026-01-11T12:00:00Z, and the cluster's time is 2026-01-13T12:01:30Z/,
   )
-  t.match(message, /3d1m ahead of the clock of this node/)
+  t.match(message, /3d1m ahead of this node's clock/)
   t.match(details, { ...times, nodeClock: now, next: /clock set-back/ })
   t.end()
 })

@@ -130,7 +130,7 @@ await t.test('when all connections are taken, the next caller is told so, and cu
   const closed = isClosed(next)
   const refused = call(next, changesMethods.proposeStream.path)
   const [answer] = (await once(refused, 'response')) as [http2.IncomingHttpHeaders]
-  t.match(refusalIn(answer), { code: 'BUSY', message: /All client connections .* are taken/ })
+  t.match(refusalIn(answer), { code: 'BUSY', message: /reached its limit of client connections/ })
   await closed
   t.match(await on.client.status(), { nodeId: 'node-1' })
 })
