@@ -16,14 +16,14 @@ const page = readRepositoryFile('docs/protocol.md')
 const [client = '', leaderChannel = ''] = [...page.matchAll(/^```python\n(.*?)^```$/gms)].map(
   ([, code]) => code,
 )
-const generate = /^python3( -m grpc_tools\.protoc .*)$/m.exec(page)?.[1] ?? ''
+/** One command for the packages of pip, one for those of Debian. */
+const generators = page.match(/^.*protoc -I .*$/gm) ?? []
 
 /** Debian's packages are for /usr/bin/python3, which need not be the first one on the PATH. */
 function findPython(): string {
   const chosen = process.env['PYTHON']
   const found = (chosen === undefined ? ['python3', '/usr/bin/python3'] : [chosen]).find(
-    (one) =>
-      spawnSync(one, ['-c', 'import cryptography, google.protobuf, grpc_tools, grpc']).status === 0,
+    (one) => spawnSync(one, ['-c', 'import cryptography, google.protobuf, grpc']).status === 0,
   )
   if (found !== undefined) return found
   throw new Error('This test needs Python 3 with the packages of docs/protocol.md#python-client.')
@@ -76,11 +76,15 @@ async function countersign(...parameters: readonly string[]): Promise<Record<str
   return (JSON.parse(ran.stdout) as { readonly result: Record<string, unknown> }).result
 }
 
-const generated = spawnSync('sh', ['-c', `"$0"${generate}`, interpreter], {
-  cwd: folder,
-  encoding: 'utf8',
-})
-t.equal(generated.status, 0, 'the command of the page generates the code', {
+const generated = spawnSync(
+  'sh',
+  ['-c', generators.join(' || ').replace('python3', '"$0"'), interpreter],
+  {
+    cwd: folder,
+    encoding: 'utf8',
+  },
+)
+t.equal(generated.status, 0, 'a command of the page generates the code', {
   stderr: generated.stderr,
 })
 
@@ -158,7 +162,11 @@ await t.test('it says why it is refused, and sends nothing without a yes', async
 
 await t.test('both ways to find the leader work when it is killed', async (t) => {
   const addresses = cluster.file.nodes.map((node) => node.client).join(',')
-  const read = `print(ConfigStub(channel).Get(config_pb2.GetEntryRequest(path='${timeout}'), timeout=60).entry.content.value_json.decode())`
+  const read = [
+    `request = config_pb2.GetEntryRequest(path='${timeout}').SerializeToString()`,
+    "answer = channel.unary_unary('/countersign.v1.Config/Get')(request, timeout=60)",
+    'print(config_pb2.GetEntryResponse.FromString(answer).entry.content.value_json.decode())',
+  ].join('\n')
   const channel = leaderChannel.replace(/ipv4:[^']*/, `ipv4:${addresses}`)
   writeFileSync(path.join(folder, 'channel.py'), `from client import *\n${channel}${read}\n`)
   t.equal(output(['channel.py']), '2500\n')
