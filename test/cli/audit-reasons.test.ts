@@ -27,6 +27,17 @@ await t.test('a recorded reason is reworded only where it is shown', async (t) =
   }
 })
 
+await t.test('a refusal that a finding quotes is reworded too', async (t) => {
+  t.equal(
+    plainReason('the approval of bot does not count: bot is of kind agent; only humans approve'),
+    'the approval of bot does not count: bot is not a human. Only humans can approve',
+  )
+  t.equal(
+    plainReason('the replay gives "state" of change/1 (BASE_MOVED: The base has moved: /a.)'),
+    'the replay gives "state" of change/1 (BASE_MOVED: Somebody changed /a first.)',
+  )
+})
+
 await t.test('a title in a valid finding is shown as it was signed', async (t) => {
   const found = 'change 00000000, revision 1: "It is no text"'
   t.equal(findingLine({ step: 'content', verdict: 'valid', found }).endsWith(found), true)

@@ -31,8 +31,14 @@ const rewordings: readonly (readonly [recorded: string | RegExp, plain: string])
   ['has a field ', 'has an unknown field '],
 ]
 
-/** Why a file or a leaf was refused, as part of a sentence. Any other text comes back as it is. */
+/** A refusal of the state machine at the end of a finding, or in the brackets after an event of a replay. */
+const quotedRefusal =
+  /(?<=does not count: |the restore document: ).+$|(?<= \([A-Z_]+: ).+?\.(?=\))/g
+
+/** Why a file or a leaf was refused, in plain words. It is part of a sentence, so it has no full stop. */
 export function plainReason(why: string): string {
-  const own = rewordings.reduce((text, [recorded, plain]) => text.replace(recorded, plain), why)
-  return plainWords(own)
+  const shown = plainWords(why.replace(quotedRefusal, (refusal) => plainWords(refusal)))
+  return rewordings
+    .reduce((text, [recorded, plain]) => text.replace(recorded, plain), shown)
+    .replace(/\.$/, '')
 }
