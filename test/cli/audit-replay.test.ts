@@ -105,7 +105,7 @@ await t.test('a checkpoint of another tree, or of too few nodes, does not pass',
   )
   t.match(
     (await (await served(t, bytes, other)).replay()).stderr,
-    'another tree than that of the leaves',
+    'the checkpoint does not match the leaves',
   )
   const few = new TextDecoder().decode(world.checkpointCommand({ cosigners: ['node-2'] }).note)
   t.match((await (await served(t, bytes, few)).replay()).stderr, /1 nodes have cosigned it, 3 must/)

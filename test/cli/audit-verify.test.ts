@@ -95,7 +95,7 @@ await t.test('people read what is missing, machines get every finding', async (t
     /cosignatures {2}cannot tell {2}cosigned by w1: the quorum "two" is not reached/,
   )
   t.match(ran.stderr, /error PROOF_UNDECIDED: one\.tlog-proof cannot be verified: cosigned by w1/)
-  t.match(ran.stderr, /next: Get the leaf, the policy or the cosignatures/)
+  t.match(ran.stderr, /next: Get the missing leaf, trust policy or cosignatures/)
   const { json } = await verify('one.tlog-proof --policy policy --leaf leaf --json')
   t.match(json.error.details, {
     verdict: 'undecided',

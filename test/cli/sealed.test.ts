@@ -72,11 +72,11 @@ await t.test('it says what has to be sealed again for a new recipient', async (t
 
   const typed = ['--seal', '/prod/shop/token', '--for', 'shop']
   const again = await carry(typed, { answers: ['correct horse'] })
-  t.match(again.stderr, /sealed for shop\), anew/)
+  t.match(again.stderr, /sealed for shop\), sealed again/)
   t.same(again.asked, ['Secret for /prod/shop/token: '])
   t.match(await list(), [{ state: 'current' }])
   const old = await cs(['agent', 'shop.yaml', '--once'])
-  t.match(old.stderr, /CANNOT_OPEN.*no identity in the file fits/)
+  t.match(old.stderr, /CANNOT_OPEN.*no identity in the file matches/)
   const both = await Promise.all(
     ['shop', 'new'].map((name) => readFile(at(`${name}.identity`), 'utf8')),
   )

@@ -58,7 +58,7 @@ await t.test('a service that believes nobody gets the values of before', async (
       }, entry.path)
       t.throws(() => {
         proofs.checkEntry({ ...entry, content: { kind: 'value', value: 'x' } }, proven)
-      }, /proves something else/)
+      }, /the receipt does not match the value at/)
     }
     const batches = [...world.machine.writtenSince(after, '/prod/')]
     t.equal(batches.length, 2, 'the change, and its way back')

@@ -25,6 +25,6 @@ await t.test('the keys lie beside the node key, or where it is said', async (t) 
   const others = factsOf(new Map([['a', { log, cosigner: generateSigner() }]]))
   t.throws(() => requireKnownKeys(read, 'a', others), {
     code: 'KEY_FILE',
-    message: /other\.pem is not the cosigner key that the cluster knows of a\./,
+    message: /other\.pem is not the cosigner key registered for a\./,
   })
 })

@@ -205,7 +205,7 @@ await t.test('the command line answers with a revoked key, and warns once', asyn
   const ran = await get()
   t.equal(ran.exit, 0)
   t.equal(ran.stdout, '"at /prod/open"\n')
-  t.match(ran.stderr, /^warning: you read what everybody may read\. The key .* is revoked\./)
+  t.match(ran.stderr, /^warning: you see only what everybody may read\. The key .* is revoked\./)
 })
 
 await t.test('a key that was just made is not used to read', async (t) => {
