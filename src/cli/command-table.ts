@@ -282,7 +282,7 @@ const changing: CommandRows = {
       add: {
         summary: 'propose to freeze some paths for a period',
         examples: [
-          'freeze add /prod/** --as alice --from "friday 18:00" --until "monday 8:00" --reason "Holidays"',
+          'freeze add "/prod/**" --as alice --from "friday 18:00" --until "monday 8:00" --reason "Holidays"',
           'freeze add /prod/payments/ --as alice --for "3 days" --reason "Black Friday"',
         ],
         load: () => import('./commands/freeze-add.js'),

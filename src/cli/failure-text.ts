@@ -95,8 +95,9 @@ function detailLines({ details, message }: CountersignError): string[] {
   return lines.slice(0, 8)
 }
 
+/** What the command line says instead of the error's own words. The details are not listed then. */
 interface OwnText {
-  readonly message: string
+  readonly message?: string
   readonly next?: string
 }
 
@@ -131,31 +132,22 @@ function noAnswerText(
   }
 }
 
-/** Refusals for which the command line knows a better sentence or next step than `plainWords` and the error table. */
+/** Refusals whose message says it all, some with a better next step than the error table has for their code. */
 function refusalText({ code, message, details }: CountersignError): OwnText | undefined {
-  const { path, rule, person } = details
   switch (code) {
     case 'AUTHOR_NOT_ALLOWED':
-      if (typeof path !== 'string' || rule !== undefined) return undefined
+      if (details['path'] === undefined || details['rule'] !== undefined) return undefined
       return {
-        message: `No policy covers ${escapeLine(path)}.`,
         next: 'Check the path for a typo: `countersign policy show` lists the paths that have a policy. For a new path, add a rule to one first.',
       }
-    case 'UNKNOWN_KEY': {
-      const keyId = /^No person owns the key ([0-9a-f]{64})\.$/.exec(message)?.[1]
-      if (keyId === undefined) return undefined
+    case 'UNKNOWN_KEY':
+      if (!message.startsWith('No person owns the key')) return undefined
       return {
-        message: `The key ${keyId.slice(0, 8)} is not registered in this cluster.`,
         next: 'Run `countersign key request`: it says what a colleague has to do with your key. If that is done, its change still waits for approval.',
       }
-    }
     case 'SELF_APPROVAL':
-      if (typeof person !== 'string') return undefined
-      return {
-        message: `${escapeLine(person)} cannot approve this: it is their own change, or their agent's.`,
-      }
     case 'NOT_APPROVED':
-      return { message: plainWords(message) }
+      return {}
     default:
       return undefined
   }

@@ -56,6 +56,7 @@ function createProgram(
     .description('A Raft-consensus change-approval cluster: nobody pushes to production alone.')
     .version(version(), '-V, --version', 'print the version')
     .helpOption('-h, --help', 'show this help')
+    .commandsGroup('More:')
     .helpCommand('help [command]', 'show the help of a command')
     .addHelpText('after', helpTail)
     .exitOverride()

@@ -57,7 +57,7 @@ await t.test('propose shows what is signed, and says who can approve', async (t)
     '+ /prod/payments/timeout_ms',
     '    + 2500',
     '',
-    '  digest      <digest>',
+    '  fingerprint <digest>',
     '  short code  <code>',
   ])
   t.ok(sheet.includes('  -- 0 of 2 from operators (prod/prod-default); can approve: bob, carol'))
@@ -155,12 +155,12 @@ await t.test('the quorum activates it, and everybody can read by whom', async (t
     '/prod/payments/timeout_ms',
     '    2500',
     '',
-    '  digest      <digest>',
+    '  fingerprint <digest>',
     '  short code  <code>',
     '  state       ACTIVE',
     '  proposed    <time> (<ago>)',
-    `  active      at revision ${String(at)}, <time> (auto)`,
-    '  counted     bob, carol',
+    `  active      at revision ${String(at)}, <time>`,
+    '  approved by bob, carol',
     '',
     'Decisions',
     '  <time>  bob approves',
@@ -173,16 +173,16 @@ await t.test('an active change says what it wrote, and that it is in effect', as
   for (const line of [`diff ${first}`, `show ${first}`]) {
     const { stdout, stderr } = await cs(line)
     t.match(stdout, /^What it wrote:$/m, line)
-    t.notMatch(stdout + stderr, 'older base', 'it moved the paths itself')
+    t.notMatch(stdout + stderr, 'after this revision was proposed', 'it moved the paths itself')
   }
   t.match((await json(`show ${first}`)).result, { moved: [] })
   for (const word of ['activate', 'revoke', 'withdraw']) {
     const { exit, stderr } = await cs(`${word} ${first} --as bob --yes`)
     t.equal(exit, 4, word)
     t.match(stderr, /error NOT_OPEN: .* is ACTIVE/)
-    t.match(stderr, /next: It is already in effect, since revision \d+/)
+    t.match(stderr, /next: It has been active since revision \d+/)
     t.notMatch(stderr, '@', 'no key of a record')
-    t.notMatch(stderr, 'older base')
+    t.notMatch(stderr, 'after this revision was proposed')
   }
 })
 
@@ -220,7 +220,7 @@ await t.test('revise keeps what is not said anew; reject and withdraw', async (t
     answers: ['Not\u202enow', 'y'],
   })
   t.equal(no.exit, 0, no.stderr)
-  t.same(no.asked[0], 'Why do you reject it? ')
+  t.same(no.asked[0], 'Reason for the rejection: ')
   t.match((await cs(`show ${id}`)).stdout, /bob rejects\n {4}"Not\\u\{202e\}now"/)
   for (const person of ['bob', 'carol']) await json(`approve ${id} --as ${person}`)
   t.match((await json(`activate ${id} --as alice`)).result, { state: 'ACTIVE' })
@@ -259,7 +259,9 @@ await t.test('a fourth person joins, and cannot be smuggled in', async (t) => {
   t.match(people, /^dave +human +active +operators/m)
   t.match(people, /^operators {2}alice, bob, carol, dave/m)
   t.match((await json('person add dave --as alice')).error, { code: 'INPUT_INVALID' })
-  t.match((await json('person add erin --as alice')).error, { message: /new key of erin/ })
+  t.match((await json('person add erin --as alice')).error, {
+    message: /key request of erin is missing/,
+  })
   await writeFile(path.join(workingDirectory, 'forged.json'), '{"format": 1}')
   const forged = await json('person add erin --as alice --key-file forged.json')
   t.match(forged.error, { code: 'INPUT_INVALID' })
@@ -322,7 +324,10 @@ await t.test('SUPERSEDED is of revisions, no state to look for', async (t) => {
 })
 
 await t.test('a watch that begins in the future says so', async (t) => {
-  t.match((await cs('watch / --after 999999')).stderr, /revision 999999 is not reached yet/)
+  t.match(
+    (await cs('watch / --after 999999')).stderr,
+    /Changes up to revision 999999 will not be shown/,
+  )
 })
 
 await t.test('watch prints a line for each activation', async (t) => {

@@ -82,7 +82,7 @@ await t.test('a difference names what comes, goes and changes', async (t) => {
     '    - 2000',
     '    + 2500',
     '= /same  (revision 8)  unchanged',
-    '- /never  (deletes it, but nothing stands here)',
+    '- /never  (deletes it, but it does not exist)',
   ])
   t.same(unchangedPaths(diff), ['/same'])
   t.same(writtenLines(diff.slice(0, 2), plainStyle), ['/new', '    1', '/gone (deletes it)'])
@@ -100,7 +100,7 @@ await t.test('a long value shows only the lines around what changes', async (t) 
     ),
     [
       '~ /l  (revision 1)',
-      '    ... 8 equal lines',
+      '    ... 8 unchanged lines',
       '        "line 7"',
       '        "line 8"',
       '        "line 9"',
@@ -109,7 +109,7 @@ await t.test('a long value shows only the lines around what changes', async (t) 
       '        "line 11"',
       '        "line 12"',
       '        "line 13"',
-      '    ... 7 equal lines',
+      '    ... 7 unchanged lines',
     ],
   )
 })
@@ -163,8 +163,8 @@ await t.test(
       'a terminal wraps long lines',
     )
     t.same(
-      of('... 9 equal lines\na', '... 9 equal lines\nb'),
-      ['      ... 9 equal lines', '    - a', '    + b'],
+      of('... 9 unchanged lines\na', '... 9 unchanged lines\nb'),
+      ['      ... 9 unchanged lines', '    - a', '    + b'],
       'a text cannot pass for the note of what is left out',
     )
   },

@@ -43,12 +43,12 @@ await t.test('the audit commands find log, mirror and whom to trust', async (t) 
   }
   const policy = await cs('policy')
   t.equal(policy.stdout, world.trustPolicy())
-  t.match(policy.stderr, /Trusted: .*\.countersign\/genesis\.json/)
+  t.match(policy.stderr, /Trusting .*\.countersign\/genesis\.json/)
   const monitor = await cs('monitor --once')
   t.match(monitor.stdout, `following http://${host}/tlog`, 'the first node is away')
-  t.match(monitor.stderr, /Trusted: a majority of the nodes that founded the cluster/)
-  t.match((await cs('fsck')).stdout, /^sound/)
-  t.match((await cs('replay')).stdout, /all \d+ leaves judged/)
+  t.match(monitor.stderr, /Trusting a majority of the founding nodes/)
+  t.match((await cs('fsck')).stdout, /^intact/)
+  t.match((await cs('replay')).stdout, /all \d+ leaves verified/)
   t.match((await cs('export')).stdout, /"index":0/)
   await cs('proof --index 0 --out first.tlog-proof')
   await writeFile(path.join(workingDirectory, 'leaf'), world.leaves[0]?.bytes ?? '')
@@ -97,7 +97,7 @@ await t.test('several nodes in a folder are not guessed among', async (t) => {
   const workingDirectory = t.testdir()
   await run(['init', '--example'], { workingDirectory })
   const ran = await run(['node'], { workingDirectory })
-  t.match(ran.stderr, /which node with --config: .*node-1, node-2, node-3/)
+  t.match(ran.stderr, /node-1, node-2, node-3\. Choose one with --config/)
 })
 
 await t.test('a command in the wrong place says where the right one is', async (t) => {
@@ -128,7 +128,10 @@ await t.test('a folder without nodes runs none', async (t) => {
   await run(['init', '--example'], { workingDirectory })
   await rm(path.join(workingDirectory, '.countersign/nodes'), { recursive: true })
   const ran = await run(['up'], { workingDirectory })
-  t.match(ran.stderr, /No node of this cluster is in .*\n.*`countersign node` in its folder/)
+  t.match(
+    ran.stderr,
+    /No node of this cluster is in .*\n.*`countersign node` in the folder of its node/,
+  )
   const again = await run(['init', '--example'], { workingDirectory })
-  t.match(again.stderr, /ALREADY_INITIALISED.*\n.*`countersign status` shows it/)
+  t.match(again.stderr, /ALREADY_INITIALISED.*\n.*see `countersign status`/)
 })

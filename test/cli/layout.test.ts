@@ -23,6 +23,7 @@ await t.test('prose wraps at blanks, under the start of its text', async (t) => 
     ['  reason   too many calls time out', '  reason   too many calls time', '           out'],
     ['  1. copy the file to every node', '  1. copy the file to every', '     node'],
     ['東京 大阪 京都 札幌 福岡 神戸 奈良', '東京 大阪 京都 札幌 福岡 神戸', '  奈良'],
+    ['It expires at 2026-12-24 18:00:00Z', 'It expires at', '  2026-12-24 18:00:00Z'],
     [`  digest   ${'a'.repeat(24)}`, '  digest', `    ${'a'.repeat(24)}`],
     [`  key   ${'a'.repeat(64)}`, `  key   ${'a'.repeat(64)}`],
   ]

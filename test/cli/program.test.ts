@@ -1,7 +1,8 @@
 import t from 'tap'
 import { CountersignError, errorCodes, errorTable, type ErrorCode } from '../../src/base/errors.js'
 import { commandGroups, type CommandRows } from '../../src/cli/command-table.js'
-import { createOutput } from '../../src/cli/output.js'
+import { explain } from '../../src/cli/failure-text.js'
+import { createOutput, failureJson } from '../../src/cli/output.js'
 import { toExitCode } from '../../src/cli/failures.js'
 import { readRepositoryFile } from '../house/repository.js'
 import { run } from './terminal.js'
@@ -147,7 +148,7 @@ await t.test(
         '  expected: 4',
         '  actual: 9',
         '  evil: \\u{202e}',
-        '  next: Propose it anew on the current base: `countersign propose --like CHANGE`.',
+        '  next: Propose again on the current values: `countersign propose --like CHANGE`.',
         '',
       ].join('\n'),
     )
@@ -167,6 +168,18 @@ await t.test('at a terminal the message comes first, and the code last', async (
     '',
   ])
 })
+
+await t.test(
+  'a recorded refusal is shown in plain words, and stays as it is in JSON',
+  async (t) => {
+    const message = 'no rule lets anybody propose on /other/foo'
+    const error = new CountersignError('AUTHOR_NOT_ALLOWED', message, {
+      details: { path: '/other/foo' },
+    })
+    t.match(explain(error), { message: 'No policy covers /other/foo.', next: /^Check the path/ })
+    t.equal(failureJson(error).message, message)
+  },
+)
 
 await t.test('without a leader the next step is one that a person can take', async (t) => {
   await run(['init', '--example', '--dir', 'leaderless'], here)

@@ -1,10 +1,10 @@
 /** Breaks one line at blanks. A word or a command is never broken: if it is too long, the terminal wraps it. */
-import { blanks, widthOf, withoutColours, wordsOf, type Piece } from './width.js'
+import { blanks, joinWords, widthOf, withoutColours, wordsOf, type Piece } from './width.js'
 
 /** `hang`: the indent of the lines after the first. By default they start under the text, after its label. */
 export function wrap(line: string, columns: number, hang?: number): string[] {
   if (widthOf(line) <= columns) return [line]
-  const pieces = keepCommands(wordsOf(line))
+  const pieces = keepCommands(joinWords(wordsOf(line), isTimeOfDate))
   return fill(pieces, columns, hang ?? hangOf(line, columns))
 }
 
@@ -38,6 +38,11 @@ function hangOf(line: string, columns: number): number {
     .findLast((column) => column <= columns * 0.4)
   const label = /^ *(?:[a-z]{1,9}:|[-*!]|\d+\.) /.exec(plain)?.[0]
   return afterGap ?? label?.length ?? plain.search(/[^ ]/) + 2
+}
+
+/** `2026-12-24 18:00:00Z` reads as one word. */
+function isTimeOfDate({ text }: Piece, before: string): boolean {
+  return /^\d\d:\d\d/.test(text) && /\d{4}-\d\d-\d\d$/.test(before)
 }
 
 /** People copy commands, so each becomes one piece. */

@@ -56,7 +56,7 @@ export function maskedValue(path: string, value: Json): Json {
 export function secretLines(secrets: ReadonlySet<string>): readonly string[] {
   if (secrets.size === 0) return []
   return [
-    'These secrets are in plain text. Everybody who can read the configuration or its history will see them, for ever:',
+    'These secrets would stay readable in the configuration and its history for ever:',
     ...[...secrets].map((path) => `  ${path}`),
     'Seal them for the service that needs them: --seal-secrets <service>',
   ]
