@@ -6,6 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { build, isBuilt } from '../cluster/build.js'
+import { commandLinePage } from './command-line-page.js'
 import { limitsPage } from './limits-page.js'
 import { errorsPage, metricsPage } from './pages.js'
 
@@ -46,7 +47,12 @@ async function makePages() {
     monitor: await built('cli/audit/limits.js'),
     settings,
   }
+  const commandLine = await commandLinePage(readFileSync(path.join(root, 'docs/cli.md'), 'utf8'), {
+    ...(await built('cli/command-table.js')),
+    ...(await built('cli/shared-options.js')),
+  })
   return [
+    { file: 'docs/cli.md', content: commandLine },
     { file: 'docs/metrics.md', content: metricsPage(metricCatalogue) },
     { file: 'docs/errors.md', content: errorsPage(errors) },
     { file: 'docs/limits.md', content: limitsPage(limits) },
