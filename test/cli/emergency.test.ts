@@ -71,6 +71,6 @@ await t.test('one that nobody ratifies is shown as rolled back', async (t) => {
   t.match((await cs(`show ${id}`)).stdout, /closed: Nobody ratified this emergency in time/)
   t.match(
     (await cs('history /prod/speed')).stdout,
-    /Taken back: Slow\n.*\n {2}rolled back automatically: it was not ratified/,
+    /Rolled back: Slow\n.*\n {2}rolled back automatically: it was not ratified/,
   )
 })
