@@ -42,7 +42,7 @@ await t.test('people set it back', async (t) => {
   await tick(machine, directory, Date.now() + 3 * day)
   const soon = ['propose', '--as', 'alice', '--set', '/prod/a=1', '--title', 'a']
   t.match((await json(...soon, '--not-before', 'in 1h')).error, {
-    message: /would take effect at once/,
+    message: /would not wait until/,
     details: { next: /clock set-back/ },
   })
   t.ok((await json(...soon)).ok, 'without a start it is proposed')

@@ -116,7 +116,7 @@ await t.test('what is not known is absent, never 0', async (t) => {
     metrics.close()
   })
   const maybe = Object.values(metricCatalogue).filter(
-    ({ help, labels }) => help.includes('absent') && labels.length === 0,
+    ({ help, labels }) => help.includes('Absent') && labels.length === 0,
   )
   const seen = async (): Promise<readonly string[]> => {
     const names = [...samples(await metrics.text()).keys()]

@@ -51,7 +51,7 @@ await t.test('readiness says why not', async (t) => {
   const behind = await server.inject('/readyz')
   t.equal(behind.statusCode, 503)
   t.match(behind.json(), {
-    error: { code: 'NODE_STARTING', message: /caught up/, retryable: true },
+    error: { code: 'NODE_STARTING', message: /still catching up/, retryable: true },
   })
   node.raft = { ...node.raft, leader: null, role: 'candidate' }
   t.match(await json(server, '/readyz'), { error: { message: /no leader is known/ } })
