@@ -22,7 +22,7 @@ await t.test('a leader with other entries than the committed ones is met before 
   const found = otherHistory(append(3, 3, [2, 3, 3]), raft)
   t.match(found, { code: 'RAFT_SAFETY_VIOLATION' })
   t.match(found?.evidence, { leader: 'b', index: 4, ownTerm: 2, otherTerm: 3 })
-  t.match(found?.message, /only copy/)
+  t.match(found?.message, /only this node has what they lost/)
   t.end()
 })
 

@@ -65,7 +65,7 @@ await t.test('what a stranger says is shown short and printable', (t) => {
   }
   const refused = identifyPeer(options, null, claimed)
   if (refused.kind !== 'refused') throw new Error('expected a refusal')
-  t.match(refused.error.message, /^The peer was refused: clusterId is "\?\[31m\?x{94}", here/)
+  t.match(refused.error.message, /^The peer was refused: clusterId is "\?\[31m\?x{94}", expected/)
   t.end()
 })
 

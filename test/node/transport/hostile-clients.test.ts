@@ -138,7 +138,7 @@ const bad: [string, (scene: Scene) => Uint8Array[], RegExp][] = [
       encodeFrame(helloOf(stolen)),
       encodeFrame({ kind: 'messages', messages: [heartbeat('node-3', 'node-1', 1)] }),
     ],
-    /another sender/,
+    /sender or receiver of a message/,
   ],
   [
     'a message to another node',
