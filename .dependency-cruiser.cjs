@@ -94,7 +94,7 @@ const bundled = [
 /** What services import; package.json names them. */
 const packaged = ['^src/client/(config|openfeature)/']
 
-/** Written by pbjs as `import Long = require("long")`, and never loaded (docs/decisions/002). */
+/** Written by pbjs as `import Long = require("long")`, and never loaded. */
 const generatedLong = '^src/wire/generated/'
 
 const folders = Object.keys(layers)
@@ -184,7 +184,7 @@ const rulesForAll = [
     from: { path: '^cluster/' },
     to: {
       path: '^(src|test)/',
-      // signing, audit: attackers forge approvals and logs (docs/decisions/009-cluster-may-sign.md).
+      // signing, audit: the demos forge approvals and logs, which the client must not offer.
       pathNot: [
         '^src/(client|node/config|signing|audit)/index\\.ts$',
         '^src/signing/key-file\\.ts$',

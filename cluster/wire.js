@@ -18,7 +18,7 @@ import { madeOnDemand } from './messages-on-demand.js'
 const folder = path.join('src', 'wire', 'generated')
 const generator = path.join('node_modules', 'protobufjs-cli')
 
-/** They keep out what nothing here uses (docs/decisions/002-protobuf.md). */
+/** They keep out what nothing here uses. Why this generator: src/wire/protobuf.ts. */
 const flags = [
   ...['-t', 'static-module', '-w', 'esm', '--dts', '--force-number'],
   ...['--no-verify', '--no-convert', '--no-delimited', '--no-typeurl', '--no-service'],

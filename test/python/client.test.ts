@@ -177,3 +177,6 @@ await t.test('both ways to find the leader work when it is killed', async (t) =>
   approve('bob', changeId)
   t.match(approve('carol', changeId), 'ACTIVE')
 })
+
+// Before tap removes the folder that the nodes write to.
+await cluster.stop()
