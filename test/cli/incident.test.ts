@@ -48,8 +48,8 @@ await t.test('the list says how long it took', async (t) => {
 await t.test('one tells what happened when, what was seen, and where it is proved', async (t) => {
   const { stdout } = await cs(`incident show ${changeId}`)
   t.match(stdout, / 0s +- +errors goes bad\n/)
-  t.match(stdout, /\+20s +\d+ +detector-1 beside node-1 blames it for errors, to take it back\n/)
-  t.match(stdout, /taken back, by the word of detector-1, detector-2\n/)
+  t.match(stdout, /\+20s +\d+ +detector-1 on node-1 blames it for errors and asks for a rollback\n/)
+  t.match(stdout, /rolled back by detector-1, detector-2\n/)
   t.match(stdout, /the nearest ever seen 1 1\/s\n/)
   t.match(stdout, /▁▁███ {2}1 to 9/)
   t.match(stdout, /activation in leaf \d+, rollback in leaf \d+/)
