@@ -31,7 +31,7 @@ await t.test('one setting a line, as the many formats write it', async (t) => {
     [1, 'pattern', '[a-z'],
     [2, 'b', '1'],
   ])
-  t.same(readConfiguration('a', 'a=1\n}\n').odd, [{ line: 2, why: 'no name with a value' }])
+  t.same(readConfiguration('a', 'a=1\n}\n').odd, [{ line: 2, why: 'expected a name with a value' }])
 })
 
 await t.test('brackets that nothing closes do not hide a list below them', (t) => {
@@ -128,7 +128,7 @@ await t.test('XML as Hadoop writes it', async (t) => {
   ])
   t.same(odd, [
     { line: 11, why: 'a property without a name' },
-    { line: 12, why: 'a property that does not end' },
+    { line: 12, why: 'a property that is not closed' },
   ])
 })
 

@@ -46,7 +46,7 @@ await t.test('propose, and every command that proposes', async (t) => {
     t.match(ran.stderr, /\nRisk: high\n {2}high \/prod\/a: Open/, line)
     t.same(ran.asked, [`${question} ${worst} [y/N] `])
     const none = await cs(line)
-    t.match(none.stderr, '\nRisk: there is no report yet.\n')
+    t.match(none.stderr, '\nRisk: no report yet.\n')
     t.same(none.asked, [`${question} [y/N] `])
   }
 })
@@ -71,8 +71,8 @@ await t.test('nodes that are older, or cannot say, keep nobody from proposing', 
   for (const client of [older, silent]) {
     const ran = await cs('propose --as alice --title z --set /prod/z=1', client)
     t.same(ran.asked, ['Propose "z"? [y/N] '])
-    t.match(ran.stderr, 'Risk: there is no report yet.')
+    t.match(ran.stderr, 'Risk: no report yet.')
   }
   const preview = await cs('preview --as alice --title z --set /prod/z=1', older)
-  t.match(preview.stderr, 'The leader is older than this program.')
+  t.match(preview.stderr, 'The leader runs an older version than this program.')
 })

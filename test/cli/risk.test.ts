@@ -86,7 +86,7 @@ await t.test('a preview says what the rule asks for at this risk, and what other
   t.equal(needText(rule, 'low'), low)
   t.equal(needText(rule, undefined), low, 'without a report')
   t.equal(needText({ id: 'a', paths: [], need: rule.need }, 'high'), '2 of operators')
-  t.equal(needText({ id: 'a', paths: [] }, 'low'), 'no seats')
+  t.equal(needText({ id: 'a', paths: [] }, 'low'), 'no approvals')
   t.end()
 })
 

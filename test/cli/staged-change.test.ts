@@ -72,7 +72,7 @@ const other = units.find((unit) => !isFirst(unit)) ?? ''
 
 await t.test('whoever reviews it reads whom it reaches when', async (t) => {
   const { stdout } = await cs(`preview --as alice --set /prod/x=1 --title x ${plan}`)
-  t.match(stdout, / goes out to +10 % of the units for 5m\n/)
+  t.match(stdout, / first to +10 % of the units for 5m\n/)
   t.match(stdout, / then to +units with region=eu for 10m\n/)
   t.match(stdout, / then to +all units for 15m\n/)
   t.match(stdout, /Rollback: pre-approved until 15m after the change reaches all units\n/)
@@ -101,7 +101,7 @@ await t.test('whoever may take it back holds it, and lets it go on', async (t) =
   const paused = await cs(`stage pause ${id} --as bob --comment errors`)
   t.match(paused.stderr, /paused .* by bob/)
   pass(5 * minute)
-  t.match((await cs(`show ${id}`)).stdout, /bob wants it paused\n {4}"errors"\n/)
+  t.match((await cs(`show ${id}`)).stdout, /bob asks to pause it\n {4}"errors"\n/)
   t.match((await json(`show ${id}`)).result, { change: { rollout: { state: 'paused', stage: 0 } } })
   await json(`stage resume ${id} --as bob`)
   pass(1)

@@ -97,7 +97,7 @@ await t.test('a paused one says who has paused it, and who wants it to go on', a
   const freeze = refusal('FROZEN', 'A freeze covers a path of the change.')
   t.same(linesOf(paused, pause, freeze).slice(4), [
     '  paused 30s ago by dave',
-    '  on hold: A freeze covers a path of the change. (FROZEN)',
+    '  on hold: A path of the change is frozen. (FROZEN)',
     '  resume requested by erin',
   ])
   const emergency = { at: nowMs, by: [], emergency: 'abcdef0123456789' }
