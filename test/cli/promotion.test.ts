@@ -16,7 +16,7 @@ await t.test('why a learner is no voter yet, in words', (t) => {
     lastRoundMs: 1400,
     roundMsMax: 1000,
   } as const
-  t.equal(promotionText(peer), 'last catch-up round took 1400 ms, not below 1000 ms')
+  t.equal(promotionText(peer), 'its last catch-up round took 1400 ms (must be under 1000 ms)')
   t.match(promotionText({ ...peer, waitsFor: 'silent' }), /does not answer/)
   t.match(promotionText({ ...peer, waitsFor: 'round' }), /first time/)
   t.match(promotionText({ ...peer, waitsFor: 'others' }), /another learner/)
