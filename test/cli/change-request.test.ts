@@ -95,9 +95,9 @@ await t.test('mistakes in a change file are named', async (t) => {
     ['sets: {/a: 1}', /sets is not a known field/],
     ['set: [/a]', /set must be a mapping/],
     ['delete: /a', /delete must be a list/],
-    ['title: 5', /title must be a text; put 5 in quotes/],
+    ['title: 5', /title must be a string; put 5 in quotes/],
     ['activate: later', /auto or manual/],
-    ['notBefore: 2026-11-24 08:00', /not a moment/],
+    ['notBefore: 2026-11-24 08:00', /is not a date and time/],
     ['asserts: {/a: x}', /asserts\.\/a must be a whole number/],
     ['[]', /^The file must be a mapping/],
   ]
@@ -110,7 +110,7 @@ await t.test('mistakes in a change file are named', async (t) => {
   } catch (error) {
     thrown = error
   }
-  t.match(thrown, { details: { next: /^Known here: .*, sealed, set, / } })
+  t.match(thrown, { details: { next: /^Known fields: .*, sealed, set, / } })
 })
 
 await t.test('options win over the file; operations are joined', async (t) => {
@@ -178,14 +178,18 @@ await t.test('labels of a stage have no blanks around them', (t) => {
 
 await t.test('a sign that only looks like the usual one is refused with its line', (t) => {
   const cases: readonly (readonly [yaml: string, line: number, why: RegExp])[] = [
-    ['title: T\nset:\n  /prod/x:\u00a05', 3, /the text of "set" has a blank .* after a colon/],
-    ['title: T\n/prod/x:\u00a05', 2, /^"\/prod\/x:␣" has a blank/],
-    ['title: T\nset:\n\u00a0\u00a0/prod/x: 5', 3, /"␣␣\/prod\/x" has a blank/],
-    ['title: T\u00a0', 1, /^the text of "title" has a blank .* at its end/],
-    ['- T\u00a0', 1, /^a text has a blank/],
+    [
+      'title: T\nset:\n  /prod/x:\u00a05',
+      3,
+      /the value of "set" has a special space character after a colon/,
+    ],
+    ['title: T\n/prod/x:\u00a05', 2, /^"\/prod\/x:␣" has a special space character/],
+    ['title: T\nset:\n\u00a0\u00a0/prod/x: 5', 3, /"␣␣\/prod\/x" has a special space character/],
+    ['title: T\u00a0', 1, /^the value of "title" has a special space character at its end/],
+    ['- T\u00a0', 1, /^a value has a special space character/],
     ['title：T', 1, /full-width colon/],
     ['a: 1\ntitle：T', 2, /full-width colon/],
-    ['title: “T”', 1, /^the text of "title" stands in typographic quotes/],
+    ['title: “T”', 1, /^the value of "title" is in typographic quotes/],
   ]
   for (const [yaml, line, message] of cases)
     t.match(parseYaml(yaml), { kind: 'error', line, message }, yaml)

@@ -127,7 +127,7 @@ await t.test('who proposes sees the code, why it is risky, and signs the commits
     new RegExp(`deploys +https://git.example.com/pay.git\\n +${running} ..\\n +${next}`),
   )
   t.match(stdout, /code risk +\d+ % of similar code changes/)
-  t.match(stdout, /higher: lines in these files before = 12/)
+  t.match(stdout, /higher: lines in these files before the change = 12/)
   const { json } = await preview('--deploy', folder, '--range', range, '--json')
   t.match(json.result['deployment'], { features: { files: 2, added: 8 }, isShallow: false })
   t.equal((await preview('--deploy', folder)).exit, 2, 'without a range')

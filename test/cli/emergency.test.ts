@@ -68,7 +68,7 @@ await t.test('one that nobody ratifies is shown as rolled back', async (t) => {
   pass(1)
   t.match((await cs(`show ${id}`)).stdout, /must be ratified by .* or it will be rolled back/)
   pass(24 * 60 * 60 * 1000)
-  t.match((await cs(`show ${id}`)).stdout, /closed: Nobody ratified this emergency in time/)
+  t.match((await cs(`show ${id}`)).stdout, /closed: This emergency change was not ratified in time/)
   t.match(
     (await cs('history /prod/speed')).stdout,
     /Rolled back: Slow\n.*\n {2}rolled back automatically: it was not ratified/,

@@ -57,7 +57,7 @@ await t.test('a name that cannot be an id', async (t) => {
   const { stderr } = await cs('key new Bob', {
     workingDirectory: path.join(workingDirectory, 'new'),
   })
-  t.match(stderr, /"Bob" cannot be an id\.\n.*For instance: bob\n/)
+  t.match(stderr, /"Bob" is not a valid id\.\n.*For example: bob\n/)
 })
 
 await t.test('a key that nobody has registered', async (t) => {
@@ -76,9 +76,9 @@ await t.test('a key that nobody has registered', async (t) => {
 await t.test('a newcomer without a group can do nothing: that is said first', async (t) => {
   const file = '.countersign/people/dora.key-request.json'
   const alone = await cs(`person add dora --as alice --key-file ${file} --yes`)
-  t.match(alone.stderr, /warning: dora joins no group.*--group/)
+  t.match(alone.stderr, /warning: dora will not be in any group.*--group/)
   const joins = await cs(`person add dora --as alice --group operators --key-file ${file} --yes`)
-  t.notMatch(joins.stderr, 'joins no group')
+  t.notMatch(joins.stderr, 'will not be in any group')
 })
 
 await t.test('nobody is named: where the key is, and once who signs', async (t) => {
@@ -90,12 +90,12 @@ await t.test('nobody is named: where the key is, and once who signs', async (t) 
   await rename(path.join(away, 'bob.key.pem'), path.join(workingDirectory, 'bob.key.pem'))
   t.match(
     (await cs(line)).stderr,
-    /next: bob\.key\.pem lies here\. .*: mkdir -p \.countersign\/people && mv bob\.key\.pem \.countersign\/people\/bob\.key\.pem\n/,
+    /next: bob\.key\.pem is in the current folder\. .*: `mkdir -p \.countersign\/people && mv bob\.key\.pem \.countersign\/people\/bob\.key\.pem`\n/,
   )
   await mkdir(people)
   await rename(path.join(workingDirectory, 'bob.key.pem'), path.join(people, 'bob.key.pem'))
   const { stderr } = await cs(line)
-  t.equal(stderr.split('As bob, whose key is the only one in .countersign/people\n').length, 2)
+  t.equal(stderr.split('Signing as bob, who has the only key in .countersign/people\n').length, 2)
 })
 
 await t.test('no command at all', async (t) => {

@@ -58,14 +58,14 @@ await activate('--set-file /sys/groups/alone=alone.json')
 await activate('--set-file /sys/policies/two=two.yaml')
 await activate('--set /prod/old=1 --rollback none')
 
-await t.test('preview, approve and show show the rollback before anybody signs it', async (t) => {
+await t.test('preview, approve and show print the rollback before anybody signs it', async (t) => {
   const change = '--set /prod/new=1 --title x --rollback-for 5m'
   const { stdout } = await cs(`preview --as alice ${change}`)
   t.match(stdout, / rollback {4}inverse, for 5m at most\n/)
   const told = [
-    'Rollback, approved with it: for 5m from then on',
-    '  deletes again /prod/new',
-    '  by 1 of oncall (prod/prod-default): bob, carol',
+    'Rollback: pre-approved for 5m after activation',
+    '  deletes /prod/new',
+    '  needs 1 from oncall (prod/prod-default); can request it: bob, carol',
   ]
   t.ok(stdout.includes(told.join('\n')), stdout)
   const { result } = await json(`propose --as alice ${change}`)
@@ -84,7 +84,7 @@ await t.test('a change without one says why', async (t) => {
   const none = await cs('preview --as alice --set /prod/x=1 --title x --rollback none')
   t.match(
     none.stdout,
-    /To undo this, a new change has to be approved\. \(its author wants no rollback\)/,
+    /To undo this, a new change has to be approved\. The author turned the rollback off\./,
   )
   const system = await cs('preview --as alice --set-file /sys/policies/more=prod.yaml --title x')
   t.match(system.stdout, /To undo this, a new change has to be approved\.\n/)
@@ -101,7 +101,7 @@ await t.test('a person on call rolls a change back; others learn who can', async
   t.match(shown, /rolled back at revision \d+, .*, requested by bob\n/)
   t.match(shown, /bob asks for a rollback\n {4}"slow"\n/)
   t.notMatch(shown, 'To undo this')
-  t.match((await cs('history /prod/a')).stdout, /Taken back: x\n.*\n {2}by bob\n/)
+  t.match((await cs('history /prod/a')).stdout, /Rolled back: x\n.*\n {2}by bob\n/)
   t.match((await json('changes --state ROLLED_BACK')).result, { changes: [{ changeId: id }] })
   for (const again of ['--as bob', '--as bob --propose']) {
     t.match((await json(`rollback ${id} ${again}`)).error, { code: 'GRANT_USED' })
@@ -115,7 +115,7 @@ await t.test('the first of two is told that the request is recorded', async (t) 
   const first = await cs(`rollback ${id} --as bob`)
   t.match(first.stdout, 'ACTIVE')
   t.match(first.stderr, 'Recorded. The change stays active')
-  t.match(first.stderr, '1 of alone (two/two): alice')
+  t.match(first.stderr, '1 from alone (two/two); can request it: alice')
   const second = await cs(`rollback ${id} --as alice`)
   t.match(second.stdout, 'ROLLED_BACK')
   t.notMatch(second.stderr, 'Recorded. The change stays active')

@@ -34,7 +34,10 @@ await t.test('a schema file, and files beside it', async (t) => {
   t.equal(bad.exit, 4)
   t.match(bad.stderr, /bad.yaml: timeout_ms must be at least 1\n.*mod is not a known name/)
   const odd = await cs('schema', 'check', 'odd.yaml', '--offline')
-  t.match(odd.stderr, /odd.yaml: schema.typ is not a known keyword; schema.pattern is not judged/)
+  t.match(
+    odd.stderr,
+    /odd.yaml: schema.typ is not a known keyword; schema.pattern is not supported/,
+  )
 })
 
 await t.test('existing and proposed values are checked', async (t) => {

@@ -60,7 +60,10 @@ await t.test('when one of them cannot be signed, none is', async (t) => {
   const ran = await cs(`approve ${good} ${own} ${gone} --as bob --yes`)
   t.equal(ran.exit, 5)
   t.match(ran.stderr, 'Nothing was signed: you cannot approve 2 of these 3 changes.')
-  t.match(ran.stderr, new RegExp(`${own.slice(0, 8)} "own": bob is an author`))
+  t.match(
+    ran.stderr,
+    new RegExp(`${own.slice(0, 8)} "own": bob cannot approve this: it is their own change`),
+  )
   t.match(ran.stderr, new RegExp(`${gone.slice(0, 8)} "gone": .* is WITHDRAWN`))
   t.match(
     ran.stderr,

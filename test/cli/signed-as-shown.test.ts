@@ -215,7 +215,7 @@ await t.test(
     }
     const ran = await cs(`rollback ${id} --as bob`, meanwhile(overwrite, 'y'))
     t.equal(ran.exit, 4, ran.stderr)
-    t.match(ran.stderr, 'error ROLLBACK_CONFLICT: Written since: /prod/b')
+    t.match(ran.stderr, 'error ROLLBACK_CONFLICT: A later change has written /prod/b')
     t.match((await client.getChange(id)).value, { state: 'ACTIVE' })
   },
 )
