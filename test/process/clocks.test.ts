@@ -39,8 +39,8 @@ await t.test('a wrong clock of the leader is no hindrance, and is spoken of', as
     return stage.countersign('propose', '--as', 'alice', '--set', path, '--title', 'Try it')
   }
   for (const [ms, said] of [
-    [6 * 60_000, /^The clock of node-2 is 6 minutes ahead of the others\. Set it/],
-    [-3 * 3_600_000, /^The clock of node-2 is 3 hours behind the others\. Set it/],
+    [6 * 60_000, /^The clock of node-2 is 6 minutes ahead of the others\. Correct it/],
+    [-3 * 3_600_000, /^The clock of node-2 is 3 hours behind the others\. Correct it/],
   ] as const) {
     await set(ms)
     t.match(await propose(), { ok: true }, 'before anybody can know')

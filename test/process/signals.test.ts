@@ -95,7 +95,7 @@ await t.test('a node says at its start when it may open too few files', async (t
   t.same(await refused.ended, [errorTable.FILE_LIMIT.exit, null])
   t.match(
     refused.output(),
-    /FILE_LIMIT: This process may have 64 files open, and needs at least \d+/,
+    /FILE_LIMIT: The limit on open files is 64\. This process needs at least \d+/,
   )
 
   const tight = start(t, nodeOf(directory), 200)

@@ -148,7 +148,7 @@ export function logEvent(
     case 'noise':
       log.error(
         { index, term, code: event.refusal.code },
-        'forged entry ignored: the leader of this term wrote an unchecked command',
+        'entry ignored: the leader of this term wrote an unchecked command',
       )
       return
     default:
