@@ -88,9 +88,11 @@ await t.test('an incident without the plot: a sentence says what it shows', asyn
   t.same(
     (await page.locator('.timeline li .what').allInnerTexts()).map((text) => text.split(',')[0]),
     [
-      ...['alice proposes it', 'bob approves it', 'carol approves it', 'it takes effect'],
-      ...['errors goes bad', 'detector-1 beside node-1 blames it for errors'],
-      ...['detector-2 beside node-2 blames it for errors', 'taken back'],
+      ...['alice proposes it', 'bob approves it', 'carol approves it', 'activated'],
+      'errors goes bad',
+      'detector-1 on node-1 blames it for errors and asks for a rollback',
+      'detector-2 on node-2 blames it for errors and asks for a rollback',
+      'rolled back by detector-1',
     ],
   )
   t.strictSame(complaints, [])

@@ -32,7 +32,7 @@ await t.test('a change is verified when its receipt proves what is shown', async
   await proof.waitFor()
   t.match(await proof.innerText(), /^verified in this browser$/)
   await proof.locator('summary').click()
-  await proof.getByText('alice proposed it; bob, carol approved exactly this').waitFor()
+  await proof.getByText('proposed by alice, approved by bob, carol').waitFor()
   await picture(page, 'proof')
   t.strictSame(complaints, [])
 })
@@ -73,7 +73,10 @@ await t.test('a person checks a file by a genesis of his own', async (t) => {
   await page.getByText('Genesis: not chosen yet.').waitFor()
   await files.setInputFiles([file('genesis.json', genesis)])
   await result.getByRole('heading', { name: 'valid', exact: true }).waitFor()
-  t.match(await result.innerText(), /Raise the limit[^]*\/prod\/limit = 25[^]*2 of 2 seats filled/)
+  t.match(
+    await result.innerText(),
+    /Raise the limit[^]*\/prod\/limit = 25[^]*2 of 2 required approvals/,
+  )
   await picture(page, 'verify-narrow-dark')
   t.equal(await page.evaluate<number>('document.documentElement.scrollWidth'), 360)
   await files.setInputFiles([file('forged.json', forged)])
@@ -81,6 +84,6 @@ await t.test('a person checks a file by a genesis of his own', async (t) => {
   const stranger = new ReceiptWorld({ genesis: { name: 'other' } }).genesis as unknown as Json
   const strange = encodeCanonical(stranger)
   await files.setInputFiles([file('change.json', receipt), file('o.json', strange)])
-  await result.getByText('it is of another cluster').waitFor()
+  await result.getByText('it belongs to another cluster').waitFor()
   t.strictSame(complaints, [])
 })

@@ -1,6 +1,7 @@
 /** The audit log of the cluster, which this browser verifies while it shows it. */
 import { useEffect, useState } from 'preact/hooks'
 import { leafTypes } from '../../audit/index.js'
+import { plainWords } from '../../client/review/index.js'
 import { askWorker } from '../audit-log/ask-worker.js'
 import type { Look } from '../audit-log/look.js'
 import {
@@ -260,7 +261,7 @@ function TrustForm({ pinned }: { readonly pinned: Pinned | null }) {
       </form>
       {refusal !== null && (
         <p class="failure" role="alert">
-          Not a valid genesis or trust policy: {refusal}.
+          Not a valid genesis or trust policy: {plainWords(refusal).replace(/\.?$/, '.')}
         </p>
       )}
       {pinned !== null && (

@@ -1,5 +1,5 @@
 /** The health of the cluster, and what waits for people. */
-import { escapeLine } from '../../client/review/index.js'
+import { escapeLine, plainWords } from '../../client/review/index.js'
 import type { ChangesView } from '../../server/admin/index.js'
 import { ChangeTable } from '../changes/change-table.js'
 import { useAnswer } from '../http.js'
@@ -122,7 +122,7 @@ function Alarms({ status }: { readonly status: StatusView }) {
       ? ['No leader is known. Nothing can be committed until a majority of the nodes elects one.']
       : []),
     ...(diskStalled ? ['The disk of this node has stalled.'] : []),
-    ...(timeHeldBack === null ? [] : [`Log time has stopped: ${timeHeldBack}`]),
+    ...(timeHeldBack === null ? [] : [`Log time has stopped: ${plainWords(timeHeldBack)}`]),
     ...(clockProblem === null ? [] : [clockProblem]),
     ...misplaced.map(
       ({ id, address }) =>
@@ -181,7 +181,7 @@ function Alarms({ status }: { readonly status: StatusView }) {
         {held.map(({ changeId, title, state, stage, stages }) => (
           <li key={changeId}>
             <a href={linkTo(['changes', changeId])}>{escapeLine(title)}</a> is{' '}
-            {state === 'held' ? 'held back' : 'paused'} in stage {stage + 1} of {stages}.
+            {state === 'held' ? 'on hold' : 'paused'} in stage {stage + 1} of {stages}.
           </li>
         ))}
       </ul>
