@@ -116,11 +116,11 @@ await t.test('a node whose certificate has ended is mended while it runs', async
     return JSON.stringify({ certificates, peers })
   }
 
-  await until(async () => /node-3 has ended: renew it/.test(await linksOfFirst()))
-  t.match(await linksOfFirst(), /node-2 ends in 1[12] days/, 'as a neighbour sees it')
+  await until(async () => /node-3 has expired\. Renew it/.test(await linksOfFirst()))
+  t.match(await linksOfFirst(), /node-2 expires in 1[12] days/, 'as a neighbour sees it')
   await t.rejects(
     stage.client.status(third?.client ?? ''),
-    { code: 'CERTIFICATE_MISFIT', message: /node at .* has ended.*certificate renew/ },
+    { code: 'CERTIFICATE_MISFIT', message: /node at .* has expired.*certificate renew/ },
     'a client says what to do',
   )
   const { renewed } = resultOf(await stage.countersign('certificate', 'renew', 'node-3', 'node-2'))
@@ -129,7 +129,7 @@ await t.test('a node whose certificate has ended is mended while it runs', async
     { node: 'node-2', inUse: true },
   ])
   t.equal((await stage.client.status(third?.client ?? '')).nodeId, 'node-3')
-  await until(async () => !/ends in|has ended/.test(await linksOfFirst()))
+  await until(async () => !/expires in|expired/.test(await linksOfFirst()))
   const kept = path.join(directory, 'nodes', 'node-3', 'certificate.pem.old')
   t.match(await readFile(kept, 'utf8'), /BEGIN CERTIFICATE/, 'what was there is kept')
 })

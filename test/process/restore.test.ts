@@ -100,7 +100,7 @@ await t.test('from a backup: everything up to it, and nothing of the time after'
   t.match(ends, [{ code: 4 }, { code: 4 }], 'an old majority that comes back ends by itself')
   const config = stage.cluster.file.nodes[0]?.config ?? ''
   const again = await runProgram(['node', '--config', config])
-  t.match(again.stderr, /EPOCH_ENDED.*goes on with new-1 at /, 'and says where the cluster is')
+  t.match(again.stderr, /EPOCH_ENDED.*now runs on new-1 at /, 'and says where the cluster is')
 })
 
 await t.test('from the one node that survives: everything that it had', async (t) => {
