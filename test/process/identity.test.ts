@@ -85,7 +85,8 @@ await t.test('the last copy of what a majority has lost is kept for a person', a
   // It shows at the latest when the next tree is certified.
   for (let n = 0; last.isRunning; n += 1) await stage.carry('More', { '/prod/other': n + 2 })
   t.match(await ended, { code: 9 })
-  t.match(last.logTail(2), /older (copies of their )?disks.* what they lost/)
+  // The audit log or Raft may notice it first.
+  t.match(last.logTail(2), /started from older disks|run on older copies of their disks/)
   for (const start of ['the next', 'each']) {
     last.start()
     t.match(await last.exited(), { code: 9 }, `${start} start waits for a person`)
