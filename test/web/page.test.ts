@@ -217,9 +217,9 @@ await t.test('of ten thousand changes a page is shown at a time', async (t) => {
 await t.test('each column that the style sheet names by its title exists', async (t) => {
   const { status, page } = await scene(t)
   const styles = await (await fetch(`${status.url}/page/main.css`)).text()
-  const titles = [...styles.matchAll(/\[data-label=["']?([^"'\]]+)/g)].map(([, title]) => title)
+  const titles = [...styles.matchAll(/\[data-label=["']?([^"'\]]+)/g)].map(([, name = '']) => name)
   t.ok(titles.length > 0)
   for (const title of new Set(titles)) {
-    t.ok(await page.locator(`td[data-label="${String(title)}"]`).count(), title)
+    t.ok(await page.locator(`td[data-label="${title}"]`).count(), title)
   }
 })
