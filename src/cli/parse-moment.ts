@@ -12,7 +12,7 @@ import { parseTime } from './time.js'
  * milliseconds since the epoch. Without a zone it is that of this machine.
  */
 export function parseMoment(text: string, nowMs: number, zone: string = localZone()): number {
-  const words = plainWords(text)
+  const words = wordsOf(text)
   const plain = plainMoment(words, nowMs)
   if (plain !== undefined) return plain
   // Not every version of Node takes a distance for the name of a zone.
@@ -28,6 +28,17 @@ export function parseMoment(text: string, nowMs: number, zone: string = localZon
   return inZone(text, rest, nowMs + distance, 'UTC') - distance
 }
 
+/** The patterns below backtrack, which is cheap only on short texts. */
+const momentLengthMax = 200
+
+function wordsOf(text: string): string {
+  if (text.length <= momentLengthMax) return plainWords(text)
+  throw badInput(
+    `"${text.slice(0, 40)}..." is too long for a date and time.`,
+    'Write one such as 2026-11-24T08:00:00Z.',
+  )
+}
+
 /** Of `+05:30` from UTC, in milliseconds. None is farther than those of Baker Island and Kiritimati. */
 function distanceOf(text: string, ahead: string): number {
   const [hours = 0, minutes = 0] = ahead.slice(1).split(':').map(Number)
@@ -41,7 +52,7 @@ function distanceOf(text: string, ahead: string): number {
 
 /** In a file, which is read on other machines too: nothing that depends on their zone. */
 export function parseMomentInFile(text: string, nowMs: number): number {
-  const words = plainWords(text)
+  const words = wordsOf(text)
   const ms = plainMoment(words, nowMs)
   if (ms !== undefined) return ms
   if (withZone.test(words)) return parseMoment(words, nowMs, 'UTC')

@@ -1,7 +1,7 @@
 /** JSON as people keep it: with comments and trailing commas. */
 import { parse, type ValueNode } from '@humanwhocodes/momoa'
 import { depthMax } from './read-text.js'
-import { Misread, numberIn, Plain, plainNumber, type Written } from './written.js'
+import { Misread, numberIn, Plain, plainNumber, wholeText, type Written } from './written.js'
 
 export function readJson(text: string): Written {
   try {
@@ -17,7 +17,10 @@ export function readJson(text: string): Written {
       case 'Object': {
         const names = new Map<string, Written>()
         for (const { name, value } of node.members) {
-          const key = name.type === 'String' ? name.value : name.name
+          const key = wholeText(
+            name.type === 'String' ? name.value : name.name,
+            () => name.loc.start.line,
+          )
           if (names.has(key)) throw new Misread(`"${key}" appears twice`, name.loc.start.line)
           names.set(key, writtenOf(value, depth + 1))
         }
@@ -28,6 +31,7 @@ export function readJson(text: string): Written {
       case 'Number':
         return jsonNumber(text.slice(node.loc.start.offset, node.loc.end.offset))
       case 'String':
+        return wholeText(node.value, () => line)
       case 'Boolean':
         return node.value
       case 'Null':

@@ -1,5 +1,7 @@
 /** Formats of one setting a line: `.env`, `.properties` and INI. Each says which lines it cannot tell. */
 import { parseLines, Pair, type Node } from 'dot-properties'
+import { isWellFormed } from '../../signing/index.js'
+import { halfCharacter } from './written.js'
 
 export interface LineSetting {
   /** Of INI; '' before the first one. */
@@ -138,7 +140,13 @@ export function readProperties(given: string): ReadLines {
     for (; seen < start; seen++) if (text.charCodeAt(seen) === 10) line++
     return [{ section: '', name: node.key, text: node.value, isQuoted: false, line }]
   })
-  return { settings, odd: [] }
+  const isWhole = ({ name, text }: LineSetting): boolean => isWellFormed(name) && isWellFormed(text)
+  return {
+    settings: settings.filter(isWhole),
+    odd: settings
+      .filter((each) => !isWhole(each))
+      .map(({ line }) => ({ line, why: halfCharacter })),
+  }
 }
 
 /**

@@ -3,6 +3,7 @@ import {
   isAlias,
   isMap,
   isScalar,
+  isSeq,
   LineCounter,
   parseAllDocuments,
   Scalar,
@@ -12,7 +13,14 @@ import {
 } from 'yaml'
 import { depthMax, documentBytesMax } from './read-text.js'
 import { findUnseenSign } from './unseen-signs.js'
-import { Misread, Plain, plainNumber, type Written, type WrittenNames } from './written.js'
+import {
+  Misread,
+  Plain,
+  plainNumber,
+  wholeText,
+  type Written,
+  type WrittenNames,
+} from './written.js'
 
 export function readYaml(text: string): Written {
   // The parser would take its time for it, and then end at the stack.
@@ -79,6 +87,8 @@ const tagPrefix = 'tag:yaml.org,2002:'
 interface Anchored {
   readonly written: Written
   readonly size: number
+  /** Levels of lists and mappings in it. */
+  readonly height: number
 }
 
 class Reader {
@@ -87,6 +97,8 @@ class Reader {
   /** Values and characters, with those that aliases repeat. */
   #size = 0
   #repeated = 0
+  /** The greatest depth in the value being read, with what aliases bring along. */
+  #deepest = 0
 
   constructor(lineOf: (offset: number) => number) {
     this.#lineOf = lineOf
@@ -106,14 +118,20 @@ class Reader {
 
   #written(node: Node | null, depth: number): Written {
     if (node === null) return null
-    if (depth > depthMax) throw this.#misread(node, `nested deeper than ${String(depthMax)}`)
-    if (isAlias(node)) return this.#anchored(node, node.source).written
+    const anchored = isAlias(node) ? this.#anchored(node, node.source) : undefined
+    const reached = depth + (anchored?.height ?? 0)
+    if (reached > depthMax) throw this.#misread(node, `nested deeper than ${String(depthMax)}`)
+    const deepest = Math.max(this.#deepest, reached)
+    this.#deepest = anchored === undefined ? depth : deepest
+    if (anchored !== undefined) return anchored.written
     const before = this.#size
     this.#size += 1
     const written = this.#content(node, depth)
     if ('anchor' in node && typeof node.anchor === 'string') {
-      this.#anchors.set(node.anchor, { written, size: this.#size - before })
+      const height = this.#deepest - depth
+      this.#anchors.set(node.anchor, { written, size: this.#size - before, height })
     }
+    this.#deepest = Math.max(this.#deepest, deepest)
     return written
   }
 
@@ -131,6 +149,7 @@ class Reader {
   #scalar(node: Scalar, tag: string | undefined): Written {
     const { value, source = '' } = node
     this.#size += source.length
+    if (typeof value === 'string') wholeText(value, () => this.#lineOfNode(node))
     const isText = tag === '!' || tag === `${tagPrefix}str`
     if (isText || (node.type !== Scalar.PLAIN && tag === undefined))
       return typeof value === 'string' ? value : source
@@ -196,7 +215,8 @@ class Reader {
   }
 
   #merged(value: Node, depth: number): readonly WrittenNames[] {
-    const written = this.#written(value, depth + 1)
+    // Its names join those of the mapping, so a chain of merges gets no deeper.
+    const written = this.#written(value, isSeq(value) ? depth - 1 : depth)
     const all = Array.isArray(written) ? (written as readonly Written[]) : [written]
     return all.map((each) => {
       if (each instanceof Map) return each as WrittenNames

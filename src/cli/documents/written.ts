@@ -2,7 +2,7 @@
  * What a file says, before it is decided what an unquoted text is. One rule for options, imports and change
  * files (docs/cli.md#files-and-values): it is a number only where the number is written in just these characters.
  */
-import type { Json } from '../../signing/index.js'
+import { isWellFormed, type Json } from '../../signing/index.js'
 import { escapeLine } from '../terminal-text.js'
 
 export type Written = Plain | string | boolean | null | readonly Written[] | WrittenNames
@@ -33,6 +33,15 @@ export class Misread extends Error {
     super(message)
     this.line = line
   }
+}
+
+/** Only an escape such as `\ud83d` can write half of a character. No signed value can hold it. */
+export const halfCharacter =
+  'a \\u escape gives half of a character (a lone surrogate). Write the character itself, or both halves'
+
+export function wholeText(text: string, line: () => number): string {
+  if (isWellFormed(text)) return text
+  throw new Misread(halfCharacter, line())
 }
 
 export function plainWord(text: string): Plain {
@@ -163,7 +172,7 @@ function remarkOn(text: string): string | undefined {
     return `${text} is a string here. For a boolean, write true or false.`
   }
   if (typeof plainNumber(text) === 'number') return undefined
-  const value = /^[-+]?[\d._]*\d[\d._]*(e[-+]?\d+)?$|^0[xob][\da-f_]+$/i.test(text)
+  const value = /^[-+]?[._]*\d[\d._]*(e[-+]?\d+)?$|^0[xob][\da-f_]+$/i.test(text)
     ? Number(text.replaceAll('_', ''))
     : NaN
   return Number.isNaN(value)

@@ -37,7 +37,7 @@ export function parseTemplate(text: string, name: string): Template {
   return {
     reads: [...reads],
     mayMean: [...mayMean],
-    render: (values) => whole({ values, prefixes: new Map() }),
+    render: (values) => whole({ values, prefixes: new Map(), turns: { count: 0 } }),
   }
 
   /** Up to the `end` or `else` of the block that `opened` began, or to the end of the text. */
@@ -118,6 +118,11 @@ export function parseTemplate(text: string, name: string): Template {
       if (sealedIn(found) !== null) throw unfit(tag, found)
       const items = Object.entries(found as Readonly<Record<string, Json>>)
       if (items.length === 0) return otherwise(scope)
+      scope.turns.count += items.length
+      if (scope.turns.count > turnsMax) {
+        const many = `the loops repeat more than ${String(turnsMax)} times`
+        throw fault(tag, many, 'Nest fewer {{ each }} in each other.')
+      }
       return items.map(([key, value]) => body({ ...scope, item: { name: key, value } })).join('')
     }
   }
@@ -194,6 +199,8 @@ export function parseTemplate(text: string, name: string): Template {
 }
 
 const depthMax = 32
+/** Nested loops multiply: a few lines could keep the agent busy for ever. */
+const turnsMax = 5_000_000
 
 const knownTags =
   'A tag begins with a path, or with text, json, each, if, else or end. For two literal braces, write {{ "{{" }}.'
@@ -307,6 +314,8 @@ interface Scope {
   readonly values: ReadonlyMap<string, Json>
   /** Cache by prefix: a loop asks for the same one again and again. */
   readonly prefixes: Map<string, Json | undefined>
+  /** Of all loops together. */
+  readonly turns: { count: number }
   readonly item?: { readonly name: string; readonly value: Json }
 }
 

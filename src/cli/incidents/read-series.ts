@@ -5,7 +5,7 @@ import { decodeText } from '../../base/text.js'
 import { readBytes } from '../documents/read-text.js'
 import { badInput } from '../failures.js'
 import { looksLikeValue, readNumbers, isMissing } from './sample-numbers.js'
-import { readTables, type Table } from './sample-table.js'
+import { readTables, refuseSparse, type Table } from './sample-table.js'
 import { isDay, isNumber, looksLikeTime, noTime, readTimes, type Column } from './sample-times.js'
 
 /** A month of samples every five seconds. */
@@ -74,6 +74,8 @@ function seriesOf(table: Table): readonly MeasuredSeries[] {
       'Put numbers with a decimal comma in quotes, or separate the columns with semicolons.',
     )
   }
+  const given = rows.reduce((sum, cells) => sum + cells.length, 0)
+  refuseSparse(() => placeOf(0), width * rows.length, given)
   const columnAt = (at: number): Column => ({
     cells: rows.map((cells) => cells[at] ?? ''),
     placeOf,
@@ -86,11 +88,9 @@ function seriesOf(table: Table): readonly MeasuredSeries[] {
     at === timeAt || at === clockAt ? [] : [{ ...column, at, name: names[at] ?? '' }],
   )
   const labels = labelsOf(others, times)
+  const labelsAt = new Set(labels.map(({ at }) => at))
   const values = valueColumns(
-    others.filter(
-      ({ at, ...column }) =>
-        (at > timeAt || !countsRows(column)) && !labels.some((label) => label.at === at),
-    ),
+    others.filter(({ at, ...column }) => (at > timeAt || !countsRows(column)) && !labelsAt.has(at)),
   )
   if (values.length === 0) {
     const odd = others.find(({ cells }) => cells.some((cell) => !isMissing(cell)))
@@ -98,17 +98,17 @@ function seriesOf(table: Table): readonly MeasuredSeries[] {
     if (odd !== undefined) readNumbers(odd, decimal)
     throw badInput(`${placeOf(0)}: there is a time, but no value.`, 'Write time,value.')
   }
+  const allRows = [...times.keys()]
+  const groups =
+    labels.length === 0
+      ? new Map([['', allRows]])
+      : groupedBy(allRows, (row) => labels.map(({ cells }) => cells[row] ?? '').join(' '))
   return values.flatMap((column) => {
     const numbers = readNumbers(column, decimal)
     const called = column.name === '' ? `column ${String(column.at + 1)}` : column.name
     const name = [table.name, values.length > 1 || table.name === '' ? called : '']
       .filter((part) => part !== '')
       .join(' ')
-    const allRows = [...times.keys()]
-    const groups =
-      labels.length === 0
-        ? new Map([['', allRows]])
-        : groupedBy(allRows, (row) => labels.map(({ cells }) => cells[row] ?? '').join(' '))
     return [...groups].map(([label, rowsOfIt]) => {
       refuseMixed(rowsOfIt, times, numbers, time)
       const samples = rowsOfIt.map((row) => ({
@@ -285,7 +285,8 @@ function labelsOf(
     return isText ? isRepeated || sourceName.test(name) : isRepeated && numberedName.test(name)
   })
   // Something has to be left that was measured.
-  const isLeft = columns.some((column) => !labels.includes(column) && column.cells.some(isNumeric))
+  const taken = new Set(labels)
+  const isLeft = columns.some((column) => !taken.has(column) && column.cells.some(isNumeric))
   return isLeft ? labels : labels.filter(({ cells }) => !cells.every(looksLikeValue))
 }
 

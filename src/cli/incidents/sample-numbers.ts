@@ -32,7 +32,8 @@ export function readNumbers(
   usual: '.' | ',' | undefined,
 ): readonly number[] {
   // Most files; a large one is read several times as fast.
-  if (usual === '.' && cells.every((cell) => /^-?\d+(\.\d+)?$/.test(cell))) return cells.map(Number)
+  if (usual === '.' && cells.every((cell) => /^-?\d{1,99}(\.\d+)?$/.test(cell)))
+    return cells.map(Number)
   const written = cells.map((cell, row) => {
     if (isMissing(cell)) return undefined
     const found = writtenAs(cell)
@@ -51,8 +52,12 @@ export function readNumbers(
     if (each === undefined) return Number.NaN
     const factor = each.unit === unit || isBareZero(each) ? 1 : factorOf(each.unit, unit)
     const plain = plainNumber(each.digits, decimal)
-    if (factor !== undefined && plain !== undefined) return Number(plain + each.exponent) * factor
-    const cell = cells[row] ?? ''
+    const cell = (cells[row] ?? '').slice(0, 60)
+    if (factor !== undefined && plain !== undefined) {
+      const value = Number(plain + each.exponent) * factor
+      if (Number.isFinite(value)) return value
+      throw badInput(`${placeOf(row)}: "${cell}" is too large.`, 'Correct it, or leave it empty.')
+    }
     throw factor === undefined
       ? badInput(
           `${placeOf(row)}: "${cell}" has a different unit from the values before it ("${unit}").`,

@@ -20,6 +20,15 @@ export async function readTables(text: string, file: string): Promise<readonly T
   return /^\s*[[{]/.test(text) ? readJson(text, file) : [await readCsv(text, file)]
 }
 
+/** Readers fill short rows up. Thousands of columns over thousands of short rows would take gigabytes. */
+export function refuseSparse(place: () => string, cells: number, given: number): void {
+  if (cells <= 1_000_000 + 16 * given) return
+  throw badInput(
+    `${place()}: most rows lack most of the columns.`,
+    'Export fewer series, or rows of time,series,value.',
+  )
+}
+
 async function readCsv(text: string, file: string): Promise<Table> {
   // Excel says so in the first line.
   const [hint = '', said] = /^sep=(.)\n/i.exec(text) ?? []
@@ -107,7 +116,13 @@ type Scalar = string | number | boolean | null
  */
 function readJson(text: string, file: string): readonly Table[] {
   const tables: Table[] = []
-  for (const document of parseJson(text, file)) collect(document, '', tables, file)
+  try {
+    for (const document of parseJson(text, file)) collect(document, '', tables, file)
+  } catch (error) {
+    // `collect` calls itself for each level.
+    if (!(error instanceof RangeError)) throw error
+    throw badInput(`${file} is nested too deep.`, 'Export it again, or save it as CSV.')
+  }
   // Exports also list their labels and fields.
   const found = tables.filter(({ rows }) => rows.some((cells) => cells.some(looksLikeTime)))
   const byName = groupedBy(found, ({ name }) => name)
@@ -161,7 +176,9 @@ function collect(
     if (items.length === 0) return
     if (items.every(isRow)) add(items)
     else if (items.every(isFlat)) {
-      const columns = [...new Set(items.flatMap((item) => Object.keys(item)))]
+      const names = items.flatMap((item) => Object.keys(item))
+      const columns = [...new Set(names)]
+      refuseSparse(() => file, columns.length * items.length, names.length)
       add(
         items.map((item) => columns.map((column) => item[column] ?? null)),
         columns,
@@ -178,7 +195,7 @@ function collect(
   }
   const lists = listsOf(node)
   if (lists !== undefined) {
-    const length = Math.max(...lists.map(({ values }) => values.length))
+    const length = lists[0]?.values.length ?? 0
     const rows = Array.from({ length }, (_, row) => lists.map(({ values }) => values[row] ?? null))
     add(
       rows,
@@ -207,7 +224,7 @@ function nameOf(node: Readonly<Record<string, unknown>>): string | undefined {
   if (isObject(metric)) {
     const { __name__: name = '', ...labels } = metric
     const texts = labelsText(labels)
-    return `${String(name)}${texts === '' ? '' : `{${texts}}`}`
+    return `${labelText(name)}${texts === '' ? '' : `{${texts}}`}`
   }
   return [node['target'], node['Label'], node['name'], node['refId'], metric].find(
     (each): each is string => typeof each === 'string' && each !== '',
@@ -222,8 +239,12 @@ function tagsOf({ tags, scope }: Readonly<Record<string, unknown>>): string | un
 
 const labelsText = (labels: Readonly<Record<string, unknown>>): string =>
   Object.entries(labels)
-    .map(([label, value]) => `${label}="${String(value)}"`)
+    .map(([label, value]) => `${label}="${labelText(value)}"`)
     .join(', ')
+
+/** `String` throws on an object that has a member `toString`. */
+const labelText = (value: unknown): string =>
+  isScalar(value) ? String(value) : JSON.stringify(value)
 
 interface List {
   readonly column: string
