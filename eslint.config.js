@@ -68,7 +68,7 @@ const bannedSyntax = [
 export default defineConfig(
   {
     ignores: [
-      ...['node_modules/', 'dist/', 'dist.next/', '.tap/', '.countersign/', 'site/'],
+      ...['node_modules/', 'dist/', 'dist.next/', '.tap/', '.countersign/', 'site/', '.fuzz/'],
       ...['src/wire/generated/', 'test/fixtures/'],
     ],
   },

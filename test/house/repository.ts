@@ -15,6 +15,7 @@ const made = new Set([
   'dist.old',
   '.tap',
   'site',
+  '.fuzz',
   '.git',
   '.countersign',
 ])
