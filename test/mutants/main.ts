@@ -8,12 +8,11 @@
  *     --only NAME    those whose name contains this      --ten         the ten of every merge
  *     --seeds N      simulator seeds for each (0: none)  --json        one line of JSON for each
  *     --all          every scenario that notices, not the first alone
- *     --jobs N       side by side (2)                    --write-docs  writes docs/mutants.md
+ *     --jobs N       side by side (2)                    --report FILE a table in Markdown
  */
 import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { mutantsPage } from './docs-page.js'
+import { mutantsPage } from './report-page.js'
 import { baseline, hunt, isCaught, notHunted, type Hunted } from './hunt.js'
 import { allMutants } from './index.js'
 import type { Mutant } from './mutant.js'
@@ -79,10 +78,10 @@ async function main(): Promise<number> {
     return 2
   }
   const hunted = await huntAll(options)
-  if (options.writesDocs) {
+  if (options.report !== undefined) {
     const date = new Date().toISOString().slice(0, 10)
     const page = mutantsPage(hunted, { seeds: options.seeds, commit: commit(), date })
-    writeFileSync(join(root, 'docs/mutants.md'), page)
+    writeFileSync(options.report, page)
   }
   console.log(summaryOf(hunted, options))
   return hunted.every(isCaught) ? 0 : 1

@@ -1,7 +1,7 @@
 /** The list of mutants is in order; `npm run mutants` hunts them. */
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { mutantsPage } from './docs-page.js'
+import { mutantsPage } from './report-page.js'
 import { baseline, hunt, isCaught, notHunted, type Hunted, type HuntingGround } from './hunt.js'
 import { allMutants } from './index.js'
 import { mutate } from './mutant.js'
@@ -102,7 +102,7 @@ await t.test('the last line sums up, whatever became of a single one', (t) => {
 
 await t.test('wrong options are told in one line', (t) => {
   const read = (...args: string[]) => readOptions(args, allMutants)
-  t.match(read(), { seeds: 20, jobs: 2, all: false, json: false, writesDocs: false })
+  t.match(read(), { seeds: 20, jobs: 2, all: false, json: false, report: undefined })
   t.equal(read().chosen.length, allMutants.length)
   t.equal(read('--ten').chosen.length, 10)
   t.same(

@@ -8,7 +8,8 @@ export interface MutantsOptions extends HuntOptions {
   readonly chosen: readonly Mutant[]
   readonly jobs: number
   readonly json: boolean
-  readonly writesDocs: boolean
+  /** Where a table of the results goes. */
+  readonly report: string | undefined
 }
 
 /** Throws an error whose message is the one line that says what is wrong. */
@@ -27,7 +28,7 @@ export function readOptions(args: readonly string[], known: readonly Mutant[]): 
     all: values.all,
     jobs: count('jobs', values.jobs, 1),
     json: values.json,
-    writesDocs: values['write-docs'],
+    report: values.report,
   }
 }
 
@@ -42,7 +43,7 @@ function parsed(args: readonly string[]) {
         all: { type: 'boolean', default: false },
         jobs: { type: 'string', default: '2' },
         json: { type: 'boolean', default: false },
-        'write-docs': { type: 'boolean', default: false },
+        report: { type: 'string' },
       },
     }).values
   } catch (thrown) {

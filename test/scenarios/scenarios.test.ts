@@ -1,14 +1,14 @@
 /**
- * Every scenario as a subtest. COUNTERSIGN_WRITE_DOCS=1 writes docs/scenarios.md, which otherwise
+ * Every scenario as a subtest. COUNTERSIGN_WRITE_DOCS=1 writes test/scenarios/README.md, which otherwise
  * must be what the files say.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import t from 'tap'
 import { allScenarios, scenariosNamed } from './catalogue.js'
-import { scenariosPage } from './docs-page.js'
+import { scenariosPage } from './readme.js'
 
 const root = process.cwd()
-const page = 'docs/scenarios.md'
+const page = 'test/scenarios/README.md'
 const scenarios = allScenarios(root)
 
 await t.test('no number is left out, and each head is complete', (t) => {
@@ -38,7 +38,7 @@ await t.test('a scenario is chosen by its number or its file, and nothing by a s
   t.end()
 })
 
-await t.test('docs/scenarios.md is what the files say', (t) => {
+await t.test('test/scenarios/README.md is what the files say', (t) => {
   const text = scenariosPage(scenarios)
   if (process.env['COUNTERSIGN_WRITE_DOCS'] === '1') writeFileSync(page, text)
   t.equal(readFileSync(page, 'utf8'), text)

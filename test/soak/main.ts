@@ -1,19 +1,18 @@
 /**
- * `npm run soak`: everything that looks for bugs by itself, for an hour or as long as is asked for.
+ * `npm run soak`: all simulations and fault tests, for an hour or as long as is asked for.
  * Exit code 0: all passed and the goals for this time are reached; 1: a part failed; 2: none failed,
  * but a goal was missed or a part not exercised; 3: bad options. The last line sums up.
  *
  *     --minutes M    scales all parts (60)          --only WORD[,WORD]   parts that begin so
  *     --seed N       of all parts; else a fresh one  --other-build DIR    for mixed-version
- *     --write-docs   writes docs/soak-report.md, and docs/mutants.md when all were hunted
+ *     --report FILE  writes what each part did, as Markdown
  */
 import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import os from 'node:os'
-import path from 'node:path'
 import { parseArgs } from 'node:util'
 import { runChild, type Ended } from './child.js'
-import { soakPage, type PartResult, type SoakResult } from './docs-page.js'
+import { soakPage, type PartResult, type SoakResult } from './report.js'
 import { noFigures, type Figures } from './figures.js'
 import { goalsOf } from './goals.js'
 import { partsOf, type Part } from './parts.js'
@@ -26,7 +25,7 @@ function readOptions() {
         seed: { type: 'string' },
         only: { type: 'string', default: '' },
         'other-build': { type: 'string' },
-        'write-docs': { type: 'boolean', default: false },
+        report: { type: 'string' },
       },
     }).values
   } catch (error) {
@@ -53,7 +52,7 @@ for (const name of ['SIGINT', 'SIGTERM'] as const) {
 }
 
 const figures = noFigures()
-/** Now: the parts may write pages. */
+/** The checkout may move on while the parts run. */
 const startedAt = commit()
 
 /** What a part said last stands for it; a line that cannot be read is a failure of the part. */
@@ -134,10 +133,7 @@ function summaryOf(parts: readonly PartResult[], all: Figures): string {
 }
 
 const only = values.only.split(',').filter((word) => word !== '')
-const chosen = partsOf({
-  ...{ minutes, seed, only, otherBuild: values['other-build'] },
-  writesDocs: values['write-docs'],
-})
+const chosen = partsOf({ minutes, seed, only, otherBuild: values['other-build'] })
 const parts: PartResult[] = []
 for (const part of chosen) {
   if (interrupted.signal.aborted) break
@@ -147,9 +143,7 @@ const result: SoakResult = {
   ...{ minutes, seed, parts, figures, commit: startedAt, machine: machine() },
   date: new Date().toISOString().slice(0, 10),
 }
-if (values['write-docs']) {
-  writeFileSync(path.join(process.cwd(), 'docs', 'soak-report.md'), soakPage(result))
-}
+if (values.report !== undefined) writeFileSync(values.report, soakPage(result))
 console.log(summaryOf(parts, figures))
 const areGoalsReached = goalsOf(figures, minutes).every(({ reached, wanted }) => reached >= wanted)
 if (parts.length < chosen.length || parts.some(({ status }) => status === 'failed')) {

@@ -42,7 +42,6 @@ export interface SoakOptions {
   /** Another version's `dist/`, for mixed-version; else the chaos program builds an older commit. */
   readonly otherBuild: string | undefined
   /** Also the page of the mutants, when all of them are hunted. */
-  readonly writesDocs: boolean
   /** Words that names of the parts begin with; none: all. */
   readonly only: readonly string[]
 }
@@ -92,16 +91,12 @@ function chaos({ minutes, seed, otherBuild }: SoakOptions): Part[] {
   }))
 }
 
-function mutants({ minutes, writesDocs }: SoakOptions): Part {
+function mutants({ minutes }: SoakOptions): Part {
   const isAll = minutes >= allMutantsMinutes
   return {
     name: 'mutants',
     program: 'test/mutants/main.js',
-    parameters: [
-      '--json',
-      ...(isAll ? [] : ['--ten', '--seeds', '0']),
-      ...(isAll && writesDocs ? ['--write-docs'] : []),
-    ],
+    parameters: ['--json', ...(isAll ? [] : ['--ten', '--seeds', '0'])],
     limitSeconds: Math.ceil(minutes * 60) + 5 * slackSeconds,
     read: readMutant,
   }

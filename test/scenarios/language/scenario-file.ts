@@ -15,7 +15,7 @@ import { ParseError, Words, type Place } from './words.js'
 export interface ScenarioHead {
   readonly number: number
   readonly title: string
-  /** Where the case comes from: projects and issues, see docs/scenarios.md. */
+  /** Where the case comes from: projects and issues, see test/scenarios/README.md. */
   readonly source: string
   readonly proves: string
 }

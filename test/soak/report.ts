@@ -1,4 +1,4 @@
-/** docs/soak-report.md: what a soak did, on which commit and machine. */
+/** The report of a soak: what it did, on which commit and machine. */
 import type { Figures } from './figures.js'
 import { goalsOf } from './goals.js'
 
@@ -35,7 +35,7 @@ export function soakPage({ figures, parts, ...about }: SoakResult): string {
   )
   return `# Soak report
 
-\`npm run soak -- --minutes ${String(about.minutes)} --seed ${String(about.seed)} --write-docs\` wrote this page on ${about.date}, at commit ${about.commit}, on ${about.machine}. What the parts do: [reliability.md](reliability.md).
+\`npm run soak -- --minutes ${String(about.minutes)} --seed ${String(about.seed)}\` on ${about.date}, at commit ${about.commit}, on ${about.machine}. What the parts do: docs/testing.md.
 
 | goal for this time | reached | wanted | |
 |---|---|---|---|

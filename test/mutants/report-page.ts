@@ -1,4 +1,4 @@
-/** docs/mutants.md: which bugs were put in, what noticed each, and how long that took. */
+/** The report of `--report`: which bugs were put in, what noticed each, and how long that took. */
 import { isCaught, type Hunted } from './hunt.js'
 
 export interface HuntedBy {
@@ -16,9 +16,9 @@ export function mutantsPage(hunted: readonly Hunted[], by: HuntedBy): string {
 
 Known protocol bugs, put into the source one at a time to see the tests notice them: a suite that
 cannot fail proves nothing. \`npm run mutants\` plants each as an exact change of one file and runs
-every scenario ([scenarios.md](scenarios.md)) and the simulator against it; it fails when one
+every scenario and the simulator against it; it fails when one
 survives or cannot be hunted, as when a change no longer fits its file. \`npm run mutants -- --only "NAME"\`
-runs one alone, or those whose name contains that; \`npm run mutants -- --write-docs\` writes this page.
+runs one alone, or those whose name contains that.
 The ten in bold run with every merge (\`--ten\`).
 
 ${String(caught)} of ${String(hunted.length)} caught, at commit ${by.commit} on ${by.date}, in ${String(Math.round(seconds))} s of two side by side, with up to

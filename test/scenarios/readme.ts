@@ -1,14 +1,19 @@
-/** docs/scenarios.md: every scenario by its number, with its source and its file. */
+/** test/scenarios/README.md: every scenario by its number, with its source and its file. */
 import type { Scenario } from './catalogue.js'
 
 export function scenariosPage(scenarios: readonly Scenario[]): string {
   const rows = scenarios.map(({ number, title, proves, source, file }) => {
     const name = file.slice(file.lastIndexOf('/') + 1)
-    return [String(number), `${title}: ${proves}`, source, `[${name}](../${file})`]
+    return [
+      String(number),
+      `${title}: ${proves}`,
+      source,
+      `[${name}](${file.slice('test/scenarios/'.length)})`,
+    ]
   })
   return `# Scenarios
 
-What the consensus core and the code around it are held against, one file each: \`npm run scenario\`
+Known hard cases for the consensus core and the code around it, one file each: \`npm run scenario\`
 runs them all, \`npm run scenario -- 18\` those with that number. Most are written in a small language
 (\`test/scenarios/language/\`) over real cores, with a network and disks that do what the file says;
 after every step the invariants of each node and the safety of the whole cluster are checked. Those
