@@ -70,7 +70,7 @@ async function refuseTaken({ id, config }: ClusterNode, address: string): Promis
       {
         details: {
           ...{ node: id, address, ...(pid !== null && { pid }) },
-          next: `Look at \`countersign status\`; ${stop}, or give the node another address.`,
+          next: `Check \`countersign status\`; ${stop}, or give the node another address.`,
         },
       },
     )
@@ -107,7 +107,7 @@ export async function launch(options: LaunchOptions): Promise<RunningCluster> {
   if (file === undefined) {
     throw new CountersignError(
       'INPUT_INVALID',
-      `There is no cluster in ${directory}. Make one with \`countersign init\`.`,
+      `There is no cluster in ${directory}. Create one with \`countersign init\`.`,
     )
   }
   await mkdir(path.join(directory, 'logs'), { recursive: true })
@@ -231,7 +231,7 @@ export async function runCluster(options: RunOptions): Promise<number> {
     cluster.nodes.map(async (node) => {
       const { signal, code } = await node.exited()
       if (controller.signal.aborted) return
-      print(`\n${node.id} ended by itself (${signal ?? `exit code ${String(code)}`}).`)
+      print(`\n${node.id} exited unexpectedly (${signal ?? `exit code ${String(code)}`}).`)
       if (signal === null) print(`Its last lines:\n${node.logTail()}`)
       print(`Start it again, in another terminal:\n  countersign node --config ${node.config}`)
     }),
@@ -249,7 +249,7 @@ function printAddresses(
   print: (line: string) => void,
 ): void {
   print('')
-  print(`Cluster ${file.name} (${file.clusterId.slice(0, 16)}) serves.`)
+  print(`Cluster ${file.name} (${file.clusterId.slice(0, 16)}) is ready.`)
   for (const { id, client, status } of file.nodes) {
     const role = id === leader ? 'leader' : ''
     print(

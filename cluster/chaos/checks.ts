@@ -120,7 +120,7 @@ function lostCheck({ acknowledged }: Recorder, histories: readonly NodeHistory[]
     fact:
       lost.length > 0
         ? `${lost.length} lost, e.g. ${lost[0] ?? ''}`
-        : `${acknowledged.length} activations stand on every node`,
+        : `${acknowledged.length} activations are on every node`,
   }
 }
 
@@ -148,7 +148,7 @@ async function watchCheck(
   const reached = await watcher.reaches(last, watchWithinMs)
   const { activations, disorder, jumps, resumed } = watcher
   const fail = (fact: string): Check => ({ name, holds: false, fact })
-  if (!reached) return fail(`it was not told of everything up to ${last}`)
+  if (!reached) return fail(`it did not get everything up to ${last}`)
   if (disorder !== undefined) return fail(disorder)
   const ids = new Set(activations.map(({ changeId }) => changeId))
   if (ids.size !== activations.length)
@@ -159,7 +159,7 @@ async function watchCheck(
   )
   if (missed.length > 0) return fail(`${missed.length} left out, e.g. ${missed[0]?.[0] ?? ''}`)
   const made = activations.filter(({ changeId }) => !first?.changes.has(changeId))
-  if (made.length > 0) return fail(`${made[0]?.changeId ?? ''} was told and never happened`)
+  if (made.length > 0) return fail(`${made[0]?.changeId ?? ''} was reported and never happened`)
   return {
     name,
     holds: true,

@@ -57,7 +57,7 @@ export async function quorum(play: Play): Promise<void> {
   expectWord(play, await approve(stage, 'alice', changeId), 'SELF_APPROVAL', 'refused')
 
   narrator.scene('one approval is not enough')
-  expectWord(play, await approve(stage, 'bob', changeId), 'OPEN', 'one of two seats is filled')
+  expectWord(play, await approve(stage, 'bob', changeId), 'OPEN', 'it has one of two approvals')
   narrator.expect((await valueAt(play, timeout)) === undefined, 'OPEN', `nothing is at ${timeout}`)
 
   narrator.scene('the second approval activates it')
@@ -165,7 +165,7 @@ export async function forgery(play: Play): Promise<void> {
     narrator.expect(
       noise > 0,
       'BAD_SIGNATURE',
-      `${id} judged it noise at index ${appliedIndex} or before`,
+      `${id} ignored it at index ${appliedIndex} or before`,
     )
   }
   const { value: change } = await stage.client.getChange(changeId)
@@ -211,7 +211,12 @@ export async function fourthPerson(play: Play): Promise<void> {
   narrator.scene('the fourth person approves')
   const changeId = changeOf(await propose(stage, 'alice', `${limit}=7000`, 'A higher limit'))
   await approve(stage, 'bob', changeId)
-  expectWord(play, await approve(stage, 'dave', changeId), 'ACTIVE', `dave filled the second seat`)
+  expectWord(
+    play,
+    await approve(stage, 'dave', changeId),
+    'ACTIVE',
+    `dave gave the second approval`,
+  )
   narrator.expect((await valueAt(play, limit)) === 7000, 'ACTIVE', `${limit} is 7000`)
 }
 

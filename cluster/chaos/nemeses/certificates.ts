@@ -21,7 +21,7 @@ const hourMs = 3_600_000
 export const expiredCertificate: Nemesis = {
   name: 'expired-certificate',
   nodesMin: 3,
-  what: 'the certificate of one node ends while it runs, and is renewed',
+  what: 'the certificate of one node expires while it runs, and is renewed',
   strike: async ({ arena, random, signal }) => {
     const id = random.pick(arena.ids)
     const node = arena.cluster.node(id)
@@ -40,7 +40,7 @@ export const expiredCertificate: Nemesis = {
     // Standing connections outlive a certificate; those that are made anew do not.
     await arena.links.setDead(id, true)
     await arena.links.setDead(id, false)
-    arena.journal.note('fault', 'has a certificate that ended, and connects anew', [id])
+    arena.journal.note('fault', 'has an expired certificate, and reconnects', [id])
     await wholeChange(arena, goesOnWithinMs, 'while the certificate of a node has ended')
     await mustCome(`Nobody says that the certificate of ${id} has ended.`, saidWithinMs, () =>
       others.some((other, at) => namesEnding(other.log().slice(saidBefore[at]), id)),

@@ -23,7 +23,7 @@ export const unfitLeader: Nemesis = {
     if (isSlow) await slowDown(arena, leader)
     while (!(await hasLeft(arena, leader, strike))) {
       if (arena.journal.nowMs() - startedAtMs > patienceMs) {
-        throw new Error(`${leader} leads on, though it fares badly for two minutes`)
+        throw new Error(`${leader} still leads after two minutes of being unhealthy`)
       }
       if (isSlow) await delay(100)
       else await stutter(strike, leader)
