@@ -94,6 +94,23 @@ const bad: Readonly<Record<string, { readonly tree: Record<string, string>; at: 
     },
     at: ['src/a.ts:2', 'proto/a.proto:1'],
   },
+  printedPages: {
+    tree: {
+      'src/a.ts': "'docs/a.md#one'\n'docs/a.md#old'\n'docs/a.md#two'\n'docs/b.md'\n'docs/c.md'\n",
+      'docs/a.md': '<a id="old"></a>\n# One\n',
+      'docs/b.md': 'Moved to [A](a.md).\n',
+    },
+    at: ['src/a.ts:3', 'src/a.ts:4', 'src/a.ts:5'],
+  },
+  plainWords: {
+    tree: {
+      'docs/a.md': 'Roll it back.\nThere is a way back.\n',
+      'src/cli/a.ts':
+        "// Whoever reads this\nnote('node-1 fares badly')\nconst { wayBack } = view\n",
+      'src/state-machine/a.ts': "refuse('The base has moved')\n",
+    },
+    at: ['docs/a.md:2', 'src/cli/a.ts:2'],
+  },
 }
 
 await t.test('no house rule is broken', async (t) => {
@@ -116,6 +133,21 @@ await t.test('every house rule reports its bad example', async (t) => {
       name,
     )
   }
+})
+
+await t.test('an old word is answered with the better one', async (t) => {
+  const found = tidyRules['plainWords']?.(new Map([['a.md', 'It was taken back.']]))
+  t.same(found?.map(shown), ['a.md:1 Instead of "taken back" write: roll back.'])
+})
+
+await t.test('pages that released builds name still exist', async (t) => {
+  const printed =
+    `agents audit cli configuration disaster edge federation file-agent files founding people
+    read-access response risk runbook schemas sealed-values`.split(/\s+/)
+  t.same(
+    printed.filter((name) => !repository.has(`docs/${name}.md`)),
+    [],
+  )
 })
 
 await t.test('docs/errors.md and the table of codes name the same codes', async (t) => {

@@ -3,6 +3,7 @@
  * and says for each finding where it is and what to do.
  */
 import path from 'node:path'
+import { plainerWord } from './plain-words.js'
 
 export type Tree = ReadonlyMap<string, string>
 
@@ -135,7 +136,8 @@ function anchorOf(heading: string): string {
 }
 
 function anchorsOf(text: string): Set<string> {
-  return new Set([...text.matchAll(/^#+ (.*)$/gm)].map((match) => anchorOf(match[1] ?? '')))
+  const marks = text.matchAll(/^#+ (.*)$|<a id="([\w-]+)">/gm)
+  return new Set([...marks].map(([, heading = '', id]) => id ?? anchorOf(heading)))
 }
 
 const links: TidyRule = (tree) => {
@@ -267,8 +269,41 @@ const citedPages: TidyRule = (tree) =>
     },
   )
 
+/** The state machine writes texts of these folders into the audit log, so their wording is frozen. */
+const isRecorded = (file: string) =>
+  /^src\/(state-machine|approval)\/|^src\/client\/review\/plain-words\.ts$/.test(file)
+
+/** In pages, and in what the product says: the lines of its source that are no comments. */
+const plainWords: TidyRule = (tree) => [
+  ...linesMatching(tree, (file) => isPage(file) && !file.startsWith('test/'), plainerWord),
+  ...linesMatching(
+    tree,
+    (file) => /^(src|cluster)\/.*\.(tsx?|html|ya?ml|json)$/.test(file) && !isRecorded(file),
+    (line) => (/^\s*(\/\/|\{?\/?\*|#)/.test(line) ? undefined : plainerWord(line)),
+  ),
+]
+
+/** Released builds print addresses of pages, so a page that moves leaves one line behind. */
+const printedPages: TidyRule = (tree) =>
+  linesMatching(
+    tree,
+    (file) => /^(src|cluster|proto)\/|^docker-compose\.yml$/.test(file),
+    (line) => {
+      for (const [address, page = '', anchor] of line.matchAll(
+        /\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g,
+      )) {
+        const text = tree.get(page)
+        if (text?.startsWith('Moved to ') === true) return `${page} has moved: name its new place.`
+        if (text === undefined || (anchor !== undefined && !anchorsOf(text).has(anchor))) {
+          return `${address} leads nowhere.`
+        }
+      }
+      return undefined
+    },
+  )
+
 export const tidyRules: Readonly<Record<string, TidyRule>> = {
   ...{ vagueName, openEnds, deadCode, sleepingTest, noMachinePath, lockFile, links },
   ...{ shownCommands, documentedCommands, contractSuites },
-  ...{ decisions, citedDecisions, citedPages },
+  ...{ decisions, citedDecisions, citedPages, printedPages, plainWords },
 }

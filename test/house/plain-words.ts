@@ -1,0 +1,28 @@
+/** Words that readers stumble over, each with the usual term. The tidy test keeps them out of pages and product texts. */
+const better: readonly (readonly [old: RegExp, instead: string])[] = [
+  [/\bways? back\b/i, 'rollback'],
+  [/\b(takes?|taken|took|taking) (it |them |this |a change |the change )?back\b/i, 'roll back'],
+  [/\bfar(es?|ed|ing) badly\b|\bsick\b/i, 'unhealthy, or slow'],
+  [/\b(is|are) well\b(?! [a-z])/i, 'healthy'],
+  [/\b(a|the|no|one|each|its|whose|\d+) seats?\b/i, 'required approval'],
+  [/\bthe floor\b/i, 'the minimum number of approvals'],
+  [/\bthe base has moved\b/i, 'somebody changed this value first'],
+  [/\bvouch(es|ed)?\b/i, 'verify, or confirm'],
+  [/\bjudg(es|ed|ing)\b(?= [a-z])|\bto judge\b/i, 'check, verify or evaluate'],
+  [/\bwhoever\b/i, 'the person or part by name, or "anybody who"'],
+  [/\bbelow `?\/[a-z]/i, 'under /path'],
+  [/\blately\b/i, 'recently'],
+  [/ anew\b/i, 'again'],
+  [/\bmend(s|ed)? /i, 'fix, or repair'],
+  [/\bof one mind\b/i, 'in agreement'],
+  [/\bdetached rationale\b/i, 'reason'],
+]
+
+/** What to say about the first such word of a line; undefined when it has none. */
+export function plainerWord(line: string): string | undefined {
+  for (const [old, instead] of better) {
+    const found = old.exec(line)?.[0].trim()
+    if (found !== undefined) return `Instead of "${found}" write: ${instead}.`
+  }
+  return undefined
+}
