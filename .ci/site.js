@@ -1,6 +1,8 @@
 /**
  * `npm run docs`: the pages of docs/ and the API of the package as one site, in site/. Pages stay plain Markdown
- * that reads well where the sources are; what the site needs beside it is added to copies of them here.
+ * that reads well where the sources are; what the site needs beside it is added to copies of them here:
+ * front matter in the pages themselves would show as a table above each title. typedoc makes all of it, since it
+ * links and searches pages and API together.
  */
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import os from 'node:os'
@@ -13,37 +15,10 @@ const site = path.join(root, 'site')
 
 /** In the order of the menu. A page that no chapter names comes under the last one. */
 const chapters = {
-  'For services': ['services', 'edge', 'file-agent'],
-  'Changes and rules': [
-    'cli',
-    'people',
-    'policies',
-    'freezes',
-    'schemas',
-    'sealed-values',
-    'files',
-    'agents',
-    'risk',
-    'response',
-  ],
-  Operating: [
-    'founding',
-    'operating',
-    'configuration',
-    'errors',
-    'limits',
-    'metrics',
-    'performance',
-  ],
-  'Trust and proof': ['security', 'audit', 'signing', 'approval-model'],
-  'How it is built': [
-    'architecture',
-    'reliability',
-    'scenarios',
-    'formal',
-    'mutants',
-    'soak-report',
-  ],
+  Using: ['cli', 'policies', 'reading-configuration', 'risk', 'rollback'],
+  Operating: ['operating', 'runbook', 'security', 'audit'],
+  Reference: ['protocol', 'configuration', 'errors', 'limits', 'metrics'],
+  'How it is built': ['architecture', 'testing', 'performance'],
   'More pages': [],
 }
 const decisions = 'Decisions'
@@ -88,6 +63,8 @@ function copyPages() {
     .map((name) => name.split(path.sep).join('/'))
     .filter((name) => name.endsWith('.md'))
     .map((name) => name.slice(0, -3))
+    // The line that a moved page leaves behind is for addresses in the repository.
+    .filter((name) => !readFileSync(path.join(docs, `${name}.md`), 'utf8').startsWith('Moved to '))
   const order = Object.values(chapters).flat()
   const rank = (name) => (order.indexOf(name) + order.length + 1) % (order.length + 1)
   names.sort((a, b) => rank(a) - rank(b) || (a < b ? -1 : 1))
@@ -179,6 +156,7 @@ try {
       'javascript',
       'json',
       'nginx',
+      'python',
       'sh',
       'typescript',
       'yaml',
