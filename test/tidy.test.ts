@@ -105,8 +105,7 @@ const bad: Readonly<Record<string, { readonly tree: Record<string, string>; at: 
   plainWords: {
     tree: {
       'docs/a.md': 'Roll it back.\nThere is a way back.\n',
-      'src/cli/a.ts':
-        "// Whoever reads this\nnote('node-1 fares badly')\nconst { wayBack } = view\n",
+      'src/cli/a.ts': "// Whoever reads this\nnote('node-1 fares badly')\nconst sick = 'sick'\n",
       'src/state-machine/a.ts': "refuse('The base has moved')\n",
     },
     at: ['docs/a.md:2', 'src/cli/a.ts:2'],

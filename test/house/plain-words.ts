@@ -1,4 +1,6 @@
 /** Words that readers stumble over, each with the usual term. The tidy test keeps them out of pages and product texts. */
+import ts from 'typescript'
+
 const better: readonly (readonly [old: RegExp, instead: string])[] = [
   [/\bways? back\b/i, 'rollback'],
   [/\b(takes?|taken|took|taking) (it |them |this |a change |the change )?back\b/i, 'roll back'],
@@ -25,4 +27,19 @@ export function plainerWord(line: string): string | undefined {
     if (found !== undefined) return `Instead of "${found}" write: ${instead}.`
   }
   return undefined
+}
+
+/** The texts of a program that have several words, each with its line. Names and comments are not for its users. */
+export function sentencesIn(file: string, source: string): readonly (readonly [number, string])[] {
+  const parsed = ts.createSourceFile(file, source, ts.ScriptTarget.Latest)
+  const found: [number, string][] = []
+  const visit = (node: ts.Node): void => {
+    const isText = ts.isStringLiteral(node) || ts.isTemplateLiteralToken(node) || ts.isJsxText(node)
+    if (isText && node.text.includes(' ')) {
+      found.push([parsed.getLineAndCharacterOfPosition(node.getStart(parsed)).line + 1, node.text])
+    }
+    ts.forEachChild(node, visit)
+  }
+  visit(parsed)
+  return found
 }

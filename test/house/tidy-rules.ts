@@ -3,7 +3,7 @@
  * and says for each finding where it is and what to do.
  */
 import path from 'node:path'
-import { plainerWord } from './plain-words.js'
+import { plainerWord, sentencesIn } from './plain-words.js'
 
 export type Tree = ReadonlyMap<string, string>
 
@@ -273,14 +273,21 @@ const citedPages: TidyRule = (tree) =>
 const isRecorded = (file: string) =>
   /^src\/(state-machine|approval)\/|^src\/client\/review\/plain-words\.ts$/.test(file)
 
-/** In pages, and in what the product says: the lines of its source that are no comments. */
+const isProse = (file: string) =>
+  (isPage(file) && !file.startsWith('test/')) || /^(src|cluster)\/.*\.(html|ya?ml|json)$/.test(file)
+
+/** In pages, and in what the product says. */
 const plainWords: TidyRule = (tree) => [
-  ...linesMatching(tree, (file) => isPage(file) && !file.startsWith('test/'), plainerWord),
-  ...linesMatching(
-    tree,
-    (file) => /^(src|cluster)\/.*\.(tsx?|html|ya?ml|json)$/.test(file) && !isRecorded(file),
-    (line) => (/^\s*(\/\/|\{?\/?\*|#)/.test(line) ? undefined : plainerWord(line)),
-  ),
+  ...linesMatching(tree, isProse, plainerWord),
+  ...filesWhere(tree, (file) => /^(src|cluster)\/.*\.tsx?$/.test(file) && !isRecorded(file))
+    // Parsing is the slow part.
+    .filter(([, source]) => plainerWord(source) !== undefined)
+    .flatMap(([file, source]) =>
+      sentencesIn(file, source).flatMap(([line, text]) => {
+        const sentence = plainerWord(text)
+        return sentence === undefined ? [] : [{ file, line, sentence }]
+      }),
+    ),
 ]
 
 /** Released builds print addresses of pages, so a page that moves leaves one line behind. */
