@@ -23,8 +23,13 @@ type WireRequest = countersign.peer.v1.FetchRequest.$Shape
 type WireAnswer = countersign.peer.v1.FetchAnswer.$Shape
 
 export type Wanted =
-  /** The file of a snapshot from `offset` on; index 0 is the newest. */
-  | { readonly kind: 'snapshot'; readonly index: number; readonly offset: number }
+  /** The file of a snapshot from `offset` on; index 0 is the newest. `minIndex`: a repair needs one so new. */
+  | {
+      readonly kind: 'snapshot'
+      readonly index: number
+      readonly offset: number
+      readonly minIndex?: number
+    }
   /** Durable entries, both ends included. */
   | { readonly kind: 'entries'; readonly from: LogIndex; readonly to: LogIndex }
   /** Was an entry of this index and term ever held? Null: an entry of this index, of any term. */
@@ -61,7 +66,7 @@ export function encodeFetchRequest(request: {
     case 'snapshot':
       return encodeView(FetchRequest, {
         hello,
-        snapshot: { index: wanted.index, offset: wanted.offset },
+        snapshot: { index: wanted.index, offset: wanted.offset, minIndex: wanted.minIndex ?? 0 },
       })
     case 'entries':
       return encodeView(FetchRequest, { hello, entries: { from: wanted.from, to: wanted.to } })
@@ -88,12 +93,15 @@ export function decodeFetchRequest(bytes: Uint8Array): {
 
 function wantedFromWire(wire: WireRequest): Wanted {
   switch (wire.wanted) {
-    case 'snapshot':
+    case 'snapshot': {
+      const minIndex = safeInteger(wire.snapshot.minIndex, 'snapshot.min_index')
       return {
         kind: 'snapshot',
         index: safeInteger(wire.snapshot.index, 'snapshot.index'),
         offset: safeInteger(wire.snapshot.offset, 'snapshot.offset'),
+        ...(minIndex > 0 && { minIndex }),
       }
+    }
     case 'entries': {
       const from = indexFromWire(wire.entries.from, 'entries.from')
       const to = indexFromWire(wire.entries.to, 'entries.to')

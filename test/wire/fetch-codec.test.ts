@@ -31,6 +31,12 @@ const hex = fc.constantFrom('ab'.repeat(32), '')
 
 const wanted: fc.Arbitrary<Wanted> = fc.oneof(
   record({ kind: kind('snapshot'), index: fc.maxSafeNat(), offset: fc.maxSafeNat() }),
+  record({
+    kind: kind('snapshot'),
+    index: fc.nat(),
+    offset: fc.nat(),
+    minIndex: fc.integer({ min: 1 }),
+  }),
   fc.tuple(fc.integer({ min: 1, max: 2 ** 40 }), fc.nat(1000)).map(([from, more]) => ({
     kind: 'entries' as const,
     from: logIndex(from),

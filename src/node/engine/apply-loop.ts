@@ -75,6 +75,7 @@ interface ApplyPorts {
 type Item =
   | { readonly kind: 'entry'; readonly entry: Entry }
   | { readonly kind: 'restore'; readonly snapshot: SnapshotMeta }
+  | { readonly kind: 'stored'; readonly portion: StoredPortion }
 
 export class ApplyLoop {
   readonly #ports: ApplyPorts
@@ -82,6 +83,7 @@ export class ApplyLoop {
   #isRunning = false
   #run: Promise<void> = Promise.resolve()
   #stopped = false
+  #lastStored: StoredPortion | null = null
   #configuration: ConfigurationInForce
 
   constructor(ports: ApplyPorts) {
@@ -100,6 +102,13 @@ export class ApplyLoop {
   restore(snapshot: SnapshotMeta): void {
     if (this.#stopped) return
     this.#queue.push({ kind: 'restore', snapshot })
+    this.#start()
+  }
+
+  /** Calls `portionStored` for an empty portion, unless a real one is on its way. */
+  repeatStored(): void {
+    if (this.#stopped || this.#isRunning || this.#lastStored === null) return
+    this.#queue.push({ kind: 'stored', portion: { ...this.#lastStored, entries: 0, bytes: 0 } })
     this.#start()
   }
 
@@ -123,6 +132,9 @@ export class ApplyLoop {
         if (next?.kind === 'restore') {
           this.#queue.shift()
           await this.#restore(next.snapshot)
+        } else if (next?.kind === 'stored') {
+          this.#queue.shift()
+          await this.#ports.portionStored(next.portion)
         } else {
           await this.#applyPortion(this.#takePortion())
         }
@@ -141,7 +153,7 @@ export class ApplyLoop {
     const isSingle = this.#ports.rare?.('apply-loop: a portion is one entry') === true
     const entriesMax = isSingle ? 1 : portionEntriesMax
     for (const item of this.#queue) {
-      if (item.kind === 'restore' || portion.length === entriesMax) break
+      if (item.kind !== 'entry' || portion.length === entriesMax) break
       portion.push(item.entry)
     }
     this.#queue.splice(0, portion.length)
@@ -178,7 +190,8 @@ export class ApplyLoop {
     await stateStore.write([...writes.values()], last)
     const configuration = this.#configuration
     const { size } = auditLog
-    await portionStored({ entries: portion.length, bytes, leaves: size, configuration })
+    this.#lastStored = { entries: portion.length, bytes, leaves: size, configuration }
+    await portionStored(this.#lastStored)
   }
 
   /** An entry of the consensus core: the state machine only counts it. */
@@ -194,6 +207,7 @@ export class ApplyLoop {
   async #restore(snapshot: SnapshotMeta): Promise<void> {
     const { machine, stateStore, auditLog, snapshotStore, restoring, restored } = this.#ports
     const { index, term } = snapshot
+    this.#lastStored = null
     await restoring()
     const info = snapshotStore.info(index)
     if (info === null) {

@@ -114,6 +114,9 @@ export class NodeEngine {
       clusterId: identity.clusterId,
       nodeId: identity.nodeId,
       thresholds: options.snapshots,
+      repeatStored: () => {
+        this.#applyLoop.repeatStored()
+      },
       push,
       fed: () => raft.status().peers.flatMap(({ fedIndex }) => fedIndex ?? []),
       failed: fail,

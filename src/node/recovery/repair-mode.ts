@@ -232,7 +232,7 @@ export function createRepairSources(options: RepairPeers): RepairSources {
     },
     async snapshot(minIndex, into) {
       for (const peer of others) {
-        const wanted: Wanted = { kind: 'snapshot', index: 0, offset: 0 }
+        const wanted: Wanted = { kind: 'snapshot', index: 0, offset: 0, minIndex }
         const received = await ask(peer, () =>
           receive(peers.fetch(peer, wanted), {
             ...{ minIndex, clusterId, into },

@@ -66,6 +66,8 @@ export class SnapshotMaker {
   readonly #ports: SnapshotMakerPorts
   #entries: number
   #bytes: number
+  /** A peer's repair waits for a snapshot at or above this index. */
+  #neededIndex = 0
   #run: Promise<void> | null = null
   #stopped = false
   #interrupted = false
@@ -91,15 +93,28 @@ export class SnapshotMaker {
     const isDue =
       ((this.#entries >= snapshotEntries || this.#bytes >= snapshotBytes) && this.#isWorthIt()) ||
       rare?.('snapshot-maker: a snapshot is due early') === true
-    if (!isDue || this.#run !== null || this.#stopped) return
+    if (!(isDue || this.#isNeeded()) || this.#run !== null || this.#stopped) return
     const applied = await stateStore.readApplied()
-    if (applied === null) return
+    if (applied === null || (!isDue && applied.index < this.#neededIndex)) return
     const view = stateStore.readAll()[Symbol.asyncIterator]()
     // The first step opens the view; later writes do not show in it.
     const first = await view.next()
     this.#entries = 0
     this.#bytes = 0
     this.#run = this.#save({ applied, portion }, first, view)
+  }
+
+  /**
+   * Peers cannot give a node the end of its log when only that node had it. Without a snapshot above that end its
+   * repair would wait for the regular one, for weeks in a quiet cluster. True when none is that new yet.
+   */
+  need(minIndex: number): boolean {
+    this.#neededIndex = minIndex
+    return this.#isNeeded()
+  }
+
+  #isNeeded(): boolean {
+    return this.#neededIndex > (this.#ports.snapshotStore.latest()?.index ?? 0)
   }
 
   #isWorthIt(): boolean {

@@ -44,6 +44,8 @@ interface SnapshotsOptions {
   readonly push: (event: Event) => void
   /** Indexes of the snapshots that peers are being fed. */
   readonly fed: () => readonly number[]
+  /** Has `stored` called soon, also when no entry comes. */
+  readonly repeatStored: () => void
   readonly failed: (thrown: unknown) => void
 }
 
@@ -114,6 +116,8 @@ export class Snapshots {
     wanted: Wanted,
     answers: AsyncIterable<FetchAnswer>,
   ): AsyncGenerator<FetchAnswer> {
+    const minIndex = wanted.kind === 'snapshot' ? wanted.minIndex : undefined
+    if (minIndex !== undefined && this.#maker.need(minIndex)) this.#options.repeatStored()
     let index = logIndex(0)
     let bytes = wanted.kind === 'snapshot' ? wanted.offset : 0
     for await (const answer of answers) {

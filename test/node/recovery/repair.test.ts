@@ -7,8 +7,10 @@ import { loopbackHosts } from '../../../cluster/loopback.js'
 import { exampleFounding, examplePeople } from '../../../src/cli/founding/genesis.js'
 import { foundCluster, genesisKey, type Founded } from '../../../src/cli/founding/material.js'
 import { loadNodeConfig } from '../../../src/node/config/index.js'
+import { logIndex } from '../../../src/raft/index.js'
 import { composeNode, type RunningNode } from '../../../src/server/compose.js'
 import { generateSigner } from '../../../src/signing/key-file.js'
+import { openStores, type OpenOptions } from '../../../src/storage/index.js'
 
 const log = pino({ level: process.env['TEST_LOG'] ?? 'silent' })
 
@@ -72,11 +74,30 @@ async function until(url: string, fits: (body: Record<string, unknown>) => boole
   }
 }
 
-const damages: Readonly<Record<string, (data: string) => Promise<void>>> = {
-  'the whole Raft store is gone': async (data) => {
-    for (const name of await readdir(path.join(data, 'raft'))) {
-      await rm(path.join(data, 'raft', name))
-    }
+async function loseRaftStore(data: string): Promise<void> {
+  for (const name of await readdir(path.join(data, 'raft'))) await rm(path.join(data, 'raft', name))
+}
+
+/** As a leader that stops before it has sent its last entry. */
+async function appendUnsent(directory: string, identity: OpenOptions['identity']): Promise<void> {
+  const { recovered, ...stores } = await openStores({ directory, identity })
+  const last = recovered.entries.at(-1)!
+  await stores.logStore.write({
+    ...{ install: null, purgeTo: null, hardState: null, truncateAfter: null },
+    entries: [
+      { ...last, index: logIndex(last.index + 1), kind: 'noop', payload: new Uint8Array() },
+    ],
+  })
+  for (const store of Object.values(stores)) await store.close()
+}
+
+type Damage = (data: string, identity: OpenOptions['identity']) => Promise<void>
+
+const damages: Readonly<Record<string, Damage>> = {
+  'the whole Raft store is gone': loseRaftStore,
+  'it is gone with an entry that no other node has': async (data, identity) => {
+    await appendUnsent(data, identity)
+    await loseRaftStore(data)
   },
   'the list of its files is rotten': (data) =>
     writeFile(path.join(data, 'raft', 'CURRENT'), 'MANIFEST-999999\n'),
@@ -84,7 +105,7 @@ const damages: Readonly<Record<string, (data: string) => Promise<void>>> = {
 
 for (const [name, damage] of Object.entries(damages)) {
   await t.test(`${name}: it says so, fetches what it lacks, and serves`, async (t) => {
-    const { nodes } = await found(path.join(t.testdir({}), 'cluster'))
+    const { nodes, genesis, clusterId } = await found(path.join(t.testdir({}), 'cluster'))
     const folders = nodes.map(({ folder }) => folder)
     const last = folders[2] ?? ''
     const before = await Promise.all(folders.map((folder) => start(folder)))
@@ -92,7 +113,8 @@ for (const [name, damage] of Object.entries(damages)) {
     await until(`${url}/readyz`, ({ ready }) => ready === true)
     await Promise.all(before.map((node) => node.stop()))
 
-    await damage(path.join(last, 'data'))
+    const { id: nodeId, incarnation } = genesis.nodes[2]!
+    await damage(path.join(last, 'data'), { clusterId, nodeId, incarnation })
     const stop = new AbortController()
     const inVain = start(last, stop)
     await until(`${url}/status`, ({ missing }) => missing !== null && missing !== undefined)
