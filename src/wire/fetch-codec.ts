@@ -4,10 +4,16 @@
  */
 import type { ProvedLeaf, TreeEvidence } from '../audit/index.js'
 import type { Entry, LogIndex, Term } from '../raft/index.js'
-import { ownBytes } from './envelope-codec.js'
 import { helloFromWire, type Hello } from './frame-codec.js'
 import { fetchedPartBytesMax, hashPathMax } from './limits.js'
-import { countersign, decodeBytes, encodeView, malformed, safeInteger } from './protobuf.js'
+import {
+  countersign,
+  decodeBytes,
+  encodeView,
+  malformed,
+  ownBytes,
+  safeInteger,
+} from './protobuf.js'
 import {
   descriptionFromWire,
   descriptionToWire,

@@ -1,9 +1,17 @@
 /** Frames of the peer stream to bytes and back. Hostile bytes throw MALFORMED_REQUEST only. */
 import type { Message } from '../raft/index.js'
 import type { Envelope } from '../signing/index.js'
-import { envelopeFromWire, envelopeToWire, ownBytes } from './envelope-codec.js'
 import { configurationIdsMax, frameMessagesMax, wordLengthMax } from './limits.js'
-import { countersign, decodeBytes, encodeView, malformed, safeInteger } from './protobuf.js'
+import {
+  countersign,
+  decodeBytes,
+  encodeView,
+  envelopeFromWire,
+  envelopeToWire,
+  malformed,
+  ownBytes,
+  safeInteger,
+} from './protobuf.js'
 import { messageFromWire, messageToWire } from './raft-codec.js'
 
 /** One frame of the peer stream, both directions: proto/countersign/peer/v1/raft.proto. */

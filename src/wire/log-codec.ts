@@ -7,8 +7,16 @@
  */
 import { CountersignError } from '../base/errors.js'
 import type { Command } from '../state-machine/index.js'
-import { envelopeFromWire, envelopeToWire, ownBytes } from './envelope-codec.js'
-import { countersign, decodeBytes, encodeBytes, malformed, peekVarint } from './protobuf.js'
+import {
+  countersign,
+  decodeBytes,
+  encodeBytes,
+  envelopeFromWire,
+  envelopeToWire,
+  malformed,
+  ownBytes,
+  peekVarint,
+} from './protobuf.js'
 
 const { LogCommand } = countersign.v1
 

@@ -11,6 +11,8 @@
 import './without-long.js'
 import protobuf from 'protobufjs/minimal.js'
 import { CountersignError } from '../base/errors.js'
+import type { Envelope } from '../signing/index.js'
+import type { countersign } from './generated/countersign.js'
 
 export { countersign, google, opentelemetry } from './generated/countersign.js'
 
@@ -85,4 +87,31 @@ export function encodeView<P>(type: Encoder<P>, message: P): Uint8Array {
 /** A Buffer's own `subarray` makes Buffers; seen as a Uint8Array it makes plain arrays. */
 function plain(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+}
+
+type WireEnvelope = countersign.v1.Envelope.$Properties
+
+/** The signed bytes pass through untouched. */
+export function envelopeToWire(envelope: Envelope): WireEnvelope {
+  return {
+    payloadType: envelope.type,
+    body: envelope.body,
+    signature: envelope.signature,
+    keyId: envelope.keyId,
+  }
+}
+
+/** Copies the bytes: a view would keep the whole received message in memory. */
+export function envelopeFromWire(wire: WireEnvelope | null | undefined, what: string): Envelope {
+  if (wire === null || wire === undefined) throw malformed(`${what} has no envelope`)
+  return {
+    type: wire.payloadType ?? '',
+    body: ownBytes(wire.body),
+    signature: ownBytes(wire.signature),
+    keyId: wire.keyId ?? '',
+  }
+}
+
+export function ownBytes(bytes: Uint8Array | null | undefined): Uint8Array {
+  return bytes ? new Uint8Array(bytes) : new Uint8Array(0)
 }

@@ -1,8 +1,7 @@
 /** Messages of the consensus core to their wire form and back. */
 import type { Configuration, Entry, LogIndex, Message, SnapshotMeta, Term } from '../raft/index.js'
-import { ownBytes } from './envelope-codec.js'
 import { configurationIdsMax, wordLengthMax } from './limits.js'
-import { malformed, safeInteger, type countersign } from './protobuf.js'
+import { type countersign, malformed, ownBytes, safeInteger } from './protobuf.js'
 
 type WireMessage = countersign.peer.v1.RaftMessage.$Properties
 type WireShape = countersign.peer.v1.RaftMessage.$Shape

@@ -1,27 +1,40 @@
-/** Service `Changes`: signed messages in, changes out. */
-import type { UntypedServiceImplementation } from '@grpc/grpc-js'
-import { CountersignError } from '../../base/errors.js'
-import type { PreviewView } from '../../state-machine/index.js'
+/** Service `Changes`: signed messages go to the node, and results, refusals and changes come back. */
+import type { ServerDuplexStream, UntypedServiceImplementation } from '@grpc/grpc-js'
+import { durationText, type Ms } from '../../approval/index.js'
+import { toBuffer } from '../../base/bytes.js'
+import { CountersignError, type Refusal } from '../../base/errors.js'
 import type { ChangeFilter, NodePort } from '../../node/ports/index.js'
-import type { PayloadWord } from '../../signing/index.js'
+import { payloadWord, type PayloadWord } from '../../signing/index.js'
+import type { Command, CommandResult, PreviewView } from '../../state-machine/index.js'
 import {
   changesMethods,
+  traceparentHeader,
   type Accepted,
   type ListChangesRequest,
   type Method,
+  type NumberedAnswer,
+  type NumberedMessage,
   type SignedMessage,
 } from '../../wire/index.js'
-import type { NodeReads } from '../access/index.js'
-import {
-  anyWord,
-  commandOf,
-  explainLifetime,
-  serveSubmitStream,
-  submit,
-  wordsOf,
-} from './submit.js'
+import { isNoise, type NodeReads } from '../access/index.js'
 import * as fields from './fields.js'
-import { bidiStream, unary, type ServiceContext } from './handlers.js'
+import {
+  Arrival,
+  bidiStream,
+  failStream,
+  logFailure,
+  unary,
+  type ServiceContext,
+} from './handlers.js'
+import {
+  bodyBytesMax,
+  commandBytesMax,
+  detachedPartsMax,
+  keyIdLength,
+  payloadTypeBytesMax,
+  signatureBytes,
+} from './limits.js'
+import { fitted, toRefusal } from './to-grpc-status.js'
 
 const usualLimit = 100
 
@@ -82,12 +95,12 @@ export function changesService(
       )
       // An analysis is work: it is done for those only who could propose this.
       const risk = value.result.kind === 'accepted' ? await reads.previewRisk(command) : null
-      return { preview: explained(value, context.wallMs()), risk, revision }
+      return { preview: explainedPreview(value, context.wallMs()), risk, revision }
     }),
   }
 }
 
-function explained(preview: PreviewView, nodeClock: number): PreviewView {
+function explainedPreview(preview: PreviewView, nodeClock: number): PreviewView {
   const { result } = preview
   if (result.kind === 'accepted') return preview
   return { ...preview, result: { ...result, refusal: explainLifetime(result.refusal, nodeClock) } }
@@ -102,5 +115,233 @@ function filterOf(request: ListChangesRequest): ChangeFilter {
     ...(author === undefined ? {} : { author }),
     limit: fields.limit(request.limit, usualLimit),
     ...(request.before === 0 ? {} : { before: request.before }),
+  }
+}
+
+async function submit(
+  node: Pick<NodePort, 'submit'>,
+  { gate, callers, wallMs }: Pick<ServiceContext, 'gate' | 'callers' | 'wallMs'>,
+  command: Command,
+): Promise<Accepted> {
+  const keyId = command.kind === 'submit' ? command.envelope.keyId : ''
+  gate.admitSigner(keyId)
+  const giveBack = callers.takeMessage(keyId)
+  const result = await node.submit(command)
+  if (result.kind === 'refused' && isNoise(result.refusal.code)) giveBack()
+  return acceptedOf(result, { gate, wallMs }, keyId)
+}
+
+function acceptedOf(
+  result: CommandResult,
+  { gate, wallMs }: Pick<ServiceContext, 'gate' | 'wallMs'>,
+  keyId: string,
+): Accepted {
+  if (result.kind === 'accepted') {
+    const { changeId, revision, state, index, activatedAt, repeated } = result
+    return {
+      ...(changeId === undefined ? {} : { changeId }),
+      ...(revision === undefined ? {} : { revision }),
+      ...(state === undefined ? {} : { state }),
+      index,
+      ...(activatedAt === undefined ? {} : { activatedAt }),
+      repeated,
+    }
+  }
+  const { code, message, details } = explainLifetime(result.refusal, wallMs())
+  if (!result.repeated) gate.signedRefusal(keyId, code)
+  // Where the refusal is recorded: it is an entry of the log, and audited.
+  const recorded = { logIndex: result.index, repeated: result.repeated }
+  throw new CountersignError(code, message, {
+    details: result.index === 0 ? { ...details } : { ...details, ...recorded },
+  })
+}
+
+/** Types that a call takes. */
+const wordsOf = {
+  propose: ['propose'],
+  decide: ['approve', 'reject', 'revoke', 'ratify'],
+  withdraw: ['withdraw'],
+  activate: ['activate'],
+  rollback: ['rollback'],
+  stage: ['stage'],
+  acknowledge: ['ack'],
+  attachRisk: ['risk'],
+} as const satisfies Record<string, readonly PayloadWord[]>
+
+/** Every type that a person submits: for the stream and for previews. */
+const anyWord: readonly PayloadWord[] = Object.values(wordsOf).flat()
+
+/**
+ * A signed message on its way in: fits the call, fits the limits. What it says is for the machine. Throws
+ * TOO_LARGE, BODY_INVALID, BAD_TYPE.
+ */
+function commandOf(message: SignedMessage, words: readonly PayloadWord[]): Command {
+  const { envelope, detached } = message
+  if (envelope.type.length > payloadTypeBytesMax) throw badType('an unknown type', words)
+  withinLimit('body', envelope.body.length, bodyBytesMax)
+  withinLimit('detached', detached.length, detachedPartsMax)
+  const bytes = detached.reduce((sum, part) => sum + part.length, envelope.body.length)
+  withinLimit('command', bytes, commandBytesMax)
+  if (envelope.keyId.length !== keyIdLength) {
+    throw new CountersignError('BODY_INVALID', 'key_id is not 32 bytes in lower-case hex.', {
+      details: { field: 'key_id' },
+    })
+  }
+  if (envelope.signature.length !== signatureBytes) {
+    throw new CountersignError('BAD_SIGNATURE', 'signature is not 64 bytes.', {
+      details: { field: 'signature', bytes: envelope.signature.length },
+    })
+  }
+  const word = payloadWord(envelope.type)
+  if (word === null) throw badType('an unknown type', words)
+  if (!words.includes(word)) throw badType(`a message of type ${word}`, words)
+  return { kind: 'submit', envelope, detached }
+}
+
+function withinLimit(field: string, size: number, limit: number): void {
+  if (size <= limit) return
+  throw new CountersignError(
+    'TOO_LARGE',
+    `${field} is ${String(size)}, above the limit of ${String(limit)}.`,
+    { details: { field, size, limit } },
+  )
+}
+
+function badType(what: string, words: readonly PayloadWord[]): CountersignError {
+  return new CountersignError(
+    'BAD_TYPE',
+    `This call accepts ${words.join(', ')}, but got ${what}.`,
+    { details: { takes: words } },
+  )
+}
+
+/** Clocks that are kept by a time service differ by less. */
+const clocksDifferMs = 5 * 60_000
+
+/**
+ * Why a message is refused for its `notAfter`. The state machine knows no clock, so it can only say that the
+ * message and log time do not go together; the node that answers sees which of them is wrong.
+ */
+export function explainLifetime(refusal: Refusal, nodeClock: Ms): Refusal {
+  const { code, details } = refusal
+  const { notAfter, logTime } = details ?? {}
+  const isOfTime =
+    code === 'EXPIRED' || (code === 'BODY_INVALID' && details?.['field'] === 'notAfter')
+  if (!isOfTime || typeof notAfter !== 'number' || typeof logTime !== 'number') return refusal
+  const [message, next] = explained({ notAfter, logTime, nodeClock })
+  return { code, message, details: { ...details, nodeClock, next } }
+}
+
+function explained(times: Record<'notAfter' | 'logTime' | 'nodeClock', Ms>): [string, string] {
+  const { notAfter, logTime, nodeClock } = times
+  const cluster = `the cluster's time is ${timeText(logTime)}`
+  if (notAfter > logTime) {
+    return [
+      `The message is valid until ${timeText(notAfter)}, more than 30 days ahead: ${cluster}.`,
+      'Set the clock of the machine that signed it, and sign again.',
+    ]
+  }
+  const expired = `The message expired at ${timeText(notAfter)}, and ${cluster}`
+  const aheadMs = logTime - nodeClock
+  if (aheadMs > clocksDifferMs) {
+    return [
+      `${expired}. That is ${spanText(aheadMs)} ahead of this node's clock, because the clocks of the nodes were wrong earlier.`,
+      'Set it back with `countersign clock set-back`. Until then, sign with a program that uses the time of the cluster, such as the command line.',
+    ]
+  }
+  return [
+    `${expired}. This node's clock agrees. The message was signed long ago, or by a clock that is ${spanText(logTime - notAfter)} or more behind.`,
+    'Check the clock of the machine that signed it, and sign again.',
+  ]
+}
+
+/** To the minute: the next answer would have other seconds. */
+const spanText = (ms: Ms): string => durationText(Math.max(60_000, ms - (ms % 60_000)))
+
+function timeText(ms: Ms): string {
+  if (Math.abs(ms) > 8.64e15) return String(ms)
+  return new Date(ms).toISOString().replace(/\.\d+Z$/, 'Z')
+}
+
+const method = changesMethods.proposeStream
+
+/**
+ * ProposeStream: messages are handed to the node as they arrive and answered as they are done, at most a window of
+ * them at a time. Above it, or while answers are not read, nothing more is read from the stream, so that the
+ * pressure reaches the caller and not the memory.
+ */
+function serveSubmitStream(
+  call: ServerDuplexStream<Buffer, Buffer>,
+  context: ServiceContext & {
+    readonly node: Pick<NodePort, 'submit'>
+    readonly submitStreamWindow: number
+  },
+): void {
+  const peer = call.getPeer()
+  let unanswered = 0
+  let isHalfClosed = false
+  let isOver = false
+
+  call.on('data', (bytes: Buffer) => {
+    if (isOver) return
+    let request: NumberedMessage
+    try {
+      request = method.request.decode(bytes)
+    } catch (error) {
+      // Without its number there is nothing to answer to.
+      context.gate.noted(peer, CountersignError.from(error).code)
+      end(error)
+      return
+    }
+    unanswered += 1
+    if (unanswered >= context.submitStreamWindow) call.pause()
+    void answerTo(request)
+  })
+  call.on('end', () => {
+    isHalfClosed = true
+    endWhenDone()
+  })
+  call.on('cancelled', () => {
+    isOver = true
+  })
+  call.on('drain', resumeReading)
+
+  async function answerTo({ number, message }: NumberedMessage): Promise<void> {
+    let result: NumberedAnswer['result']
+    const arrival = new Arrival(() => call.metadata.get(traceparentHeader)[0])
+    arrival.began(method.path.slice(1), message.envelope, context.tracing)
+    try {
+      const accepted = await context.gate.pass(peer, async () =>
+        submit(context.node, context, commandOf(message, anyWord)),
+      )
+      result = { kind: 'accepted', accepted }
+      arrival.ended()
+    } catch (error) {
+      arrival.ended(CountersignError.from(error).code)
+      logFailure(context.logger, { path: method.path, requestId: arrival.id }, error)
+      result = { kind: 'refused', refusal: fitted(toRefusal(error)) }
+    }
+    unanswered -= 1
+    if (isOver) return
+    call.write(toBuffer(method.response.encode({ number, result })))
+    resumeReading()
+    endWhenDone()
+  }
+
+  function resumeReading(): void {
+    const hasRoom = unanswered < context.submitStreamWindow && !call.writableNeedDrain
+    if (hasRoom && !isOver) call.resume()
+    else call.pause()
+  }
+
+  function endWhenDone(): void {
+    if (!isHalfClosed || unanswered > 0 || isOver) return
+    isOver = true
+    call.end()
+  }
+
+  function end(error: unknown): void {
+    isOver = true
+    failStream(call, error)
   }
 }

@@ -2,8 +2,14 @@
 import type { ChangeState } from '../../approval/index.js'
 import { decodeCanonical, encodeCanonical, type Json } from '../../signing/index.js'
 import type { ChangeView, EntryView, HistoryView } from '../../state-machine/index.js'
-import { envelopeFromWire, envelopeToWire, ownBytes } from '../envelope-codec.js'
-import { countersign, malformed, safeInteger } from '../protobuf.js'
+import {
+  countersign,
+  envelopeFromWire,
+  envelopeToWire,
+  malformed,
+  ownBytes,
+  safeInteger,
+} from '../protobuf.js'
 import { custom, list, message, named, present } from './message.js'
 
 const v1 = countersign.v1

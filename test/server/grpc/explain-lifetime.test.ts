@@ -1,7 +1,7 @@
 import t from 'tap'
 import { CountersignError, refusal } from '../../../src/base/errors.js'
 import { composePropose, connect, sign } from '../../../src/client/index.js'
-import { explainLifetime } from '../../../src/server/grpc/submit.js'
+import { explainLifetime } from '../../../src/server/grpc/changes-service.js'
 import { startApi } from '../../../src/server/grpc/index.js'
 import { signerOf } from '../../state-machine/world.js'
 import { FakeCluster } from './fake-cluster.js'
