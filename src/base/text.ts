@@ -72,13 +72,13 @@ const withoutReturn = (line: string): string => (line.endsWith('\r') ? line.slic
  * An option or a name as it was meant when it was copied from a page or typed with another keyboard: blanks that
  * do not break are blanks, full-width signs (`：`, `，`, `％`) are the usual ones. Not for values: those stay.
  */
-export function plainWords(text: string): string {
+export function normalizeSigns(text: string): string {
   return text.normalize('NFKC').replaceAll('、', ',').replace(/\s+/g, ' ').trim()
 }
 
 /** `a, b`, also with a comma at the end. */
 export function listIn(text: string): readonly string[] {
-  return plainWords(text)
+  return normalizeSigns(text)
     .split(',')
     .map((word) => word.trim())
     .filter((word) => word !== '')

@@ -3,7 +3,7 @@
  * others. Whoever shows one says its time zone (`momentText`).
  */
 import type { CountersignError } from '../base/errors.js'
-import { plainWords } from '../base/text.js'
+import { normalizeSigns } from '../base/text.js'
 import { badInput } from './failures.js'
 import { parseTime } from './time.js'
 
@@ -32,7 +32,7 @@ export function parseMoment(text: string, nowMs: number, zone: string = localZon
 const momentLengthMax = 200
 
 function wordsOf(text: string): string {
-  if (text.length <= momentLengthMax) return plainWords(text)
+  if (text.length <= momentLengthMax) return normalizeSigns(text)
   throw badInput(
     `"${text.slice(0, 40)}..." is too long for a date and time.`,
     'Write one such as 2026-11-24T08:00:00Z.',
@@ -290,7 +290,7 @@ function isZone(name: string): boolean {
  * not change its clocks. Throws INPUT_INVALID.
  */
 export function offsetOfZone(zone: unknown): number {
-  const name = typeof zone === 'string' ? plainWords(zone) : ''
+  const name = typeof zone === 'string' ? normalizeSigns(zone) : ''
   if (/^[+-][01]\d:[0-5]\d$/.test(name)) return distanceOf(name, name)
   if (name === 'Z' || name === 'UTC') return 0
   if (!name.includes('/') || !isZone(name)) {

@@ -1,7 +1,7 @@
 /** The options that every command understands, before or after its name. */
 import { Option, type Command } from 'commander'
 import type { Label, Reader, Stage } from '../approval/index.js'
-import { listIn, plainWords } from '../base/text.js'
+import { listIn, normalizeSigns } from '../base/text.js'
 import { usage } from './failures.js'
 import { parseDurationText } from './time.js'
 
@@ -94,7 +94,7 @@ const shareForm = /^(\d{1,3}) ?%$/
 
 /** The readers, `:`, and how long the stage lasts. The nodes check the numbers. */
 export function parseStage(given: string): Stage {
-  const text = plainWords(given)
+  const text = normalizeSigns(given)
   const colon = text.lastIndexOf(':')
   const readers = text.slice(0, colon).trim()
   const length = text.slice(colon + 1).trim()
@@ -108,7 +108,7 @@ export function parseStage(given: string): Stage {
 
 /** Without the blanks around name and value: no unit has a label with them. */
 export function parseLabel(text: string): Label {
-  const [name = '', ...value] = plainWords(text).split('=')
+  const [name = '', ...value] = normalizeSigns(text).split('=')
   if (name.trim() !== '' && value.length > 0) {
     return { name: name.trim(), value: value.join('=').trim() }
   }

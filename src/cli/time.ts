@@ -1,5 +1,5 @@
 import type { Duration } from '../approval/index.js'
-import { plainWords } from '../base/text.js'
+import { normalizeSigns } from '../base/text.js'
 import { usage } from './failures.js'
 
 /** For people: UTC to the second. */
@@ -41,7 +41,7 @@ const shownUnits = [
 
 /** `500ms`, `10s`, `2m`, `8h30m`, `3d`, and in words: `3 days`, `2 hours 30 minutes`; in milliseconds. */
 export function parseTime(text: string): number {
-  const words = plainWords(text)
+  const words = normalizeSigns(text)
     .toLowerCase()
     .replace(/^for\s+/, '')
   if (/\d\s*(months?|mo|years?|y)\b/.test(words)) {

@@ -8,15 +8,15 @@ import { CountersignError, type ErrorCode } from '../base/errors.js'
 import { writeTraceparent, type Method } from '../wire/index.js'
 import { attempt, type Failure } from './attempt.js'
 import type { Connections } from './connections.js'
-import type { LeaderSearch, SecondOpinion } from './leader.js'
-import { isUntimely } from './read-token.js'
+import type { LeaderSearch, LeaderProbe } from './leader.js'
+import { isClockSkew } from './read-token.js'
 import type { ClientTracing } from './types.js'
 
 export interface Attempts {
   readonly connections: Connections
   readonly search: LeaderSearch
   readonly backoffMs: { readonly min: number; readonly max: number }
-  readonly secondOpinion: SecondOpinion
+  readonly secondOpinion: LeaderProbe
 }
 
 export interface CallPlan {
@@ -112,7 +112,7 @@ export async function callUntilAnswered<Request, Response>(
     } else if (later.has(error.error.code)) {
       await pause(Math.min(waitOf(error.error), leftAfterMs), plan.signal)
       continue
-    } else if (isUntimely(error.error)) {
+    } else if (isClockSkew(error.error)) {
       // The others tell whose clock is wrong. The next token for this one is made by its own.
       const why = connections.untimely(address)
       if (why !== null) untimely.set(address, why)

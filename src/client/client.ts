@@ -16,7 +16,7 @@ import {
 } from '../wire/index.js'
 import { callUntilAnswered, named, type Attempts, type CallPlan } from './calls.js'
 import { Connections } from './connections.js'
-import { LeaderSearch, SecondOpinion } from './leader.js'
+import { LeaderSearch, LeaderProbe } from './leader.js'
 import { Proofs } from './proofs.js'
 import { ProvenReads, type PlainReads, type ReadFrom } from './proven-reads.js'
 import { messageLifeMs, SigningTime } from './signing-time.js'
@@ -56,7 +56,7 @@ export function connect(options: ConnectOptions): CountersignClient {
     connections,
     search,
     backoffMs: options.backoffMs ?? usual.backoffMs,
-    secondOpinion: new SecondOpinion({ connections, search, addresses, closed: closing.signal }),
+    secondOpinion: new LeaderProbe({ connections, search, addresses, closed: closing.signal }),
   }
 
   function call<Request, Response>(

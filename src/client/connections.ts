@@ -15,7 +15,7 @@ import { isLoopback, splitAddress } from '../base/address.js'
 import { CountersignError } from '../base/errors.js'
 import { readerHeader, readNotCounted } from '../wire/index.js'
 import { refusalIn } from './attempt.js'
-import { composeReadToken, isUntimely, lifeMs, TokenClocks, type ReadAs } from './read-token.js'
+import { composeReadToken, isClockSkew, lifeMs, TokenClocks, type ReadAs } from './read-token.js'
 import type { ConnectOptions } from './types.js'
 
 /** Up to 16 revisions with 1 MiB of detached parts each, and as much again for decisions. */
@@ -188,7 +188,8 @@ function authorizing(readAs: ReadAs, address: string, clocks: TokenClocks): Inte
           },
           onReceiveStatus(ended, pass) {
             const refused = refusalIn(ended.metadata)
-            if (refused !== undefined && isUntimely(refused)) clocks.refused(address, byMs, refused)
+            if (refused !== undefined && isClockSkew(refused))
+              clocks.refused(address, byMs, refused)
             else if (refused !== undefined || ended.code === status.OK) clocks.taken(address, byMs)
             pass(ended)
           },

@@ -9,7 +9,7 @@ export {
 } from './cluster-directory.js'
 export {
   diffOps,
-  diffWayBack,
+  diffRollback,
   kindOfPaths,
   nextRevisionOf,
   openComment,

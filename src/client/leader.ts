@@ -132,7 +132,7 @@ type Moved = () => void
  * pointless, and the same bytes go there. A leader that is only slow keeps its calls, because the others still name
  * it.
  */
-export class SecondOpinion {
+export class LeaderProbe {
   readonly #connections: Connections
   readonly #search: LeaderSearch
   readonly #addresses: readonly string[]

@@ -121,6 +121,6 @@ export class TokenClocks {
 }
 
 /** Nothing is wrong with the token but its time, by the clock of who refused it. */
-export function isUntimely({ code, details }: CountersignError): boolean {
+export function isClockSkew({ code, details }: CountersignError): boolean {
   return code === 'TOKEN_REFUSED' && typeof details['serverTimeMs'] === 'number'
 }

@@ -24,7 +24,7 @@ import {
   withRequestId,
   type Attempts,
 } from './calls.js'
-import { isUntimely } from './read-token.js'
+import { isClockSkew } from './read-token.js'
 import type { CallOptions, SignedMessage, SubmitResult, SubmitStream } from './types.js'
 
 const method = changesMethods.proposeStream
@@ -208,7 +208,7 @@ export class ReroutingSubmitStream implements SubmitStream {
     const failure = failureOf(thrown, open.address)
     const { connections, search } = this.#attempts
     this.#tried.failed(open.address, failure)
-    if (failure.kind === 'refused' && isUntimely(failure.error)) {
+    if (failure.kind === 'refused' && isClockSkew(failure.error)) {
       this.#untimely(open)
       return
     }

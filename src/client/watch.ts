@@ -12,7 +12,7 @@ import { configMethods, type WatchResponse } from '../wire/index.js'
 import { asIs, failureOf } from './attempt.js'
 import { backoffOf, cancelled, elsewhere, later, type Attempts } from './calls.js'
 import { unproven, type Proofs, type ProvenBatch } from './proofs.js'
-import { isUntimely } from './read-token.js'
+import { isClockSkew } from './read-token.js'
 import type { Snapshot, WatchEvent, WatchOptions } from './types.js'
 
 const method = configMethods.watch
@@ -73,7 +73,7 @@ export async function* watch(plan: WatchPlan): AsyncIterableIterator<WatchEvent>
     if (plan.closed.aborted) throw cancelled()
     if (signal.aborted) return
     const ended = failure ?? new CountersignError('UNREACHABLE', `${address} ended the watch.`)
-    const untimely = isUntimely(ended) ? attempts.connections.untimely(address) : null
+    const untimely = isClockSkew(ended) ? attempts.connections.untimely(address) : null
     const error = untimely ?? ended
     const isMisfit = error.code === 'CERTIFICATE_MISFIT' || untimely !== null
     const useless = error.code === 'UNPROVEN' ? doubted : isMisfit ? misfits : null
@@ -91,7 +91,7 @@ export async function* watch(plan: WatchPlan): AsyncIterableIterator<WatchEvent>
       await pause(backoff.nextMs(), signal)
     } else if (
       mayResume(error) ||
-      (isUntimely(error) && untimely === null) ||
+      (isClockSkew(error) && untimely === null) ||
       (useless !== null && isOneLeft)
     ) {
       yield { kind: 'resuming', error }

@@ -24,7 +24,7 @@ import type {
   Peers,
   Tracing,
 } from './ports/index.js'
-import type { Rare } from './engine/rare-sites.js'
+import type { FaultPoint } from './engine/rare-sites.js'
 import type { AppliedSince, SnapshotThresholds } from './snapshots/snapshot-maker.js'
 import type { WitnessLink } from './certification/witness-link.js'
 
@@ -90,7 +90,7 @@ export interface ClusterNodeOptions {
   /** The effective configuration, shown by status. */
   readonly configuration: Readonly<Record<string, unknown>>
   /** For a simulator: where something rare happens. Absent: nowhere. */
-  readonly rare?: Rare
+  readonly rare?: FaultPoint
   /** Called once when the node cannot go on; the process reports it and ends. */
   readonly failed: (thrown: unknown) => void
 }

@@ -198,7 +198,7 @@ function keepActivation(context: ApplyContext, activation: Activation): string {
 
 /** What these writes mean for people, nodes and other changes, at the same index. */
 function settle(context: ApplyContext, written: Written, ops: readonly Op[]): void {
-  takeGovernance(context, ops)
+  applyGovernanceOps(context, ops)
   haltAboveBuild(context)
   checkOthers(context, written)
 }
@@ -270,7 +270,7 @@ const nodesPrefix = '/sys/nodes/'
  * pending until it acknowledges the log, and `registeredAt` is taken from the next Tick: log time
  * may be old now, and the cool-off must not become shorter for it.
  */
-export function takeGovernance(context: ApplyContext, ops: readonly Op[]): void {
+export function applyGovernanceOps(context: ApplyContext, ops: readonly Op[]): void {
   for (const { path } of ops) {
     if (path.startsWith(peoplePrefix)) registerPerson(context, path.slice(peoplePrefix.length))
     if (path.startsWith(keysPrefix)) registerKey(context, path.slice(keysPrefix.length))

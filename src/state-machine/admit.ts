@@ -50,16 +50,21 @@ type Admission =
   | { readonly kind: 'admitted'; readonly admitted: Admitted }
   | { readonly kind: 'noise'; readonly refusal: Refusal }
 
-export function admit(law: ClusterConstants, state: State, read: Read, verify: Verify): Admission {
+export function admit(
+  constants: ClusterConstants,
+  state: State,
+  read: Read,
+  verify: Verify,
+): Admission {
   if (read.kind === 'refused') return noise(read.refusal)
   const { reading } = read
   const { message, messageDigest, envelope, detached, parts } = reading
   const { clusterId, person: personId, keyId } = message.body
-  if (clusterId !== law.clusterId) {
+  if (clusterId !== constants.clusterId) {
     return noise(
-      refusal('WRONG_CLUSTER', `Signed for cluster ${clusterId}; this is ${law.clusterId}.`, {
+      refusal('WRONG_CLUSTER', `Signed for cluster ${clusterId}; this is ${constants.clusterId}.`, {
         signedFor: clusterId,
-        clusterId: law.clusterId,
+        clusterId: constants.clusterId,
       }),
     )
   }
@@ -104,7 +109,7 @@ export type Message =
   | { readonly word: 'detect'; readonly body: DetectBody | NodeDetectBody }
   | { readonly word: 'ack'; readonly body: AckBody }
 
-type Read = { readonly kind: 'ok'; readonly reading: Reading } | Refused
+type Read = { readonly kind: 'ok'; readonly reading: ParsedMessage } | Refused
 
 /**
  * What a signed message says, before anything is asked of the state: checks 1 to 3 of
@@ -115,7 +120,7 @@ type Read = { readonly kind: 'ok'; readonly reading: Reading } | Refused
  * Signatures are verified on the main thread: handing one to a worker costs more than the check, and pays only where
  * cores are idle. Verifying on a follower before it acknowledges an append would delay the commit.
  */
-class Reading {
+class ParsedMessage {
   readonly message: Message
   readonly messageDigest: Hex32
   readonly envelope: Envelope
@@ -156,7 +161,7 @@ class Reading {
  * what the first check found out is kept with the command object until apply asks; a follower, which decodes the
  * command again, asks once. The answer is the same either way.
  */
-export class Readings {
+export class ParseCache {
   private readonly kept = new WeakMap<Submit, { readonly level: number; readonly read: Read }>()
 
   /** Reads, and remembers it for {@link take}. */
@@ -180,7 +185,7 @@ function readMessage(command: Submit, level: number): Read {
   if (decoded.kind === 'refused') return decoded
   const parts = decodeParts(decoded.message, envelope, detached)
   if (parts.kind === 'refused') return parts
-  return { kind: 'ok', reading: new Reading(command, decoded.message, parts.values) }
+  return { kind: 'ok', reading: new ParsedMessage(command, decoded.message, parts.values) }
 }
 
 type DecodedMessage = { readonly kind: 'ok'; readonly message: Message } | Refused

@@ -35,7 +35,7 @@ import type { State } from './state/state.js'
 
 /** `verify` checks that somebody holds a new key; proved once, it need not be asked again. */
 export function checkAfterState(
-  { law, state }: Pick<ReadContext, 'law' | 'state'>,
+  { constants, state }: Pick<ReadContext, 'constants' | 'state'>,
   body: Pick<ProposeBody, 'kind' | 'ops'> & Partial<ProposeBody>,
   verify: Verify = provedAlready,
 ): Refusal | null {
@@ -49,7 +49,7 @@ export function checkAfterState(
   if (levels !== null) return levels
   const retention = checkAuditFrom(state, documents)
   if (retention !== null) return retention
-  const clock = checkClock({ law, state }, body, documents)
+  const clock = checkClock({ constants, state }, body, documents)
   if (clock !== null) return clock
   const oneWay = checkOneWay(state, documents)
   if (oneWay !== null) return oneWay
@@ -58,12 +58,12 @@ export function checkAfterState(
     before,
     after,
     documents,
-    clusterId: law.clusterId,
+    clusterId: constants.clusterId,
     featureLevel: before.featureLevel,
     verify,
   })
   if (succession !== null) return succession
-  const { floor } = law.genesis
+  const { floor } = constants.genesis
   if (changesGovernance(kind)) {
     const what = kind === 'policy' ? 'policy' : 'identity'
     return checkReachable(after, floor, what, before.featureLevel)
@@ -106,7 +106,7 @@ export function isWeakening(context: ReadContext, change: ChangeRow): boolean {
 
 /** The same of any ops. */
 export function weakens(
-  { law, state }: Pick<ReadContext, 'law' | 'state'>,
+  { constants, state }: Pick<ReadContext, 'constants' | 'state'>,
   { kind, ops }: Pick<ProposeBody, 'kind' | 'ops'>,
 ): boolean {
   const { governance } = state
@@ -118,7 +118,7 @@ export function weakens(
   return documentsWeaken({
     before: governance,
     documents: decoded.documents,
-    defaults: law.genesis.defaults,
+    defaults: constants.genesis.defaults,
     readers: governance.readers,
     ...(isWatchGuarded && { watch: governance }),
   })
@@ -151,7 +151,7 @@ export function setsClock({ paths }: { readonly paths: readonly Path[] }): boole
 
 /** When it is proposed, and again when it would take effect. */
 function checkClock(
-  { law, state }: Pick<ReadContext, 'law' | 'state'>,
+  { constants, state }: Pick<ReadContext, 'constants' | 'state'>,
   body: Pick<ProposeBody, 'kind' | 'ops'> & Partial<Pick<ProposeBody, 'schedule' | 'dependsOn'>>,
   documents: readonly GovernedDocument[],
 ): Refusal | null {
@@ -164,7 +164,7 @@ function checkClock(
   }
   const { value: backTo } = clock
   const { logTime } = state
-  const earliest = law.genesis.createdAt
+  const earliest = constants.genesis.createdAt
   if (backTo < logTime && backTo >= earliest) return null
   const message =
     backTo < earliest

@@ -42,7 +42,7 @@ import type { State } from './state/state.js'
 
 /** One log entry on its way through the machine. */
 export interface ApplyContext {
-  readonly law: ClusterConstants
+  readonly constants: ClusterConstants
   readonly state: State
   readonly reader: ChangeReader
   readonly verify: Verify
@@ -61,7 +61,7 @@ export interface ApplyContext {
 }
 
 /** What a check needs to see; only effects need the whole context. */
-export type ReadContext = Pick<ApplyContext, 'law' | 'state' | 'reader'>
+export type ReadContext = Pick<ApplyContext, 'constants' | 'state' | 'reader'>
 
 /** What genesis fixes for ever, in the units that apply uses. */
 export interface ClusterConstants {
@@ -121,12 +121,12 @@ interface KeptBinding {
  */
 export class ChangeReader {
   private readonly state: State
-  private readonly law: ClusterConstants
+  private readonly constants: ClusterConstants
   private readonly kept = new Map<Hex16, Kept>()
 
-  constructor(state: State, law: ClusterConstants) {
+  constructor(state: State, constants: ClusterConstants) {
     this.state = state
-    this.law = law
+    this.constants = constants
     state.changes.listen((changeId, _before, after) => {
       if (after === undefined || !isMoving(after)) this.kept.delete(changeId)
     })
@@ -193,7 +193,7 @@ export class ChangeReader {
 
   private rulesOf(body: ProposeBody, matched: MatchedPolicies, reported?: Tier): BindingRules {
     const rules = rulesThatBind(body.kind, matched).map((one) => boundBy(one, body.origin))
-    const terms = termsOf(rules, this.law.genesis.defaults, body)
+    const terms = termsOf(rules, this.constants.genesis.defaults, body)
     const tier = terms.asksRisk ? (reported ?? 'high') : 'low'
     return { rules, digest: rulesDigest(rules), terms, tier, groups: seatGroups(rules, tier) }
   }

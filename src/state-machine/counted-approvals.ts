@@ -205,14 +205,14 @@ export function whyApprovalFails(
   authorSet: ReadonlySet<Id> = authorSetNow(context, change),
 ): Refusal | null {
   const { governance } = context.state
-  const riskDigest = riskToName(context, change, named.riskDigest)
+  const riskDigest = expectedRiskReport(context, change, named.riskDigest)
   const fails = whyNotCounted({
     named,
     current: { contentDigest: change.contentDigest, rulesDigest: digest, riskDigest },
     person: governance.person(named.person),
     key: approverKey(context.state, named.keyId),
     openedAt: change.openedAt,
-    coolOffMs: context.law.coolOffMs,
+    coolOffMs: context.constants.coolOffMs,
     authorSet,
   })
   if (fails !== null) return fails
@@ -248,7 +248,7 @@ function hasOldKey(context: ReadContext, change: Pick<ChangeRow, 'openedAt'>, pe
     if (key?.status !== 'active' || !key.uses.includes('approve')) continue
     const registeredAt = context.state.keys.get(keyId)?.registeredAt
     if (registeredAt === undefined) continue
-    if (registeredAt + context.law.coolOffMs <= change.openedAt) return true
+    if (registeredAt + context.constants.coolOffMs <= change.openedAt) return true
   }
   return false
 }
@@ -266,7 +266,7 @@ function quorumOf(
     tier,
     governed: governance,
     approvers,
-    floorNeed: floorOf(context.law.genesis.floor, change, author?.kind ?? 'agent'),
+    floorNeed: floorOf(context.constants.genesis.floor, change, author?.kind ?? 'agent'),
   })
 }
 
@@ -314,15 +314,18 @@ export function becomesCurrent(context: ReadContext, change: ChangeRow, tier: Ti
 }
 
 /** Undefined before the first Tick of the revision. */
-export function riskTimeoutOf({ law }: ReadContext, { openFrom }: ChangeRow): number | undefined {
-  return openFrom === undefined ? undefined : later(openFrom, law.riskTimeoutMs)
+export function riskTimeoutOf(
+  { constants }: ReadContext,
+  { openFrom }: ChangeRow,
+): number | undefined {
+  return openFrom === undefined ? undefined : later(openFrom, constants.riskTimeoutMs)
 }
 
 /**
  * The report that an approval has to name. Where no rule asks for the risk, any report of this revision
  * will do, or none: then it is only evidence of what the person was shown.
  */
-function riskToName(
+function expectedRiskReport(
   { state, reader }: ReadContext,
   change: ChangeRow,
   named: Hex32 | 'none',

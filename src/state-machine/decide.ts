@@ -35,7 +35,7 @@ export function decide(
   const refused =
     word === 'approve'
       ? evaluateApprover(context, change, body)
-      : (checkContent(change, body) ?? checkStandpoint(context, change, word, body))
+      : (checkContent(change, body) ?? checkRejectOrRevoke(context, change, word, body))
   if (refused !== null) return refuse(refused)
   const row = record(context, admitted, {
     word,
@@ -56,7 +56,7 @@ export function decide(
   if (veto !== null) {
     transition(context, touched, 'REJECTED', { reason: veto })
   } else {
-    reconsider(context, touched, standingDown(word, body))
+    reconsider(context, touched, whyNoApproval(word, body))
     if (word === 'approve') activateReady(context, [change.changeId], 'auto')
   }
   return finish(context, row)
@@ -122,7 +122,7 @@ export function checkContent(
 }
 
 /** A reject needs its reason, a revoke an approval by the same person. */
-function checkStandpoint(
+function checkRejectOrRevoke(
   { state }: ApplyContext,
   change: ChangeRow,
   word: DecisionMessage,
@@ -157,7 +157,7 @@ function checkActivation(context: ApplyContext, change: ChangeRow): Refusal | nu
   return firstObstacle(context, change)
 }
 
-function standingDown(word: DecisionMessage, body: DecisionBody): Refusal | null {
+function whyNoApproval(word: DecisionMessage, body: DecisionBody): Refusal | null {
   if (word === 'approve') return null
   const did = word === 'reject' ? 'rejected it' : 'revoked the approval'
   return refusal('NOT_APPROVED', `${body.person} ${did}.`)

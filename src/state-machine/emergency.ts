@@ -88,7 +88,7 @@ export function evaluateRatifications(context: ReadContext, change: ChangeRow): 
   const quorum = evaluateQuorum({
     ...{ rules, tier, governed: context.state.governance },
     approvers: counting.keys(),
-    floorNeed: ratifyFloorOf(context.law.genesis.floor, change.paths),
+    floorNeed: ratifyFloorOf(context.constants.genesis.floor, change.paths),
   })
   return { ...quorum, counted: quorum.reached ? countedOf(counting, quorum) : [] }
 }

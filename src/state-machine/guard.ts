@@ -59,7 +59,9 @@ export function earliestActivation(
   const { rules, terms } = context.reader.binding(change)
   const delay = isWeakening(context, change) ? terms.weakeningDelayMs : 0
   const isRiskKnown = !terms.asksRisk || change.risk !== undefined
-  const riskUntil = isRiskKnown ? from : later(change.openFrom ?? from, context.law.riskTimeoutMs)
+  const riskUntil = isRiskKnown
+    ? from
+    : later(change.openFrom ?? from, context.constants.riskTimeoutMs)
   const notBefore = context.reader.body(change).schedule?.notBefore ?? from
   const earliest = Math.max(later(from, delay), notBefore, riskUntil, notBeforeAnyway)
   return nextOpening(rules, earliest) ?? undefined

@@ -42,7 +42,7 @@ type StampVerdict = { readonly kind: 'ok'; readonly ms: Ms } | Refused
 
 /** Whether the stamps of one Tick count, and what time they make it. */
 export function checkStamps(
-  law: ClusterConstants,
+  constants: ClusterConstants,
   state: State,
   stamps: readonly Envelope[],
   verify: Verify,
@@ -56,7 +56,7 @@ export function checkStamps(
   const seen = new Set<string>()
   let smallest = Number.MAX_SAFE_INTEGER
   for (const envelope of stamps) {
-    const stamp = checkStamp(law, state, envelope, verify)
+    const stamp = checkStamp(constants, state, envelope, verify)
     if (stamp.kind === 'refused') return stamp
     if (seen.has(stamp.node)) return invalid(`Two stamps are of the node ${stamp.node}.`)
     seen.add(stamp.node)
@@ -88,7 +88,7 @@ export function advance(context: ApplyContext, ms: Ms): void {
 type Stamp = { readonly kind: 'ok'; readonly node: string; readonly ms: Ms } | Refused
 
 function checkStamp(
-  law: ClusterConstants,
+  constants: ClusterConstants,
   state: State,
   envelope: Envelope,
   verify: Verify,
@@ -99,7 +99,7 @@ function checkStamp(
     return refuse(refusal('BAD_TYPE', 'A Tick carries stamps only.'))
   }
   const stamp = decoded.signed.body
-  if (stamp.clusterId !== law.clusterId) {
+  if (stamp.clusterId !== constants.clusterId) {
     const message = `A stamp was signed for cluster ${stamp.clusterId}.`
     return refuse(refusal('WRONG_CLUSTER', message))
   }
@@ -133,7 +133,7 @@ function nodeKeyOf(node: GenesisNode, stamp: StampBody): Uint8Array | undefined 
 
 /** What waited for a Tick begins at this one: keys, deadlines, delays, bakes and reviews. */
 function takeStarts(context: ApplyContext): void {
-  const { state, law } = context
+  const { state, constants } = context
   const now = state.logTime
   for (const keyId of [...state.governance.waitingKeys].sort(compareCodeUnits)) {
     const key = state.keys.get(keyId)
@@ -156,7 +156,7 @@ function takeStarts(context: ApplyContext): void {
       continue
     }
     if (change.openFrom === undefined) {
-      const lifeDeadline = change.lifeDeadline ?? later(now, law.lifeMaxMs)
+      const lifeDeadline = change.lifeDeadline ?? later(now, constants.lifeMaxMs)
       change = withOpenDeadline(context, { ...change, openFrom: now, lifeDeadline })
       state.changes.put(changeId, change)
     }

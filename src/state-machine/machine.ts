@@ -39,7 +39,7 @@ import type { CommandResult, MachineEvent } from './events.js'
 import { refuse } from './refused.js'
 import { foundState } from './state/genesis-state.js'
 import { advance, checkStamps, timedPendingOf } from './log-time.js'
-import { admit, Readings, type Message } from './admit.js'
+import { admit, ParseCache, type Message } from './admit.js'
 import { checkBuilds, MembershipView, type MemberBuild } from './membership.js'
 import { createReads, type MachineReads } from './reads/reads.js'
 import { firstResultOf, repeatedResult } from './replay.js'
@@ -127,8 +127,8 @@ export interface Machine {
 }
 
 export function createMachine(genesis: Genesis, clusterId: Hex32): Machine {
-  const law = constantsOf(genesis, clusterId)
-  return new ReplicatedMachine(law, foundState(law).state)
+  const constants = constantsOf(genesis, clusterId)
+  return new ReplicatedMachine(constants, foundState(constants).state)
 }
 
 /** From the records of a state store, in any order. Throws STORE_DAMAGED. */
@@ -152,18 +152,18 @@ export function restoreMachineAfter(
 
 class ReplicatedMachine implements Machine {
   readonly reads: MachineReads
-  private readonly law: ClusterConstants
+  private readonly constants: ClusterConstants
   private state: State
   private reader: ChangeReader
   private nodes = new MembershipView()
-  private readonly readings = new Readings()
+  private readonly readings = new ParseCache()
 
-  constructor(law: ClusterConstants, state: State) {
-    this.law = law
+  constructor(constants: ClusterConstants, state: State) {
+    this.constants = constants
     this.state = state
-    this.reader = new ChangeReader(state, law)
+    this.reader = new ChangeReader(state, constants)
     this.reads = createReads(
-      () => ({ law, state: this.state, reader: this.reader }),
+      () => ({ constants, state: this.state, reader: this.reader }),
       (command, verify, look) => this.attempt(command, verify, look),
     )
   }
@@ -204,7 +204,7 @@ class ReplicatedMachine implements Machine {
       case 'undecodable':
         return { kind: 'noise', refusal: undecodable(command.reason) }
       case 'tick': {
-        const verdict = checkStamps(this.law, this.state, command.stamps, verify)
+        const verdict = checkStamps(this.constants, this.state, command.stamps, verify)
         return verdict.kind === 'refused'
           ? { kind: 'noise', refusal: verdict.refusal }
           : this.checkBuilds('tick', command, verify, builds)
@@ -217,7 +217,7 @@ class ReplicatedMachine implements Machine {
       }
       case 'submit': {
         const read = this.readings.keep(command, this.state.governance.featureLevel)
-        const admission = admit(this.law, this.state, read, verify)
+        const admission = admit(this.constants, this.state, read, verify)
         if (admission.kind === 'noise') return admission
         const { admitted } = admission
         const first = firstResultOf(this.state, admitted)
@@ -232,7 +232,7 @@ class ReplicatedMachine implements Machine {
   }
 
   timedPending(): TimedPending {
-    return timedPendingOf({ law: this.law, state: this.state, reader: this.reader })
+    return timedPendingOf({ constants: this.constants, state: this.state, reader: this.reader })
   }
 
   status(): MachineStatus {
@@ -251,7 +251,7 @@ class ReplicatedMachine implements Machine {
     const state = stateFrom(records)
     checkState(state, applied)
     this.state = state
-    this.reader = new ChangeReader(state, this.law)
+    this.reader = new ChangeReader(state, this.constants)
     this.nodes = new MembershipView()
   }
 
@@ -260,20 +260,22 @@ class ReplicatedMachine implements Machine {
   }
 
   genesisWrites(): readonly StateWrite[] {
-    return foundState(this.law).writes
+    return foundState(this.constants).writes
   }
 
   genesisLeaves(): readonly Leaf[] {
-    return foundState(this.law).leaves
+    return foundState(this.constants).leaves
   }
 
   audit(): AuditFacts | null {
-    return this.state.isAudited ? auditFacts(this.state, logOriginOf(this.law, this.state)) : null
+    return this.state.isAudited
+      ? auditFacts(this.state, logOriginOf(this.constants, this.state))
+      : null
   }
 
   logSigners(signed: Json): LogSigners | null {
-    const { law, state } = this
-    return logSigners({ law, state }, signed)
+    const { constants, state } = this
+    return logSigners({ constants, state }, signed)
   }
 
   restore(): Restore | null {
@@ -281,8 +283,8 @@ class ReplicatedMachine implements Machine {
   }
 
   laterEpoch(signed: Json): RecoverBody | null {
-    const { law, state } = this
-    const recovery = checkLaterEpoch({ law, state }, signed)
+    const { constants, state } = this
+    const recovery = checkLaterEpoch({ constants, state }, signed)
     return recovery?.kind === 'ok' ? recovery.body : null
   }
 
@@ -316,19 +318,21 @@ class ReplicatedMachine implements Machine {
       result = run(context)
       state.setMeta({ appliedIndex: index })
       // The entry may have raised the cluster to the feature level of the audit log.
-      drafts = isAudited ? draftLeaves(context, command) : beginLog(context, this.law.clusterId)
+      drafts = isAudited
+        ? draftLeaves(context, command)
+        : beginLog(context, this.constants.clusterId)
     } catch (thrown) {
       state.journal.drop()
       throw thrown
     }
-    const committed = commitWithLeaves(this.law, state, drafts, command)
+    const committed = commitWithLeaves(this.constants, state, drafts, command)
     return { result, events: context.events, digest: state.journal.digest.hex(), ...committed }
   }
 
   private checkCheckpoint(note: Uint8Array): CheckpointVerdict {
-    const { law, state } = this
+    const { constants, state } = this
     if (!state.isAudited) return refuse(noLog())
-    return checkCheckpointEntry(state, logOriginOf(law, state), note)
+    return checkCheckpointEntry(state, logOriginOf(constants, state), note)
   }
 
   private checkBuilds(
@@ -361,8 +365,18 @@ class ReplicatedMachine implements Machine {
   }
 
   private contextAt(index: Revision, term: number, verify: Verify): ApplyContext {
-    const { law, state, reader } = this
-    return { law, state, reader, verify, index, term, events: [], activated: 0, isTick: false }
+    const { constants, state, reader } = this
+    return {
+      constants,
+      state,
+      reader,
+      verify,
+      index,
+      term,
+      events: [],
+      activated: 0,
+      isTick: false,
+    }
   }
 
   private run(context: ApplyContext, command: Command): CommandResult | null {
@@ -370,14 +384,14 @@ class ReplicatedMachine implements Machine {
       case 'undecodable':
         return noise(context, undecodable(command.reason))
       case 'tick': {
-        const verdict = checkStamps(this.law, this.state, command.stamps, context.verify)
+        const verdict = checkStamps(this.constants, this.state, command.stamps, context.verify)
         if (verdict.kind === 'refused') return noise(context, verdict.refusal)
         advance({ ...context, isTick: true }, verdict.ms)
         return { kind: 'accepted', index: context.index, repeated: false }
       }
       case 'submit': {
         const read = this.readings.take(command, this.state.governance.featureLevel)
-        const admission = admit(this.law, this.state, read, context.verify)
+        const admission = admit(this.constants, this.state, read, context.verify)
         if (admission.kind === 'noise') return noise(context, admission.refusal)
         const { message, messageDigest } = admission.admitted
         context.signer = { person: message.body.person, messageDigest }

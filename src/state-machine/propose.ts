@@ -80,7 +80,7 @@ function checkRevision(
   if (body.kind !== before.kind) {
     return refusal('KIND_MISMATCH', `The change is of kind ${before.kind} and stays so.`)
   }
-  const most = context.law.genesis.limits.revisionsPerChange
+  const most = context.constants.genesis.limits.revisionsPerChange
   if (body.revision > most) {
     return refusal('QUOTA_EXCEEDED', `A change has at most ${String(most)} revisions.`)
   }
@@ -117,11 +117,11 @@ function checkAgentQuota(
 }
 
 function checkLimits(
-  { state, law }: ApplyContext,
+  { state, constants }: ApplyContext,
   before: ChangeRow | undefined,
   body: ProposeBody,
 ): Refusal | null {
-  const { openChanges, openChangesPerPerson } = law.genesis.limits
+  const { openChanges, openChangesPerPerson } = constants.genesis.limits
   if (before === undefined && state.changeIndex.open.size >= openChanges) {
     return refusal('QUOTA_EXCEEDED', `The cluster has ${String(openChanges)} open changes.`)
   }

@@ -39,7 +39,7 @@ function recountPeople(state: State, now: Ms): void {
   update(state.quotas, (row) => atMost(row, ['day'], dayOf(now)))
 }
 
-function recountNodes({ state, law }: ApplyContext, now: Ms): void {
+function recountNodes({ state, constants }: ApplyContext, now: Ms): void {
   update(state.episodes, (row) => {
     const { released } = row
     const since = atMost(row, ['at', 'silentAt'], now)
@@ -48,7 +48,7 @@ function recountNodes({ state, law }: ApplyContext, now: Ms): void {
       : { ...since, released: { ...released, at: now } }
   })
   // Nobody knows how old these words are: detectors say again what is still so.
-  const over = Math.max(0, now - durationMs(law.genesis.agreementWindow) - 1)
+  const over = Math.max(0, now - durationMs(constants.genesis.agreementWindow) - 1)
   update(state.detections, (row) => (row.at > now ? { ...row, at: over } : row))
   update(state.nodeWords, (row) => (row.at > now ? { ...row, at: over } : row))
   recountServices(state, now)
@@ -79,7 +79,7 @@ function openSince(context: ApplyContext, change: ChangeRow, now: Ms): ChangeRow
     useFrom === undefined || useFrom > now
       ? {}
       : { useFrom, ...(useDeadline !== undefined && { useDeadline }) }
-  const lifeDeadline = later(now, context.law.lifeMaxMs)
+  const lifeDeadline = later(now, context.constants.lifeMaxMs)
   const life = isAfter(rest.lifeDeadline, lifeDeadline) ? { lifeDeadline } : {}
   return withOpenDeadline(context, { ...rest, ...approved, ...life })
 }

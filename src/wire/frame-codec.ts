@@ -37,14 +37,14 @@ export type Frame =
       readonly envelope: Envelope
       readonly detached: readonly Uint8Array[]
     }
-  | { readonly kind: 'vitals'; readonly told: ToldVitals }
+  | { readonly kind: 'vitals'; readonly told: VitalsReport }
   /** Another process, which dials from `address`, says that it is the receiver. */
   | { readonly kind: 'rollCall'; readonly address: string; readonly runId: string }
   | { readonly kind: 'present'; readonly leaving: boolean }
-  | { readonly kind: 'stand'; readonly stand: ToldStand }
+  | { readonly kind: 'stand'; readonly stand: DiskReport }
 
 /** Times in whole milliseconds. */
-export interface ToldVitals {
+export interface VitalsReport {
   readonly id: number
   /** The receiver's own id that came last, 0 before the first, and how long ago. */
   readonly answeredId: number
@@ -64,16 +64,16 @@ export interface ToldVitals {
 }
 
 /** What a node's disk holds. */
-export interface ToldStand {
+export interface DiskReport {
   /** Grows with each write, and falls only when the disk went back. */
   readonly writes: number
   readonly lastTerm: number
   readonly lastIndex: number
   /** Members that run on an older copy of their disk, as far as the node knows. */
-  readonly setBack: readonly ToldSetBack[]
+  readonly setBack: readonly SetBackReport[]
 }
 
-export interface ToldSetBack {
+export interface SetBackReport {
   readonly node: string
   readonly incarnation: string
   /** End of the log that it is known to have had. */
@@ -262,11 +262,11 @@ export function word(value: string | null | undefined, field: string): string {
 /** What nodes tell each other of their disks. */
 type WireStand = countersign.peer.v1.Stand.$Properties
 
-function standToWire({ setBack, ...own }: ToldStand): WireStand {
+function standToWire({ setBack, ...own }: DiskReport): WireStand {
   return { ...own, setBack: [...setBack] }
 }
 
-function standFromWire(wire: WireStand): ToldStand {
+function standFromWire(wire: WireStand): DiskReport {
   const setBack = wire.setBack ?? []
   if (setBack.length > configurationIdsMax) throw malformed('stand.setBack holds too many nodes')
   return {
@@ -286,12 +286,12 @@ function standFromWire(wire: WireStand): ToldStand {
 /** What nodes tell each other about their health. */
 type WireVitals = countersign.peer.v1.Vitals.$Properties
 
-function vitalsToWire({ id, answeredId, heldMs, wallMs, vitals }: ToldVitals): WireVitals {
+function vitalsToWire({ id, answeredId, heldMs, wallMs, vitals }: VitalsReport): WireVitals {
   const { diskMs, pausedMs, links } = vitals
   return { id, answeredId, heldMs, wallMs, diskMs, pausedMs, links: [...links] }
 }
 
-function vitalsFromWire(wire: WireVitals): ToldVitals {
+function vitalsFromWire(wire: WireVitals): VitalsReport {
   const links = wire.links ?? []
   if (links.length > configurationIdsMax) throw malformed('vitals.links holds too many links')
   return {

@@ -5,9 +5,9 @@ export {
   type Frame,
   type Hello,
   type Run,
-  type ToldSetBack,
-  type ToldStand,
-  type ToldVitals,
+  type SetBackReport,
+  type DiskReport,
+  type VitalsReport,
 } from './frame-codec.js'
 export {
   fetchedPartBytesMax,

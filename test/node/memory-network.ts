@@ -103,7 +103,7 @@ export class MemoryNetwork {
           events.frame(nodeId, { kind: 'vitals', told })
         })
       },
-      sendStand: (to, stand) => {
+      sendDiskReport: (to, stand) => {
         this.#deliver(nodeId, to, ({ events }) => {
           events.frame(nodeId, { kind: 'stand', stand })
         })

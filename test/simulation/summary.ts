@@ -42,7 +42,7 @@ export class Totals {
     addAll(this.more, Object.fromEntries(other.more))
   }
 
-  /** Rare paths that no seed took; null when there were too few seeds to tell. */
+  /** FaultPoint paths that no seed took; null when there were too few seeds to tell. */
   neverTaken(): readonly string[] | null {
     if (this.seeds < seedsToTell) return null
     return [...this.sites].filter(([, count]) => count === 0).map(([site]) => site)

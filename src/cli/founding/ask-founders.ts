@@ -3,7 +3,7 @@ import { readdir } from 'node:fs/promises'
 import { stringify } from 'yaml'
 import { isId, isSystemPath, parseDuration, parseGlob } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { listIn, plainWords } from '../../base/text.js'
+import { listIn, normalizeSigns } from '../../base/text.js'
 import { shortCode, type Json } from '../../signing/index.js'
 import { badInput, cancelled } from '../failures.js'
 import type { Session } from '../session.js'
@@ -164,7 +164,7 @@ export async function ask<T>(
 }
 
 function wordsIn(text: string): readonly string[] {
-  return listIn(plainWords(text).replaceAll(' ', ','))
+  return listIn(normalizeSigns(text).replaceAll(' ', ','))
 }
 
 /**

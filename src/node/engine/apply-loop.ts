@@ -1,5 +1,5 @@
 /**
- * What is committed, applied: decode, machine, state store, in log order, in portions between which
+ * What is committed, applied: decode, machine, state store, in log order, in batches between which
  * heartbeats pass. What the leader's pre-check found out about a command is not worked out again.
  *
  * Callers and watchers hear of an entry as soon as the machine has applied it. The state store is
@@ -29,15 +29,15 @@ import type {
   TreePoint,
 } from '../../storage/index.js'
 import type { Defer } from '../ports/index.js'
-import type { Rare } from './rare-sites.js'
+import type { FaultPoint } from './rare-sites.js'
 
-/** Entries of one portion: enough to share a batch, few enough not to hold up heartbeats. */
-const portionEntriesMax = 64
+/** Entries of one batch: enough to share a write, few enough not to hold up heartbeats. */
+const batchEntriesMax = 64
 
 /** What the loop needs of the state machine. */
 type ApplyingMachine = Pick<Machine, 'apply' | 'skip' | 'replaceState' | 'audit'>
 
-export interface StoredPortion {
+export interface StoredBatch {
   readonly entries: number
   /** Of their payloads. */
   readonly bytes: number
@@ -59,23 +59,23 @@ interface ApplyPorts {
   readonly configuration: ConfigurationInForce
   /** `command`: null for an entry of the consensus core. */
   readonly entryApplied: (entry: Entry, applied: Applied, command: Command | null) => void
-  /** A portion is applied up to here. */
-  readonly portionApplied: (index: number) => void
+  /** A batch is applied up to here. */
+  readonly batchApplied: (index: number) => void
   /** It is in the state store, which is not written again before this resolves. */
-  readonly portionStored: (portion: StoredPortion) => Promise<void>
+  readonly batchStored: (batch: StoredBatch) => Promise<void>
   /** The state store is about to be emptied; resolves when nobody reads it. */
   readonly restoring: () => Promise<void>
   /** The whole state is now that of this snapshot. */
   readonly restored: (snapshot: SnapshotMeta) => Promise<void>
   readonly defer: Defer
-  readonly rare?: Rare
+  readonly rare?: FaultPoint
   readonly failed: (thrown: unknown) => void
 }
 
 type Item =
   | { readonly kind: 'entry'; readonly entry: Entry }
   | { readonly kind: 'restore'; readonly snapshot: SnapshotMeta }
-  | { readonly kind: 'stored'; readonly portion: StoredPortion }
+  | { readonly kind: 'stored'; readonly batch: StoredBatch }
 
 export class ApplyLoop {
   readonly #ports: ApplyPorts
@@ -83,7 +83,7 @@ export class ApplyLoop {
   #isRunning = false
   #run: Promise<void> = Promise.resolve()
   #stopped = false
-  #lastStored: StoredPortion | null = null
+  #lastStored: StoredBatch | null = null
   #configuration: ConfigurationInForce
 
   constructor(ports: ApplyPorts) {
@@ -105,14 +105,14 @@ export class ApplyLoop {
     this.#start()
   }
 
-  /** Calls `portionStored` for an empty portion, unless a real one is on its way. */
+  /** Calls `batchStored` for an empty batch, unless a real one is on its way. */
   repeatStored(): void {
     if (this.#stopped || this.#isRunning || this.#lastStored === null) return
-    this.#queue.push({ kind: 'stored', portion: { ...this.#lastStored, entries: 0, bytes: 0 } })
+    this.#queue.push({ kind: 'stored', batch: { ...this.#lastStored, entries: 0, bytes: 0 } })
     this.#start()
   }
 
-  /** Takes nothing in any more; resolves when the portion at hand is applied and stored. */
+  /** Takes nothing in any more; resolves when the batch at hand is applied and stored. */
   async stop(): Promise<void> {
     this.#stopped = true
     this.#queue = []
@@ -134,9 +134,9 @@ export class ApplyLoop {
           await this.#restore(next.snapshot)
         } else if (next?.kind === 'stored') {
           this.#queue.shift()
-          await this.#ports.portionStored(next.portion)
+          await this.#ports.batchStored(next.batch)
         } else {
-          await this.#applyPortion(this.#takePortion())
+          await this.#applyBatch(this.#takeBatch())
         }
       }
     } catch (thrown) {
@@ -148,27 +148,27 @@ export class ApplyLoop {
     }
   }
 
-  #takePortion(): readonly Entry[] {
-    const portion: Entry[] = []
+  #takeBatch(): readonly Entry[] {
+    const batch: Entry[] = []
     const isSingle = this.#ports.rare?.('apply-loop: a portion is one entry') === true
-    const entriesMax = isSingle ? 1 : portionEntriesMax
+    const entriesMax = isSingle ? 1 : batchEntriesMax
     for (const item of this.#queue) {
-      if (item.kind !== 'entry' || portion.length === entriesMax) break
-      portion.push(item.entry)
+      if (item.kind !== 'entry' || batch.length === entriesMax) break
+      batch.push(item.entry)
     }
-    this.#queue.splice(0, portion.length)
-    return portion
+    this.#queue.splice(0, batch.length)
+    return batch
   }
 
-  async #applyPortion(portion: readonly Entry[]): Promise<void> {
-    const { stateStore, auditLog, entryApplied, portionApplied, portionStored } = this.#ports
+  async #applyBatch(batch: readonly Entry[]): Promise<void> {
+    const { stateStore, auditLog, entryApplied, batchApplied, batchStored } = this.#ports
     const { machine, verify, commandIn } = this.#ports
-    // A record that several entries of the portion change is written once, as it ends up.
+    // A record that several entries of the batch change is written once, as it ends up.
     const writes = new Map<string, StateWrite>()
     const leaves: AuditLeaf[] = []
     let last: { index: number; term: number; digest: string } | null = null
     let bytes = 0
-    for (const entry of portion) {
+    for (const entry of batch) {
       const { index, term, payload } = entry
       const command = entry.kind === 'command' ? commandIn(payload) : null
       const applied =
@@ -180,7 +180,7 @@ export class ApplyLoop {
       entryApplied(entry, applied, command)
     }
     if (last === null) return
-    portionApplied(last.index)
+    batchApplied(last.index)
     if (this.#ports.rare?.('apply-loop: a portion is stored late') === true) {
       await new Promise<void>((resolve) => {
         this.#ports.defer(resolve)
@@ -190,8 +190,8 @@ export class ApplyLoop {
     await stateStore.write([...writes.values()], last)
     const configuration = this.#configuration
     const { size } = auditLog
-    this.#lastStored = { entries: portion.length, bytes, leaves: size, configuration }
-    await portionStored(this.#lastStored)
+    this.#lastStored = { entries: batch.length, bytes, leaves: size, configuration }
+    await batchStored(this.#lastStored)
   }
 
   /** An entry of the consensus core: the state machine only counts it. */
@@ -235,8 +235,8 @@ type StateRecords = readonly (readonly [key: string, value: Uint8Array])[]
 /** All records of a snapshot that is kept. */
 export async function readSnapshot(store: SnapshotStore, index: number): Promise<StateRecords> {
   const records = []
-  for await (const portion of store.records(index)) {
-    for (const record of portion) records.push(record)
+  for await (const batch of store.records(index)) {
+    for (const record of batch) records.push(record)
   }
   return records
 }
@@ -247,7 +247,7 @@ const recordsAtOnce = 1024
 const digestOfNothing = 'ff'.repeat(32)
 
 /**
- * Puts these records in the place of everything that the state store holds. In portions; the true applied point comes
+ * Puts these records in the place of everything that the state store holds. In batches; the true applied point comes
  * with the last one, so that a crash in between leaves a store that the next start throws away.
  */
 export async function replaceStore(
@@ -258,10 +258,10 @@ export async function replaceStore(
   await store.clear()
   const unfinished = { ...applied, digest: digestOfNothing }
   for (let start = 0; start < records.length; start += recordsAtOnce) {
-    const portion = records.slice(start, start + recordsAtOnce)
+    const batch = records.slice(start, start + recordsAtOnce)
     const isLast = start + recordsAtOnce >= records.length
     await store.write(
-      portion.map(([key, value]) => ({ key, value })),
+      batch.map(([key, value]) => ({ key, value })),
       isLast ? applied : unfinished,
     )
   }

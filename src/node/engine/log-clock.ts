@@ -9,7 +9,7 @@ import type { Command, TimedPending } from '../../state-machine/index.js'
 import type { Leadership, NodeId } from '../../raft/index.js'
 import { payloadType, signBody, type Envelope, type Signer } from '../../signing/index.js'
 import type { Clock } from '../ports/index.js'
-import type { Rare } from './rare-sites.js'
+import type { FaultPoint } from './rare-sites.js'
 import { StampRound } from './stamps.js'
 
 /** While something timed is pending, a Tick comes at least this often. */
@@ -53,7 +53,7 @@ interface LogClockPorts {
   readonly machine: TimedMachine
   /** A majority of the nodes has said that it is so late. */
   readonly attested?: (ms: number) => void
-  readonly rare?: Rare
+  readonly rare?: FaultPoint
   readonly propose: (tick: Command) => void
   readonly distrustLeader: (why: string) => void
 }

@@ -212,13 +212,13 @@ export class NodeEngine {
         this.audit.entryApplied(applied.events)
         this.feed.entryApplied(entry, applied, command)
       },
-      portionApplied: (index) => {
+      batchApplied: (index) => {
         this.#appliedUpTo(index)
       },
-      portionStored: (portion) => {
+      batchStored: (batch) => {
         this.feed.stored()
         this.audit.stored()
-        return this.snapshots.stored(portion)
+        return this.snapshots.stored(batch)
       },
       restoring: () => this.snapshots.restoring(),
       restored: (snapshot) => this.#restored(snapshot),

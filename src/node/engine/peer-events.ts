@@ -4,7 +4,7 @@ import type { Consumers } from '../analysis/consumers.js'
 import type { ClusterNodeOptions } from '../cluster-node-options.js'
 import type { HealthWatch } from '../health/health-watch.js'
 import type { StatementRelay } from '../incidents/own-service.js'
-import { otherHistory, type IdentityWatch } from '../membership/identity-watch.js'
+import { findCommittedConflict, type IdentityWatch } from '../membership/identity-watch.js'
 import { Replacement } from '../membership/replaced.js'
 import type { PeerEvents, PeerFrame } from '../ports/index.js'
 import { answerFetch, heldLogOf } from '../recovery/peer-answers.js'
@@ -36,13 +36,13 @@ export function createPeerEvents(parts: PeerEventsParts): PeerEvents {
   return {
     frame: (from, frame) => {
       if (frame.kind === 'messages') takeMessages(parts, from, frame.messages)
-      else takeWord(parts, from, frame)
+      else handleControlFrame(parts, from, frame)
     },
     connected: (peer, hello) => {
       engine.hint.heard(hello)
       log.debug({ peer }, 'peer connected')
       loop.push({ kind: 'peerConnected', peer })
-      identities.sendStand(peer)
+      identities.sendDiskReport(peer)
     },
     introduced: (peer) => {
       log.info({ peer: peer.id, address: peer.address }, 'an unknown node has introduced itself')
@@ -81,7 +81,7 @@ function takeMessages(
 ): void {
   health.heard(from, messages)
   for (const message of identities.heard(messages)) {
-    const other = otherHistory(message, options.raft)
+    const other = findCommittedConflict(message, options.raft)
     if (other !== null) {
       engine.loop.fail(other)
       return
@@ -91,7 +91,7 @@ function takeMessages(
   }
 }
 
-function takeWord(
+function handleControlFrame(
   { engine, health, identities, consumers, relay }: PeerEventsParts,
   from: NodeId,
   frame: Exclude<PeerFrame, { kind: 'messages' }>,

@@ -33,7 +33,7 @@ import type {
 } from '../../raft/index.js'
 import type { LogBatch, LogStore } from '../../storage/index.js'
 import type { Clock, Defer, Peers } from '../ports/index.js'
-import type { Rare } from './rare-sites.js'
+import type { FaultPoint } from './rare-sites.js'
 
 interface RaftLoopPorts {
   /** `Raft`, or a test's stand-in. */
@@ -57,7 +57,7 @@ interface RaftLoopPorts {
   readonly report: (output: Output) => void
   /** After each step; for checks that may throw. */
   readonly stepped?: (event: Event) => void
-  readonly rare?: Rare
+  readonly rare?: FaultPoint
   readonly failed: (thrown: unknown) => void
 }
 

@@ -1,6 +1,6 @@
 /**
  * Places in the node where something legal and unlikely may be made to happen, after the BUGGIFY of
- * FoundationDB (Zhou et al., SIGMOD 2021, section 4.2). A simulator hands in {@link Rare} and so
+ * FoundationDB (Zhou et al., SIGMOD 2021, section 4.2). A simulator hands in {@link FaultPoint} and so
  * reaches orders of events that healthy hardware shows once in years; its campaign fails when a
  * site was never reached. Production hands in nothing, and a site costs one comparison.
  *
@@ -35,4 +35,4 @@ export const rareSites = [
 type RareSite = (typeof rareSites)[number]
 
 /** Should the rare thing happen here, now? */
-export type Rare = (site: RareSite) => boolean
+export type FaultPoint = (site: RareSite) => boolean

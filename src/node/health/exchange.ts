@@ -5,7 +5,7 @@
  */
 import type { NodeId } from '../../raft/index.js'
 import { hasJumped, type ClockWord, type OwnClocks, type Vitals } from '../../incidents/index.js'
-import type { ToldVitals } from '../../wire/index.js'
+import type { VitalsReport } from '../../wire/index.js'
 import type { Clock, Peers } from '../ports/index.js'
 
 /** Of the last few words it is known when they left: an answer to an older one says nothing. */
@@ -47,7 +47,7 @@ export class Exchange {
     }
   }
 
-  heard(from: NodeId, { id, answeredId, heldMs, wallMs, vitals }: ToldVitals): void {
+  heard(from: NodeId, { id, answeredId, heldMs, wallMs, vitals }: VitalsReport): void {
     const now = this.#now()
     this.vitals.set(from, vitals)
     this.#heard.set(from, { id, atMs: now.monotonicMs })

@@ -17,7 +17,7 @@ import {
   type Vitals,
 } from '../../incidents/index.js'
 import type { Append, Event, Message, NodeId, RaftStatus, Term } from '../../raft/index.js'
-import type { ToldVitals } from '../../wire/index.js'
+import type { VitalsReport } from '../../wire/index.js'
 import { PauseWatch } from '../clock.js'
 import type { DiskWatch } from '../engine/latencies.js'
 import type { Clock, HealthPort, MeasuredLink, Peers } from '../ports/index.js'
@@ -100,7 +100,7 @@ export class HealthWatch implements HealthPort {
     this.#beats.broke(peer)
   }
 
-  vitalsHeard(from: NodeId, word: ToldVitals): void {
+  vitalsHeard(from: NodeId, word: VitalsReport): void {
     this.#links.heard(from)
     this.#exchange.heard(from, word)
   }

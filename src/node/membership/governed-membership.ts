@@ -14,7 +14,7 @@ import type {
 } from '../../raft/index.js'
 import type { Membership } from '../../state-machine/index.js'
 import type { ClusterNodeOptions } from '../cluster-node-options.js'
-import type { Rare } from '../engine/rare-sites.js'
+import type { FaultPoint } from '../engine/rare-sites.js'
 import type { MemberFacts, MisplacedNode, PeerMember } from '../ports/index.js'
 import { Members, Misplaced } from './members.js'
 
@@ -167,7 +167,7 @@ interface MembershipDriverPorts {
   /** This node leads, and its state is not behind the begin of its term. */
   readonly mayAsk: () => boolean
   readonly push: (event: Event) => void
-  readonly rare?: Rare
+  readonly rare?: FaultPoint
   readonly refused: (facts: Readonly<Record<string, unknown>>) => void
 }
 

@@ -18,21 +18,21 @@ import {
   type Term,
 } from '../../raft/index.js'
 import type { WrittenLog } from '../../storage/index.js'
-import type { ToldSetBack, ToldStand } from '../../wire/index.js'
+import type { SetBackReport, DiskReport } from '../../wire/index.js'
 import type { Clock, CopySeen, NodeCopy, Peers } from '../ports/index.js'
 
 const everyMs = 1_000
 
 interface IdentityWatchOptions {
   readonly nodeId: NodeId
-  readonly peers: Pick<Peers, 'sendStand' | 'links'>
+  readonly peers: Pick<Peers, 'sendDiskReport' | 'links'>
   /** Null: the store does not count its writes. */
   readonly written: () => WrittenLog | null
   readonly members: () => readonly { readonly id: NodeId; readonly incarnation: string }[]
   readonly clock: Clock
   readonly log: Logger
-  readonly setBackBefore?: readonly ToldSetBack[]
-  readonly keepSetBack?: (members: readonly ToldSetBack[]) => void
+  readonly setBackBefore?: readonly SetBackReport[]
+  readonly keepSetBack?: (members: readonly SetBackReport[]) => void
 }
 
 export class IdentityWatch {
@@ -51,7 +51,8 @@ export class IdentityWatch {
 
   start(): void {
     this.#cancel = this.#options.clock.after(everyMs, () => {
-      for (const { id, connected } of this.#options.peers.links()) if (connected) this.sendStand(id)
+      for (const { id, connected } of this.#options.peers.links())
+        if (connected) this.sendDiskReport(id)
       this.start()
     })
   }
@@ -60,7 +61,7 @@ export class IdentityWatch {
     this.#cancel()
   }
 
-  get setBack(): readonly ToldSetBack[] {
+  get setBack(): readonly SetBackReport[] {
     return this.#setBack.all
   }
 
@@ -69,18 +70,18 @@ export class IdentityWatch {
   }
 
   /** What this node has, and knows: at once to a peer whose stream has just come to stand. */
-  sendStand(peer: NodeId): void {
+  sendDiskReport(peer: NodeId): void {
     const written = this.#options.written()
     if (written === null) return
-    this.#options.peers.sendStand(peer, { ...written, setBack: this.#setBack.all })
+    this.#options.peers.sendDiskReport(peer, { ...written, setBack: this.#setBack.all })
   }
 
-  standHeard(from: NodeId, stand: ToldStand): void {
+  standHeard(from: NodeId, stand: DiskReport): void {
     const known = this.#setBack.all.length
     this.#ends.set(from, stand)
     this.#setBack.standHeard(from, stand)
     // A node that was set back has to know before it votes.
-    if (this.#setBack.all.length > known) this.sendStand(from)
+    if (this.#setBack.all.length > known) this.sendDiskReport(from)
     const own = this.#own
     if (own === undefined || this.#isWarned) return
     this.#isWarned = true
@@ -107,7 +108,7 @@ export class IdentityWatch {
     return messages.filter((message) => isHeard(message, { had, own, others }))
   }
 
-  get #own(): ToldSetBack | undefined {
+  get #own(): SetBackReport | undefined {
     return this.#setBack.all.find(({ node }) => node === this.#options.nodeId)
   }
 }
@@ -124,8 +125,8 @@ interface SetBackPorts {
   /** The members of today. */
   readonly members: () => readonly { readonly id: NodeId; readonly incarnation: string }[]
   /** As an earlier process of this node knew them. */
-  readonly setBackBefore?: readonly ToldSetBack[]
-  readonly keepSetBack?: (members: readonly ToldSetBack[]) => void
+  readonly setBackBefore?: readonly SetBackReport[]
+  readonly keepSetBack?: (members: readonly SetBackReport[]) => void
 }
 
 /**
@@ -140,8 +141,8 @@ export class SetBackMembers {
   /** What each member has acknowledged to this node. */
   readonly #held = new Map<NodeId, Held>()
   /** What the disk of each member held when it spoke last. */
-  readonly #stands = new Map<NodeId, Omit<ToldStand, 'setBack'>>()
-  readonly #known = new Map<NodeId, ToldSetBack>()
+  readonly #stands = new Map<NodeId, Omit<DiskReport, 'setBack'>>()
+  readonly #known = new Map<NodeId, SetBackReport>()
 
   constructor(ports: SetBackPorts) {
     this.#ports = ports
@@ -149,7 +150,7 @@ export class SetBackMembers {
   }
 
   /** Of those that are still members: a node that has been replaced is done with. */
-  get all(): readonly ToldSetBack[] {
+  get all(): readonly SetBackReport[] {
     if (this.#known.size === 0) return []
     const members = this.#ports.members()
     for (const [id, { incarnation }] of this.#known) {
@@ -177,7 +178,7 @@ export class SetBackMembers {
   }
 
   /** What a member says of its own disk, and of others. */
-  standHeard(from: NodeId, { setBack, ...stand }: ToldStand): void {
+  standHeard(from: NodeId, { setBack, ...stand }: DiskReport): void {
     const before = this.#stands.get(from)
     this.#stands.set(from, stand)
     if (before !== undefined && stand.writes < before.writes) {
@@ -200,7 +201,7 @@ export class SetBackMembers {
     this.#learn({ node, incarnation, lastTerm, lastIndex, noticedMs: wallMs() })
   }
 
-  #learn(heard: ToldSetBack): void {
+  #learn(heard: SetBackReport): void {
     const members = this.#ports.members()
     const { node, incarnation } = heard
     if (!members.some((each) => each.id === node && each.incarnation === incarnation)) return
@@ -288,7 +289,7 @@ export class HistoryOverwritten extends CountersignError {
  * either this node was altered, or a majority went back to older disks and has forgotten what it had committed. The
  * core would end the process at that moment; here it is met before, and told as what it is.
  */
-export function otherHistory(
+export function findCommittedConflict(
   message: Message,
   raft: Pick<Raft, 'termAt' | 'status'>,
 ): HistoryOverwritten | null {

@@ -9,8 +9,8 @@ import type {
   RestoreOutcome,
   RestoreShown,
   Run,
-  ToldStand,
-  ToldVitals,
+  DiskReport,
+  VitalsReport,
   Wanted,
 } from '../../wire/index.js'
 
@@ -194,8 +194,8 @@ export interface Peers {
   requestCosignature(to: NodeId, size: number): void
   sendCosignature(to: NodeId, signed: SignedRoot): void
   /** May be lost without a word, all four. */
-  sendVitals(to: NodeId, told: ToldVitals): void
-  sendStand(to: NodeId, stand: ToldStand): void
+  sendVitals(to: NodeId, told: VitalsReport): void
+  sendDiskReport(to: NodeId, stand: DiskReport): void
   sendConsumers(to: NodeId, consumers: readonly Consumer[]): void
   sendStatement(to: NodeId, statement: Statement): void
   /** Replaces who is dialled and let in; before `start` too. */

@@ -12,7 +12,7 @@ import type { SnapshotInfo, SnapshotReceiver, SnapshotStore } from '../../storag
 import type { FetchAnswer } from '../../wire/index.js'
 import type { Clock, FetchProgress, Peers } from '../ports/index.js'
 import { AvoidedPeers, type SnapshotTrust } from './snapshot-trust.js'
-import type { Rare } from '../engine/rare-sites.js'
+import type { FaultPoint } from '../engine/rare-sites.js'
 
 export interface SnapshotWish {
   readonly from: NodeId
@@ -36,7 +36,7 @@ interface SnapshotFetcherPorts {
   readonly trust: SnapshotTrust
   readonly clock: Clock
   readonly clusterId: string
-  readonly rare?: Rare
+  readonly rare?: FaultPoint
   /** Synced and verified. */
   readonly fetched: (info: SnapshotInfo) => void
   readonly gaveUp: (wish: SnapshotWish, why: CountersignError) => void

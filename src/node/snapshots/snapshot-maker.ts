@@ -14,9 +14,9 @@ import type {
   SnapshotStore,
   StateStore,
 } from '../../storage/index.js'
-import type { StoredPortion } from '../engine/apply-loop.js'
+import type { StoredBatch } from '../engine/apply-loop.js'
 import type { Defer } from '../ports/index.js'
-import type { Rare } from '../engine/rare-sites.js'
+import type { FaultPoint } from '../engine/rare-sites.js'
 
 /** Records between which other work gets a turn. */
 const recordsAtOnce = 256
@@ -53,7 +53,7 @@ export interface SnapshotMakerPorts extends SnapshotThresholds {
   readonly auditLog: AuditLogStore
   readonly snapshotStore: SnapshotStore
   readonly defer: Defer
-  readonly rare?: Rare
+  readonly rare?: FaultPoint
   readonly saved: (snapshot: SnapshotMeta) => void
   /** Only this snapshot is handed out from now on; the audit log had so many leaves then. */
   readonly olderRemoved: (leaves: number) => Promise<void>
@@ -83,12 +83,12 @@ export class SnapshotMaker {
   }
 
   /**
-   * After a portion is applied and in the state store; nothing is written there until this
+   * After a batch is applied and in the state store; nothing is written there until this
    * resolves, which is as soon as the consistent view is open.
    */
-  async stored(portion: StoredPortion): Promise<void> {
-    this.#entries += portion.entries
-    this.#bytes += portion.bytes
+  async stored(batch: StoredBatch): Promise<void> {
+    this.#entries += batch.entries
+    this.#bytes += batch.bytes
     const { snapshotEntries, snapshotBytes, stateStore, rare } = this.#ports
     const isDue =
       ((this.#entries >= snapshotEntries || this.#bytes >= snapshotBytes) && this.#isWorthIt()) ||
@@ -101,7 +101,7 @@ export class SnapshotMaker {
     const first = await view.next()
     this.#entries = 0
     this.#bytes = 0
-    this.#run = this.#save({ applied, portion }, first, view)
+    this.#run = this.#save({ applied, batch }, first, view)
   }
 
   /**
@@ -141,21 +141,21 @@ export class SnapshotMaker {
   }
 
   async #save(
-    at: { readonly applied: AppliedPoint; readonly portion: StoredPortion },
+    at: { readonly applied: AppliedPoint; readonly batch: StoredBatch },
     first: IteratorResult<StateRecord>,
     view: AsyncIterator<StateRecord>,
   ): Promise<void> {
     const { clusterId, logStore, auditLog, snapshotStore, stateStore } = this.#ports
     const { rare, saved, olderRemoved, fed, failed } = this.#ports
-    const { applied, portion } = at
+    const { applied, batch } = at
     try {
       // A start that begins with this snapshot, and a log that is cut for it, make no older leaf again.
-      await auditLog.durable(portion.leaves)
+      await auditLog.durable(batch.leaves)
       const index = logIndex(applied.index)
       const chain = await logStore.chainAt(index)
       // Another snapshot was installed meanwhile: this one is of no use.
       if (chain === null) return
-      const { configuration, index: configurationIndex } = portion.configuration
+      const { configuration, index: configurationIndex } = batch.configuration
       const meta = { index, term: term(applied.term), configuration, configurationIndex }
       const head = { ...meta, clusterId, chain, stateDigest: applied.digest }
       const info = await snapshotStore.save(head, this.#checked(applied, first, view))
@@ -166,7 +166,7 @@ export class SnapshotMaker {
       const fedNow = fed()
       await snapshotStore.removeBelow(Math.min(info.index, ...fedNow))
       // A peer that installs an older one asks for the leaves of that.
-      if (fedNow.length === 0) await olderRemoved(portion.leaves)
+      if (fedNow.length === 0) await olderRemoved(batch.leaves)
     } catch (thrown) {
       if (!(thrown instanceof Interrupted)) failed(thrown)
     } finally {

@@ -13,8 +13,8 @@ import type {
 } from '../../storage/index.js'
 import type { FetchAnswer, Wanted } from '../../wire/index.js'
 import { firstCovering } from '../certification/receipts.js'
-import type { StoredPortion } from '../engine/apply-loop.js'
-import type { Rare } from '../engine/rare-sites.js'
+import type { StoredBatch } from '../engine/apply-loop.js'
+import type { FaultPoint } from '../engine/rare-sites.js'
 import type { Clock, Defer, Peers, SnapshotFacts } from '../ports/index.js'
 import { SnapshotFetcher, type SnapshotWish } from './snapshot-fetcher.js'
 import {
@@ -39,7 +39,7 @@ interface SnapshotsOptions {
   readonly defer: Defer
   readonly thresholds: SnapshotThresholds
   readonly appliedBefore: AppliedSince
-  readonly rare?: Rare
+  readonly rare?: FaultPoint
   readonly log: Logger
   readonly push: (event: Event) => void
   /** Indexes of the snapshots that peers are being fed. */
@@ -90,8 +90,8 @@ export class Snapshots {
     this.#fetcher.fetch(wish)
   }
 
-  stored(portion: StoredPortion): Promise<void> {
-    return this.#maker.stored(portion)
+  stored(batch: StoredBatch): Promise<void> {
+    return this.#maker.stored(batch)
   }
 
   /** The state store is about to be emptied: nobody may read it. */

@@ -147,7 +147,7 @@ export function createPeers(options: PeersOptions): GrpcPeers {
       if ((dialer?.link().hello?.protocolMax ?? 0) >= 2)
         dialer?.outbox?.sendApart({ kind: 'vitals', told })
     },
-    sendStand(to, stand) {
+    sendDiskReport(to, stand) {
       const dialer = dialers.get(to)
       if ((dialer?.link().hello?.protocolMax ?? 0) >= 3)
         dialer?.outbox?.sendApart({ kind: 'stand', stand })

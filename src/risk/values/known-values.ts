@@ -43,7 +43,7 @@ export function learnValues(
       const alike = bySubject.get(subjectOf(name)) ?? []
       if (said === undefined) {
         const names = new Set(alike.map((other) => other.name))
-        return names.size < alikeMin || !tellsOfOthers(name)
+        return names.size < alikeMin || !sharesKindWithOthers(name)
           ? undefined
           : formByValues(alike.map((other) => other.text))
       }
@@ -157,7 +157,7 @@ const switching = list(
 const deeds = list('expire')
 
 /** Whether keys that are about the same thing take values of the same kind: ports do, names do not. */
-const tellsOfOthers = (name: string): boolean => !free.has(subjectOf(name))
+const sharesKindWithOthers = (name: string): boolean => !free.has(subjectOf(name))
 
 /** These take any text, whatever bounds them: `minimum.version`. */
 const free = list('version name type mode policy user group')

@@ -19,7 +19,7 @@ import {
 import { isNoise, type NodeReads } from '../access/index.js'
 import * as fields from './fields.js'
 import {
-  Arrival,
+  IncomingRequest,
   bidiStream,
   failStream,
   logFailure,
@@ -308,7 +308,7 @@ function serveSubmitStream(
 
   async function answerTo({ number, message }: NumberedMessage): Promise<void> {
     let result: NumberedAnswer['result']
-    const arrival = new Arrival(() => call.metadata.get(traceparentHeader)[0])
+    const arrival = new IncomingRequest(() => call.metadata.get(traceparentHeader)[0])
     arrival.began(method.path.slice(1), message.envelope, context.tracing)
     try {
       const accepted = await context.gate.pass(peer, async () =>

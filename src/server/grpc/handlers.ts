@@ -67,7 +67,7 @@ export function unary<Request, Response>(
   envelopeOf?: (request: Request) => Envelope,
 ): handleUnaryCall<Buffer, Buffer> {
   return (call, callback) => {
-    const arrival = new Arrival(() => call.metadata.get(traceparentHeader)[0])
+    const arrival = new IncomingRequest(() => call.metadata.get(traceparentHeader)[0])
     context.gate
       .pass(call.getPeer(), async () => {
         context.refuse?.()
@@ -251,7 +251,7 @@ function rateLimited(who: string, waitMs: number): CountersignError {
 }
 
 /** One request that has come in: what it is called, and its part of a trace. */
-export class Arrival {
+export class IncomingRequest {
   readonly #traceparent: () => unknown
   #envelope: Envelope | undefined
   #id: string | undefined

@@ -172,7 +172,7 @@ class WatchStream {
       ...options,
       call,
       emptied: () => {
-        this.#takeHoldAgain()
+        this.#resubscribe()
         this.#reportCaughtUp()
       },
       failed: (error) => {
@@ -272,7 +272,7 @@ class WatchStream {
       return
     }
     if (this.#outbox.isFull()) {
-      this.#letGo()
+      this.#unsubscribe()
       return
     }
     if (batch.revision <= this.#completeRevision) return
@@ -280,7 +280,7 @@ class WatchStream {
     if (held === null) setImmediate(this.#releaseWhenComplete)
     else this.#release(held, held.revision === batch.revision)
     if (this.#ofNextRevision.has(batch.changeId)) return
-    if (this.#outbox.isFull()) this.#letGo()
+    if (this.#outbox.isFull()) this.#unsubscribe()
     else this.#held = batch
   }
 
@@ -290,7 +290,7 @@ class WatchStream {
     if (held === null || this.#isOver) return
     if (this.#subscription !== null && this.#subscription.delivered() >= held.revision) {
       this.#release(held, false)
-      if (this.#outbox.isFull()) this.#letGo()
+      if (this.#outbox.isFull()) this.#unsubscribe()
     } else if (this.#subscription !== null) {
       setImmediate(this.#releaseWhenComplete)
     }
@@ -308,13 +308,13 @@ class WatchStream {
     }
   }
 
-  #letGo(): void {
+  #unsubscribe(): void {
     this.#subscription?.close()
     this.#subscription = null
     this.#held = null
   }
 
-  #takeHoldAgain(): void {
+  #resubscribe(): void {
     if (this.#isOver || this.#subscription !== null) return
     try {
       this.#subscribe()
@@ -344,7 +344,7 @@ class WatchStream {
   #end(why: 'ended' | 'stalled'): void {
     if (this.#isOver) return
     this.#isOver = true
-    this.#letGo()
+    this.#unsubscribe()
     this.#outbox.close()
     this.#closed(why)
   }

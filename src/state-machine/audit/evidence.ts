@@ -62,9 +62,9 @@ export type FoundEvidence =
   | { readonly kind: 'stood'; readonly evidence: StoodEvidence }
   | Refused
 
-export function evidenceOf({ state, law }: ReadContext, changeId: Hex16): FoundEvidence {
+export function evidenceOf({ state, constants }: ReadContext, changeId: Hex16): FoundEvidence {
   const epoch = state.epochs.get(epochRowId)?.signed ?? null
-  const { genesis } = law
+  const { genesis } = constants
   if (epoch !== null && changeId === restoreId) {
     return { kind: 'stood', evidence: { changeId, epoch, genesis } }
   }

@@ -256,7 +256,7 @@ export interface Leaf {
 
 /** Commits the draft of an entry, and then, with the root that it gave, its leaves. */
 export function commitWithLeaves(
-  law: ClusterConstants,
+  constants: ClusterConstants,
   state: State,
   drafts: readonly LeafDraft[],
   command: Command | null = null,
@@ -265,7 +265,7 @@ export function commitWithLeaves(
   if (drafts.length === 0) return { writes, leaves: [] }
   const parts = command?.kind === 'submit' ? command.detached : []
   const given = state.hasMap ? { drafts, parts: [parts] } : beginMap(state, drafts)
-  const origin = logOriginOf(law, state)
+  const origin = logOriginOf(constants, state)
   state.journal.begin()
   const leaves = seal(state, given.drafts, { origin, parts: given.parts })
   return { writes: [...writes, ...state.journal.commit()], leaves }

@@ -30,7 +30,7 @@ import {
   type Json,
   type Verify,
 } from '../../signing/index.js'
-import { takeGovernance } from '../activation.js'
+import { applyGovernanceOps } from '../activation.js'
 import {
   ChangeReader,
   constantsOf,
@@ -82,7 +82,7 @@ export interface BegunEpoch {
 
 /** What people have to sign. Throws FEATURE_LEVEL, NODE_ID_USED, STORE_DAMAGED. */
 export function planEpoch(ended: EndedState, wish: EpochWish): RecoverBody {
-  const law = constantsOf(ended.genesis, ended.clusterId)
+  const constants = constantsOf(ended.genesis, ended.clusterId)
   const state = auditedState(ended)
   const used = wish.nodes.find(({ id }) => state.nodes.has(id))
   if (used !== undefined) {
@@ -101,30 +101,34 @@ export function planEpoch(ended: EndedState, wish: EpochWish): RecoverBody {
     nodes: wish.nodes,
     logTime,
   }
-  const before = { origin: logOriginOf(law, state), size: tree.size, root: toHex(rootIn(tree)) }
-  const post = begunAnew(law, state, beginning)
+  const before = {
+    origin: logOriginOf(constants, state),
+    size: tree.size,
+    root: toHex(rootIn(tree)),
+  }
+  const post = begunAnew(constants, state, beginning)
   const { reason, at } = wish
-  const { clusterId } = law
+  const { clusterId } = constants
   return { v: 1, clusterId, ...before, revision, ...beginning, post, reason, at }
 }
 
 /** Throws what {@link checkRecovery} refuses, and CONTENT_MISMATCH when it was signed for another state. */
 export function beginEpoch(ended: EndedState, signed: JointEnvelope, verify: Verify): BegunEpoch {
-  const law = constantsOf(ended.genesis, ended.clusterId)
+  const constants = constantsOf(ended.genesis, ended.clusterId)
   const state = auditedState(ended)
   const recovery = checkRecovery({
-    ...{ signed, verify, clusterId: law.clusterId, coolOffMs: law.coolOffMs },
-    ...{ governed: state.governance, floor: law.genesis.floor },
+    ...{ signed, verify, clusterId: constants.clusterId, coolOffMs: constants.coolOffMs },
+    ...{ governed: state.governance, floor: constants.genesis.floor },
     keyOf: (keyId) => approverKey(state, keyId),
   })
   if (recovery.kind === 'refused') throw CountersignError.fromRefusal(recovery.refusal)
   const { body, signers } = recovery
   const isThis =
-    body.origin === logOriginOf(law, state) &&
+    body.origin === logOriginOf(constants, state) &&
     body.size === state.tree.size &&
     body.root === toHex(rootIn(state.tree)) &&
     body.revision === state.stored.appliedIndex
-  if (!isThis || begunAnew(law, state, body) !== body.post) {
+  if (!isThis || begunAnew(constants, state, body) !== body.post) {
     const message = 'The restore was signed for a different state than the one here.'
     throw new CountersignError('CONTENT_MISMATCH', message)
   }
@@ -132,7 +136,7 @@ export function beginEpoch(ended: EndedState, signed: JointEnvelope, verify: Ver
   state.journal.begin()
   state.epochs.put(epochRowId, { signed: jointToJson(signed) })
   const leaves = seal(state, epochLeaves(signed, body, parts), {
-    origin: logOriginOf(law, state),
+    origin: logOriginOf(constants, state),
     parts: [[], ...parts.map((part) => [part])],
   })
   state.journal.commit()
@@ -149,12 +153,12 @@ function auditedState({ records }: EndedState): State {
 
 /** The root of the state after it. */
 function begunAnew(
-  law: ClusterConstants,
+  constants: ClusterConstants,
   state: State,
   beginning: Parameters<typeof beginAnew>[2],
 ): Hex32 {
   state.journal.begin()
-  beginAnew(law, state, beginning)
+  beginAnew(constants, state, beginning)
   countStart(state)
   state.journal.commit()
   return toHex(state.map.root())
@@ -180,10 +184,17 @@ const outdated = ['autopilot', 'auditFrom', 'cosignQuorum', 'isolated'].map(
  * decided stays. What spoke about the old nodes or the old audit log goes, and what was open is closed:
  * nobody knows what was said about it since. Within a draft of the state.
  */
-function beginAnew(law: ClusterConstants, state: State, beginning: Beginning): void {
+function beginAnew(constants: ClusterConstants, state: State, beginning: Beginning): void {
   const { index, term } = beginning
   const context: ApplyContext = {
-    ...{ law, state, index, term, reader: new ChangeReader(state, law), verify: () => false },
+    ...{
+      constants,
+      state,
+      index,
+      term,
+      reader: new ChangeReader(state, constants),
+      verify: () => false,
+    },
     ...{ events: [], activated: 0, isTick: false },
   }
   closeChanges(context)
@@ -199,7 +210,7 @@ function beginAnew(law: ClusterConstants, state: State, beginning: Beginning): v
     const written = { content: contentAfter(op, new Map()), index, at: state.logTime }
     writeOp(state, op, { ...written, changeId: restoreId })
   }
-  takeGovernance(context, ops)
+  applyGovernanceOps(context, ops)
   state.setMeta({ appliedIndex: index, lastTickIndex: 0 })
 }
 

@@ -51,10 +51,10 @@ export function restoreOf(state: State): Restore | null {
 }
 
 /** A document with which a later epoch of this cluster begins, checked by the people who are known here. */
-export function checkLaterEpoch({ law, state }: Known, signed: Json): RecoveryCheck | null {
+export function checkLaterEpoch({ constants, state }: Known, signed: Json): RecoveryCheck | null {
   const begun = readDocument(signed)
   if (begun === null || begun.body.epoch <= state.epoch) return null
-  const { clusterId, genesis, coolOffMs } = law
+  const { clusterId, genesis, coolOffMs } = constants
   return checkRecovery({
     ...{ signed: begun.joint, clusterId, coolOffMs, verify: verifyStrict },
     ...{ governed: state.governance, floor: genesis.floor },
@@ -73,17 +73,17 @@ export interface LogSigners {
  * `signed`: the document with which the epoch of the log begins; null for the first one. Null when there is no
  * log here, or when not enough people who are known here stand behind a later epoch.
  */
-export function logSigners({ law, state }: Known, signed: Json): LogSigners | null {
-  const recovery = checkLaterEpoch({ law, state }, signed)
+export function logSigners({ constants, state }: Known, signed: Json): LogSigners | null {
+  const recovery = checkLaterEpoch({ constants, state }, signed)
   if (recovery === null) {
     if (!state.isAudited) return null
     const voters = new Set(votersOf(state.governance.nodes()))
-    return { ...auditFacts(state, logOriginOf(law, state)), voters }
+    return { ...auditFacts(state, logOriginOf(constants, state)), voters }
   }
   if (recovery.kind === 'refused') return null
   const { epoch, nodes } = recovery.body
   return {
-    origin: originOf(law.genesis, law.clusterId, epoch),
+    origin: originOf(constants.genesis, constants.clusterId, epoch),
     keys: nodes.map(({ id: node, logKey, cosignerKey }) => ({
       ...{ node, logKey: rawKeyOf(logKey), cosignerKey: rawKeyOf(cosignerKey), fromSize: 0 },
     })),

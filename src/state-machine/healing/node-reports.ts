@@ -166,18 +166,18 @@ function checkNews(
   const before = agreeing(context, autopilot, body).get(body.person)
   // What the leader knows of the standby may be news.
   if (before === undefined || before.caughtUp !== body.caughtUp) return null
-  const next = later(before.at, durationMs(context.law.genesis.agreementWindow))
+  const next = later(before.at, durationMs(context.constants.genesis.agreementWindow))
   return refusal('REPLAYED', `${body.person} has said so, and it still counts.`, { next })
 }
 
 /** By person: of each node the latest word, where it says the same and still counts. */
 function agreeing(
-  { law, state }: ReadContext,
+  { constants, state }: ReadContext,
   { since }: AutopilotInForce,
   said: Pick<NodeWordRow, 'node' | 'action' | 'standby'>,
 ): ReadonlyMap<Id, NodeWordRow> {
   const { governance, logTime, nodeWords } = state
-  const oldest = logTime - durationMs(law.genesis.agreementWindow)
+  const oldest = logTime - durationMs(constants.genesis.agreementWindow)
   const words = new Map<Id, NodeWordRow>()
   for (const speaker of votersOf(state.governance.nodes())) {
     const row = nodeWords.get(wordRowId(said.node, speaker))

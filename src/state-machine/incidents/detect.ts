@@ -148,7 +148,7 @@ export function checkSpeaker({ state }: ReadContext, person: Person): Refusal | 
 function checkNews(context: ApplyContext, body: DetectBody): Refusal | null {
   const before = agreeing(context, body.changeId, body).get(body.person)
   if (before === undefined) return null
-  const next = later(before.at, durationMs(context.law.genesis.agreementWindow))
+  const next = later(before.at, durationMs(context.constants.genesis.agreementWindow))
   return refusal('REPLAYED', `${body.person} has said so, and it still counts.`, { next })
 }
 
@@ -192,13 +192,13 @@ function agreeing(
 export function blamedUntil(context: ReadContext, changeId: Hex16): Ms | undefined {
   if (!isAutomationOn(context)) return undefined
   const latest = counting(context, changeId).at(-1)
-  return latest && later(latest.at, durationMs(context.law.genesis.agreementWindow) + 1)
+  return latest && later(latest.at, durationMs(context.constants.genesis.agreementWindow) + 1)
 }
 
 /** What detectors said within the agreement window, in log order: those that are active beside a voter. */
-function counting({ law, state }: ReadContext, changeId: Hex16): readonly DetectionRow[] {
+function counting({ constants, state }: ReadContext, changeId: Hex16): readonly DetectionRow[] {
   const { governance, logTime } = state
-  const since = logTime - durationMs(law.genesis.agreementWindow)
+  const since = logTime - durationMs(constants.genesis.agreementWindow)
   return state.detectionIndex.of(changeId).filter(({ at, person, node, keyId }) => {
     if (at < since) return false
     const isActive = governance.person(person)?.status === 'active'

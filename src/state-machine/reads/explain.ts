@@ -225,8 +225,8 @@ export function explainRefusal(context: ReadContext, command: Command, refusal: 
   // Enough keys have passed their cool-off since. The first answer to these bytes still holds.
   if (able.length >= need) return refusal
   const who = able.length === 0 ? 'Nobody' : `Only ${listed(able)}`
-  const { coolOff } = context.law.genesis
-  const soon = context.law.coolOffMs === 0 ? 'in a moment' : `in ${coolOff}`
+  const { coolOff } = context.constants.genesis
+  const soon = context.constants.coolOffMs === 0 ? 'in a moment' : `in ${coolOff}`
   const ages = waiting.map(({ person, from }) => {
     const when = from === undefined ? soon : `from ${utcText(from)}`
     return ` The new key of ${person} counts ${when}.`
@@ -276,7 +276,7 @@ function approversOf(
   body: ProposeBody,
   binding: BindingRules,
 ): { readonly able: readonly Id[]; readonly waiting: readonly Waiting[] } {
-  const { law, state } = context
+  const { constants, state } = context
   const before = state.changes.get(body.changeId)
   const openedAt = before?.openedAt ?? state.logTime
   const authorSet = authorSetOf(state, before?.authorSet ?? [], body.person, body.sponsor)
@@ -293,7 +293,9 @@ function approversOf(
     if (keys.length === 0) return []
     const since = keys.flatMap((keyId) => state.keys.get(keyId)?.registeredAt ?? [])
     return [
-      since.length === 0 ? { person } : { person, from: later(Math.min(...since), law.coolOffMs) },
+      since.length === 0
+        ? { person }
+        : { person, from: later(Math.min(...since), constants.coolOffMs) },
     ]
   })
   return { able, waiting }

@@ -152,7 +152,7 @@ export function createReads(sight: () => ReadContext, attempt: Attempt): Machine
       const autopilot = autopilotOf(state)
       return autopilot && heldFor(state, autopilot, { action, symptoms })
     },
-    status: () => statusOf(sight().law, sight().state),
+    status: () => statusOf(sight().constants, sight().state),
   }
 }
 
@@ -274,12 +274,12 @@ function listChanges(
   return found
 }
 
-function statusOf(law: ClusterConstants, state: State): MachineStatus {
+function statusOf(constants: ClusterConstants, state: State): MachineStatus {
   const { appliedIndex, logTime, refusals, noise } = state.stored
   const count = (of: ChangeState): number => state.changeIndex.count(of)
   return {
-    clusterId: law.clusterId,
-    clusterName: law.genesis.name,
+    clusterId: constants.clusterId,
+    clusterName: constants.genesis.name,
     featureLevel: state.governance.featureLevel,
     logTime,
     appliedIndex,
@@ -304,12 +304,12 @@ function statusOf(law: ClusterConstants, state: State): MachineStatus {
 }
 
 /** What a key may do by now, and from when: what explains KEY_PENDING and KEY_TOO_NEW. */
-function keyStanding({ law, state }: ReadContext, keyId: Hex32): KeyStanding | undefined {
+function keyStanding({ constants, state }: ReadContext, keyId: Hex32): KeyStanding | undefined {
   const row = state.keys.get(keyId)
   const key = state.governance.key(keyId)
   if (row === undefined || key === undefined) return undefined
   const { registeredAt, acknowledgedAt } = row
-  const countsFrom = registeredAt === undefined ? null : later(registeredAt, law.coolOffMs)
+  const countsFrom = registeredAt === undefined ? null : later(registeredAt, constants.coolOffMs)
   return {
     state: wordOf(),
     // Those of genesis are registered at 0, past every cool-off from the first day.

@@ -129,7 +129,7 @@ function valueOf(
 
 /** What these ops do to the approvals of later changes; nothing of a change that cannot alter them. */
 function approvalsAfter(
-  { law, state }: Pick<ReadContext, 'law' | 'state'>,
+  { constants, state }: Pick<ReadContext, 'constants' | 'state'>,
   ops: readonly Op[],
 ): Pick<Subject, 'approvals'> {
   const kind = kindOfPath(ops[0]?.path ?? '')
@@ -141,10 +141,10 @@ function approvalsAfter(
     before: governance,
     after: overlay(governance, decoded.documents),
     registeredAt: (keyId) => state.keys.get(keyId)?.registeredAt,
-    coolOffMs: law.coolOffMs,
+    coolOffMs: constants.coolOffMs,
     now: state.logTime,
   })
-  return { approvals: { gaps, coolOff: law.genesis.coolOff } }
+  return { approvals: { gaps, coolOff: constants.genesis.coolOff } }
 }
 
 /** More are not active at once in a cluster whose people can still follow. */

@@ -16,12 +16,12 @@ export interface FoundedState {
   readonly leaves: readonly Leaf[]
 }
 
-export function foundState(law: ClusterConstants): FoundedState {
+export function foundState(constants: ClusterConstants): FoundedState {
   const state = new State()
   state.journal.begin()
-  writeGenesis(state, law.genesis)
-  const drafts = beginLog({ state, index: 0, term: 0 }, law.clusterId)
-  return { state, ...commitWithLeaves(law, state, drafts) }
+  writeGenesis(state, constants.genesis)
+  const drafts = beginLog({ state, index: 0, term: 0 }, constants.clusterId)
+  return { state, ...commitWithLeaves(constants, state, drafts) }
 }
 
 function writeGenesis(state: State, genesis: Genesis): void {

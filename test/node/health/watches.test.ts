@@ -4,7 +4,7 @@ import { Exchange } from '../../../src/node/health/exchange.js'
 import { PauseWatch } from '../../../src/node/clock.js'
 import { LinkWatch } from '../../../src/node/health/health-watch.js'
 import type { ClockWord, Vitals } from '../../../src/incidents/index.js'
-import type { ToldVitals } from '../../../src/wire/index.js'
+import type { VitalsReport } from '../../../src/wire/index.js'
 import { ManualClock } from '../manual-clock.js'
 
 const vitals: Vitals = { diskMs: 1, pausedMs: 0, links: [] }
@@ -13,7 +13,7 @@ await t.test('two nodes learn the way there and back, and how their clocks diffe
   let nowMs = 0
   const trips: [string, number][] = []
   const words: ClockWord[] = []
-  const onWay: [string, ToldVitals][] = []
+  const onWay: [string, VitalsReport][] = []
   const create = (self: string, skewMs: number) =>
     new Exchange({
       clock: { monotonicMs: () => nowMs + skewMs, wallMs: () => 5_000_000 + nowMs - skewMs },

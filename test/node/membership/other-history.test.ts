@@ -1,5 +1,5 @@
 import t from 'tap'
-import { otherHistory } from '../../../src/node/membership/identity-watch.js'
+import { findCommittedConflict } from '../../../src/node/membership/identity-watch.js'
 import { logIndex, term, type Message, type Raft } from '../../../src/raft/index.js'
 
 /** Five entries of term 2, the last of them not committed. */
@@ -19,7 +19,7 @@ const append = (inTerm: number, first: number, terms: readonly number[]): Messag
 })
 
 await t.test('a leader with other entries than the committed ones is met before the core', (t) => {
-  const found = otherHistory(append(3, 3, [2, 3, 3]), raft)
+  const found = findCommittedConflict(append(3, 3, [2, 3, 3]), raft)
   t.match(found, { code: 'RAFT_SAFETY_VIOLATION' })
   t.match(found?.evidence, { leader: 'b', index: 4, ownTerm: 2, otherTerm: 3 })
   t.match(found?.message, /only this node has what they lost/)
@@ -35,6 +35,6 @@ await t.test('nothing is said of', (t) => {
     'a sign of life': append(3, 6, []),
   }
   for (const [why, message] of Object.entries(sound))
-    t.equal(otherHistory(message, raft), null, why)
+    t.equal(findCommittedConflict(message, raft), null, why)
   t.end()
 })

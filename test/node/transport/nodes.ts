@@ -24,8 +24,8 @@ import type {
   FetchAnswer,
   RestoreOutcome,
   RestoreShown,
-  ToldStand,
-  ToldVitals,
+  DiskReport,
+  VitalsReport,
   Wanted,
 } from '../../../src/wire/index.js'
 import {
@@ -99,8 +99,8 @@ export class Recorder implements PeerEvents {
   readonly stamps: { from: string; id: number; envelope: Envelope }[] = []
   readonly cosignRequests: { from: string; size: number }[] = []
   readonly cosignatures: ({ from: string } & SignedRoot)[] = []
-  readonly vitals: { from: string; told: ToldVitals }[] = []
-  readonly stands: { from: string; stand: ToldStand }[] = []
+  readonly vitals: { from: string; told: VitalsReport }[] = []
+  readonly stands: { from: string; stand: DiskReport }[] = []
   readonly statements: ({ from: string } & Statement)[] = []
   readonly fetches: { from: string; wanted: Wanted }[] = []
   /** What a peer that fetches is answered. */

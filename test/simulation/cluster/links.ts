@@ -117,7 +117,7 @@ export class Links {
           at.events.frame(self, { kind: 'vitals', told })
         })
       },
-      sendStand: (to, stand) => {
+      sendDiskReport: (to, stand) => {
         this.post(self, to, 'stand', (at) => {
           at.events.frame(self, { kind: 'stand', stand })
         })

@@ -79,7 +79,7 @@ export interface ClusterOptions extends DiskOptions, Omit<LinkOptions, 'checksId
   /** Nobody lives in the healed phase but those without whom there would be no majority. */
   readonly leastAlive: boolean
 
-  /** Rare paths at the node's ports are switched on (rare-paths.ts). */
+  /** FaultPoint paths at the node's ports are switched on (rare-paths.ts). */
   readonly rarePaths: boolean
 
   readonly clients: number

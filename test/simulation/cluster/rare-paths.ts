@@ -1,5 +1,5 @@
 /**
- * Rare paths by name, after FoundationDB's BUGGIFY: places where a legal but unlikely thing may
+ * FaultPoint paths by name, after FoundationDB's BUGGIFY: places where a legal but unlikely thing may
  * happen. Those of the node's own code are in src/node/engine/rare-sites.ts; the others lie at its ports: a
  * reply lost, a part read short, a timer late. A seed switches each place on or off; one that is on
  * strikes now and then. The campaign counts them by name, and fails when one was never reached.

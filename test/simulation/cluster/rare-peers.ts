@@ -53,8 +53,8 @@ export function withRarePaths(
     sendVitals: (to, told) => {
       peers.sendVitals(to, told)
     },
-    sendStand: (to, stand) => {
-      peers.sendStand(to, stand)
+    sendDiskReport: (to, stand) => {
+      peers.sendDiskReport(to, stand)
     },
     leave: () => {
       peers.leave()

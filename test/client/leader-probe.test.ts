@@ -1,9 +1,9 @@
 import t, { type Test } from 'tap'
 import { Connections } from '../../src/client/connections.js'
-import { LeaderSearch, SecondOpinion } from '../../src/client/leader.js'
+import { LeaderSearch, LeaderProbe } from '../../src/client/leader.js'
 import { stage, type Stage } from '../server/grpc/stage.js'
 
-function opinionOf(t: Test, on: Stage): { opinion: SecondOpinion; search: LeaderSearch } {
+function opinionOf(t: Test, on: Stage): { opinion: LeaderProbe; search: LeaderSearch } {
   const connections = new Connections({ plaintext: true })
   const closing = new AbortController()
   t.teardown(() => {
@@ -14,7 +14,7 @@ function opinionOf(t: Test, on: Stage): { opinion: SecondOpinion; search: Leader
   const { addresses } = on
   return {
     search,
-    opinion: new SecondOpinion({ connections, search, addresses, closed: closing.signal }),
+    opinion: new LeaderProbe({ connections, search, addresses, closed: closing.signal }),
   }
 }
 
