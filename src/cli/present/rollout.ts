@@ -57,7 +57,7 @@ export function rolloutLines(
         begun === undefined ? '' : `, since revision ${String(begun.index)} (${timeText(begun.at)})`
       return `  ${mark} ${stageText(each)} for ${each.bake}${since}`
     }),
-    ...(paused === undefined ? [] : [`  ${style.yellow(pauseText(paused, options))}`]),
+    ...(paused === undefined || isOver ? [] : [`  ${style.yellow(pauseText(paused, options))}`]),
     ...holds.map(
       ({ code, message }) =>
         `  ${style.yellow('on hold')}: ${escapeLine(plainWords(message))} ${style.dim(`(${escapeLine(code)})`)}`,
@@ -149,7 +149,9 @@ export function rollbackLines(
         ? `pre-approved until ${length} after the change reaches all units`
         : `pre-approved for ${length} after activation`
       : until === undefined
-        ? `available until ${length} after the change reaches all units`
+        ? isStaged
+          ? `available until ${length} after the change reaches all units`
+          : `available for ${length}`
         : `available until ${timeText(until)} (${distanceText(until, nowMs)})`
   return [
     `Rollback: ${head}`,
