@@ -5,14 +5,14 @@ const better: readonly (readonly [old: RegExp, instead: string])[] = [
   [/\bways? back\b/i, 'rollback'],
   [/\b(takes?|taken|took|taking) (it |them |this |a change |the change )?back\b/i, 'roll back'],
   [/\bfar(es?|ed|ing) badly\b|\bsick\b/i, 'unhealthy, or slow'],
-  [/\b(is|are) well\b(?! [a-z])/i, 'healthy'],
+  [/\b(is|are) well\b(?![ -][a-z])/i, 'healthy'],
   [/\b(a|the|no|one|each|its|whose|\d+) seats?\b/i, 'required approval'],
   [/\bthe floor\b/i, 'the minimum number of approvals'],
   [/\bthe base has moved\b/i, 'somebody changed this value first'],
   [/\bvouch(es|ed)?\b/i, 'verify, or confirm'],
   [/\bjudg(es|ed|ing)\b(?= [a-z])|\bto judge\b/i, 'check, verify or evaluate'],
   [/\bwhoever\b/i, 'the person or part by name, or "anybody who"'],
-  [/\bbelow `?\/[a-z]/i, 'under /path'],
+  [/(?<!--)\bbelow `?\/[a-z]/i, 'under /path'],
   [/\blately\b/i, 'recently'],
   [/ anew\b/i, 'again'],
   [/\bmend(s|ed)? /i, 'fix, or repair'],
@@ -29,13 +29,16 @@ export function plainerWord(line: string): string | undefined {
   return undefined
 }
 
+/** No texts for people: the first goes into the ids of proposals, the second is a name in `--json`. */
+const fixedValues: ReadonlySet<string> = new Set(['take back', 'takes back'])
+
 /** The texts of a program that have several words, each with its line. Names and comments are not for its users. */
 export function sentencesIn(file: string, source: string): readonly (readonly [number, string])[] {
   const parsed = ts.createSourceFile(file, source, ts.ScriptTarget.Latest)
   const found: [number, string][] = []
   const visit = (node: ts.Node): void => {
     const isText = ts.isStringLiteral(node) || ts.isTemplateLiteralToken(node) || ts.isJsxText(node)
-    if (isText && node.text.includes(' ')) {
+    if (isText && node.text.includes(' ') && !fixedValues.has(node.text)) {
       found.push([parsed.getLineAndCharacterOfPosition(node.getStart(parsed)).line + 1, node.text])
     }
     ts.forEachChild(node, visit)

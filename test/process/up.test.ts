@@ -83,7 +83,7 @@ await t.test('the nodes serve, Ctrl-C stops them, and starting again finds all d
   t.equal(decided['state'], 'ACTIVE')
 
   process.kill(first.firstNode(), 'SIGKILL')
-  await first.printed('node-1 ended by itself (SIGKILL).')
+  await first.printed('node-1 exited unexpectedly (SIGKILL).')
   await first.printed('countersign node --config ')
   const others = await countersign('get', setting)
   t.equal((others['entry'] as { content: { value: number } }).content.value, 2500, 'others serve')

@@ -66,7 +66,7 @@ await t.test('one joins, one leaves, one has a new laptop', (t) => {
   t.match(left.findings, [{ severity: 'medium', ruleId: 'people.approvals-blocked' }])
   t.match(
     left.findings[0]?.message,
-    'Until 2026-01-06 00:02 UTC changes to /sys/** and /prod/** that alice or bob proposes cannot be approved (those of dave can): 2 of operators are needed beside the author, and only alice and bob can approve until then. The new key of dave counts from 2026-01-06 00:02 UTC.',
+    'Until 2026-01-06 00:02 UTC, changes to /sys/** and /prod/** by alice or bob cannot be approved (changes by dave can). A change needs 2 approvals from operators. Only alice and bob can approve until then. The new key of dave counts from 2026-01-06 00:02 UTC.',
   )
 
   // The one who leaves and the new laptop together: nothing that needs two can be approved.
@@ -75,8 +75,7 @@ await t.test('one joins, one leaves, one has a new laptop', (t) => {
   t.match(ofProd(laptop.gaps), [{ authors: 'everybody', approvers: ['alice'], until: undefined }])
   t.match(laptop.findings[0], {
     severity: 'high',
-    message:
-      /^For 24h after this takes effect no change to .* and only alice can approve until then/,
+    message: /^For 24h after this takes effect, no change to .* Only alice can approve until then/,
   })
   t.end()
 })
@@ -155,7 +154,7 @@ await t.test('no approver to spare', (t) => {
   const world = new World({ humans: ['alice', 'bob', 'carol', 'erin'], ...coolOff })
   const { findings } = foreseen(world, removes(world, 'erin', ['alice', 'bob', 'carol']))
   t.match(findings, [{ ruleId: 'people.approvals-tight', severity: 'low' }])
-  t.match(findings[0]?.message, /only alice, bob and carol are left, the author among them/)
+  t.match(findings[0]?.message, /Only alice, bob and carol are left, and an author cannot approve/)
   t.end()
 })
 

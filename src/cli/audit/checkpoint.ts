@@ -12,9 +12,9 @@ import {
 import { CountersignError } from '../../base/errors.js'
 import { parseNote } from '../../signing/index.js'
 import type { SignedCheckpoint } from '../../storage/index.js'
+import { plainReason } from '../../client/review/index.js'
 import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../time.js'
-import { plainReason } from './plain-reason.js'
 
 /** `place`: where it was read, for the sentence. Throws CHECKPOINT_MALFORMED. */
 export function checkpointIn(bytes: Uint8Array, place: string): SignedCheckpoint {

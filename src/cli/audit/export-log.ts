@@ -22,10 +22,10 @@ import { CountersignError } from '../../base/errors.js'
 import { linesOf } from '../../base/text.js'
 import { toHex } from '../../signing/index.js'
 import { readFailure } from '../../client/index.js'
+import { plainReason } from '../../client/review/index.js'
 import { badInput } from '../failures.js'
 import { exportedLineBytesMax } from './limits.js'
 import type { LogSource } from './log-source.js'
-import { plainReason } from './plain-reason.js'
 
 const width = BigInt(tileWidthMax)
 /** Beyond it there are no dates (ECMAScript, time values). */

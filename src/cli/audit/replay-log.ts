@@ -11,11 +11,11 @@ import {
   type EntryView,
   type StateProof,
 } from '../../state-machine/index.js'
+import { plainReason } from '../../client/review/index.js'
 import { documentBytesMax } from '../documents/read-text.js'
 import { badInput } from '../failures.js'
 import type { LogSource } from './log-source.js'
 import { inclusionIn, type Mirror } from './mirror.js'
-import { plainReason } from './plain-reason.js'
 
 interface Replayed {
   readonly replay: LogReplay

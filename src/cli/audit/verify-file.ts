@@ -26,8 +26,8 @@ import {
   stateProofFormat,
   type StateProof,
 } from '../../state-machine/index.js'
+import { plainReason } from '../../client/review/index.js'
 import { escapeLine } from '../terminal-text.js'
-import { plainReason } from './plain-reason.js'
 
 interface StateCheck {
   readonly proof: StateProof

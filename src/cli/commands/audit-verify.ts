@@ -12,6 +12,7 @@ import { CountersignError, type ErrorCode } from '../../base/errors.js'
 import { textBytes } from '../../base/text.js'
 import { looksLikeReceipt, receiptBytesMax, type ReceiptLevel } from '../../audit/receipt/index.js'
 import { toHex } from '../../signing/index.js'
+import { plainReason } from '../../client/review/index.js'
 import { cosignatureJson, cosignatureLine, findingLine, reasonOf } from '../audit/checkpoint.js'
 import {
   checkDivergence,
@@ -20,7 +21,6 @@ import {
   looksLikeStateProof,
   provenStateLine,
 } from '../audit/verify-file.js'
-import { plainReason } from '../audit/plain-reason.js'
 import { genesisOr, policyOr, readTrustPolicy } from '../audit/trust.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'

@@ -54,7 +54,7 @@ export async function takeStep(
   if (next === 'withdraw') {
     const { changeId = '', contentDigest = '' } = surveyed.here.last ?? {}
     const { value: change } = await here.getChange(changeId, { asker: person })
-    const comment = `Taken back in ${name}`
+    const comment = `Rolled back in ${name}`
     const about = { ...own, change, contentDigest, comment }
     await here.withdraw(sign(composeAction({ ...about, action: 'withdraw' }), signer))
     return (await here.getChange(changeId)).value

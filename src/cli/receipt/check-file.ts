@@ -17,8 +17,7 @@ import {
 } from '../../audit/receipt/index.js'
 import { toHex } from '../../signing/index.js'
 import { cosignatureJson, cosignatureLine, findingLine, reasonOf } from '../audit/checkpoint.js'
-import { plainReason } from '../audit/plain-reason.js'
-import { escapeLine, contentLine } from '../../client/review/index.js'
+import { plainReason, escapeLine, contentLine } from '../../client/review/index.js'
 import { timeText } from '../time.js'
 
 export interface FileCheck {

@@ -57,10 +57,10 @@ function withBlockers(context: ReadContext, change: ChangeRow, obstacle: Refusal
   if (obstacle.code === 'FROZEN') {
     const freezes = freezesOver(context, change)
     const which = freezes.map(({ freeze, path }) => `${path} is frozen by /sys/freezes/${freeze}`)
-    const lift = freezes.map(({ freeze }) => `--delete /sys/freezes/${freeze}`).join(' ')
+    const lift = freezes.map(({ freeze }) => `countersign freeze lift ${freeze}`).join('; ')
     return {
       ...obstacle,
-      message: `${which.join(', ')}. Wait until the freeze ends, or propose to lift it: countersign propose ${lift}`,
+      message: `${which.join(', ')}. Wait until the freeze ends, or propose to lift it: ${lift}`,
       details: { ...obstacle.details, freezes },
     }
   }

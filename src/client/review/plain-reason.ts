@@ -1,8 +1,8 @@
 /**
  * The state machine records some messages of `audit/` in the audit log (checkpoints, federation), so their
- * wording there can never change. The command line rewords them here.
+ * wording there can never change. People read them through this file.
  */
-import { plainWords } from '../../client/review/index.js'
+import { plainWords } from './plain-words.js'
 
 const rewordings: readonly (readonly [recorded: string | RegExp, plain: string])[] = [
   // Checkpoints and proofs.

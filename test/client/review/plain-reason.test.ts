@@ -1,10 +1,10 @@
 /** Messages that the state machine may record keep their wording, and the command line shows them in plain words. */
 import t from 'tap'
-import { decodeLeaf, parseCheckpoint } from '../../src/audit/index.js'
-import { decodeExcerpt } from '../../src/audit/receipt/index.js'
-import { findingLine } from '../../src/cli/audit/checkpoint.js'
-import { plainReason } from '../../src/cli/audit/plain-reason.js'
-import { utf8 } from '../audit/example-log.js'
+import { decodeLeaf, parseCheckpoint } from '../../../src/audit/index.js'
+import { decodeExcerpt } from '../../../src/audit/receipt/index.js'
+import { findingLine } from '../../../src/cli/audit/checkpoint.js'
+import { plainReason } from '../../../src/client/review/index.js'
+import { utf8 } from '../../audit/example-log.js'
 
 await t.test('a recorded reason is reworded only where it is shown', async (t) => {
   const cases = [
