@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import type { PageReport } from '../../audit/receipt/in-browser.js'
-import { escapeLine, plainWords } from '../../client/review/index.js'
+import { escapeLine, plainReason } from '../../client/review/index.js'
 
 /** `good`: nothing to do. `wait`: needs attention. `bad`: needs attention now. */
 export type Tone = 'good' | 'wait' | 'bad' | 'plain'
@@ -49,7 +49,8 @@ export function Findings({ findings }: Pick<PageReport, 'findings'>) {
         const [word, tone] = words[verdict] ?? ['unknown', 'plain']
         return (
           <li key={step}>
-            <Badge tone={tone}>{word}</Badge> {step}: {escapeLine(plainWords(found))}
+            <Badge tone={tone}>{word}</Badge> {step}:{' '}
+            {escapeLine(verdict === 'valid' ? found : plainReason(found))}
           </li>
         )
       })}
