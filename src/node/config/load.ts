@@ -120,6 +120,10 @@ function sectionPrefix(key: string): string {
   return `COUNTERSIGN_${(key.split('.')[0] ?? '').toUpperCase()}_`
 }
 
+/**
+ * Test options ship in the real build, so that tests run what ships. This second switch keeps them from being one line
+ * of configuration away in production. No test option may ever change how an entry is applied.
+ */
 const testSwitch = 'COUNTERSIGN_TEST_OPTIONS'
 
 /** What Kubernetes sets for each Service of a namespace, e.g. for one with the name countersign-http. */
