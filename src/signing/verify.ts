@@ -8,8 +8,6 @@
  *
  * libsodium does the arithmetic. What it and other libraries decide differently, from version to version, is decided
  * here: encodings and small order before it is asked, the cofactor by {@link strictVerifier}.
- *
- * It runs on the calling thread: passing a check to a worker costs more processor time, and helps only with idle cores.
  */
 import sodium from 'sodium-native'
 import { refusal, type Refusal } from '../base/errors.js'
