@@ -9,7 +9,7 @@ export {
 } from './cluster-directory.js'
 export {
   diffOps,
-  diffRollback,
+  diffWayBack,
   kindOfPaths,
   nextRevisionOf,
   openComment,

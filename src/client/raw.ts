@@ -199,7 +199,7 @@ export function diffOps(
 }
 
 /** What the change names for its own rollback, without a look at what stands now. */
-export function diffRollback({
+export function diffWayBack({
   body,
   values,
 }: Pick<OpenedRevision, 'body' | 'values'>): readonly DiffView[] {

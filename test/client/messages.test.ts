@@ -8,7 +8,7 @@ import {
   composePropose,
   composeStage,
   diffOps,
-  diffRollback,
+  diffWayBack,
   kindOfPaths,
   nextRevisionOf,
   openComment,
@@ -86,7 +86,7 @@ await t.test(
     })
     const change = world.change(changeId)
     const { clusterId } = world
-    t.match(diffRollback(openRevision(change, { clusterId })), [{ after: { value: 'later' } }])
+    t.match(diffWayBack(openRevision(change, { clusterId })), [{ after: { value: 'later' } }])
     const revisions = change.revisions.map((one) => ({ ...one, detached: [] }))
     t.same(openRevision({ ...change, revisions }, { clusterId }).missing, [digest])
     t.end()

@@ -3,7 +3,7 @@ import { isPath, type Op, type ProposeBody } from '../../approval/index.js'
 import {
   composePropose,
   diffOps,
-  diffRollback,
+  diffWayBack,
   messageLifeMs,
   readCurrent,
   type Composed,
@@ -117,7 +117,7 @@ function reviewOf(
     body: message.body,
     contentDigest: message.digest,
     diff,
-    rollbackDiff: diffRollback({ body: message.body, values }),
+    rollbackDiff: diffWayBack({ body: message.body, values }),
     missing: [],
     ...(reason === undefined ? {} : { rationale: reason }),
     ...(deployment?.risk === undefined ? {} : { deploymentRisk: deployment.risk }),

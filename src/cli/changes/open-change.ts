@@ -2,7 +2,7 @@
 import { CountersignError } from '../../base/errors.js'
 import {
   diffOps,
-  diffRollback,
+  diffWayBack,
   openRevision,
   readCurrent,
   type CountersignClient,
@@ -63,7 +63,7 @@ export async function openChange(
       body,
       contentDigest: opened.contentDigest,
       diff: diffOps({ ops: body.ops, values: opened.values }, current),
-      rollbackDiff: diffRollback(opened),
+      rollbackDiff: diffWayBack(opened),
       missing: opened.missing,
       ...(opened.rationale === undefined ? {} : { rationale: opened.rationale }),
     },
