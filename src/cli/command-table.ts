@@ -53,7 +53,7 @@ const setUp: CommandRows = {
     examples: [
       'init',
       'init --example',
-      'init --person alice.key-request.json --person bob.key-request.json --person carol.key-request.json --yes',
+      'init --person alice.key-request.json --person bob.key-request.json --person carol.key-request.json --person dave.key-request.json --yes',
       'init --genesis-file founding.yaml --node node-1=10.0.0.11',
     ],
     load: () => import('./commands/init.js'),

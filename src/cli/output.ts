@@ -35,14 +35,14 @@ interface OutputOptions extends FailureContext {
   readonly printsData?: boolean
 }
 
+/** Kept by terminal, because a failure is printed by another `Output` than the progress of its command. */
+const showsProgress = new WeakSet<TextSink>()
+
 export function createOutput(environment: CliEnvironment, options: OutputOptions): Output {
   const { stdout, stderr } = environment
   const remarks = styleFor(stderr, environment.variables)
-  let isProgressShown = false
   const clearProgress = (): void => {
-    if (!isProgressShown) return
-    isProgressShown = false
-    stderr.write('\r\u001b[K')
+    if (showsProgress.delete(stderr)) stderr.write('\r\u001b[K')
   }
   return {
     json: options.json,
@@ -70,7 +70,7 @@ export function createOutput(environment: CliEnvironment, options: OutputOptions
       // Only one line can be erased again.
       const [first = ''] = fitLines([line], stderr.columns - 1)
       stderr.write(remarks.dim(first))
-      isProgressShown = true
+      showsProgress.add(stderr)
     },
     failure(error) {
       clearProgress()

@@ -106,8 +106,12 @@ await t.test('Enter takes what is usual, and the shown command says the same', a
   const { folder, init, made } = await scene(t)
   const ran = await init(['', '', '', '', '', '', '', ''])
   t.equal(ran.exit, 0, ran.stderr)
-  const [line = ''] = /countersign init .*--yes/.exec(ran.stderr) ?? []
-  const words = line.replaceAll("'", '').split(' ').slice(1)
+  const [line = ''] = /countersign init \\\n(?: {4}--\S+ \S+ \\\n)+ {4}--yes/.exec(ran.stderr) ?? []
+  const words = line
+    .replaceAll("'", '')
+    .split(/[\s\\]+/)
+    .slice(1)
+  t.match(ran.stderr, /separate machines.*ca\.key\.pem offline,\nsee docs\/operating\.md#found/)
   const again = await run([...words, '--dir', 'again', '--json'], { workingDirectory: folder })
   t.equal(again.exit, 0, again.stdout)
   const decided = ({ name, people, keys, policies, groups, coolOff }: Genesis) => ({

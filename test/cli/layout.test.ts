@@ -227,3 +227,13 @@ await t.test('a long example is continued with backslashes', async (t) => {
     '  countersign propose --as alice --set /prod/payments/timeout_ms=2500 \\\n    --title "Raise the timeout"\n',
   )
 })
+
+await t.test('the options of every command are wrapped in a pipe, too', async (t) => {
+  for (const name of commandNames) {
+    const { stdout } = await run([...name.split(' '), '--help'], here)
+    const long = stdout
+      .split('\n')
+      .filter((line) => /^ {2}-\S.* {2}/.test(line) && line.length > 80)
+    t.same(long, [], name)
+  }
+})

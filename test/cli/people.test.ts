@@ -58,6 +58,7 @@ await t.test(
       made.stderr,
       /To found a cluster: send the request to the person who runs `countersign init`/,
     )
+    t.match(made.stderr, '  countersign key request --as dave --key dave.key.pem --dir <folder>\n')
     const before = await readFile(path.join(elsewhere, 'dave.key.pem'), 'utf8')
     const again = await there('key', 'new', 'dave', '--json')
     t.match(again.json.error, {
@@ -265,4 +266,30 @@ await t.test('somebody leaves: one change, and open changes are named', async (t
   t.match((await json('person add carol --as alice --key-file c/people/carol.key.pem')).error, {
     message: /was removed, and an id cannot be used again/,
   })
+})
+
+await t.test('people and key ack say what a new key waits for', async (t) => {
+  const here = { workingDirectory: t.testdir() }
+  await run(['init', '--example'], here)
+  const directory = path.join(here.workingDirectory, '.countersign')
+  const client = await loneMachine(directory)
+  const typed = (line: string) => run(line.split(' '), { ...here, client })
+  await typed('key new erin')
+  const added = await typed('person add erin --as alice --group operators --yes --json')
+  const id = String(added.json.result['changeId'])
+  for (const person of ['bob', 'carol']) await typed(`approve ${id} --as ${person} --yes`)
+  await tick(client, directory)
+
+  const { stdout } = await typed('people')
+  t.match(stdout, /^erin .* pending: waits for `key ack`$/m)
+  t.match(stdout, /^agent +Alice's agent; sponsor alice/m)
+  t.match(stdout, /^SERVICE .*\nanalyser .*Risk reports of the nodes\n +\w{8} \(analyse\)$/m)
+  t.notMatch(stdout.slice(0, stdout.indexOf('SERVICE')), /analyser|detector/)
+  const narrow = await run(['people'], { ...here, client, isTerminal: true })
+  t.match(narrow.stdout, /^PERSON +KIND.*^SERVICE +STATUS/ms, 'still tables at 80 columns')
+
+  t.match(
+    (await typed('key ack --as erin')).stdout,
+    /is acknowledged\nYou can propose now, and approve changes proposed after \d{4}-.*\.\n$/,
+  )
 })

@@ -45,7 +45,7 @@ export function define(command: Command, open: OpenSession): void {
     )
     .option(
       '--node <id=host[:peer:client:status]>',
-      'a node; repeatable (default: three nodes on this machine)',
+      'a node, with ports 7100:7200:7300 unless given; repeatable (default: three nodes on this machine)',
       gather,
     )
     .option(

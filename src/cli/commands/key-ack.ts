@@ -1,6 +1,9 @@
 import type { Command } from 'commander'
-import { composeAck, sign } from '../../client/index.js'
+import { composeAck, sign, type CountersignClient } from '../../client/index.js'
 import type { OpenSession } from '../command-module.js'
+import { readGovernance } from '../documents/governed-documents.js'
+import type { Session } from '../session.js'
+import { timeText } from '../time.js'
 
 export function define(command: Command, open: OpenSession): void {
   command
@@ -12,10 +15,12 @@ export function define(command: Command, open: OpenSession): void {
       const session = open()
       const { signer } = await session.signer()
       const author = await session.author()
-      const client = await session.client()
+      // The key cannot prove who reads before it is acknowledged.
+      const client = await session.client({ proven: false, asNobody: true })
       const notAfter = await client.notAfter()
       const message = sign(composeAck({ ...author, notAfter }), signer)
       const result = await client.acknowledge(message)
+      const abilities = session.output.json ? [] : await abilityLines(session, client, signer.keyId)
       session.output.result(
         {
           person: author.person,
@@ -23,9 +28,26 @@ export function define(command: Command, open: OpenSession): void {
           index: result.index,
           repeated: result.repeated,
         },
-        () => [
-          `key ${signer.keyId.slice(0, 8)} of ${author.person} is ready to use (index ${String(result.index)})`,
-        ],
+        () => [`key ${signer.keyId.slice(0, 8)} of ${author.person} is acknowledged`, ...abilities],
       )
     })
+}
+
+/** What the key can do, and from when. Nothing if that cannot be read: the acknowledgement has succeeded anyway. */
+async function abilityLines(
+  session: Session,
+  client: CountersignClient,
+  keyId: string,
+): Promise<string[]> {
+  const { genesis } = await session.cluster()
+  const found = await readGovernance(client, genesis).catch(() => undefined)
+  const uses = found?.keys.find((key) => key.keyId === keyId)?.uses
+  const standing = found?.standings.get(keyId)
+  if (uses === undefined || standing === undefined) return []
+  if (!uses.includes('approve')) return [`You can ${uses.join(' and ')} now.`]
+  const { state, countsFrom } = standing
+  const propose = uses.includes('propose') ? 'propose now, and ' : ''
+  if (countsFrom === undefined && state === 'active') return [`You can ${uses.join(' and ')} now.`]
+  const time = countsFrom === undefined ? 'the cool-off' : timeText(countsFrom)
+  return [`You can ${propose}approve changes proposed after ${time}.`]
 }

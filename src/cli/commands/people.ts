@@ -36,32 +36,51 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 function humanLines(found: Governance, style: Style): string[] {
-  const rows = found.people.map((person) => [
-    escapeLine(person.id),
-    person.kind,
-    person.status === 'active' ? style.green('active') : style.yellow(person.status),
-    groupsOf(found, person).map(escapeLine).join(',') || '-',
-    keysOf(found, person)
-      .map((key) => keyText(key, found.standings.get(key.keyId), style))
-      .join('  ') || style.yellow('no key'),
-    remark(person),
-  ])
-  const groups = found.groups.map((group) => [
+  const people = found.people.filter(({ kind }) => kind !== 'service')
+  const services = found.people.filter(({ kind }) => kind === 'service')
+  const statusOf = ({ status }: Person): string =>
+    status === 'active' ? style.green(status) : style.yellow(status)
+  // Each further key gets a row of its own.
+  const rowsOf = (person: Person, before: readonly string[], ...after: string[]): string[][] => {
+    const [first = style.yellow('no key'), ...others] = keysOf(found, person).map((key) =>
+      keyText(key, found.standings.get(key.keyId), style),
+    )
+    return [[...before, first, ...after], ...others.map((key) => [...before.map(() => ''), key])]
+  }
+  const peopleRows = people.flatMap((person) =>
+    rowsOf(person, [
+      escapeLine(person.id),
+      person.kind,
+      statusOf(person),
+      groupsOf(found, person).map(escapeLine).join(',') || '-',
+    ]),
+  )
+  const serviceRows = services.flatMap((service) =>
+    rowsOf(service, [escapeLine(service.id), statusOf(service)], remark(service)),
+  )
+  const remarkRows = people
+    .map((person) => [escapeLine(person.id), remark(person)])
+    .filter(([, text]) => text !== '')
+  const groupRows = found.groups.map((group) => [
     escapeLine(group.name),
     group.members.map(escapeLine).join(', ') || '-',
     escapeLine(group.purpose),
   ])
   return [
-    ...table(['PERSON', 'KIND', 'STATUS', 'GROUPS', 'KEYS', ''], rows),
-    '',
-    ...table(['GROUP', 'MEMBERS', 'PURPOSE'], groups),
+    table(['PERSON', 'KIND', 'STATUS', 'GROUPS', 'KEYS'], peopleRows),
+    table(['PERSON', 'DETAILS'], remarkRows),
+    table(['SERVICE', 'STATUS', 'KEYS', 'DETAILS'], serviceRows),
+    table(['GROUP', 'MEMBERS', 'PURPOSE'], groupRows),
   ]
+    .filter((lines) => lines.length > 0)
+    .flatMap((lines, at) => (at === 0 ? lines : ['', ...lines]))
 }
 
 function keyText(key: PersonKey, standing: KeyStanding | undefined, style: Style): string {
   const text = `${key.keyId.slice(0, 8)} (${key.uses.join(', ')})`
   if (key.status !== 'active') return style.dim(`${text} revoked`)
-  if (standing?.state === 'pending') return `${text} ${style.yellow('pending')}`
+  if (standing?.state === 'pending')
+    return `${text} ${style.yellow('pending: waits for `key ack`')}`
   if (standing?.state !== 'waiting') return text
   const { countsFrom } = standing
   const when = countsFrom === undefined ? 'after its cool-off' : `from ${timeText(countsFrom)}`
@@ -70,7 +89,7 @@ function keyText(key: PersonKey, standing: KeyStanding | undefined, style: Style
 
 function remark(person: Person): string {
   const parts: string[] = []
-  if (person.displayName !== person.id) parts.push(escapeLine(person.displayName))
+  if (person.displayName.toLowerCase() !== person.id) parts.push(escapeLine(person.displayName))
   if (person.sponsor !== undefined) parts.push(`sponsor ${escapeLine(person.sponsor)}`)
   if (person.scope !== undefined) parts.push(`scope ${person.scope.map(escapeLine).join(', ')}`)
   return parts.join('; ')

@@ -39,6 +39,7 @@ export function define(command: Command, open: OpenSession): void {
       throw new CountersignError(
         'UNREACHABLE',
         `None of the ${String(answers.length)} nodes answers: ${client.addresses.join(', ')}.`,
+        { details: { next: startNodes } },
       )
     }
     output.result(
@@ -55,6 +56,13 @@ export function define(command: Command, open: OpenSession): void {
   })
 }
 
+const startNodes =
+  'Start each node on its machine with `countersign node --config <folder>/node.json`, or all nodes on this machine with `countersign up`. If they are running, check the addresses.'
+
+function failureWord(error: CountersignError | undefined): string {
+  return error === undefined || error.code === 'UNREACHABLE' ? 'no answer' : error.code
+}
+
 function humanLines(answers: readonly Answer[], style: Style, nowMs: number): string[] {
   const known = answers.flatMap(({ status }) => status ?? [])
   const first = [...known].sort((a, b) => b.appliedIndex - a.appliedIndex)[0]
@@ -62,14 +70,13 @@ function humanLines(answers: readonly Answer[], style: Style, nowMs: number): st
   const lag = new Map(leader?.peers.map((peer) => [peer.nodeId, peer.lag]))
   const rows = answers.map(({ address, status, error }) =>
     status === undefined
-      ? [style.red('?'), escapeLine(address), style.red(error?.code ?? 'no answer')]
+      ? [style.red('?'), escapeLine(address), style.red(failureWord(error))]
       : [
           escapeLine(status.nodeId),
           escapeLine(address),
           roleText(status, style),
           memberText(first, status.nodeId),
           String(status.term),
-          String(status.commitIndex),
           String(status.appliedIndex),
           status.role === 'leader' || status.removed ? '-' : String(lag.get(status.nodeId) ?? '?'),
           status.ready ? style.green('yes') : style.yellow('no'),
@@ -77,7 +84,7 @@ function humanLines(answers: readonly Answer[], style: Style, nowMs: number): st
         ],
   )
   const lines = table(
-    ['NODE', 'ADDRESS', 'ROLE', 'MEMBER', 'TERM', 'COMMIT', 'APPLIED', 'LAG', 'READY', 'STATE'],
+    ['NODE', 'ADDRESS', 'ROLE', 'MEMBER', 'TERM', 'APPLIED', 'LAG', 'READY', 'STATE'],
     rows,
   )
   if (first !== undefined) {
@@ -186,6 +193,8 @@ function memberText(newest: StatusView | undefined, id: string): string {
 
 function roleText(status: StatusView, style: Style): string {
   if (status.removed) return style.yellow('removed')
+  // The longer word would not fit into 80 columns; --json tells the two apart.
+  if (status.role === 'preCandidate') return 'candidate'
   return status.role === 'leader' ? style.bold(style.green('leader')) : escapeLine(status.role)
 }
 

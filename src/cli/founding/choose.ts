@@ -84,9 +84,9 @@ export async function choose(
   const { draft } = options
   if (draft !== undefined) {
     await writeDraft(session.resolve(draft), genesisFileText(chosen))
-    const founding = `countersign init --genesis-file ${shellWord(draft)}${nodeOptions(chosen)}`
+    const founding = initLines([`--genesis-file ${shellWord(draft)}`, ...nodeOptions(chosen)])
     output.result({ draft: session.resolve(draft) }, () => [`Wrote ${escapeLine(draft)}`])
-    output.note(`Edit it, then run: ${founding}`)
+    output.note('Edit it, then run:', ...founding)
     return null
   }
   if (isAsked) {
@@ -138,33 +138,39 @@ function summaryOf(session: Session, chosen: Asked): string[] {
     `    a key that is added later can approve after ${coolOff}`,
     '',
     'The same as one command:',
-    `  ${commandOf(chosen)}`,
+    ...initLines(optionsOf(chosen)),
     'Add --draft founding.yaml to get a file that you can edit first.',
     '',
   ]
 }
 
-function commandOf(chosen: Asked): string {
-  const { name, founders, paths, approvals, coolOff } = chosen
-  const words = [
-    ...['--name', name],
-    ...founders.flatMap(({ file }) => ['--person', file]),
-    ...paths.flatMap((path) => ['--path', path]),
-    ...['--approvals', String(approvals), '--cool-off', coolOff],
-  ]
-  return `countersign init ${words.map(shellWord).join(' ')}${nodeOptions(chosen)} --yes`
+/** One option a line, so that a narrow terminal breaks no word and the command can be pasted. */
+function initLines(options: readonly string[]): string[] {
+  const lines = ['  countersign init', ...options.map((option) => `    ${option}`)]
+  return lines.map((line, at) => (at < options.length ? `${line} \\` : line))
 }
 
-function nodeOptions({ places }: Asked): string {
+function optionsOf(chosen: Asked): string[] {
+  const { name, founders, paths, approvals, coolOff } = chosen
+  return [
+    `--name ${shellWord(name)}`,
+    ...founders.map(({ file }) => `--person ${shellWord(file)}`),
+    ...paths.map((path) => `--path ${shellWord(path)}`),
+    `--approvals ${String(approvals)}`,
+    `--cool-off ${shellWord(coolOff)}`,
+    ...nodeOptions(chosen),
+    '--yes',
+  ]
+}
+
+function nodeOptions({ places }: Asked): string[] {
   const isUsual = JSON.stringify(places) === JSON.stringify(loopbackPlaces())
-  if (isUsual) return ''
-  return places
-    .map((place) => {
-      const host = hostPort(place.host, place.peerPort)
-      const ports = [place.clientPort, place.statusPort].map(String).join(':')
-      return ` --node ${place.id}=${host}:${ports}`
-    })
-    .join('')
+  if (isUsual) return []
+  return places.map((place) => {
+    const host = hostPort(place.host, place.peerPort)
+    const ports = [place.clientPort, place.statusPort].map(String).join(':')
+    return `--node ${place.id}=${host}:${ports}`
+  })
 }
 
 /** What to type after `init`. */
@@ -206,6 +212,8 @@ export function nextSteps(
             '  mv NAME.key.pem .countersign/people/',
           ]
         : []),
+      'To run the nodes on separate machines, and to move ca.key.pem offline,',
+      'see docs/operating.md#found-a-cluster',
     ]
   }
   return [

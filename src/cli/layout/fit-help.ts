@@ -29,7 +29,8 @@ export function helpLayout(stdout: TextSink): {
     formatItem: (term, termWidth, description) =>
       itemLines(term, termWidth, description, columns).join('\n'),
   }
-  return { output, help: stdout.isTerminal ? help : {} }
+  // In a pipe Commander wraps, but by default not next to an option as long as `--node` of `init`.
+  return { output, help: stdout.isTerminal ? help : { minWidthToWrap: descriptionColumnsMin } }
 }
 
 function itemLines(term: string, termWidth: number, text: string, columns: number): string[] {

@@ -225,19 +225,18 @@ async function nextSteps(
   { person, uses, requestFile, keyFile }: HeldKey & { readonly requestFile: string },
   cluster: Awaited<ReturnType<typeof clusterFor>>,
 ): Promise<string[]> {
-  const again = `countersign key request --as ${person} --key ${keyFile}`
+  const key = shellWord(shortPath(session.environment, keyFile))
   if (cluster === undefined) {
     return [
       'To found a cluster: send the request to the person who runs `countersign init`.',
-      'To join a running cluster: this request will not work there. Ask for the cluster',
-      'folder (cluster.json, genesis.json, ca.pem), and write a new request with',
-      `  ${again} --dir <folder>`,
+      'To join a running cluster: this request will not work there. Ask for the',
+      'cluster folder (cluster.json, genesis.json, ca.pem), and write a new request:',
+      `  countersign key request --as ${person} --key ${key} --dir <folder>`,
     ]
   }
   const { material } = cluster
   const usualFile = path.join(session.directory, 'people', `${person}.key.pem`)
-  const withKey =
-    keyFile === usualFile ? '' : ` --key ${shellWord(shortPath(session.environment, keyFile))}`
+  const withKey = keyFile === usualFile ? '' : ` --key ${key}`
   const isKnown = material === undefined ? undefined : await isPerson(session, material, person)
   // A colleague has the file under its name; the owner may propose a further key from here.
   const sent = shellWord(path.basename(requestFile))

@@ -99,12 +99,17 @@ function widerNames(field: ChangedField): Finding | null {
   const { before, after } = lists
   const all = after.some((name) => isEverybody(name) && !before.includes(name))
   if (before.length === 0 && !all && !isDenial(field)) return null
-  return finding(field, {
+  const found = finding(field, {
     rule: 'security.wider-access',
     severity: all ? 'high' : 'medium',
     what: all ? 'allows everybody or everything' : 'allows more than before',
     advice: 'List only those who need access, with the fewest permissions that work.',
   })
+  const group = /^\/sys\/groups\/([^/]+)$/.exec(field.path)?.[1]
+  if (group === undefined || field.inside !== 'members') return found
+  // A long list is cut short, and the newcomer may be in the part that is left out.
+  const added = after.filter((name) => !before.includes(name))
+  return { ...found, message: `adds ${added.join(', ')} to the group ${group}` }
 }
 
 interface Lists<T> {

@@ -155,3 +155,15 @@ await t.test('a known secret is told once, with what to do', (t) => {
   t.match(finding?.advice, /replace it/)
   t.end()
 })
+
+await t.test('a new member of a group is named, however long the list is', async (t) => {
+  const members = ['alice', 'bob', 'carol', 'dave']
+  const edit = {
+    path: '/sys/groups/operators',
+    before: { members },
+    after: { members: [...members, 'erin'] },
+  }
+  t.match(findSecurityFaults({ edits: [edit] }), [
+    { ruleId: 'security.wider-access', message: /^adds erin to the group operators$/ },
+  ])
+})
