@@ -1,0 +1,19 @@
+/** Programs import these names, so none may go or be renamed. A new export is added here. */
+import t from 'tap'
+import * as config from '../../src/client/config/index.js'
+import * as client from '../../src/client/index.js'
+import * as openfeature from '../../src/client/openfeature/index.js'
+
+const clientNames = `composeAck composeAction composeDecision composePropose composeReadToken
+  composeSamples composeStage connect currentCa diffOps diffWayBack
+  featureLevelMax generateIdentity kindOfPaths messageLifeMs nextRevisionOf
+  openComment openEvidence openReport openRevision openRisk openSealed
+  outcomeOfRejection readClusterDirectory readCurrent readFailure sealValue sign
+  signForPreview valueOf`.split(/\s+/)
+
+await t.test('the entries of the package export what they have exported', (t) => {
+  t.same(Object.keys(config), ['CountersignError', 'openConfig'])
+  t.same(Object.keys(openfeature), ['CountersignProvider'])
+  t.same(Object.keys(client), clientNames)
+  t.end()
+})
