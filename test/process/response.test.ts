@@ -109,6 +109,6 @@ await t.test('one that does harm goes back by itself', async (t) => {
   t.match((await client.get(timeout)).value, { content: { value: 2500 } })
   t.same(change.wayBack?.asked, [], 'no human asked for it')
   const [last] = (await client.history(timeout)).value
-  t.match(last, { title: 'Taken back: Try it', approvers: [/^detector-/, /^detector-/] })
+  t.match(last, { title: 'Rolled back: Try it', approvers: [/^detector-/, /^detector-/] })
   t.match((await client.get(colour)).value, { content: { value: 'green' } }, 'the other one stays')
 })
