@@ -1,6 +1,7 @@
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
+import { CountersignError } from '../../src/base/errors.js'
 import { loneMachine } from './lone-machine.js'
 import { run, type Ran } from './terminal.js'
 
@@ -341,6 +342,26 @@ await t.test('watch prints a line for each activation', async (t) => {
     result: { event: 'activation', written: [{ path: '/prod/payments/mode' }, {}] },
   })
   t.match((await cs('watch /prod/payments/mode --after 0')).stdout, /\/prod\/payments\/mode = "on"/)
+})
+
+await t.test('watch warns of a path that has values under it and no final slash', async (t) => {
+  t.match(await cs('watch /prod --after 0'), {
+    exit: 0,
+    stdout: /^$/,
+    stderr:
+      'warning: This watches only the path /prod. To watch the values under it, use /prod/ instead.',
+  })
+  for (const where of ['/prod/', '/prod/payments/mode', '/prod/pay'])
+    t.notMatch((await cs(`watch ${where}`)).stderr, /warning/, where)
+})
+
+await t.test('watch goes on if it cannot look under the path', async (t) => {
+  const list = () => Promise.reject(new CountersignError('UNREACHABLE', 'No node answers.'))
+  const ran = await run(['watch', '/prod/payments/mode', '--after', '0', '--dir', 'c'], {
+    workingDirectory,
+    client: { ...client, list },
+  })
+  t.match(ran, { exit: 0, stdout: '/prod/payments/mode = "on"' })
 })
 
 await t.test('a title and a value that would fool a terminal are shown as they are', async (t) => {

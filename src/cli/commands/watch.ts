@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { CountersignError } from '../../base/errors.js'
 import type { WatchEvent } from '../../client/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
@@ -44,6 +45,12 @@ export function define(command: Command, open: OpenSession): void {
       })
       try {
         let afterRevision = options.after === undefined ? undefined : parseRevision(options.after)
+        if (!prefix.endsWith('/') && (await hasValuesUnder(`${prefix}/`))) {
+          const path = escapeLine(prefix)
+          output.warn(
+            `This watches only the path ${path}. To watch the values under it, use ${path}/ instead.`,
+          )
+        }
         if (options.initial === true) {
           const { value, revision } = await client.list(prefix, reader)
           output.result({ event: 'initial', revision, entries: plainJson(value) }, () =>
@@ -72,6 +79,21 @@ export function define(command: Command, open: OpenSession): void {
         if (!stop.signal.aborted) throw thrown
       } finally {
         done()
+      }
+
+      /** Only for a warning: it needs no leader, and a failure must not stop the watch. */
+      async function hasValuesUnder(folder: string): Promise<boolean> {
+        try {
+          const { value } = await client.list(folder, {
+            ...reader,
+            local: true,
+            signal: stop.signal,
+          })
+          return value.length > 0
+        } catch (thrown) {
+          if (thrown instanceof CountersignError) return false
+          throw thrown
+        }
       }
 
       function show(event: WatchEvent): void {
