@@ -2,9 +2,10 @@
  * The Python client of docs/protocol.md, taken from the page and run against a real cluster. It needs Python with the
  * packages that the page names, so `npm test` leaves it out: `npm run test:python`. PYTHON chooses the interpreter.
  */
-import { spawnSync } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
+import { createInterface } from 'node:readline'
 import t from 'tap'
 import { launch } from '../../cluster/launch.js'
 import { loopbackHosts } from '../../cluster/loopback.js'
@@ -13,9 +14,9 @@ import { canonicalText, type Json } from '../../src/signing/index.js'
 import { readRepositoryFile, repositoryRoot } from '../house/repository.js'
 
 const page = readRepositoryFile('docs/protocol.md')
-const [client = '', leaderChannel = ''] = [...page.matchAll(/^```python\n(.*?)^```$/gms)].map(
-  ([, code]) => code,
-)
+const [client = '', withdraw = '', watch = '', leaderChannel = ''] = [
+  ...page.matchAll(/^```python\n(.*?)^```$/gms),
+].map(([, code]) => code)
 /** One command for the packages of pip, one for those of Debian. */
 const generators = page.match(/^.*protoc -I .*$/gm) ?? []
 
@@ -32,9 +33,12 @@ function findPython(): string {
 const interpreter = findPython()
 const folder = t.testdir({
   'client.py': client,
+  'withdraw.py': withdraw,
+  'watch.py': watch,
   proto: t.fixture('symlink', path.join(repositoryRoot, 'proto')),
 })
 const directory = path.join(folder, '.countersign')
+const env = { ...process.env, COUNTERSIGN_DIR: directory }
 
 interface Ran {
   readonly status: number | null
@@ -43,7 +47,6 @@ interface Ran {
 }
 
 function python(parameters: readonly string[], input = ''): Ran {
-  const env = { ...process.env, COUNTERSIGN_DIR: directory }
   const { status, stdout, stderr } = spawnSync(interpreter, parameters, {
     cwd: folder,
     env,
@@ -87,6 +90,7 @@ const generated = spawnSync(
 t.equal(generated.status, 0, 'a command of the page generates the code', {
   stderr: generated.stderr,
 })
+t.notMatch(generated.stderr, /\.proto.*warning/, 'protoc does not warn')
 
 const hosts = loopbackHosts(3)
 const places = hosts.map((host, n) => `--node=node-${String(n + 1)}=${host}`)
@@ -115,6 +119,43 @@ await t.test('it proposes, two others approve, and the value is active', async (
   t.equal(output(['client.py', 'get', timeout]), '2500\n')
   t.equal((await runProgram(['get', timeout, '--dir', directory])).stdout, '2500\n')
 })
+
+await t.test('the watch prints the current values, then a change', async (t) => {
+  const watching = spawn(interpreter, ['watch.py'], {
+    cwd: folder,
+    env,
+    stdio: ['ignore', 'pipe', 'inherit'],
+  })
+  t.teardown(() => watching.kill())
+  const lines = createInterface({ input: watching.stdout })[Symbol.asyncIterator]()
+  t.equal((await lines.next()).value, `${timeout} 2500`)
+  const changeId = propose('/prod/greeting', '"hello"')
+  approve('bob', changeId)
+  approve('carol', changeId)
+  t.equal((await lines.next()).value, '/prod/greeting "hello"')
+})
+
+await t.test(
+  'it shows rejections, sends a reason, and does not ask about a closed change',
+  async (t) => {
+    const changeId = propose(timeout, '9000')
+    await countersign('reject', changeId, '--as', 'bob', '--reason', 'Too high')
+    const asked = python(['client.py', 'approve', 'carol', changeId], '\n')
+    t.match(asked.stdout, '  state: OPEN\n  rejected by bob: "Too high"\nApprove?')
+
+    const withdrawn = output(['withdraw.py', 'alice', changeId, 'Bob is right'])
+    t.equal(withdrawn, `${changeId} WITHDRAWN\n`)
+    t.match((await runProgram(['show', changeId, '--dir', directory])).stdout, 'Bob is right')
+
+    const closed = python(['client.py', 'approve', 'carol', changeId], 'y\n')
+    t.match(closed, {
+      status: 1,
+      stdout: '  state: WITHDRAWN\n',
+      stderr: /^The change is WITHDRAWN/,
+    })
+    t.notMatch(closed.stdout, 'Approve?')
+  },
+)
 
 await t.test('it encodes values as the nodes do', (t) => {
   const values: readonly Json[] = [
@@ -178,5 +219,5 @@ await t.test('both ways to find the leader work when it is killed', async (t) =>
   t.match(approve('carol', changeId), 'ACTIVE')
 })
 
-// Before tap removes the folder that the nodes write to.
-await cluster.stop()
+// Inside a test: otherwise tap may end, and remove the folder, while the nodes still write to it.
+await t.test('the cluster stops', () => cluster.stop())
