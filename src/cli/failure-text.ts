@@ -2,6 +2,7 @@
 import { errorTable, type CountersignError } from '../base/errors.js'
 import { plainWords } from '../client/review/index.js'
 import { escapeLine, escapeLines, type Style } from './terminal-text.js'
+import { timeText } from './time.js'
 
 export interface FailureContext {
   /** The command has `--local`, so it can answer without a leader. */
@@ -138,13 +139,21 @@ function refusalText({ code, message, details }: CountersignError): OwnText | un
     case 'AUTHOR_NOT_ALLOWED':
       if (details['path'] === undefined || details['rule'] !== undefined) return undefined
       return {
-        next: 'Check the path for a typo: `countersign policy show` lists the paths that have a policy. For a new path, add a rule to one first.',
+        next: 'Check the path for a typo: `countersign policy show` lists the paths that have a policy. For a new path, add a rule to one first: see docs/policies.md.',
       }
     case 'UNKNOWN_KEY':
       if (!message.startsWith('No person owns the key')) return undefined
       return {
         next: 'Run `countersign key request`: it says what a colleague has to do with your key. If that is done, its change still waits for approval.',
       }
+    case 'KEY_TOO_NEW': {
+      const { countsFrom } = details
+      const after = typeof countsFrom === 'number' ? timeText(countsFrom) : 'its cool-off'
+      return {
+        next: `Your key can approve changes proposed after ${after}. Ask somebody else to approve this one, or have it proposed again after that.`,
+      }
+    }
+    case 'NOT_OPEN':
     case 'SELF_APPROVAL':
     case 'NOT_APPROVED':
       return {}

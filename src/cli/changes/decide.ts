@@ -306,11 +306,12 @@ async function fewAtATime<Item, Result>(
   return results
 }
 
-function show({ session, author }: Decider, changes: readonly OpenChange[]): void {
+function show({ session, author, word }: Decider, changes: readonly OpenChange[]): void {
   const { output, environment } = session
   for (const found of changes) {
     output.note(
       ...decisionSheet(found, {
+        word,
         person: author.person,
         style: output.remarkStyle,
         nowMs: environment.wallMs(),

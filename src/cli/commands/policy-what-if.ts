@@ -70,6 +70,11 @@ export function define(command: Command, open: OpenSession): void {
         if (why === null || whyNotPassed(change, now) !== null) return []
         return [{ change, effect: 'not-passed', why, lost: [] }]
       })
+      if (refused !== null) {
+        output.warn(
+          `The cluster would refuse this edit: ${escapeLine(plainWords(refused.message))} (${refused.code})`,
+        )
+      }
       output.result(
         {
           refused,
@@ -84,11 +89,6 @@ export function define(command: Command, open: OpenSession): void {
           ...affectedRows(pastChanges, output.columns),
         ],
       )
-      if (refused !== null) {
-        output.warn(
-          `The cluster would refuse this edit: ${escapeLine(plainWords(refused.message))} (${refused.code})`,
-        )
-      }
     })
 }
 

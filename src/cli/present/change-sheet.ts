@@ -12,25 +12,21 @@ import type { ActionView, ChangeView, DecisionView } from '../../state-machine/i
 import type { OpenChange } from '../changes/open-change.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { distanceText, timeText } from '../time.js'
-import {
-  explanationLines,
-  proposeAgainText,
-  ratificationLines,
-  stateText,
-  isOpenState,
-} from './state.js'
-import { fact, reviewLines } from './review.js'
+import { explanationLines, ratificationLines, stateText, isOpenState } from './state.js'
+import { fact, reviewLines, type DecisionWord } from './review.js'
 import { namesOf, revisionDifferenceLines } from './diff.js'
 import { riskLines } from './risk.js'
 import { rolloutLines, rollbackLines } from './rollout.js'
 
 interface Options {
+  readonly word: DecisionWord
   readonly person: string
   readonly style: Style
   readonly nowMs: number
 }
 
-export function decisionSheet(found: OpenChange, { person, style, nowMs }: Options): string[] {
+export function decisionSheet(found: OpenChange, options: Options): string[] {
+  const { person, style, nowMs } = options
   const { change, reviewed, moved } = found
   const decisions = decisionLines(change, style)
   const isStaged = change.rollout !== undefined
@@ -46,7 +42,8 @@ export function decisionSheet(found: OpenChange, { person, style, nowMs }: Optio
         ],
     ratificationLines(change, { style, nowMs }),
     rolloutLines(change, { style, nowMs }),
-    rollbackLines(change.wayBack, { style, nowMs, isStaged }),
+    // After a rejection, "To undo this" would seem to mean the rejection.
+    options.word === 'reject' ? [] : rollbackLines(change.wayBack, { style, nowMs, isStaged }),
   ]
   return sections.flatMap((lines) => (lines.length === 0 ? [] : [...lines, '']))
 }
@@ -116,8 +113,6 @@ function explanationSection(found: OpenChange, style: Style, nowMs: number): str
     ...(closedText !== undefined && { closedText }),
   })
   if (moved.length > 0) lines.push(movedText(moved))
-  if (['STALE', 'EXPIRED', 'VOIDED'].includes(change.state))
-    lines.push(`  ${proposeAgainText(change)}`)
   const { mayWithdraw } = change.explanation
   if (isOpenState(change.state) && mayWithdraw.length > 0) {
     lines.push(style.dim(`Can withdraw it: ${mayWithdraw.map(escapeLine).join(', ')}`))

@@ -3,7 +3,7 @@ import { clockPath, type ChangeState, type ProposeBody } from '../../approval/in
 import type { questions } from '../../client/review/index.js'
 import type { Finding } from '../../risk/index.js'
 import type { Reason } from '../../risk/models/index.js'
-import { shortCode } from '../../signing/index.js'
+import { decodePublicKey, shortCode } from '../../signing/index.js'
 import type { DiffView } from '../../state-machine/index.js'
 import type { Deployment } from '../deployment.js'
 import { momentText } from '../parse-moment.js'
@@ -12,6 +12,7 @@ import { timeText } from '../time.js'
 import { changeLines, writtenLines } from './diff.js'
 import { shortHashes } from './risk.js'
 import { stageText } from './rollout.js'
+import { isOpenState } from './state.js'
 
 export interface Reviewed {
   readonly body: ProposeBody
@@ -60,6 +61,7 @@ export function reviewLines(
             `Large values that are not available and not shown: ${String(reviewed.missing.length)}`,
           ),
         ]),
+    ...(isOpenState(state) ? reviewed.diff.flatMap(newKeyLines) : []),
     '',
     ...fact('fingerprint', contentDigest),
     ...fact('short code', style.bold(shortCode(contentDigest))),
@@ -68,6 +70,23 @@ export function reviewLines(
 
 export function fact(name: string, value: string): string[] {
   return [`  ${name.padEnd(11)} ${value}`]
+}
+
+/** The code comes from the public key itself: a key request that was swapped on its way has another code. */
+function newKeyLines({ path, before, after }: DiffView): string[] {
+  if (!path.startsWith('/sys/keys/') || before !== undefined) return []
+  if (after?.kind !== 'value' && after?.kind !== 'detached') return []
+  const { person, publicKey, uses } = (after.value ?? {}) as Readonly<Record<string, unknown>>
+  if (typeof person !== 'string' || typeof publicKey !== 'string') return []
+  const decoded = decodePublicKey(publicKey)
+  if (decoded.kind === 'refused') return []
+  const owner = escapeLine(person)
+  // A node creates the key of its own service, and nobody runs `key new` for it.
+  const mayBeOfNode = Array.isArray(uses) && !uses.includes('approve') && !uses.includes('propose')
+  const check = mayBeOfNode
+    ? 'If `key new` created it, check that it showed the same.'
+    : `Ask ${owner} whether \`key new\` showed the same.`
+  return [`New key of ${owner}: key code ${shortCode(decoded.keyId)}. ${check}`]
 }
 
 function authorText(body: ProposeBody): string {

@@ -56,10 +56,13 @@ export function explanationLines(
   if (state === 'ACTIVE') return []
   if (!isOpenState(state)) {
     const reason = change.closed?.reason
-    return reason === undefined ? [] : [`closed: ${reasonText(reason, style, closedText)}`]
+    return [
+      ...(reason === undefined ? [] : [`closed: ${reasonText(reason, style, closedText)}`]),
+      ...(worthAnotherTry.has(state) ? [`  ${proposeAgainText(change)}`] : []),
+    ]
   }
   const { blocked } = explanation
-  const approvals = approvalLines(explanation, style, 'approve')
+  const approvals = approvalLines(explanation, style, 'approve', rejectersOf(change))
   return [
     ...(blocked.some(lacksApprovals) ? [] : ['It has all its approvals:', ...approvals]),
     ...blocked.flatMap((obstacle) => [
@@ -75,9 +78,26 @@ export function explanationLines(
   ]
 }
 
-export function proposeAgainText({ changeId, kind }: ChangeView): string {
+const worthAnotherTry: ReadonlySet<ChangeState> = new Set([
+  'STALE',
+  'EXPIRED',
+  'VOIDED',
+  'REJECTED',
+] as const)
+
+function rejectersOf({ decisions }: ChangeView): string[] {
+  return decisions
+    .filter(({ decision, counts }) => decision === 'reject' && counts)
+    .map(({ person }) => person)
+}
+
+export function proposeAgainText(change: ChangeView): string {
+  return `Propose it again: ${likeCommand(change)}`
+}
+
+function likeCommand({ changeId, kind }: ChangeView): string {
   const emergency = kind === 'emergency' ? ' --emergency' : ''
-  return `Propose it again: countersign propose --like ${changeId.slice(0, 8)}${emergency}`
+  return `countersign propose --like ${changeId.slice(0, 8)}${emergency}`
 }
 
 function reasonText({ code, message }: Refusal, style: Style, text?: string): string {
@@ -115,15 +135,16 @@ const timedCodes: ReadonlySet<Refusal['code']> = new Set([
 ] as const)
 
 /** When an obstacle ends, or what to do about it. */
-function obstacleLines(
-  change: ChangeView,
-  { code, details }: Refusal,
-  { nowMs }: Options,
-): string[] {
+function obstacleLines(change: ChangeView, obstacle: Refusal, { nowMs }: Options): string[] {
+  const { code, details } = obstacle
   if (timedCodes.has(code)) {
     const until = details?.['next']
-    if (typeof until !== 'number' || until === change.explanation.next?.at) return []
-    return [`  Ends ${distanceText(until, nowMs)} (${timeText(until)}).`]
+    const { next } = change.explanation
+    if (typeof until !== 'number' || (until === next?.at && next.what !== 'expires')) return []
+    return [
+      `  ${endWords(obstacle)} ${distanceText(until, nowMs)} (${timeText(until)}).`,
+      ...expiresFirstLines(change, code, until),
+    ]
   }
   if (code === 'DEP_NOT_READY') {
     const changes = details?.['changes']
@@ -134,6 +155,24 @@ function obstacleLines(
     })
   }
   return [`  To correct the change: countersign revise ${change.changeId.slice(0, 8)}`]
+}
+
+function endWords({ code, message }: Refusal): string {
+  if (code === 'FROZEN') return 'The freeze ends'
+  if (code === 'OVERLAPS_BAKE') return 'The bake time ends'
+  // A schedule and a weakening delay have the same code. The message is recorded, so it never changes.
+  return message.startsWith('No window') ? 'The next window opens' : 'The wait ends'
+}
+
+/** An open change gets a new deadline when it is approved. That one allows for windows, but not for freezes or bakes. */
+function expiresFirstLines(change: ChangeView, code: Refusal['code'], until: number): string[] {
+  const { next } = change.explanation
+  if (next?.what !== 'expires' || next.at > until) return []
+  if (change.state === 'OPEN' && code !== 'FROZEN' && code !== 'OVERLAPS_BAKE') return []
+  const command = likeCommand(change)
+  return change.state === 'APPROVED'
+    ? [`  The change expires before that. Propose it again closer to that time: ${command}`]
+    : [`  The change may expire before that. If it does, propose it again: ${command}`]
 }
 
 interface Dependency {
@@ -165,7 +204,10 @@ function approvalLines(
   { seats, floor }: Pick<Explanation, 'seats' | 'floor'>,
   style: Style,
   verb: 'approve' | 'ratify',
+  rejecters: readonly string[] = [],
 ): string[] {
+  const candidateText = (person: string): string =>
+    `${escapeLine(person)}${rejecters.includes(person) ? ' (has rejected it)' : ''}`
   const lines = groupSeats(seats).map(({ first, filledBy, empty, candidates }) => {
     const count = `${String(filledBy.length)} of ${String(filledBy.length + empty)}`
     const place = `${escapeLine(first.policy)}/${escapeLine(first.rule)}`
@@ -178,7 +220,7 @@ function approvalLines(
         ? ''
         : candidates.length === 0
           ? style.red(`; nobody else can ${verb} now`)
-          : `; can ${verb}: ${candidates.map(escapeLine).join(', ')}`
+          : `; can ${verb}: ${candidates.map(candidateText).join(', ')}`
     const mark = empty === 0 ? style.green('ok') : style.yellow('--')
     return `  ${mark} ${count} from ${escapeLine(first.group)} (${place})${who}${could}`
   })

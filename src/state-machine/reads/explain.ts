@@ -212,13 +212,16 @@ function nextOf(context: ReadContext, change: ChangeRow): Explanation['next'] {
  * and from when, is looked up at the moment of the answer.
  */
 export function explainRefusal(context: ReadContext, command: Command, refusal: Refusal): Refusal {
+  const isUncovered =
+    refusal.code === 'AUTHOR_NOT_ALLOWED' && refusal.message.startsWith('no rule lets anybody')
   // Check 12 has the floor that was missed; policies that nobody could satisfy are another matter.
   const isUnreachable =
     refusal.code === 'POLICY_UNSATISFIABLE' && refusal.details?.['floor'] !== undefined
-  if (!isUnreachable || command.kind !== 'submit') return refusal
+  if (!(isUncovered || isUnreachable) || command.kind !== 'submit') return refusal
   const decoded = decodeBody(command.envelope, context.state.governance.featureLevel)
   if (decoded.kind === 'refused' || decoded.signed.word !== 'propose') return refusal
   const { body } = decoded.signed
+  if (isUncovered) return body.kind === 'emergency' ? withoutEmergencyRule(refusal) : refusal
   const binding = atTopTier(context.reader.bindingOf(body))
   const { able, waiting } = approversOf(context, body, binding)
   const need = Math.max(floorNeedIn(refusal), ...binding.rules.map(seatsAtTop))
@@ -244,6 +247,17 @@ export function explainRefusal(context: ReadContext, command: Command, refusal: 
     ...refusal,
     message: `${who} can approve this now, and ${String(need)} ${need === 1 ? 'is' : 'are'} needed.${ages.join('')}`,
     details: { ...refusal.details, canApprove: able, keysCountFrom: waiting, next },
+  }
+}
+
+/** Only emergency rules apply to an emergency, so an ordinary rule may well cover the path. */
+function withoutEmergencyRule(refusal: Refusal): Refusal {
+  const next =
+    'Propose it without --emergency, or get an emergency rule approved first: see docs/policies.md#break-glass. `countersign policy show` lists the rules.'
+  return {
+    ...refusal,
+    message: `No emergency rule covers ${String(refusal.details?.['path'])}.`,
+    details: { ...refusal.details, next },
   }
 }
 
