@@ -149,8 +149,8 @@ function assignmentIn(lines: readonly string[]): Assignment {
   }
 }
 
-const namedByEquals = /^(\w[\w.\-/[\]]*(?: +[\w.\-/[\]]+)*)\s*=\s*(.*)$/
-const namedByFirst = /^(\w[\w.\-/[\]]*)(?:\s*[=:]\s*|\s+|$)(.*)$/
+const namedByEquals = /^(\w[\w.$\-/[\]]*(?: +[\w.\-/[\]]+)*)\s*=\s*(.*)$/
+const namedByFirst = /^(\w[\w.$\-/[\]]*)(?:\s*[=:]\s*|\s+|$)(.*)$/
 
 /** Two of them are one character of the value. */
 const goesOn = (line: string): boolean => /(?<!\\)(?:\\\\)*\\$/.test(line)

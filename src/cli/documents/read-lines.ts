@@ -170,7 +170,8 @@ export function readIni(text: string): ReadLines {
     }
     const name = content.slice(0, separator).trim()
     const rest = content.slice(separator + 1).trim()
-    const quoted = /^(["'])((?:(?!\1).)*)\1$/.exec(rest)?.[2]
+    // Three quotes are Grafana's way to keep a # or ; in a value.
+    const quoted = /^("{3}|["'])((?:(?!\1).)*)\1$/.exec(rest)?.[2]
     if (quoted === undefined && /\s[#;]|\\$|^["']/.test(rest)) {
       odd.push({
         line,

@@ -193,6 +193,10 @@ function beginOf({ columns, rows, placeOf }: Table): {
   const odd =
     named >= 0 ? named + 1 : rows.slice(0, first < 0 ? rows.length : first).findIndex(hasNumber)
   if (odd >= 0 && odd < rows.length && odd !== first) {
+    // Its time is good, so its value is at fault, and is named when the column is read.
+    if (named >= 0 && rows[odd]?.some(looksLikeTime) === true) {
+      return { first: odd, names: trimmed(rows[named] ?? []) }
+    }
     throw noTime(placeOf(odd), rows[odd]?.find((cell) => cell !== '') ?? '')
   }
   if (first < 0) return { first: rows.length, names: [] }

@@ -100,7 +100,7 @@ function settingsIn(
     if (isRight) return { path: at, value: valueAt(at, written), written, file: shown }
     throw badInput(
       `${shown}: "${at}" is not a path.`,
-      'Names may have letters, digits and . _ ~ -. Or use --levels to keep deeper names inside a value.',
+      'Names may have letters, digits and . _ ~ -. Or use --levels to keep deeper names inside a value; --levels 0 makes the whole file one value.',
     )
   })
 }

@@ -35,7 +35,7 @@ export function misfitOf(form: Form, text: string): Misfit | undefined {
 
 const misfitsByForm: Readonly<Record<Form, (text: string) => Misfit | undefined>> = {
   switch: (text) =>
-    readSwitch(text) !== undefined || /^[01]$/.test(text)
+    readSwitch(text) !== undefined || /^[01]$/.test(text) || isListOfParts(text)
       ? undefined
       : misfit(
           'type',
@@ -97,6 +97,13 @@ const logLevel =
 const tlsVersions = /^["'[(]*((all|[+-]?D?(TLS|SSL)(v?\d([._]\d)?)?)[\s,:"'\])]*)+$/i
 
 /** Lists are written with commas; each item must fit. */
+/** `monitoring_enabled: [logs, metrics]` names what is switched on. */
+function isListOfParts(text: string): boolean {
+  const items = text.split(',').map((item) => item.trim())
+  const isPart = (item: string) => /^[a-z][\w-]*$/i.test(item) && readSwitch(item) === undefined
+  return items.length > 1 && items.every(isPart)
+}
+
 function eachOf(text: string, check: (item: string) => Misfit | undefined): Misfit | undefined {
   for (const item of text.split(',')) {
     const found = item.trim() === '' ? undefined : check(item.trim())

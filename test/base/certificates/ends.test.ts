@@ -14,18 +14,18 @@ const cases: readonly (readonly [string, readonly KnownCertificate[], readonly R
   [
     'a node has 29 days',
     [one('node-1', 29), one('node-2', 300), one('ca', 3650)],
-    [/node-1 ends in 29 days, on 2030-01-30.*`countersign certificate renew node-1`/],
+    [/node-1 expires in 29 days, on 2030-01-30.*`countersign certificate renew node-1`/],
   ],
   [
     'one has ended',
     [one('node-2', -2), one('ca', 3650)],
-    [/node-2 ended on 2029-12-30.*renew node-2/],
+    [/node-2 expired on 2029-12-30.*renew node-2/],
   ],
   ['no CA can be read', [one('node-1', 9)], [/renew node-1/]],
   [
     'everything ends with the CA: to renew it alone would not help',
     [one('node-1', 9), one('node-2', 9), one('ca', 9)],
-    [/CA of this cluster ends in 9 days.*`countersign certificate new-ca`/],
+    [/CA of this cluster expires in 9 days.*`countersign certificate new-ca`/],
   ],
   [
     'a new CA is there: those of the old one are renewed',
