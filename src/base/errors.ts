@@ -151,7 +151,7 @@ export const errorTable = {
     exit: 5,
     retryable: false,
     sentence:
-      'The key is too new to approve this change. Approve with an older key, or have the change proposed again after the cool-off.',
+      'The key is too new to approve this change. Ask somebody else to approve, or have the change proposed again after the cool-off.',
   },
   KEY_USE: {
     grpc: 'UNAUTHENTICATED',

@@ -166,7 +166,7 @@ await t.test('approvers of a new key see the code that `key new` showed', async 
   const id = await idOf('person', 'add', 'erin', '--group', 'operators')
   t.match(
     (await cs('approve', id, '--as', 'bob', '--yes')).stderr,
-    `New key of erin: key code ${code}. Ask erin whether \`key new\` showed the same.\n`,
+    `New key of erin: its short code is ${code}. Ask erin whether \`key new\` showed the same.\n`,
   )
 })
 

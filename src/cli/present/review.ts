@@ -86,7 +86,7 @@ function newKeyLines({ path, before, after }: DiffView): string[] {
   const check = mayBeOfNode
     ? 'If `key new` created it, check that it showed the same.'
     : `Ask ${owner} whether \`key new\` showed the same.`
-  return [`New key of ${owner}: key code ${shortCode(decoded.keyId)}. ${check}`]
+  return [`New key of ${owner}: its short code is ${shortCode(decoded.keyId)}. ${check}`]
 }
 
 function authorText(body: ProposeBody): string {
