@@ -198,7 +198,7 @@ await t.test('an explanation lists every obstacle in the order of the guard', as
   t.match(world.change(changeId).explanation.blocked.slice(1), [
     { details: { next: monday + 8 * day + 8 * hour } },
     {
-      message: /\/prod\/a is frozen by \/sys\/freezes\/audit\..* --delete \/sys\/freezes\/audit$/,
+      message: /\/prod\/a is frozen by \/sys\/freezes\/audit\..* freeze lift audit$/,
       details: { next: until, freezes: [{ freeze: 'audit', path: '/prod/a', until }] },
     },
     { details: { changes: [{ changeId: other.changeId, state: 'OPEN' }] } },

@@ -110,7 +110,11 @@ for (const [name, damage] of Object.entries(damages)) {
     const last = folders[2] ?? ''
     const before = await Promise.all(folders.map((folder) => start(folder)))
     const url = await statusUrl(last)
-    await until(`${url}/readyz`, ({ ready }) => ready === true)
+    // Ready is not enough: a follower is that before the first entry, and an empty log needs no repair.
+    await until(`${url}/status`, ({ indexes }) => {
+      const { durable, applied } = indexes as { durable: number; applied: number }
+      return durable > 0 && applied > 0
+    })
     await Promise.all(before.map((node) => node.stop()))
 
     const { id: nodeId, incarnation } = genesis.nodes[2]!
