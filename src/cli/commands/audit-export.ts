@@ -94,7 +94,7 @@ async function check(session: Session, place: string | undefined, name: string):
   }
   const result = { first: first.index, last: last.index, chain: last.chain, against: place ?? null }
   output.result(result, () => [
-    `${output.style.green('intact')}  ${escapeLine(name)}: leaves ${String(first.index)} to ${String(last.index)}, no gap, none altered`,
+    `${output.style.green('intact')}  ${escapeLine(name)}: leaves ${String(first.index)} to ${String(last.index)}, no gap, none altered in the whole file`,
     `  chain  ${last.chain}`,
     place === undefined
       ? '  To detect a complete rewrite, give a mirror or a log address too.'

@@ -160,7 +160,7 @@ export function parseTemplate(text: string, name: string): Template {
     throw fault(
       tag,
       `${from} is not set, but there are paths under it`,
-      `Write ${from}/ with a trailing / to read them.`,
+      `Write ${from}/ with a trailing slash to read them.`,
     )
   }
 

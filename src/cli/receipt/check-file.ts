@@ -54,7 +54,7 @@ export function checkNamedFile(
   if (decoded.kind === 'refused') {
     throw new CountersignError(
       'PROOF_MALFORMED',
-      `${file.name} is not a receipt: ${plainReason(decoded.why)}.`,
+      `${file.name} is not a valid receipt: ${plainReason(decoded.why)}.`,
     )
   }
   const report = checkReceiptFile(decoded.value, trust, level)
