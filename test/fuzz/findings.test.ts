@@ -46,6 +46,9 @@ await t.test('aliases of YAML count towards its depth, and merges do not', (t) =
       line: 32,
     },
   )
+  t.throws(() => parseValues(`a: ${'{<<: '.repeat(40)}{}${'}'.repeat(40)}`, 'yaml'), {
+    message: 'nested deeper than 32',
+  })
   for (const merge of ['{<<: ALIAS}', '{<<: [ALIAS]}']) {
     const written = parseValues(
       chain((before) => merge.replace('ALIAS', before)),

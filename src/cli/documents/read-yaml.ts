@@ -215,8 +215,9 @@ class Reader {
   }
 
   #merged(value: Node, depth: number): readonly WrittenNames[] {
-    // Its names join those of the mapping, so a chain of merges gets no deeper.
-    const written = this.#written(value, isSeq(value) ? depth - 1 : depth)
+    // The names of an alias join those of the mapping, so a chain of merges gets no deeper.
+    const levels = isAlias(value) ? 0 : isSeq(value) && value.items.every(isAlias) ? -1 : 1
+    const written = this.#written(value, depth + levels)
     const all = Array.isArray(written) ? (written as readonly Written[]) : [written]
     return all.map((each) => {
       if (each instanceof Map) return each as WrittenNames
