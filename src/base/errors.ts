@@ -791,7 +791,7 @@ export const errorTable = {
     retryable: false,
     sentence:
       'Stored tiles or entries of a log are missing, or do not match its checkpoint. Keep the folder, and mirror the log again into a new one.',
-    runbook: 'leaves-of-the-audit-log-are-damaged-or-missing',
+    runbook: 'the-audit-log-is-damaged-or-incomplete',
   },
   NOT_CERTIFIED: {
     grpc: 'NOT_FOUND',
@@ -825,7 +825,7 @@ export const errorTable = {
     retryable: false,
     sentence:
       'A node runs on an older copy of its disk, so it has lost entries and may have forgotten its votes. Replace it with `countersign node replace OLD --with NEW`, then stop it.',
-    runbook: 'a-node-was-set-back-to-an-older-disk',
+    runbook: 'a-node-runs-on-an-older-disk',
   },
   NOT_LEADER: {
     grpc: 'UNAVAILABLE',
@@ -1035,7 +1035,7 @@ export const errorTable = {
     retryable: false,
     sentence:
       'The node has lost the record of its votes, so it cannot rejoin under this identity. Replace it: `countersign node replace OLD --with NEW`.',
-    runbook: 'a-damaged-store',
+    runbook: 'a-store-is-damaged',
   },
   DIVERGED: {
     grpc: 'DATA_LOSS',
@@ -1044,7 +1044,7 @@ export const errorTable = {
     retryable: false,
     sentence:
       'The audit log of this node differs from that of the majority. Either this node was altered, or the others run on older copies of their disks. Delete nothing until you know which.',
-    runbook: 'a-node-that-differs',
+    runbook: 'a-node-has-diverged',
   },
   WITNESS_STATE_LOST: {
     grpc: 'DATA_LOSS',
@@ -1053,7 +1053,7 @@ export const errorTable = {
     retryable: false,
     sentence:
       'The witness has lost the record of what it cosigned, so it could sign a second history. Give it back its current state, never an older copy. If that is lost, create a witness with a new key: `countersign witness init`.',
-    runbook: 'a-witness-forgot-what-it-has-signed',
+    runbook: 'a-witness-has-lost-its-state',
   },
   STORE_DAMAGED: {
     grpc: 'DATA_LOSS',
@@ -1062,7 +1062,7 @@ export const errorTable = {
     retryable: false,
     sentence:
       'A stored record is damaged, so the node does not start. Keep the data directory. The other nodes still have the log.',
-    runbook: 'a-damaged-store',
+    runbook: 'a-store-is-damaged',
   },
   STORE_LOCKED: {
     grpc: 'FAILED_PRECONDITION',
@@ -1070,7 +1070,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence: 'Another process has the data directory open. Stop that process first.',
-    runbook: 'another-process-has-the-data-directory',
+    runbook: 'the-data-directory-is-locked',
   },
   FILE_LIMIT: {
     grpc: 'RESOURCE_EXHAUSTED',
@@ -1079,7 +1079,7 @@ export const errorTable = {
     retryable: false,
     sentence:
       'The limit on open files is too low. Raise it (`ulimit -Hn`, or `LimitNOFILE` in systemd), then start again.',
-    runbook: 'too-few-files-may-be-open',
+    runbook: 'the-open-file-limit-is-too-low',
   },
   STORE_FAILED: {
     grpc: 'UNAVAILABLE',
@@ -1088,7 +1088,7 @@ export const errorTable = {
     retryable: false,
     sentence:
       'A write to disk failed, so the node stops. Check the disk and its free space, then start the node again.',
-    runbook: 'a-write-fails',
+    runbook: 'a-read-or-write-fails',
   },
   DISK_FULL: {
     grpc: 'RESOURCE_EXHAUSTED',
@@ -1174,7 +1174,7 @@ export const errorTable = {
     retryable: false,
     sentence:
       'A service cannot write its cache, so it could not start while the cluster is down. Check the folder, its permissions and its free space.',
-    runbook: 'a-write-fails',
+    runbook: 'a-read-or-write-fails',
   },
   VALUES_DOUBTFUL: {
     grpc: 'FAILED_PRECONDITION',
@@ -1197,7 +1197,7 @@ export const errorTable = {
     exit: 70,
     retryable: false,
     sentence: 'Something unexpected happened. The log of the node has the details.',
-    runbook: 'a-sentence-of-a-broken-invariant',
+    runbook: 'a-node-crashes-on-an-invariant',
   },
 } as const satisfies Record<string, ErrorRow>
 
