@@ -20,6 +20,24 @@ import { etcdVersion, startEtcd } from '../peer/etcd-process.js'
 
 const key = '/prod/bench/value'
 
+/** Milliseconds for each change. */
+export interface AgentTimes {
+  readonly watch: readonly number[]
+  readonly agent: readonly number[]
+  /** Empty without etcd. */
+  readonly etcdctl: readonly number[]
+}
+
+export async function agentTimes(changes: number, withEtcd: boolean): Promise<AgentTimes> {
+  const folder = await mkdtemp(path.join(tmpdir(), 'countersign-agent-'))
+  try {
+    const here = await ofCountersign(folder, changes)
+    return { ...here, etcdctl: withEtcd ? await ofEtcdctl(folder, changes) : [] }
+  } finally {
+    await rm(folder, { recursive: true, force: true })
+  }
+}
+
 /** Resolves to the exit status. */
 export async function runAgent(flags: {
   readonly quick?: boolean
@@ -27,30 +45,24 @@ export async function runAgent(flags: {
 }): Promise<number> {
   const changes = flags.quick === true ? 10 : 100
   const version = etcdVersion()
-  const folder = await mkdtemp(path.join(tmpdir(), 'countersign-agent-'))
-  try {
-    const here = await ofCountersign(folder, changes)
-    const there = await ofEtcdctl(folder, changes)
-    const figures = {
-      'watch with proof': spread(here.watch),
-      'countersign agent': spread(here.agent),
-      [`etcdctl watch ${version}`]: spread(there),
-    }
-    if (flags.json === true) {
-      console.log(JSON.stringify({ cores, changes, figures }))
-      return 0
-    }
-    console.log(
-      `${String(cores)} cores, Node ${process.version}; ${String(changes)} changes, one after the other\n`,
-    )
-    console.log('from the commit to the watcher, or to the end of the reload command')
-    for (const [name, { p50, p99 }] of Object.entries(figures)) {
-      console.log(`  ${name.padEnd(24)}p50 ${p50.toFixed(0)} ms   p99 ${p99.toFixed(0)} ms`)
-    }
-    return 0
-  } finally {
-    await rm(folder, { recursive: true, force: true })
+  const { watch, agent, etcdctl } = await agentTimes(changes, true)
+  const figures = {
+    'watch with proof': spread(watch),
+    'countersign agent': spread(agent),
+    [`etcdctl watch ${version}`]: spread(etcdctl),
   }
+  if (flags.json === true) {
+    console.log(JSON.stringify({ cores, changes, figures }))
+    return 0
+  }
+  console.log(
+    `${String(cores)} cores, Node ${process.version}; ${String(changes)} changes, one after the other\n`,
+  )
+  console.log('from the commit to the watcher, or to the end of the reload command')
+  for (const [name, { p50, p99 }] of Object.entries(figures)) {
+    console.log(`  ${name.padEnd(24)}p50 ${p50.toFixed(0)} ms   p99 ${p99.toFixed(0)} ms`)
+  }
+  return 0
 }
 
 async function ofCountersign(
