@@ -126,7 +126,9 @@ export {
 export { bundleBytesMax, inclusionPathMax } from './limits.js'
 
 // The state map: what the root in each leaf stands for.
-export { StateMap } from './state-map.js'
+export { mapHeadName, StateMap, type MapBatch, type MapLimits } from './state-map.js'
+export { MapBuilder } from './state-map-builder.js'
+export type { MapWrite, ReadPage } from './state-map-tree.js'
 export {
   MapExtract,
   recordHashHex,

@@ -2,346 +2,226 @@
  * The state map: a sparse Merkle map from record keys to record hashes. Its root names the whole state,
  * and proves the record of any key, or that there is none. The root follows from the records
  * alone, not from the order in which they came.
+ *
+ * With a store, only a bounded part of it is in memory. A change dirties a page on every level, so pages are written
+ * rarely; in between, each batch of the state adds one step to a redo log, which a start replays:
+ *
+ * | name | content |
+ * |---|---|
+ * | `head` | hash of the mark, root, the root as a page |
+ * | `page/<nibbles>` | an inner node, as of the head |
+ * | `redo/<n>` | hash of the mark, root, the changes of the n-th batch after the head |
+ *
+ * A mark names a state, as its digest does: the map is taken only for the state that it was written with.
  */
-import { hashBytes, isSameHash } from './merkle/hash.js'
+import { CountersignError } from '../base/errors.js'
+import { sha256Latin1 } from '../signing/index.js'
+import { hashBytes } from './merkle/hash.js'
+import type { MapLevel, MapProof } from './state-map-proof.js'
 import {
-  copyHash,
-  emptyMapRoot,
-  fanOut,
-  hashWords,
-  InnerInput,
-  keyHash,
-  mapLeafHash,
-  nibbleAt,
-  type MapLevel,
-  type MapProof,
-} from './state-map-proof.js'
+  bytesOf,
+  mapLeafBytes,
+  MapTree,
+  nibbleOf,
+  textOf,
+  uint16,
+  type Bytes,
+  type MapWrite,
+  type ReadPage,
+  type TreeLimits,
+} from './state-map-tree.js'
+
+export interface MapLimits extends TreeLimits {
+  /** After so many changes the pages are written: a start replays fewer. */
+  readonly redoMax: number
+}
+
+/** The root and three levels are 4,369 nodes; a node takes about 1 KiB. */
+const usualLimits: MapLimits = { keptLevels: 3, nodesMax: 8192, redoMax: 1024 }
+
+/** What one batch of the state has to carry of the map. */
+export interface MapBatch {
+  readonly writes: readonly MapWrite[]
+  /** To be called once the store gives what was written; until then the map keeps the pages. */
+  stored(): void
+}
+
+/** Without it the stored map is as good as none. */
+export const mapHeadName = 'head'
 
 export class StateMap {
-  readonly #arena = new Arena()
-  readonly #input = new InnerInput()
-  #root: NodeRef = none
-  #size = 0
+  readonly #tree: MapTree
+  readonly #redoMax: number
+  /** Pages that were handed out, and that the store may not give yet. */
+  readonly #onTheirWay = new Map<string, MapWrite>()
+  /** Of the last batch. */
+  #mark: string | null = null
+  /** Since the last batch. Null: there is no head yet, or they are too many for the redo log. */
+  #changes: Bytes | null = null
+  #redoSteps = 0
+  /** Changes in the redo log; a step counts as one more. */
+  #redoLength = 0
 
-  /** Records in the map. */
-  get size(): number {
-    return this.#size
+  /** An empty map. Without a store all of it stays in memory. */
+  constructor(read?: ReadPage, limits = usualLimits) {
+    const readNewest = (name: string): Uint8Array | undefined => {
+      const write = this.#onTheirWay.get(name)
+      return write === undefined ? read?.(name) : (write.value ?? undefined)
+    }
+    this.#tree = new MapTree(read === undefined ? null : readNewest, limits)
+    this.#redoMax = limits.redoMax
   }
 
-  /** Puts the record's hash, 32 bytes, in the place of what stood at the key. */
+  /** The map that was stored with the state of this mark; null when there is none, or it is damaged. */
+  static open(read: ReadPage, mark: string, limits = usualLimits): StateMap | null {
+    const map = new StateMap(read, limits)
+    try {
+      return map.#resume(read, mark) ? map : null
+    } catch (thrown) {
+      if (thrown instanceof CountersignError && thrown.code === 'STORE_DAMAGED') return null
+      throw thrown
+    }
+  }
+
+  /**
+   * Puts the record's hash, 32 bytes, in the place of what stood at the key. As all that follows a way down, it throws
+   * STORE_DAMAGED with `details.mapPage` when a page is missing or wrong.
+   */
   set(key: string, recordHash: Uint8Array): void {
-    const kh = keyHash(key)
-    const hash = mapLeafHash(kh, recordHash)
-    this.#root = this.#put(this.#root, 0, { keyHash: kh, recordHash, hash })
+    const leaf = sha256Latin1(key) + textOf(recordHash)
+    this.#tree.put(leaf)
+    this.#note(putTag + leaf)
   }
 
   delete(key: string): void {
-    this.#root = this.#remove(this.#root, 0, keyHash(key))
+    const keyHash = sha256Latin1(key)
+    this.#tree.remove(keyHash)
+    this.#note(removeTag + keyHash)
   }
 
   /** 32 bytes; hashes only what has changed since it was asked for last. */
   root(): Uint8Array {
-    if (this.#root === none) return emptyMapRoot()
-    this.#refresh(this.#root)
-    return this.#arena.hash(this.#root).slice()
+    return copyOf(rootOf(this.#tree))
   }
 
   /** What the map has at a key, against {@link root}. The caller adds the record. */
   prove(key: string): MapProof {
-    const kh = keyHash(key)
-    const levels: MapLevel[] = []
-    let at = this.#root
-    for (let depth = 0; at < 0; depth += 1) {
-      const nibble = nibbleAt(kh, depth)
-      levels.push(this.#levelOf(at, nibble))
-      at = this.#arena.child(at, nibble)
-    }
-    if (at === none) return { levels }
-    const { keyHash: there, recordHash } = this.#contentOf(at)
-    return { levels, found: { keyHash: there, recordHash } }
+    const keyHash = sha256Latin1(key)
+    const { steps, end } = this.#tree.wayTo(keyHash)
+    const levels = steps.map(({ bitmap, hashes }, depth): MapLevel => {
+      const taken = nibbleOf(keyHash, depth)
+      const siblings = hashes.filter((hash, nibble) => hash !== '' && nibble !== taken)
+      return { bitmap, siblings: siblings.map(copyOf) }
+    })
+    if (end === null) return { levels }
+    const [there, recordHash] = [end.slice(0, hashBytes), end.slice(hashBytes)]
+    return { levels, found: { keyHash: copyOf(there), recordHash: copyOf(recordHash) } }
   }
 
   /** The inner nodes on the ways to these keys, each once, for a `MapExtract`. */
   extract(keys: Iterable<string>): readonly Uint8Array[] {
-    const nodes = new Map<NodeRef, Uint8Array>()
+    const nodes = new Set<Bytes>()
     for (const key of keys) {
-      const kh = keyHash(key)
-      let at = this.#root
-      for (let depth = 0; at < 0; depth += 1) {
-        if (!nodes.has(at)) nodes.set(at, this.#nodeAt(at))
-        at = this.#arena.child(at, nibbleAt(kh, depth))
+      const { steps } = this.#tree.wayTo(sha256Latin1(key))
+      for (const { bitmap, hashes } of steps) nodes.add(uint16(bitmap) + hashes.join(''))
+    }
+    return [...nodes].map(copyOf)
+  }
+
+  /**
+   * What has to be written in one atomic batch with the state of this mark; batches go in the order in which they were
+   * taken. `isLast`: the pages are written in any case, so that the next start replays nothing.
+   */
+  takeWrites(mark: string, { isLast = false } = {}): MapBatch {
+    const changes = this.#changes
+    const isNews = changes !== '' || mark !== this.#mark
+    this.#changes = ''
+    this.#mark = mark
+    if (changes === null || (isLast && (isNews || this.#redoSteps > 0)))
+      return this.#takePages(mark)
+    if (!isNews) return { writes: [], stored: nothingToKeep }
+    if (this.#redoLength >= this.#redoMax) return this.#takePages(mark)
+    const key = redoName(this.#redoSteps)
+    this.#redoSteps += 1
+    this.#redoLength += 1
+    const value = bytesOf(sealOf(this.#tree, mark) + changes)
+    return { writes: [{ key, value }], stored: nothingToKeep }
+  }
+
+  /** Steps of the redo log are not deleted, but overwritten: a start stops at its mark. */
+  #takePages(mark: string): MapBatch {
+    const pages = this.#tree.takePages()
+    for (const page of pages) this.#onTheirWay.set(page.key, page)
+    this.#redoSteps = 0
+    this.#redoLength = 0
+    const stored = (): void => {
+      for (const page of pages) {
+        if (this.#onTheirWay.get(page.key) === page) this.#onTheirWay.delete(page.key)
       }
     }
-    return [...nodes.values()]
+    return { writes: [...pages, headOf(this.#tree, mark)], stored }
   }
 
-  #nodeAt(inner: NodeRef): Uint8Array {
-    this.#refresh(inner)
-    this.#arena.addChildren(inner, this.#input)
-    return this.#input.takeNode()
+  #note(change: Bytes): void {
+    if (this.#changes === null) return
+    this.#redoLength += 1
+    this.#changes = this.#redoLength > this.#redoMax ? null : this.#changes + change
   }
 
-  #contentOf(leaf: NodeRef): LeafContent {
-    return {
-      keyHash: this.#arena.keyHash(leaf).slice(),
-      recordHash: this.#arena.recordHash(leaf).slice(),
-      hash: this.#arena.hash(leaf).slice(),
+  #resume(read: ReadPage, mark: string): boolean {
+    const head = read(mapHeadName)
+    if (head === undefined) return false
+    let last = textOf(head)
+    this.#tree.resume(last.slice(sealBytes))
+    const markHash = sha256Latin1(mark)
+    while (!last.startsWith(markHash)) {
+      const step = read(redoName(this.#redoSteps))
+      if (step === undefined) return false
+      last = textOf(step)
+      if (!this.#replay(last.slice(sealBytes))) return false
+      this.#redoSteps += 1
+      this.#redoLength += 1
     }
+    this.#mark = mark
+    this.#changes = ''
+    return last.startsWith(sealOf(this.#tree, mark))
   }
 
-  #levelOf(inner: NodeRef, taken: number): MapLevel {
-    let bitmap = 0
-    const siblings: Uint8Array[] = []
-    for (let nibble = 0; nibble < fanOut; nibble += 1) {
-      const child = this.#arena.child(inner, nibble)
-      if (child === none) continue
-      bitmap |= 1 << nibble
-      if (nibble === taken) continue
-      this.#refresh(child)
-      siblings.push(this.#arena.hash(child).slice())
+  /** False when the bytes are no changes. */
+  #replay(changes: Bytes): boolean {
+    for (let at = 0; at < changes.length; this.#redoLength += 1) {
+      const isPut = changes[at] === putTag
+      const end = at + 1 + (isPut ? mapLeafBytes : hashBytes)
+      if (end > changes.length) return false
+      if (isPut) this.#tree.put(changes.slice(at + 1, end))
+      else this.#tree.remove(changes.slice(at + 1, end))
+      at = end
     }
-    return { bitmap, siblings }
-  }
-
-  #put(at: NodeRef, depth: number, content: LeafContent): NodeRef {
-    const arena = this.#arena
-    if (at === none) {
-      this.#size += 1
-      return arena.newLeaf(content)
-    }
-    if (at > 0) {
-      const there = arena.keyHash(at)
-      if (isSameHash(there, content.keyHash)) {
-        arena.setLeaf(at, content)
-        return at
-      }
-      const inner = arena.newInner()
-      arena.setChild(inner, nibbleAt(there, depth), at)
-      return this.#put(inner, depth, content)
-    }
-    const nibble = nibbleAt(content.keyHash, depth)
-    arena.setChild(at, nibble, this.#put(arena.child(at, nibble), depth + 1, content))
-    return at
-  }
-
-  #remove(at: NodeRef, depth: number, kh: Uint8Array): NodeRef {
-    const arena = this.#arena
-    if (at === none) return none
-    if (at > 0) {
-      if (!isSameHash(arena.keyHash(at), kh)) return at
-      arena.free(at)
-      this.#size -= 1
-      return none
-    }
-    const nibble = nibbleAt(kh, depth)
-    const before = arena.child(at, nibble)
-    const after = this.#remove(before, depth + 1, kh)
-    if (after === before && after >= 0) return at
-    arena.setChild(at, nibble, after)
-    return this.#withoutLoneLeaf(at)
-  }
-
-  /** A subtree with one leaf is that leaf. */
-  #withoutLoneLeaf(inner: NodeRef): NodeRef {
-    let only: NodeRef = none
-    for (let nibble = 0; nibble < fanOut; nibble += 1) {
-      const child = this.#arena.child(inner, nibble)
-      if (child === none) continue
-      if (only !== none || child < 0) return inner
-      only = child
-    }
-    this.#arena.free(inner)
-    return only
-  }
-
-  /** Hashes an inner node of which something below has changed. */
-  #refresh(ref: NodeRef): void {
-    const arena = this.#arena
-    if (ref > 0 || arena.isFresh(ref)) return
-    for (let nibble = 0; nibble < fanOut; nibble += 1) {
-      const child = arena.child(ref, nibble)
-      // Before the input is begun, which there is only one of.
-      if (child < 0) this.#refresh(child)
-    }
-    arena.addChildren(ref, this.#input)
-    arena.takeHash(ref, this.#input)
+    return true
   }
 }
 
-/** 0 is none, a positive number a leaf, a negative one an inner node. */
-type NodeRef = number
+const putTag = '+'
+const removeTag = '-'
+const sealBytes = 2 * hashBytes
 
-const none: NodeRef = 0
+const redoName = (step: number): string => `redo/${step}`
+const nothingToKeep = (): void => undefined
 
-/** Places of one page; a page is added when the last one is full, so nothing is ever copied. */
-const pagePlaces = 1 << 13
-/** Key hash, record hash, and the leaf hash over both. */
-const leafBytes = 3 * hashBytes
-const leafWords = 3 * hashWords
-
-/** The same memory twice: hashes are read and written as bytes, and copied as words. */
-class HashPage {
-  readonly words: Int32Array
-  readonly bytes: Uint8Array
-
-  constructor(bytes: number) {
-    this.words = new Int32Array(bytes / 4)
-    this.bytes = new Uint8Array(this.words.buffer)
-  }
+/** That of an empty map is all zeros. */
+export function rootOf(tree: MapTree): Bytes {
+  return tree.root().padEnd(hashBytes, '\0')
 }
 
-/** 32 bytes each. */
-interface LeafContent {
-  readonly keyHash: Uint8Array
-  readonly recordHash: Uint8Array
-  readonly hash: Uint8Array
+function sealOf(tree: MapTree, mark: string): Bytes {
+  return sha256Latin1(mark) + rootOf(tree)
 }
 
-class Places {
-  #next = 0
-  readonly #free: number[] = []
-  readonly #addPage: () => void
-
-  constructor(addPage: () => void) {
-    this.#addPage = addPage
-  }
-
-  take(): number {
-    const freed = this.#free.pop()
-    if (freed !== undefined) return freed
-    if (this.#next % pagePlaces === 0) this.#addPage()
-    return this.#next++
-  }
-
-  give(place: number): void {
-    this.#free.push(place)
-  }
+export function headOf(tree: MapTree, mark: string): MapWrite {
+  return { key: mapHeadName, value: bytesOf(sealOf(tree, mark) + tree.topPage()) }
 }
 
-/**
- * Room for the nodes of a state map outside of the garbage-collected heap: a state has millions of records, and an
- * object for each of their nodes would double the heap.
- */
-class Arena {
-  readonly #leafPages: HashPage[] = []
-  readonly #leaves = new Places(() => {
-    this.#leafPages.push(new HashPage(pagePlaces * leafBytes))
-  })
-  readonly #childPages: Int32Array[] = []
-  readonly #hashPages: HashPage[] = []
-  /** One byte an inner node: whether its hash is that of its children. */
-  readonly #freshPages: Uint8Array[] = []
-  readonly #inners = new Places(() => {
-    this.#childPages.push(new Int32Array(pagePlaces * fanOut))
-    this.#hashPages.push(new HashPage(pagePlaces * hashBytes))
-    this.#freshPages.push(new Uint8Array(pagePlaces))
-  })
-
-  newLeaf(content: LeafContent): NodeRef {
-    const ref = this.#leaves.take() + 1
-    this.setLeaf(ref, content)
-    return ref
-  }
-
-  newInner(): NodeRef {
-    const place = this.#inners.take()
-    const ref = -(place + 1)
-    const at = (place % pagePlaces) * fanOut
-    this.#pageOf(this.#childPages, place).fill(none, at, at + fanOut)
-    this.touch(ref)
-    return ref
-  }
-
-  free(ref: NodeRef): void {
-    if (ref > 0) this.#leaves.give(ref - 1)
-    else this.#inners.give(-ref - 1)
-  }
-
-  keyHash(leaf: NodeRef): Uint8Array {
-    return this.#leafAt(leaf, 0, hashBytes)
-  }
-
-  recordHash(leaf: NodeRef): Uint8Array {
-    return this.#leafAt(leaf, hashBytes, 2 * hashBytes)
-  }
-
-  setLeaf(leaf: NodeRef, { keyHash, recordHash, hash }: LeafContent): void {
-    const place = leaf - 1
-    const page = this.#pageOf(this.#leafPages, place).bytes
-    const at = (place % pagePlaces) * leafBytes
-    copyHash(keyHash, 0, page, at)
-    copyHash(recordHash, 0, page, at + hashBytes)
-    copyHash(hash, 0, page, at + 2 * hashBytes)
-  }
-
-  child(inner: NodeRef, nibble: number): NodeRef {
-    const place = -inner - 1
-    return this.#pageOf(this.#childPages, place)[(place % pagePlaces) * fanOut + nibble] ?? none
-  }
-
-  setChild(inner: NodeRef, nibble: number, child: NodeRef): void {
-    const place = -inner - 1
-    this.#pageOf(this.#childPages, place)[(place % pagePlaces) * fanOut + nibble] = child
-    this.touch(inner)
-  }
-
-  /** Something below has changed. */
-  touch(inner: NodeRef): void {
-    const place = -inner - 1
-    this.#pageOf(this.#freshPages, place)[place % pagePlaces] = 0
-  }
-
-  isFresh(inner: NodeRef): boolean {
-    const place = -inner - 1
-    return this.#pageOf(this.#freshPages, place)[place % pagePlaces] === 1
-  }
-
-  /** The input is the whole of this node. */
-  takeHash(inner: NodeRef, input: InnerInput): void {
-    const place = -inner - 1
-    input.takeInto(this.#pageOf(this.#hashPages, place).bytes, (place % pagePlaces) * hashBytes)
-    this.#pageOf(this.#freshPages, place)[place % pagePlaces] = 1
-  }
-
-  /** Adds the hashes of all children of an inner node; those that are inner nodes are fresh. */
-  addChildren(inner: NodeRef, input: InnerInput): void {
-    const place = -inner - 1
-    const children = this.#pageOf(this.#childPages, place)
-    const at = (place % pagePlaces) * fanOut
-    for (let nibble = 0; nibble < fanOut; nibble += 1) {
-      const child = children[at + nibble] ?? none
-      if (child !== none) this.#addHash(child, nibble, input)
-    }
-  }
-
-  #addHash(ref: NodeRef, nibble: number, input: InnerInput): void {
-    const place = ref > 0 ? ref - 1 : -ref - 1
-    const at = place % pagePlaces
-    if (ref > 0) {
-      const { words } = this.#pageOf(this.#leafPages, place)
-      input.addWords(nibble, words, (at + 1) * leafWords - hashWords)
-    } else {
-      input.addWords(nibble, this.#pageOf(this.#hashPages, place).words, at * hashWords)
-    }
-  }
-
-  /** Of a leaf, or of an inner node that is fresh. A view: for reading at once. */
-  hash(ref: NodeRef): Uint8Array {
-    if (ref > 0) return this.#leafAt(ref, 2 * hashBytes, leafBytes)
-    const place = -ref - 1
-    const at = (place % pagePlaces) * hashBytes
-    return this.#pageOf(this.#hashPages, place).bytes.subarray(at, at + hashBytes)
-  }
-
-  #leafAt(ref: NodeRef, from: number, to: number): Uint8Array {
-    const place = ref - 1
-    const at = (place % pagePlaces) * leafBytes
-    return this.#pageOf(this.#leafPages, place).bytes.subarray(at + from, at + to)
-  }
-
-  #pageOf<Page>(pages: readonly Page[], place: number): Page {
-    const page = pages[Math.floor(place / pagePlaces)]
-    if (page === undefined) throw new RangeError('no such node')
-    return page
-  }
+/** With memory of its own. */
+export function copyOf(bytes: Bytes): Uint8Array {
+  return new Uint8Array(bytesOf(bytes))
 }

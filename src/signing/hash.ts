@@ -11,12 +11,16 @@ export function sha256(...parts: readonly Uint8Array[]): Uint8Array {
 
 /** The same of one input, a text as UTF-8, into 32 places of `target` from `at` on. */
 export function sha256Into(target: Uint8Array, at: number, input: Uint8Array | string): void {
-  // A string of 32 characters costs a third of the buffer that node:crypto would make.
-  const digest = hash('sha256', input, 'binary')
+  const digest = sha256Latin1(input)
   for (let i = 0; i < sha256Bytes; i++) target[at + i] = digest.charCodeAt(i)
 }
 
-/** The same in lower-case hex. */
+/** The same as 32 characters, one a byte: they cost a third of the buffer that node:crypto would make. */
+export function sha256Latin1(input: Uint8Array | string): string {
+  return hash('sha256', input, 'binary')
+}
+
+/** Of the parts, in lower-case hex. */
 export function sha256Hex(...parts: readonly Uint8Array[]): string {
   return hash('sha256', joined(parts), 'hex')
 }

@@ -45,7 +45,7 @@ export {
   type Json,
   type JsonObject,
 } from './canonical-json.js'
-export { sha256, sha256Hex, sha256Into, shortCode } from './hash.js'
+export { sha256, sha256Hex, sha256Into, sha256Latin1, shortCode } from './hash.js'
 export {
   decodeVerifierKey,
   ed25519NoteVerifier,

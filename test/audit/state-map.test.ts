@@ -53,7 +53,6 @@ await t.test('the root is that of the definition, after any writes and deletions
       }
       if (step % 20 === 0) t.same(hex(map.root()), hex(slowRoot(records)), `${seed} ${step}`)
     }
-    t.equal(map.size, records.size)
     t.same(hex(map.root()), hex(slowRoot(records)))
     for (const key of keys) map.delete(key)
     t.same(hex(map.root()), '00'.repeat(32), 'empty again')

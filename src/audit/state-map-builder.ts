@@ -1,0 +1,70 @@
+/**
+ * The state map of records that are read one after the other and not kept: of a snapshot, or of a state whose stored
+ * map is lost. Leaves wait outside of the heap, sorted by the first byte of their key hash; the tree is then built one
+ * such part at a time, and no page is needed twice.
+ */
+import { sha256Latin1 } from '../signing/index.js'
+import { hashBytes } from './merkle/hash.js'
+import { copyOf, headOf, rootOf } from './state-map.js'
+import { mapLeafBytes, MapTree, type MapWrite } from './state-map-tree.js'
+
+const chunkBytes = 64 * mapLeafBytes
+/** Leaves after which the pages are handed out, at the end of a part. */
+const batchLeavesMin = 8192
+
+interface Part {
+  readonly chunks: Buffer[]
+  /** Of the last chunk. */
+  used: number
+}
+
+/** It gives either its root or its batches, once. */
+export class MapBuilder {
+  readonly #parts = new Map<number, Part>()
+  /** A byte is two nibbles: parts have only the root and one level in common. */
+  readonly #tree = new MapTree(null, { keptLevels: 1, nodesMax: Infinity })
+
+  /** `recordHash`: 32 bytes. */
+  add(key: string, recordHash: Uint8Array): void {
+    const keyHash = sha256Latin1(key)
+    const part = this.#parts.get(keyHash.charCodeAt(0)) ?? { chunks: [], used: chunkBytes }
+    this.#parts.set(keyHash.charCodeAt(0), part)
+    if (part.used === chunkBytes) {
+      part.chunks.push(Buffer.alloc(chunkBytes))
+      part.used = 0
+    }
+    const chunk = part.chunks.at(-1) as Buffer
+    chunk.write(keyHash, part.used, 'latin1')
+    chunk.set(recordHash, part.used + hashBytes)
+    part.used += mapLeafBytes
+  }
+
+  root(): Uint8Array {
+    for (const _pages of this.#build()) continue
+    return copyOf(rootOf(this.#tree))
+  }
+
+  /** To be written in this order; the last one has the head, after which `StateMap.open` finds the map. */
+  *batches(mark: string): Generator<readonly MapWrite[]> {
+    yield* this.#build()
+    yield [...this.#tree.takePages(), headOf(this.#tree, mark)]
+  }
+
+  *#build(): Generator<readonly MapWrite[]> {
+    let leaves = 0
+    for (const [byte, { chunks, used }] of this.#parts) {
+      this.#parts.delete(byte)
+      for (const chunk of chunks) {
+        const end = chunk === chunks.at(-1) ? used : chunkBytes
+        for (let at = 0; at < end; at += mapLeafBytes) {
+          this.#tree.put(chunk.toString('latin1', at, at + mapLeafBytes))
+          leaves += 1
+        }
+      }
+      if (leaves < batchLeavesMin) continue
+      yield this.#tree.takePages()
+      this.#tree.trim()
+      leaves = 0
+    }
+  }
+}

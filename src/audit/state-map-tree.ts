@@ -1,0 +1,321 @@
+/**
+ * The nodes of a state map, as far as they are in memory. Each inner node is one page of the store, named by its way
+ * from the root. A page is read when a way leads through it, and must have the hash that its parent names.
+ *
+ * Bytes are strings here, one character a byte: that is the cheapest form in which Node gives a hash, and joining,
+ * cutting and comparing them takes no loop of ours.
+ */
+import { CountersignError } from '../base/errors.js'
+import { sha256Latin1, toHex } from '../signing/index.js'
+import { hashBytes } from './merkle/hash.js'
+import { fanOut, innerPrefix, leafPrefix } from './state-map-proof.js'
+
+/** One character a byte. */
+export type Bytes = string
+
+/** The key hash, then the record hash. */
+export type MapLeaf = Bytes
+
+export const mapLeafBytes = 2 * hashBytes
+
+/** What the store has under a name. */
+export type ReadPage = (name: string) => Uint8Array | undefined
+
+/** One changed name of the store; null deletes. */
+export interface MapWrite {
+  readonly key: string
+  readonly value: Uint8Array | null
+}
+
+export interface TreeLimits {
+  /** Levels below the root that stay in memory once they were read. */
+  readonly keptLevels: number
+  /** After so many nodes were read or made, those of the other levels are let go. */
+  readonly nodesMax: number
+}
+
+/** An inner node on the way to a key. */
+export interface Step {
+  /** Bit i is set when child i is there. */
+  readonly bitmap: number
+  /** By nibble; empty where there is no child. */
+  readonly hashes: readonly Bytes[]
+}
+
+class Inner implements Step {
+  bitmap = 0
+  readonly hashes = noHashes.slice()
+  /** Null: there is none, or it is an inner node that is not in memory. */
+  readonly children = noChildren.slice()
+  /** Bit i is set when child i has changed since it was hashed. */
+  stale = 0
+  /** Its page, and so all below it, has been handed out as it is. */
+  isStored = false
+
+  place(slot: number, child: Child): void {
+    const bit = 1 << slot
+    this.children[slot] = child
+    this.isStored = false
+    if (child === null) {
+      this.bitmap &= ~bit
+      this.stale &= ~bit
+      this.hashes[slot] = ''
+    } else {
+      this.bitmap |= bit
+      this.stale |= bit
+    }
+  }
+}
+
+type Child = Inner | MapLeaf | null
+
+const noHashes = Array.from({ length: fanOut }, (): Bytes => '')
+const noChildren = Array.from({ length: fanOut }, (): Child => null)
+
+export class MapTree {
+  /** The root is its child 0, so that every node has a parent. */
+  #top = new Inner()
+  /** Null: all nodes stay in memory. */
+  readonly #read: ReadPage | null
+  readonly #limits: TreeLimits
+  /** Names of pages whose nodes are gone. */
+  readonly #gone = new Set<string>()
+  #nodesAdded = 0
+  readonly #input = Buffer.alloc(innerHeadBytes + fanOut * hashBytes)
+  /** Of the input, by length: hashing takes a view, and making one costs a fifth of the hash. */
+  readonly #views: Uint8Array[] = []
+
+  constructor(read: ReadPage | null, limits: TreeLimits) {
+    this.#read = read
+    this.#limits = limits
+  }
+
+  /** Goes on from what {@link topPage} gave. The caller compares the root. */
+  resume(topPage: Bytes): void {
+    this.#top = this.#decode(topPage)
+  }
+
+  /** Empty when there is no leaf. */
+  root(): Bytes {
+    this.#refresh(this.#top)
+    return this.#top.hashes[0] as Bytes
+  }
+
+  put(leaf: MapLeaf): void {
+    this.#trimIfFull()
+    let node = this.#top
+    let slot = 0
+    for (let depth = 0; ; depth += 1) {
+      let child = this.#child(node, slot, leaf, depth)
+      if (child === null) break
+      if (typeof child === 'string') {
+        if (hasKey(child, leaf)) break
+        const other = child
+        child = new Inner()
+        child.place(nibbleOf(other, depth), other)
+        this.#nodesAdded += 1
+      }
+      node.place(slot, child)
+      node = child
+      slot = nibbleOf(leaf, depth)
+    }
+    node.place(slot, leaf)
+  }
+
+  remove(keyHash: Bytes): void {
+    this.#trimIfFull()
+    this.#removeBelow(this.#top, 0, keyHash, 0)
+  }
+
+  /** From the root down, and the leaf in which the way ends. The steps are good until the next change. */
+  wayTo(keyHash: Bytes): { readonly steps: readonly Step[]; readonly end: MapLeaf | null } {
+    this.#trimIfFull()
+    this.#refresh(this.#top)
+    const steps: Step[] = []
+    let at = this.#child(this.#top, 0, keyHash, 0)
+    for (let depth = 0; at instanceof Inner; depth += 1) {
+      steps.push(at)
+      at = this.#child(at, nibbleOf(keyHash, depth), keyHash, depth + 1)
+    }
+    return { steps, end: at }
+  }
+
+  /** The root, in the form of a page. */
+  topPage(): Bytes {
+    this.#refresh(this.#top)
+    return pageOf(this.#top)
+  }
+
+  /** The pages that have changed since they were taken last. From here on the store must give them. */
+  takePages(): MapWrite[] {
+    this.#refresh(this.#top)
+    const writes: MapWrite[] = []
+    const takeBelow = (child: Child, name: string): void => {
+      if (!(child instanceof Inner) || child.isStored) return
+      child.isStored = true
+      this.#gone.delete(name)
+      writes.push({ key: name, value: bytesOf(pageOf(child)) })
+      for (let slot = 0; slot < fanOut; slot += 1) {
+        const next = child.children[slot] as Child
+        if (next instanceof Inner && !next.isStored) takeBelow(next, name + slot.toString(fanOut))
+      }
+    }
+    takeBelow(this.#top.children[0] as Child, pagePrefix)
+    for (const key of this.#gone) writes.push({ key, value: null })
+    this.#gone.clear()
+    return writes
+  }
+
+  /** Lets go of the nodes below the kept levels that the store can give again. */
+  trim(): void {
+    const trimBelow = (node: Inner, depth: number): void => {
+      for (let slot = 0; slot < fanOut; slot += 1) {
+        const child = node.children[slot]
+        if (!(child instanceof Inner)) continue
+        if (child.isStored && depth > this.#limits.keptLevels) node.children[slot] = null
+        else trimBelow(child, depth + 1)
+      }
+    }
+    trimBelow(this.#top, 0)
+    this.#nodesAdded = 0
+  }
+
+  #trimIfFull(): void {
+    if (this.#nodesAdded > this.#limits.nodesMax && this.#read !== null) this.trim()
+  }
+
+  /** Whether there was such a leaf. */
+  #removeBelow(node: Inner, slot: number, keyHash: Bytes, depth: number): boolean {
+    const child = this.#child(node, slot, keyHash, depth)
+    if (child === null) return false
+    if (typeof child === 'string') {
+      if (!hasKey(child, keyHash)) return false
+      node.place(slot, null)
+      return true
+    }
+    if (!this.#removeBelow(child, nibbleOf(keyHash, depth), keyHash, depth + 1)) return false
+    // A subtree with one leaf is that leaf.
+    const lone = loneLeafOf(child)
+    if (lone !== null && this.#read !== null) this.#gone.add(pageName(keyHash, depth))
+    node.place(slot, lone ?? child)
+    return true
+  }
+
+  /** The child lies at `depth` on the way to the key hash. */
+  #child(node: Inner, slot: number, keyHash: Bytes, depth: number): Child {
+    const known = node.children[slot] as Child
+    if (known !== null || (node.bitmap & (1 << slot)) === 0) return known
+    const name = pageName(keyHash, depth)
+    const page = this.#read?.(name)
+    if (page === undefined) throw damaged(name, 'is missing')
+    const child = this.#decode(textOf(page))
+    if (this.#hashOf(child) !== node.hashes[slot]) throw damaged(name, 'has the wrong hash')
+    child.isStored = true
+    node.children[slot] = child
+    this.#nodesAdded += 1
+    return child
+  }
+
+  /** The bytes may be anything: then the node has another hash. */
+  #decode(page: Bytes): Inner {
+    const node = new Inner()
+    const leaves = uint16At(page, 2)
+    node.bitmap = uint16At(page, 0)
+    let at = pageHeadBytes
+    for (let slot = 0; slot < fanOut; slot += 1) {
+      if ((node.bitmap & (1 << slot)) === 0) continue
+      const isLeaf = (leaves & (1 << slot)) !== 0
+      const length = isLeaf ? mapLeafBytes : hashBytes
+      const child = page.slice(at, at + length).padEnd(length, '\0')
+      if (isLeaf) node.place(slot, child)
+      else node.hashes[slot] = child
+      at += length
+    }
+    return node
+  }
+
+  #refresh(node: Inner): void {
+    while (node.stale !== 0) {
+      const slot = 31 - Math.clz32(node.stale)
+      node.hashes[slot] = this.#hashOf(node.children[slot] as Inner | MapLeaf)
+      node.stale ^= 1 << slot
+    }
+  }
+
+  #hashOf(child: Inner | MapLeaf): Bytes {
+    const input = this.#input
+    let length: number
+    if (typeof child === 'string') {
+      input[0] = leafPrefix
+      length = 1 + input.write(child, 1, 'latin1')
+    } else {
+      // Before the input is begun, which there is only one of.
+      this.#refresh(child)
+      input[0] = innerPrefix
+      input[1] = child.bitmap >> 8
+      input[2] = child.bitmap & 0xff
+      length = innerHeadBytes + input.write(child.hashes.join(''), innerHeadBytes, 'latin1')
+    }
+    return sha256Latin1((this.#views[length] ??= input.subarray(0, length)))
+  }
+}
+
+/** The prefix and the bitmap. */
+const innerHeadBytes = 3
+/** Which children are there, and which of them are leaves. */
+const pageHeadBytes = 4
+const pagePrefix = 'page/'
+
+/** After the head, each child that is there: a leaf whole, of an inner node the hash. */
+function pageOf({ bitmap, children, hashes }: Inner): Bytes {
+  let leaves = 0
+  let body = ''
+  for (let slot = 0; slot < fanOut; slot += 1) {
+    const child = children[slot]
+    if (typeof child === 'string') leaves |= 1 << slot
+    body += typeof child === 'string' ? child : (hashes[slot] as Bytes)
+  }
+  return uint16(bitmap) + uint16(leaves) + body
+}
+
+function pageName(keyHash: Bytes, depth: number): string {
+  return pagePrefix + toHex(bytesOf(keyHash.slice(0, (depth + 1) >> 1))).slice(0, depth)
+}
+
+function loneLeafOf({ bitmap, children }: Inner): MapLeaf | null {
+  const only = (bitmap & (bitmap - 1)) === 0 ? children[31 - Math.clz32(bitmap)] : null
+  return typeof only === 'string' ? only : null
+}
+
+function hasKey(leaf: MapLeaf, keyHash: Bytes): boolean {
+  return leaf.slice(0, hashBytes) === keyHash.slice(0, hashBytes)
+}
+
+/** The nibble of a key hash that leads down from a depth, the most significant one first. */
+export function nibbleOf(keyHash: Bytes, depth: number): number {
+  const byte = keyHash.charCodeAt(depth >> 1)
+  return (depth & 1) === 0 ? byte >> 4 : byte & 0x0f
+}
+
+/** Big endian. */
+export function uint16(value: number): Bytes {
+  return String.fromCharCode(value >> 8, value & 0xff)
+}
+
+function uint16At(bytes: Bytes, at: number): number {
+  return (bytes.charCodeAt(at) << 8) | bytes.charCodeAt(at + 1)
+}
+
+export function bytesOf(text: Bytes): Uint8Array {
+  return Buffer.from(text, 'latin1')
+}
+
+export function textOf(bytes: Uint8Array): Bytes {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1')
+}
+
+function damaged(mapPage: string, how: string): CountersignError {
+  return new CountersignError('STORE_DAMAGED', `The state map's ${mapPage} ${how}.`, {
+    details: { mapPage },
+  })
+}
