@@ -60,6 +60,17 @@ export const generateSigners = (): BenchPeople['signers'] => ({
   carol: generateSigner(),
 })
 
+/** Options of `init`: an address for each node, made from the process id and a count, so that two clusters do not meet. */
+export function loopbackNodes(size: number): readonly string[] {
+  const net = `127.${String(100 + ((process.pid >> 8) & 63))}.${String(process.pid & 255)}`
+  const first = started * 10
+  started += 1
+  return Array.from({ length: size }, (_, n) => n + 1).flatMap((n) => [
+    '--node',
+    `node-${String(n)}=${net}.${String(first + n)}`,
+  ])
+}
+
 /** `featureLevel`: the highest one, unless another is to be measured. */
 export async function startBenchCluster(size = 3, featureLevel?: number): Promise<BenchCluster> {
   const folder = await mkdtemp(path.join(tmpdir(), 'countersign-bench-'))
@@ -67,18 +78,10 @@ export async function startBenchCluster(size = 3, featureLevel?: number): Promis
   const signers = generateSigners()
   const genesisFile = path.join(folder, 'genesis.yaml')
   await writeFile(genesisFile, genesisText(signers))
-  // An address for each node, made from the process id and a count: two clusters do not meet.
-  const net = `127.${String(100 + ((process.pid >> 8) & 63))}.${String(process.pid & 255)}`
-  const first = started * 10
-  started += 1
-  const nodes = Array.from({ length: size }, (_, n) => n + 1).flatMap((n) => [
-    '--node',
-    `node-${String(n)}=${net}.${String(first + n)}`,
-  ])
   const level = featureLevel === undefined ? [] : ['--feature-level', String(featureLevel)]
   const made = await runProgram([
     ...['init', '--dir', directory, '--genesis-file', genesisFile],
-    ...nodes,
+    ...loopbackNodes(size),
     ...level,
   ])
   if (made.code !== 0) throw new Error(`init failed:\n${made.stderr}`)

@@ -164,7 +164,8 @@ function withResolvers(): { readonly promise: Promise<void>; readonly resolve: (
   return { promise, resolve }
 }
 
-async function timed(call: () => Promise<unknown>): Promise<number> {
+/** Milliseconds. */
+export async function timed(call: () => Promise<unknown>): Promise<number> {
   const begin = performance.now()
   await call()
   return performance.now() - begin

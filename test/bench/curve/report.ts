@@ -1,4 +1,5 @@
 /** `npm run bench -- --curve`: what a command costs as log and cluster grow, beside the theory. */
+import { progress } from '../command-line.js'
 import { cores } from '../cost.js'
 import { curveByEntries, type EntriesPoint } from './by-entries.js'
 import { curveByNodes, type NodesPoint } from './by-nodes.js'
@@ -20,9 +21,6 @@ export async function runCurve(flags: {
     return 2
   }
   const begin = performance.now()
-  const progress = (line: string) => {
-    if (process.stderr.isTTY) process.stderr.write(`\r\u001b[K${line}`)
-  }
   const byEntries = await curveByEntries({ ...usual, entriesMax, progress })
   const byNodes = await curveByNodes({ ...usual, sizes, progress })
   progress('')

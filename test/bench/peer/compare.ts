@@ -14,6 +14,8 @@ import { measureRound, type RoundOptions } from './round.js'
 export interface ComparisonOptions extends RoundOptions {
   readonly rounds: number
   readonly commandBytes: number
+  /** Without it only this build is measured, and there are no ratios. */
+  readonly withEtcd: boolean
   readonly progress: (line: string) => void
 }
 
@@ -40,6 +42,7 @@ export async function compareWithEtcd(options: ComparisonOptions): Promise<Compa
     const head = `round ${String(round)} of ${String(options.rounds)}`
     ed25519Bounds.push((cores * verificationsPerSecond()) / 3)
     for (const name of ['etcd', 'countersign'] as const) {
+      if (name === 'etcd' && !options.withEtcd) continue
       const failed = (what: string, why: unknown) => {
         const text = why instanceof Error ? why.message : String(why)
         failures.push(`${head}, ${name}, ${what}: ${text}`)

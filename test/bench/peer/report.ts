@@ -1,18 +1,11 @@
 /** Prints the comparison with a peer system: a line a figure with its spread, a line an aim. */
+import { progress, type BenchFlags } from '../command-line.js'
 import { cores, median } from '../cost.js'
 import { judgeAims, type Judged } from './aims.js'
 import { compareWithEtcd, type Comparison } from './compare.js'
 import { etcdVersion } from './etcd-process.js'
 import type { Figure } from './figures.js'
 import { meanCommandBytes } from './payload.js'
-
-export interface ComparisonFlags {
-  readonly peer: string
-  readonly quick?: boolean
-  readonly json?: boolean
-  readonly rounds?: string
-  readonly entries?: string
-}
 
 const full = {
   ...{ rounds: 3, scale: 1, pointSecondsMax: 10, failovers: 10, restarts: 3 },
@@ -27,7 +20,7 @@ const quick = {
  * Resolves to the exit status: 2 for a wrong use, 1 when something could not be measured. An aim
  * that is missed is no failure of the bench.
  */
-export async function runComparison(flags: ComparisonFlags): Promise<number> {
+export async function runComparison(flags: BenchFlags): Promise<number> {
   const usual = flags.quick === true ? quick : full
   const rounds = Number(flags.rounds ?? usual.rounds)
   const entries = Number(flags.entries ?? usual.entries)
@@ -48,12 +41,10 @@ export async function runComparison(flags: ComparisonFlags): Promise<number> {
   const begin = performance.now()
   const comparison = await compareWithEtcd({
     ...usual,
-    ...{ rounds, entries, commandBytes },
-    progress: (line) => {
-      if (process.stderr.isTTY) process.stderr.write(`\r\u001b[K${line}`)
-    },
+    ...{ rounds, entries, commandBytes, progress },
+    withEtcd: true,
   })
-  if (process.stderr.isTTY) process.stderr.write('\r\u001b[K')
+  progress('')
   const minutes = (performance.now() - begin) / 60_000
   const judged = judgeAims(comparison)
   const facts = { peer: 'etcd', version, cores, rounds, entries, commandBytes, minutes }

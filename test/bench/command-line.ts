@@ -1,0 +1,29 @@
+/** What all benchmarks share at the terminal: their options, and a line that shows progress. */
+import { parseArgs } from 'node:util'
+
+const options = {
+  quick: { type: 'boolean' },
+  json: { type: 'boolean' },
+  rounds: { type: 'string' },
+  entries: { type: 'string' },
+  load: { type: 'boolean' },
+  peer: { type: 'string' },
+  curve: { type: 'boolean' },
+  audit: { type: 'boolean' },
+  risk: { type: 'boolean' },
+  edge: { type: 'boolean' },
+  agent: { type: 'boolean' },
+  'fan-out': { type: 'boolean' },
+  import: { type: 'boolean' },
+} as const
+
+export type BenchFlags = ReturnType<typeof parseArgs<{ options: typeof options }>>['values']
+
+export function readFlags(): BenchFlags {
+  return parseArgs({ options }).values
+}
+
+/** Replaces the line before; an empty one clears it. */
+export function progress(line: string): void {
+  if (process.stderr.isTTY) process.stderr.write(`\r\u001b[K${line}`)
+}

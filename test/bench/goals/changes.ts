@@ -1,0 +1,77 @@
+/** One cluster, through our client library: whole changes, its cost at rest, and a lost leader. */
+import { setTimeout as delay } from 'node:timers/promises'
+import type { CountersignClient } from '../../../src/client/index.js'
+import { startBenchCluster, type BenchCluster } from '../bench-cluster.js'
+import { progress } from '../command-line.js'
+import { cpuSeconds, median } from '../cost.js'
+import { failoverTimes, type Loss } from '../failover.js'
+import { changeLoad, rulesInForce } from '../load.js'
+import { approval, freshPath, proposal } from '../messages.js'
+import type { Measurements } from './goals.js'
+
+/** Between the steps of a change that people make, and after the last one. */
+const stepMs = 1000
+/** For what a load leaves to do: checkpoints, a snapshot, garbage. */
+const settleMs = 3000
+
+export async function measureChanges(sizes: {
+  readonly changes: number
+  readonly idleSeconds: number
+  readonly failovers: number
+}): Promise<Measurements> {
+  const { changes, idleSeconds, failovers } = sizes
+  const cluster = await startBenchCluster()
+  const client = cluster.connect()
+  const failover = async (loss: Loss) => {
+    const told = (done: number) => progress(`leader ${loss}: ${done} of ${failovers}`)
+    const times = await failoverTimes(cluster, client, { loss, trials: failovers, progress: told })
+    return { value: median(times) }
+  }
+  try {
+    progress('whole changes')
+    // A node that has run for a while has compiled its code.
+    await changeLoad(cluster, client, { clients: 32, changes: 2 * changes })
+    const many = await changeLoad(cluster, client, { clients: 32, changes: 5 * changes })
+    const single = await changeLoad(cluster, client, { clients: 1, changes })
+    progress('log entries of a change')
+    const entries = await entriesOfChange(cluster, client)
+    progress('at rest')
+    return {
+      changes: { value: many.perSecond },
+      change: { value: single.p50Ms },
+      changeCpu: { value: single.cpuMsEach },
+      changeEntries: { value: entries },
+      idle: { value: await idlePercent(cluster, idleSeconds) },
+      killed: await failover('killed'),
+      frozen: await failover('frozen'),
+    }
+  } finally {
+    client.close()
+    await cluster.remove()
+  }
+}
+
+/** With all that the nodes add: ticks, the risk report, checkpoints. */
+async function entriesOfChange(cluster: BenchCluster, client: CountersignClient): Promise<number> {
+  const rules = await rulesInForce(cluster, client)
+  const committed = async () => (await client.status()).commitIndex
+  await delay(settleMs)
+  const before = await committed()
+  const proposed = proposal(cluster, { path: freshPath(), modRevision: 0, value: 1 })
+  await client.propose(proposed.message)
+  for (const person of ['bob', 'carol'] as const) {
+    await delay(stepMs)
+    await client.decide(approval(cluster, person, proposed, rules))
+  }
+  await delay(settleMs)
+  return (await committed()) - before
+}
+
+/** Of the busiest node, which is the leader. */
+async function idlePercent({ running }: BenchCluster, seconds: number): Promise<number> {
+  const spent = () => running.nodes.map(({ pid }) => cpuSeconds(pid ?? 0))
+  const before = spent()
+  await delay(seconds * 1000)
+  const shares = spent().map((after, at) => (after - (before[at] ?? 0)) / seconds)
+  return 100 * Math.max(...shares)
+}
