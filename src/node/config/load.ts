@@ -4,9 +4,9 @@
  */
 import { readFile } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
-import { Ajv, type ErrorObject } from 'ajv'
 import { CountersignError } from '../../base/errors.js'
 import { decodeText, listIn } from '../../base/text.js'
+import { firstFault, type Fault } from './first-fault.js'
 import { nearest } from './nearest.js'
 import {
   configurationSchema,
@@ -182,12 +182,11 @@ function finish(
     if (value === undefined) throw invalid(key, 'is missing')
     set(effective, key, withPaths(setting, value, base))
   }
-  const validate = new Ajv({ allErrors: false, verbose: true }).compile<NodeConfig>(
-    configurationSchema(),
-  )
-  if (!validate(effective)) throw fromSchema(validate.errors?.[0])
-  checkTogether(effective, environment)
-  return deepFreeze(effective)
+  const fault = firstFault(configurationSchema(), effective)
+  if (fault !== null) throw fromSchema(fault)
+  const config = effective as unknown as NodeConfig
+  checkTogether(config, environment)
+  return deepFreeze(config)
 }
 
 /** Relative to the file, wherever a path stands. */
@@ -224,14 +223,10 @@ function set(target: Record<string, unknown>, key: string, value: unknown): void
   else ((target[first] ??= {}) as Record<string, unknown>)[second] = value
 }
 
-function fromSchema(error: ErrorObject | undefined): CountersignError {
-  const key = (error?.instancePath ?? '').slice(1).replaceAll('/', '.')
-  const allowed = (error?.params as { readonly allowedValues?: readonly string[] } | undefined)
-    ?.allowedValues
-  if (allowed !== undefined) return invalid(key, `must be one of ${allowed.join(', ')}`)
-  const words = patternWords.get(error?.schema)
-  if (words === undefined) return invalid(key, error?.message ?? 'is not valid')
-  return invalid(key, `must be ${words}, not ${JSON.stringify(error?.data)}`)
+function fromSchema({ at, rule, mismatch }: Fault): CountersignError {
+  const words = patternWords.get(mismatch?.pattern)
+  if (words === undefined) return invalid(at.join('.'), rule)
+  return invalid(at.join('.'), `must be ${words}, not ${JSON.stringify(mismatch?.value)}`)
 }
 
 function checkTogether(

@@ -2,6 +2,7 @@
  * Every configuration key, once: type, default, bounds, and the words that docs/configuration.md
  * prints. A key without a default must be given.
  */
+import type { Schema } from './first-fault.js'
 import { configCallers, logLevels, responseModes, webhookEvents } from './types.js'
 
 export interface Setting {
@@ -419,8 +420,8 @@ export function environmentName(key: SettingKey): string {
   return `COUNTERSIGN_${key.replace(/[A-Z]/g, '_$&').replaceAll('.', '_').toUpperCase()}`
 }
 
-/** JSON Schema of a whole effective configuration: what ajv checks. */
-export function configurationSchema(): Record<string, unknown> {
+/** JSON Schema of a whole effective configuration. */
+export function configurationSchema(): Schema {
   const root = objectSchema()
   for (const key of settingKeys) {
     const [first = '', second] = key.split('.')
@@ -442,7 +443,7 @@ export function configurationSchema(): Record<string, unknown> {
 interface ObjectSchema {
   readonly type: 'object'
   readonly additionalProperties: false
-  readonly properties: Record<string, unknown>
+  readonly properties: Record<string, Schema>
   readonly required: string[]
 }
 
@@ -450,7 +451,7 @@ function objectSchema(): ObjectSchema {
   return { type: 'object', additionalProperties: false, properties: {}, required: [] }
 }
 
-function schemaOf(setting: Setting): Record<string, unknown> {
+function schemaOf(setting: Setting): Schema {
   if (setting.type === 'addresses') {
     return { type: 'object', additionalProperties: { type: 'string', pattern: address } }
   }
@@ -468,7 +469,7 @@ function schemaOf(setting: Setting): Record<string, unknown> {
   }
 }
 
-const memberSchema = {
+const memberSchema: Schema = {
   type: 'object',
   additionalProperties: false,
   required: ['id', 'address', 'incarnation', 'nodeKey'],
@@ -480,7 +481,7 @@ const memberSchema = {
   },
 }
 
-const witnessSchema = {
+const witnessSchema: Schema = {
   type: 'object',
   additionalProperties: false,
   required: ['key', 'url'],
@@ -490,7 +491,7 @@ const witnessSchema = {
   },
 }
 
-const webhookSchema = {
+const webhookSchema: Schema = {
   type: 'object',
   additionalProperties: false,
   required: ['url', 'secretFile'],
@@ -501,7 +502,7 @@ const webhookSchema = {
   },
 }
 
-const sourceSchema = {
+const sourceSchema: Schema = {
   type: 'object',
   additionalProperties: false,
   required: ['source'],

@@ -1,0 +1,92 @@
+/**
+ * Checks a value against the few keywords of JSON Schema that the configuration uses. A library compiles a schema
+ * before it checks anything, which took a sixth of a node's start. A test holds this to what ajv finds.
+ */
+
+export interface Schema {
+  readonly type?: 'string' | 'integer' | 'boolean' | 'array' | 'object'
+  readonly enum?: readonly string[]
+  readonly minimum?: number
+  readonly maximum?: number
+  readonly minLength?: 1
+  readonly pattern?: string
+  readonly minItems?: number
+  readonly maxItems?: number
+  readonly items?: Schema
+  readonly required?: readonly string[]
+  readonly properties?: Readonly<Record<string, Schema>>
+  readonly additionalProperties?: false | Schema
+}
+
+export interface Fault {
+  /** Keys and indexes that lead to the value. */
+  readonly at: readonly string[]
+  readonly rule: string
+  /** The value does not match this. */
+  readonly mismatch?: { readonly pattern: string; readonly value: string }
+}
+
+type Place = Fault['at']
+
+export function firstFault(schema: Schema, value: unknown, at: Place = []): Fault | null {
+  if (schema.enum?.some((one) => one === value) === false) {
+    return { at, rule: `must be one of ${schema.enum.join(', ')}` }
+  }
+  if (schema.type === undefined) return null
+  const wrongType = { at, rule: `must be ${schema.type}` }
+  switch (schema.type) {
+    case 'boolean':
+      return typeof value === 'boolean' ? null : wrongType
+    case 'integer':
+      return Number.isInteger(value) ? ofInteger(schema, value as number, at) : wrongType
+    case 'string':
+      return typeof value === 'string' ? ofString(schema, value, at) : wrongType
+    case 'array':
+      return Array.isArray(value) ? ofArray(schema, value, at) : wrongType
+    case 'object':
+      return typeof value === 'object' && value !== null && !Array.isArray(value)
+        ? ofObject(schema, new Map(Object.entries(value)), at)
+        : wrongType
+  }
+}
+
+function ofInteger({ minimum, maximum }: Schema, value: number, at: Place): Fault | null {
+  if (maximum !== undefined && value > maximum) return { at, rule: `must be <= ${maximum}` }
+  if (minimum !== undefined && value < minimum) return { at, rule: `must be >= ${minimum}` }
+  return null
+}
+
+function ofString({ minLength, pattern }: Schema, value: string, at: Place): Fault | null {
+  if (minLength !== undefined && value === '') return { at, rule: 'must not be empty' }
+  if (pattern === undefined || new RegExp(pattern, 'u').test(value)) return null
+  return { at, rule: `must match pattern "${pattern}"`, mismatch: { pattern, value } }
+}
+
+function ofArray(schema: Schema, values: readonly unknown[], at: Place): Fault | null {
+  const { minItems = 0, maxItems = Infinity, items = {} } = schema
+  if (values.length > maxItems) return { at, rule: `must NOT have more than ${maxItems} items` }
+  if (values.length < minItems) return { at, rule: `must NOT have fewer than ${minItems} items` }
+  for (const [index, value] of values.entries()) {
+    const fault = firstFault(items, value, [...at, String(index)])
+    if (fault !== null) return fault
+  }
+  return null
+}
+
+function ofObject(schema: Schema, values: ReadonlyMap<string, unknown>, at: Place): Fault | null {
+  const { required = [], properties = {}, additionalProperties: others = {} } = schema
+  const missing = required.find((key) => values.get(key) === undefined)
+  if (missing !== undefined) return { at, rule: `must have required property '${missing}'` }
+  for (const [key, value] of values) {
+    if (Object.hasOwn(properties, key)) continue
+    if (others === false) return { at, rule: 'must NOT have additional properties' }
+    const fault = firstFault(others, value, [...at, key])
+    if (fault !== null) return fault
+  }
+  for (const [key, inner] of Object.entries(properties)) {
+    const value = values.get(key)
+    const fault = value === undefined ? null : firstFault(inner, value, [...at, key])
+    if (fault !== null) return fault
+  }
+  return null
+}
