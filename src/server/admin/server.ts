@@ -2,7 +2,7 @@
  * The status endpoint of one node: health, status, metrics and the page. Plain HTTP, and read-only but for
  * what exporters send.
  */
-import Fastify, { type FastifyInstance, type FastifyReply } from 'fastify'
+import type { FastifyInstance, FastifyReply } from 'fastify'
 import { Callers, everybody, nodeFor } from '../access/index.js'
 import type { ConfigCallers } from '../../node/config/index.js'
 import type {
@@ -24,6 +24,7 @@ import {
   addConfigRoutes,
   addFailures,
   answerError,
+  fastifyWithSchemasOnDemand,
   followRequests,
   fromThrown,
   listenOn,
@@ -104,7 +105,7 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
     live.changed(touchedBy(events))
   })
 
-  const server = Fastify({
+  const server = fastifyWithSchemasOnDemand({
     ...httpLimits(options.requestTimeoutMs ?? requestTimeoutMs),
     forceCloseConnections: true,
     genReqId: requestIdFor,
@@ -112,7 +113,6 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
     frameworkErrors: (thrown, _request, reply: FastifyReply) => {
       void reply.headers(securityHeaders).send(answerError(reply, fromThrown(thrown)))
     },
-    ajv: { customOptions: { removeAdditional: false } },
   })
   server.server.maxConnections = options.connectionsMax ?? connectionsMax
   followRequests(server, options.tracing)

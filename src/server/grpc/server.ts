@@ -320,7 +320,8 @@ function credentialsOf(pair: ApiOptions['tls']): ServerCredentials {
   try {
     // The library looks at them only at the first connection.
     tls.createSecureContext({ cert, key })
-    return ServerCredentials.createSsl(null, [{ cert_chain: cert, private_key: key }])
+    // No caller shows a certificate. Without any root the library would read those of the system.
+    return ServerCredentials.createSsl(cert, [{ cert_chain: cert, private_key: key }])
   } catch (error) {
     throw new CountersignError('CONFIG_INVALID', 'The TLS certificate or key cannot be used.', {
       cause: error,

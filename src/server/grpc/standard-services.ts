@@ -1,17 +1,15 @@
-/** grpc.health.v1 and server reflection: what every gRPC tool knows. */
+/**
+ * grpc.health.v1 and server reflection: what every gRPC tool knows. Their libraries read .proto files, which takes
+ * as long as all the rest of a node's start, so each is loaded by its first call.
+ */
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Server } from '@grpc/grpc-js'
-import protoLoader, { type PackageDefinition } from '@grpc/proto-loader'
-import { ReflectionService } from '@grpc/reflection'
-import { HealthImplementation, protoPath as healthProto } from 'grpc-health-check'
-import descriptor, {
-  type IDescriptorProto,
-  type IFileDescriptorProto,
-} from 'protobufjs/ext/descriptor.js'
+import type { HealthImplementation } from 'grpc-health-check'
+import { addOnDemand } from './service-on-demand.js'
 
-/** How often readiness is looked at. */
+/** How often readiness is looked at while somebody watches it. */
 const healthMs = 250
 
 interface Health {
@@ -20,6 +18,12 @@ interface Health {
 
 /** The name of the leader among health services: balancers and clients can keep to the node that has it. */
 const leaderName = 'leader'
+
+const healthMethods = {
+  '/grpc.health.v1.Health/Check': 'unary',
+  '/grpc.health.v1.Health/List': 'unary',
+  '/grpc.health.v1.Health/Watch': 'server stream',
+} as const
 
 /** What is offered here, SERVING while the node is ready; the empty name is the server as a whole. */
 export function addHealth(
@@ -33,29 +37,45 @@ export function addHealth(
   },
 ): Health {
   const { services, isReady, isLeader } = options
-  const health = new HealthImplementation()
+  let health: HealthImplementation | undefined
+  let isStopped = false
+  let watches = 0
+  let timer: NodeJS.Timeout | undefined
   const reported = new Map<string, boolean>()
   const report = (name: string, isServing: boolean): void => {
-    if (reported.get(name) === isServing) return
+    if (health === undefined || reported.get(name) === isServing) return
     reported.set(name, isServing)
     health.setStatus(name, isServing ? 'SERVING' : 'NOT_SERVING')
   }
-  const reportAll = (ready: boolean): void => {
+  const reportAll = (): void => {
+    const ready = !isStopped && isReady()
     for (const name of ['', ...services]) report(name, ready)
     if (isLeader !== undefined) report(leaderName, ready && isLeader())
   }
-  reportAll(isReady())
-  health.addToServer(server)
-  const timer = setInterval(() => {
-    reportAll(isReady())
-  }, healthMs).unref()
+  addOnDemand(server, healthMethods, {
+    load: async () => (health = new (await import('grpc-health-check')).HealthImplementation()),
+    forCall: (call, kind) => {
+      reportAll()
+      if (kind === 'unary' || isStopped) return
+      if (watches++ === 0) timer = setInterval(reportAll, healthMs).unref()
+      call.once('cancelled', () => {
+        if (--watches === 0) clearInterval(timer)
+      })
+    },
+  })
   return {
     stop: () => {
+      isStopped = true
       clearInterval(timer)
-      reportAll(false)
+      reportAll()
     },
   }
 }
+
+const reflectionMethods = {
+  '/grpc.reflection.v1.ServerReflection/ServerReflectionInfo': 'two-way stream',
+  '/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo': 'two-way stream',
+} as const
 
 /** `services`: full names. False when the proto files are not beside this build. */
 export function addReflection(server: Server, services: readonly string[]): boolean {
@@ -66,11 +86,9 @@ export function addReflection(server: Server, services: readonly string[]): bool
   ]
   const root = protoRoot(files)
   if (root === undefined) return false
-  const definitions = protoLoader.loadSync([...files, healthProto], {
-    includeDirs: [root],
-    keepCase: true,
+  addOnDemand(server, reflectionMethods, {
+    load: async () => (await import('./reflection.js')).reflectionOf(root, files),
   })
-  new ReflectionService(withEntryNames(definitions)).addToServer(server)
   return true
 }
 
@@ -80,44 +98,4 @@ function protoRoot(files: readonly string[]): string | undefined {
   return ['../../proto', '../../../proto', '../../../../proto']
     .map((relative) => path.resolve(here, relative))
     .find((root) => files.every((file) => existsSync(path.join(root, file))))
-}
-
-/**
- * A map is described as a list of entries, whose type has to be named after the field: `StatusesEntry` for
- * `statuses`. protobufjs leaves the ending out, and Go programs such as grpcurl refuse the whole file.
- */
-function withEntryNames(definitions: PackageDefinition): PackageDefinition {
-  const named = new Map<Buffer, Buffer>()
-  const renamed = (bytes: Buffer): Buffer => {
-    let made = named.get(bytes)
-    if (made === undefined) {
-      const file = descriptor.FileDescriptorProto.decode(bytes) as unknown as IFileDescriptorProto
-      for (const message of file.messageType ?? []) nameEntries(message)
-      made = Buffer.from(descriptor.FileDescriptorProto.encode(file).finish())
-      named.set(bytes, made)
-    }
-    return made
-  }
-  return Object.fromEntries(
-    Object.entries(definitions).map(([name, definition]) => {
-      const { fileDescriptorProtos: files } = definition
-      const isFound = Array.isArray(files)
-      return [
-        name,
-        isFound ? { ...definition, fileDescriptorProtos: files.map(renamed) } : definition,
-      ]
-    }),
-  ) as PackageDefinition
-}
-
-function nameEntries({ field: fields, nestedType: inner }: IDescriptorProto): void {
-  for (const type of inner ?? []) {
-    nameEntries(type)
-    const field = fields?.find(({ typeName }) => typeName === type.name)
-    if (type.options?.mapEntry !== true || field?.name == null) continue
-    const words = field.name
-      .split('_')
-      .map((word) => word.slice(0, 1).toUpperCase() + word.slice(1))
-    type.name = field.typeName = `${words.join('')}Entry`
-  }
 }

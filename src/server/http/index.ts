@@ -2,6 +2,7 @@
 export { addConfigRoutes, type ConfigRoutes } from './config-routes.js'
 export { admit, followRequests, requestIdFor } from './requests.js'
 export { nodeConfigLimits, type ConfigHttpLimits } from './limits.js'
+export { fastifyWithSchemasOnDemand } from './schemas-on-demand.js'
 export {
   addFailures,
   answerError,

@@ -1,10 +1,12 @@
 /** Health and reflection, as the tools of gRPC ask for them. */
+import { once } from 'node:events'
 import path from 'node:path'
 import {
   credentials,
   loadPackageDefinition,
   status,
   type Client,
+  type ClientReadableStream,
   type ServiceError,
 } from '@grpc/grpc-js'
 import protoLoader from '@grpc/proto-loader'
@@ -22,6 +24,8 @@ interface HealthClient extends Client {
     request: { service: string },
     done: (error: unknown, answer: { status: string }) => void,
   ): void
+  list(request: object, done: (error: unknown, answer: { statuses: object }) => void): void
+  watch(request: { service: string }): ClientReadableStream<{ status: string }>
 }
 
 interface ReflectionClient extends Client {
@@ -51,6 +55,7 @@ function tools(t: Test, address: string) {
     reflects.close()
   })
   return {
+    asksHealth,
     check: (service: string): Promise<string> =>
       new Promise((resolve) => {
         asksHealth.check({ service }, (error, answer) => {
@@ -88,6 +93,32 @@ await t.test('a node tells its health, and that of the leader by a name of its o
   on.cluster.first.isReady = false
   while ((await check('')) === 'SERVING') await new Promise(setImmediate)
   t.equal(await check('leader'), 'NOT_SERVING')
+})
+
+await t.test('a watch of health hears of a change, also as the first call', async (t) => {
+  const on = await stage(t, { size: 1 })
+  const { asksHealth } = tools(t, on.addresses[0] ?? '')
+  const watch = asksHealth.watch({ service: '' }).on('error', () => undefined)
+  t.same(await once(watch, 'data'), [{ status: 'SERVING' }])
+  on.cluster.first.isReady = false
+  t.same(await once(watch, 'data'), [{ status: 'NOT_SERVING' }])
+  watch.cancel()
+  const listed = await new Promise((resolve) => {
+    asksHealth.list({}, (error, answer) => resolve(error ?? answer))
+  })
+  t.match(listed, { statuses: { leader: { status: 'NOT_SERVING' } } })
+})
+
+await t.test('a request for health that cannot be decoded fails alone', async (t) => {
+  const on = await stage(t, { size: 1 })
+  const { asksHealth, check } = tools(t, on.addresses[0] ?? '')
+  const same = (bytes: Buffer) => bytes
+  const error = await new Promise((resolve) => {
+    const method = '/grpc.health.v1.Health/Check'
+    asksHealth.makeUnaryRequest(method, same, same, Buffer.from([0xff]), resolve)
+  })
+  t.match(error, { code: status.INTERNAL })
+  t.equal(await check(''), 'SERVING')
 })
 
 await t.test('an edge tells of what it offers, and of nothing else', async (t) => {

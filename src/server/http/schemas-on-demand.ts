@@ -1,0 +1,53 @@
+/**
+ * The schemas of routes are compiled by the first request that has one. Fastify would compile all of them before it
+ * listens, and probes and scrapes have none.
+ */
+import type { Ajv, ErrorObject, ValidateFunction } from 'ajv'
+import Fastify, { type FastifyHttpOptions, type FastifyInstance } from 'fastify'
+import type { Server } from 'node:http'
+
+interface Check {
+  (data: unknown): boolean
+  errors?: ErrorObject[] | null
+}
+
+export function fastifyWithSchemasOnDemand(options: FastifyHttpOptions<Server>): FastifyInstance {
+  let ajv: Ajv | undefined
+  const server = Fastify({
+    ...options,
+    schemaController: { compilersFactory: { buildValidator: unused, buildSerializer: unused } },
+  })
+  server.addHook('preValidation', (request, _reply, done) => {
+    if (ajv !== undefined || request.routeOptions.schema === undefined) {
+      done()
+      return
+    }
+    loadAjv().then((loaded) => {
+      ajv ??= loaded
+      done()
+    }, done)
+  })
+  server.setValidatorCompiler<object>(({ schema }) => {
+    let validate: ValidateFunction | undefined
+    const check: Check = (data) => {
+      validate ??= ajv?.compile(schema)
+      if (validate === undefined) throw new Error('A request is checked before its hook has run.')
+      const isValid = validate(data)
+      check.errors = validate.errors ?? null
+      return isValid
+    }
+    return check
+  })
+  return server
+}
+
+/** Without a factory Fastify loads its own compilers, whether a route needs them or not. */
+function unused(): never {
+  throw new Error('Answers have no schema here, and requests have a compiler of their own.')
+}
+
+async function loadAjv(): Promise<Ajv> {
+  const { Ajv } = await import('ajv')
+  // A query is text, and one label is a list of one. Without `meta` the schema of schemas is not compiled first.
+  return new Ajv({ coerceTypes: 'array', useDefaults: true, meta: false, validateSchema: false })
+}
