@@ -4,6 +4,7 @@
  */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { closeSync, openSync, readFileSync } from 'node:fs'
+import { get } from 'node:http'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { CountersignError } from '../src/base/errors.js'
@@ -36,7 +37,7 @@ export interface NodeExit {
 
 /** Long enough for a machine that is busy with other work; what is ready earlier returns earlier. */
 const readyWithinMs = 120_000
-const pollMs = 50
+const pollMs = 15
 
 const running = new Set<ChildProcess>()
 
@@ -138,16 +139,17 @@ export class NodeProcess {
     }
   }
 
-  async isReady(): Promise<boolean> {
-    try {
-      const answer = await fetch(`http://${this.#options.status}/readyz`, {
-        signal: AbortSignal.timeout(5000),
+  /** Not by `fetch`, which takes a fifth of a second of processor to load while the nodes need it. */
+  isReady(): Promise<boolean> {
+    return new Promise((resolve) => {
+      const how = { agent: false, signal: AbortSignal.timeout(5000) }
+      get(`http://${this.#options.status}/readyz`, how, (answer) => {
+        answer.resume()
+        resolve(answer.statusCode === 200)
+      }).on('error', () => {
+        resolve(false)
       })
-      await answer.arrayBuffer()
-      return answer.ok
-    } catch {
-      return false
-    }
+    })
   }
 
   /** SIGTERM: the node hands leadership over, closes its stores and exits with 0. */
