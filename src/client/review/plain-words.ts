@@ -257,8 +257,8 @@ const patterns: Readonly<Record<string, string>> = {
 
 const placeholder = /\{(\w+)\}/g
 
-/** Made at the first call: most commands show no refusal. */
-let compiled: readonly (readonly [RegExp, string])[] | undefined
+/** A pattern is made for the first message that begins like its row: all of them take a command 5 ms. */
+const compiled = new Map<string, RegExp>()
 
 /** A recorded message in plain words. Any other text comes back as it is. */
 export function plainWords(message: string): string {
@@ -267,8 +267,10 @@ export function plainWords(message: string): string {
 
 function reworded(message: string, depth: number): string {
   if (message.length > lengthMax || depth > depthMax) return message
-  compiled ??= rewordings.map(([recorded, plain]) => [patternOf(recorded), plain])
-  for (const [pattern, plain] of compiled) {
+  for (const [recorded, plain] of rewordings) {
+    if (!message.startsWith(recorded.split('{', 1)[0] ?? '')) continue
+    const pattern = compiled.get(recorded) ?? patternOf(recorded)
+    compiled.set(recorded, pattern)
     const found = pattern.exec(message)
     if (found === null) continue
     return plain.replace(placeholder, (_, name: string) =>
