@@ -7,7 +7,7 @@
  * package is one edit here; in a pure folder it also needs a record in docs/decisions/.
  */
 const layers = {
-  base: { node: ['crypto', 'fs', 'timers'] },
+  base: { node: ['crypto', 'diagnostics_channel', 'fs', 'timers'] },
   raft: { pure: true },
   signing: {
     npm: ['sodium-native', '@noble/curves', '@noble/hashes'],
@@ -28,7 +28,7 @@ const layers = {
   node: {
     types: ['storage', 'client'],
     npm: [
-      ...['@grpc/grpc-js', 'ajv', 'pino', '@secretlint', '@prometheus-io/lezer-promql'],
+      ...['@grpc/grpc-js', 'pino', '@secretlint', '@prometheus-io/lezer-promql'],
       '@opentelemetry',
     ],
     node: 'any',
@@ -36,9 +36,9 @@ const layers = {
   server: {
     npm: [
       ...['@grpc/grpc-js', 'grpc-health-check', '@grpc/reflection', '@grpc/proto-loader'],
-      // Only for what reflection says (src/server/grpc/standard-services.ts).
+      // Only for what reflection says (src/server/grpc/reflection.ts).
       'protobufjs',
-      ...['fastify', 'pino', 'prom-client'],
+      ...['ajv', 'fastify', 'pino', 'prom-client'],
     ],
     node: 'any',
   },
@@ -85,6 +85,7 @@ const wiring = '^src/server/(compose[^/]*|index)\\.ts$'
 /** What is bundled, and what it has in the place of packages (cluster/bundle.js). */
 const bundled = [
   '^src/web/',
+  '^src/cli/loader/',
   '^src/cli/receipt/verifier\\.ts$',
   '^src/(audit/receipt|client)/in-browser\\.ts$',
   '^src/signing/in-browser/',

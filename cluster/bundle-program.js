@@ -29,7 +29,6 @@ const libraries = {
  * every set of commands that share something: `get` loaded forty, and opening them took longer than running them.
  */
 const together = [
-  { name: 'errors', test: /[\\/]src[\\/]errors\.ts$/ },
   { name: 'command-line', test: /[\\/]src[\\/]cli[\\/]program\.ts$/ },
   { name: 'client', test: /[\\/]src[\\/]client[\\/]index\.ts$/ },
   { name: 'presentation', test: /[\\/]src[\\/]cli[\\/]present[\\/]/ },
@@ -115,16 +114,68 @@ const widthsOnDemand = {
   },
 }
 
+/**
+ * In CommonJS the bundler hands everything from file to file through getters, of an object with so many that V8 makes
+ * it a hash table: each call into another file would pay for both. What never changes becomes a plain property of a
+ * prototype, which V8 keeps quick at any size and takes as constant.
+ */
+const constantExports = {
+  name: 'constant-exports',
+  renderChunk(code, _chunk, { format }) {
+    if (format !== 'cjs') return undefined
+    const declarations = /^(?:const|(?:async )?function\*?) ([\w$]+)|^var ([\w$]+) = class\b/gm
+    const constants = new Set(
+      [...code.matchAll(declarations)].map(([, one, other]) => one ?? other),
+    )
+    const getters =
+      /^Object\.defineProperty\(exports, (['"][\w$]+['"]), \{\s+enumerable: true,\s+get: function ?\(\) \{\s+return ([\w$]+);\s+\}\s+\}\);$/gm
+    const plain = []
+    const rest = code.replace(getters, (getter, key, name) => {
+      if (!constants.has(name)) return getter
+      plain.push(`${key}: ${name}`)
+      return ''
+    })
+    if (plain.length === 0) return undefined
+    return { code: `${rest}\nObject.setPrototypeOf(exports, { ${plain.join(', ')} });`, map: null }
+  },
+}
+
 function slashed(name) {
   return name.split(path.sep).join('/')
 }
 
 /** Returns the files that it was made from. */
 export async function bundleProgram(dist) {
-  const out = path.join(dist, 'bundle')
-  const bundle = await rolldown({
+  const dir = path.join(dist, 'bundle')
+  // V8 takes compiled code only for scripts, so the programs are CommonJS (src/cli/loader/).
+  const script = {
+    ...{ dir, format: 'cjs', dynamicImportInCjs: false },
+    ...{ entryFileNames: '[name].cjs', chunkFileNames: '[name]-[hash].cjs' },
+  }
+  const files = await Promise.all([
+    bundle(programs, {
+      ...script,
+      banner: "'use strict';const bundleFolder = __dirname;",
+      codeSplitting: { groups: together },
+    }),
+    bundle({ loader: 'src/cli/loader/load-bundle.ts' }, { ...script, strict: true }),
+    bundle(libraries, {
+      ...{ dir, format: 'esm', chunkFileNames: '[name]-[hash].js' },
+      banner: 'const bundleFolder = import.meta.dirname',
+      codeSplitting: { groups: together.filter(({ name }) => name === 'client') },
+    }),
+  ])
+  for (const [name, source] of Object.entries(programs)) {
+    const started = path.join(dist, source.replace(/\.ts$/, '.js'))
+    writeFileSync(started, starterOf(name, slashed(path.relative(path.dirname(started), dir))))
+  }
+  return files.flat()
+}
+
+async function bundle(input, how) {
+  const made = await rolldown({
     cwd: root,
-    input: { ...programs, ...libraries },
+    input,
     platform: 'node',
     external: (name, importer) =>
       // Whoever uses our provider has it.
@@ -134,26 +185,29 @@ export async function bundleProgram(dist) {
     treeshake: {
       moduleSideEffects: (file) => (isOfPackage(file) ? undefined : actWhenLoaded.test(file)),
     },
-    plugins: [sodiumOnDemand, widthsOnDemand, ownPlace],
+    // It says that it could not save a file or two.
+    checks: { ineffectiveChunkOptimization: false },
+    plugins: [sodiumOnDemand, widthsOnDemand, ownPlace, constantExports],
   })
-  const { output } = await bundle.write({
-    dir: out,
-    format: 'esm',
-    chunkFileNames: '[name]-[hash].js',
-    banner: 'const bundleFolder = import.meta.dirname',
+  const { output } = await made.write({
+    ...how,
     comments: false,
     // Names stay, for the sake of stack traces. Blanks would be read at each start.
     minify: { compress: true, mangle: false, codegen: { removeWhitespace: true } },
     // One other character makes V8 keep, and read, all of its file in two bytes a character.
     charset: 'ascii',
-    codeSplitting: { groups: together },
     sourcemap: true,
   })
-  await bundle.close()
-  for (const [name, source] of Object.entries(programs)) {
-    const started = path.join(dist, source.replace(/\.ts$/, '.js'))
-    const bundled = slashed(path.relative(path.dirname(started), path.join(out, `${name}.js`)))
-    writeFileSync(started, `#!/usr/bin/env node\nimport '${bundled}'\n`)
-  }
+  await made.close()
   return output.flatMap(({ moduleIds = [] }) => moduleIds)
+}
+
+/** A thread is ended from outside, so its loader keeps what was compiled as soon as it is loaded. */
+function starterOf(name, folder) {
+  const job = name.endsWith('-worker') ? `, '${name}'` : ''
+  return `#!/usr/bin/env node
+import { createRequire } from 'node:module'
+const require = createRequire(import.meta.url)
+require('${folder}/loader.cjs').loadBundle(require.resolve('${folder}/${name}.cjs')${job})
+`
 }

@@ -1,9 +1,12 @@
-#!/usr/bin/env node
+import { errorTable } from '../base/errors.js'
 import { processEnvironment } from './environment.js'
 import { runCommandLine } from './program.js'
 
 const environment = processEnvironment()
-const exitCode = await runCommandLine(process.argv.slice(2), environment)
-await environment.finish()
-// A connection to a node that hangs would keep the process alive after its last word.
-process.exit(exitCode)
+// No `await` out here: the bundle is CommonJS. A command whose promise is never settled has not succeeded.
+process.exitCode = errorTable.INTERNAL.exit
+void runCommandLine(process.argv.slice(2), environment).then(async (exitCode) => {
+  await environment.finish()
+  // A connection to a node that hangs would keep the process alive after its last word.
+  process.exit(exitCode)
+})

@@ -13,6 +13,7 @@ import { createOutput } from './output.js'
 import { createSession, type Session } from './session.js'
 import { addSharedOptions } from './shared-options.js'
 import { version } from '../base/version.js'
+import { workDone } from '../base/work-done.js'
 import type { CliEnvironment } from './environment.js'
 
 /** What is known of the command, for the report of its failure. */
@@ -70,6 +71,9 @@ function createProgram(
   addSharedOptions(program)
   for (const { title, commands } of commandGroups) addCommands(program, title, commands)
   nameWhatRuns(program)
+  program.hook('postAction', () => {
+    workDone(running.command)
+  })
   return program
 
   function addCommands(parent: Command, group: string, rows: CommandRows): void {

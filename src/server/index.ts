@@ -3,6 +3,7 @@ import type { Logger } from 'pino'
 import { loadNodeConfig } from '../node/config/index.js'
 import { CountersignError, errorTable, type ErrorCode, type ErrorRow } from '../base/errors.js'
 import { InvariantViolation } from '../base/invariant.js'
+import { workDone } from '../base/work-done.js'
 import { createLogger } from './log-output.js'
 import { composeSurvivor, composeTransfer } from './compose-offline.js'
 import { composeNode } from './compose.js'
@@ -50,6 +51,7 @@ async function run(configFile: string): Promise<void> {
   } else {
     reloads.set('certificates', () => node.reloadCertificates())
     log.info({ client: node.clientAddress, status: node.statusUrl }, 'serving')
+    workDone('start of a node')
     const signal = await asked
     log.info({ signal }, 'stopping')
     await node.stop()

@@ -1,0 +1,114 @@
+/**
+ * Runs a program of the bundle as `require` would, but with the code that V8 compiled for it in earlier runs.
+ * Node's own compile cache needs version 22, and holds no function that is compiled when it is first called: most are.
+ */
+import { readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import path from 'node:path'
+import { cachedDataVersionTag } from 'node:v8'
+import { Script } from 'node:vm'
+import { crc32 } from 'node:zlib'
+import { onWorkDone } from '../../base/work-done.js'
+import { CodeCache } from './code-cache.js'
+
+interface Chunk {
+  readonly exports: object
+  readonly script: Script
+  readonly checksum: number
+  readonly engine: string
+  /** Those whose functions are in the cache. */
+  jobs: readonly string[]
+}
+
+type ChunkCode = (
+  exports: object,
+  require: (name: string) => unknown,
+  module: { readonly exports: object },
+  file: string,
+  folder: string,
+) => void
+
+/** `job`: the program has done it when it is loaded. Others say so themselves, with `workDone`. */
+export function loadBundle(file: string, job?: string): void {
+  if (!isCacheWanted()) {
+    createRequire(file)(file)
+    return
+  }
+  const bundle = new Bundle(file)
+  onWorkDone((done) => {
+    bundle.keep(done)
+  })
+  bundle.load(path.basename(file))
+  if (job !== undefined) bundle.keep(job)
+}
+
+/** Node maps lines and counts coverage only in files that it has loaded itself. Node 22.0 has no `crc32`. */
+function isCacheWanted(): boolean {
+  const { NODE_DISABLE_COMPILE_CACHE: off, NODE_V8_COVERAGE: coverage } = process.env
+  return !off && !coverage && !process.sourceMapsEnabled && typeof crc32 === 'function'
+}
+
+/** Compiled code fits one version of V8 with one set of options. A node sets some while it runs. */
+function engineNow(): string {
+  return `${process.version}-${process.arch}-${cachedDataVersionTag().toString(16)}`
+}
+
+class Bundle {
+  readonly #folder: string
+  readonly #cache: CodeCache
+  readonly #requireOther: (name: string) => unknown
+  readonly #chunks = new Map<string, Chunk>()
+
+  constructor(file: string) {
+    this.#folder = path.dirname(file)
+    this.#cache = new CodeCache(this.#folder)
+    this.#requireOther = createRequire(file)
+  }
+
+  load(name: string): object {
+    const loaded = this.#chunks.get(name)
+    if (loaded !== undefined) return loaded.exports
+    const chunk = this.#compile(name)
+    const { exports, script } = chunk
+    // Before it runs: chunks may need each other.
+    this.#chunks.set(name, chunk)
+    try {
+      const run = script.runInThisContext() as ChunkCode
+      run(exports, this.#require, { exports }, path.join(this.#folder, name), this.#folder)
+    } catch (thrown) {
+      this.#chunks.delete(name)
+      throw thrown
+    }
+    return exports
+  }
+
+  /** Adds the functions of this job to the cache, unless an earlier run has. */
+  keep(job: string): void {
+    const engine = engineNow()
+    for (const [name, chunk] of this.#chunks) {
+      if (chunk.engine !== engine || chunk.jobs.includes(job)) continue
+      chunk.jobs = [...chunk.jobs, job]
+      this.#cache.write(`${name}.${engine}`, chunk.checksum, () => ({
+        jobs: chunk.jobs,
+        data: chunk.script.createCachedData(),
+      }))
+    }
+  }
+
+  readonly #require = (name: string): unknown =>
+    /^\.\/[^/]+\.cjs$/.test(name) ? this.load(name.slice(2)) : this.#requireOther(name)
+
+  #compile(name: string): Chunk {
+    const filename = path.join(this.#folder, name)
+    const source = readFileSync(filename)
+    const checksum = crc32(source)
+    const engine = engineNow()
+    const cached = this.#cache.read(`${name}.${engine}`, checksum)
+    const script = new Script(
+      `(function (exports, require, module, __filename, __dirname) {\n${source.toString()}\n})`,
+      { filename, lineOffset: -1, ...(cached && { cachedData: cached.data }) },
+    )
+    const jobs = cached === null || script.cachedDataRejected === true ? [] : cached.jobs
+    return { exports: {}, script, checksum, engine, jobs }
+  }
+}
