@@ -8,6 +8,7 @@ import { savedForms } from '../base/saved-forms.js'
 import { AuditedWorld } from '../state-machine/audited-world.js'
 import { ReceiptWorld } from '../audit/receipt/receipt-world.js'
 import { minute } from '../state-machine/world.js'
+import { loneMachine } from './lone-machine.js'
 import { StaticLog } from './static-log.js'
 import { run } from './terminal.js'
 
@@ -57,29 +58,37 @@ const files = [
 ]
 
 await t.test('documents, receipts, exports and whom one trusts', async (t) => {
+  const ours = new Map<string, string>()
+  for (const command of commands) {
+    const { exit, stdout, stderr } = await cs(command)
+    t.equal(exit, 0, `${command}\n${stderr}`)
+    ours.set(command, stdout)
+  }
   for (const [form, save] of Object.entries(savedForms)) {
     await mkdir(at(form))
     for (const name of files) {
       await writeFile(at(form, name), save(await readFile(at(name), 'utf8')))
     }
     for (const command of commands) {
-      const [ours, theirs] = [await cs(command), await cs(command, form)]
-      t.equal(ours.exit, 0, `${command}\n${ours.stderr}`)
+      const theirs = await cs(command, form)
       t.equal(theirs.exit, 0, `${command}, ${form}\n${theirs.stderr}`)
-      t.equal(theirs.stdout, ours.stdout, `${command}, ${form}`)
+      t.equal(theirs.stdout, ours.get(command), `${command}, ${form}`)
     }
   }
 })
 
+await cs('init --example --dir k')
+/** `key new` asks the cluster, and would wait for one that is not there. */
+const withCluster = { workingDirectory, client: await loneMachine(at('k')) }
+
 await t.test('the folder of a cluster', async (t) => {
-  await cs('init --example --dir k')
   for (const [form, save] of Object.entries(savedForms)) {
     const folder = `k ${form}`
     await mkdir(at(folder))
     for (const name of ['cluster.json', 'genesis.json', 'ca.pem']) {
       await writeFile(at(folder, name), save(`${await readFile(at('k', name), 'utf8')}\n`))
     }
-    const made = await run(['key', 'new', 'x', '--dir', folder], { workingDirectory })
+    const made = await run(['key', 'new', 'x', '--dir', folder], withCluster)
     t.equal(made.exit, 0, `${form}\n${made.stderr}`)
   }
 })
@@ -89,7 +98,7 @@ await t.test('a passphrase is the line that one sees', async (t) => {
   for (const [form, save] of Object.entries(savedForms)) {
     await writeFile(at('saved'), save('Läufer 7\n'))
     const key = `${form.replaceAll(/\W/g, '')}.pem`
-    await cs(`key new x --dir k --passphrase-file saved --out ${key}`)
+    await run(`key new x --dir k --passphrase-file saved --out ${key}`.split(' '), withCluster)
     const opened = await cs(`token --as x --dir k --key ${key} --passphrase-file plain`)
     t.match(opened, { exit: 0, stdout: /^eyJ/ }, form)
   }

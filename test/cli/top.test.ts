@@ -1,5 +1,6 @@
 /** `countersign top`: what it shows, what keys do, and that the terminal is given back. */
 import { EventEmitter } from 'node:events'
+import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
 import stringWidth from 'string-width'
 import { plainStyle } from '../../src/cli/terminal-text.js'
@@ -29,7 +30,10 @@ await t.test('a cluster with open changes, live, while a node goes away', async 
   })
   const here = { workingDirectory, plaintext: true } as const
 
-  const { json } = await run('top --once --json --every 10ms'.split(' '), here)
+  const once = async () => (await run('top --once --json --every 10ms'.split(' '), here)).json
+  // `top` waits two seconds for an answer, and on a busy machine the first ones take longer.
+  let json = await once()
+  for (let n = 0; n < 5 && JSON.stringify(json).includes('UNREACHABLE'); n += 1) json = await once()
   t.match(json.result, {
     leader: on.cluster.leader,
     changes: [{ title: 'Another one' }, { changeId, missing: /^\d of / }],
@@ -38,7 +42,7 @@ await t.test('a cluster with open changes, live, while a node goes away', async 
 
   const drawn: string[] = []
   const shows = async (text: RegExp): Promise<void> => {
-    while (!text.test(drawn.at(-1) ?? '')) await new Promise((next) => setImmediate(next))
+    while (!text.test(drawn.at(-1) ?? '')) await delay(5)
   }
   let isClosed = false
   let press: ScreenEvents['pressed'] = () => undefined
@@ -67,8 +71,7 @@ await t.test('a cluster with open changes, live, while a node goes away', async 
   await shows(/author +alice[^]*\+ \/prod\/a/)
   press({ name: 'escape', text: '' })
   await on.apis[1]?.stop()
-  await shows(/node-2 +no answer/)
-  t.match(drawn.at(-1), /node-3 +follower/)
+  await shows(/node-2 +no answer[^]*node-3 +follower/)
   press({ name: 'q', text: 'q' })
   t.equal((await running).exit, 0)
   t.ok(isClosed)

@@ -4,6 +4,7 @@
  */
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
 import { Stage, type Outcome } from '../../cluster/stage.js'
 import { connect, readClusterDirectory } from '../../src/client/index.js'
@@ -46,6 +47,8 @@ await t.test('the CA is replaced, and nobody notices', async (t) => {
     while (!stop.signal.aborted) {
       await stage.carry(`write ${String(written + 1)}`, { [setting]: written + 1 })
       written += 1
+      // Nodes take seconds to look at their files: without a pause it would keep all cores busy meanwhile.
+      await delay(100)
     }
   })()
   const writes = async (): Promise<void> => {
@@ -138,6 +141,6 @@ async function until(holds: () => boolean | Promise<boolean>): Promise<void> {
   const endAtMs = performance.now() + 120_000
   while (!(await holds())) {
     if (performance.now() > endAtMs) throw new Error('It does not come to that.')
-    await new Promise((resolve) => setTimeout(resolve, 50))
+    await delay(50)
   }
 }

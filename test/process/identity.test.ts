@@ -71,7 +71,12 @@ await t.test('the last copy of what a majority has lost is kept for a person', a
   t.teardown(() => stage.close())
   const back = ['node-2', 'node-3']
   const putBack = await imagesOf(stage, back)
+  const auditLog = async () => (await stage.client.status(stage.client.addresses[0])).auditLog
+  await stage.settled()
+  const sizeBefore = (await auditLog())?.size ?? 0
   await stage.carry('Acknowledged', { '/prod/kept': 1 })
+  // By the signatures of the others node-1 will know that its history was the first one.
+  await stage.until('a checkpoint', auditLog, (log) => (log?.certifiedSize ?? 0) > sizeBefore)
   await stage.settled()
   await killAll(stage, ['node-1', ...back])
   await putBack()
@@ -80,18 +85,23 @@ await t.test('the last copy of what a majority has lost is kept for a person', a
   await stage.carry('Other', { '/prod/other': 1 })
 
   const last = stage.cluster.node('node-1')
-  last.start()
+  const startLast = (): (() => string) => {
+    const before = last.log().length
+    last.start()
+    return () => last.log().slice(before)
+  }
+  const said = startLast()
   const ended = last.exited()
   // It shows at the latest when the next tree is certified.
   for (let n = 0; last.isRunning; n += 1) await stage.carry('More', { '/prod/other': n + 2 })
   t.match(await ended, { code: 9 })
   // The audit log or Raft may notice it first.
-  t.match(last.logTail(2), /started from older disks|run on older copies of their disks/)
+  t.match(said(), /started from older disks|run on older copies of their disks/)
   for (const start of ['the next', 'each']) {
-    last.start()
+    const saidAgain = startLast()
     t.match(await last.exited(), { code: 9 }, `${start} start waits for a person`)
+    t.match(saidAgain(), /DIVERGED/)
   }
-  t.match(last.logTail(5), /DIVERGED/)
   const { machine } = await surviving(last.config)
   t.match(machine.reads.get('/prod/kept'), { content: { value: 1 } }, 'and can be restored from')
 })
