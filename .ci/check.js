@@ -1,43 +1,62 @@
-/** `npm run check`: every check, also after one has failed, and a list of those that did. */
-import { spawnSync } from 'node:child_process'
+/**
+ * `npm run check`: every check, one for each core at a time, also after one has failed; and a list of those that did.
+ * `npm run check -- format` takes those with one of these words in their name.
+ */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import os from 'node:os'
 import path from 'node:path'
-import { fileURLToPath } from 'node:url'
 
-const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '..')
-const bin = (name) => path.join(root, 'node_modules', name)
+const root = path.resolve(import.meta.dirname, '..')
 
-const checks = [
-  ['types', bin('typescript/bin/tsc'), '-p', 'tsconfig.json'],
-  ['types of the page', bin('typescript/bin/tsc'), '-p', 'src/web'],
-  ['lint', bin('eslint/bin/eslint.js'), '.'],
-  ['format', bin('prettier/bin/prettier.cjs'), '--check', '--log-level', 'warn', '.'],
-  [
-    ...[
-      'imports',
-      bin('dependency-cruiser/bin/dependency-cruise.mjs'),
-      '--output-type',
-      'err-long',
-    ],
-    ...['src', 'cluster', 'test'],
-  ],
-  ['generated', path.join(root, '.ci', 'generate.js'), '--check'],
-  ['house rules', path.join(root, '.ci', 'test.js'), 'test/tidy', 'test/house/'],
-]
+/** The arguments of `node` for each. The longest stands first. */
+const checks = {
+  // The compiler makes much garbage that is short-lived, and keeps more than Node allows on a small machine.
+  'types and lint': '--max-semi-space-size=64 --max-old-space-size=4096 .ci/types-and-lint.js',
+  format: 'node_modules/prettier/bin/prettier.cjs --check --log-level warn .',
+  imports:
+    'node_modules/dependency-cruiser/bin/dependency-cruise.mjs --output-type err-long src cluster test',
+  generated: '.ci/generate.js --check',
+  'house rules': '.ci/test.js test/tidy test/house/',
+}
 
-const failed = checks
-  .filter(([name, program, ...parameters]) => {
-    console.log(`check ${name}`)
-    const run = spawnSync(process.execPath, [program, ...parameters], {
-      cwd: root,
-      stdio: 'inherit',
-    })
-    return run.status !== 0
+const words = process.argv.slice(2)
+const chosen = Object.keys(checks).filter(
+  (name) => words.length === 0 || words.some((word) => name.includes(word)),
+)
+if (chosen.length === 0) {
+  console.error(`No check has such a name. There are: ${Object.keys(checks).join(', ')}.`)
+  process.exit(2)
+}
+
+const failed = []
+
+/** What it says is printed at its end, in one piece. */
+async function run(name) {
+  const startedMs = performance.now()
+  const child = spawn(process.execPath, checks[name].split(' '), {
+    cwd: root,
+    stdio: ['ignore', 'pipe', 'pipe'],
   })
-  .map(([name]) => name)
+  let output = ''
+  for (const stream of [child.stdout, child.stderr]) {
+    stream.setEncoding('utf8').on('data', (text) => (output += text))
+  }
+  const [code] = await once(child, 'close')
+  const seconds = ((performance.now() - startedMs) / 1000).toFixed(0)
+  console.log(`check ${name} (${seconds} s)\n${output}`.trimEnd())
+  if (code !== 0) failed.push(name)
+}
+
+const waiting = chosen.values()
+async function work() {
+  for (const name of waiting) await run(name)
+}
+await Promise.all(Array.from({ length: os.availableParallelism() }, work))
 
 if (failed.length > 0) {
   console.error(`Failed: ${failed.join(', ')}.`)
   process.exitCode = 1
 } else {
-  console.log(`All ${checks.length} checks passed.`)
+  console.log(`All ${chosen.length} checks passed.`)
 }
