@@ -1,9 +1,9 @@
 /**
  * `npm test`: every test file, as the build compiled it. It leaves out the tests that need more than
- * Node: test/web (a browser), test/install (the npm registry) and test/python (Python with gRPC). It
- * also leaves out test/house, which tests the rules of `npm run check` and runs there.
- * `npm test -- raft client` takes the files with one of these words in their path. With `--every-case`
- * dear properties leave no case out (test/property-seed.ts).
+ * Node: test/web (a browser), test/install (npm) and test/python (Python with gRPC). It also leaves
+ * out test/house and test/tidy.test.ts, which belong to `npm run check` and run there.
+ * `npm test -- raft client` takes the files with one of these words in their path. With `--all`, or
+ * TEST_ALL=1, slow tests leave nothing out (test/thorough.ts).
  *
  * Not by tap's own runner (docs/decisions/021-test-runner.md): its hooks in each test process, and in
  * every program that a test starts, took more time than the tests did. One file that is not yet
@@ -14,23 +14,27 @@ import { readdirSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { planOf } from './test-plan.js'
 
 const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '..')
 
-/** Tests of processes mostly wait: two for each core keep all cores busy. */
-const jobs = 2 * os.availableParallelism()
+const cores = os.availableParallelism()
 /** A test file gives up by itself after this; tap reads it from its environment. */
 const fileSecondsMax = 600
-/** And is ended when it does not even do that. */
-const fileMsMax = (fileSecondsMax + 60) * 1000
-/**
- * Their files have a process each, since they take long. Begun first, they do not stand alone at the
- * end. The files of another folder share one: to start Node and load tap costs more than most tests.
- */
-const alone = ['web', 'process', 'cluster', 'simulation', 'formal', 'storage']
+/** And its process is ended when it has said nothing for longer. */
+const silenceMsMax = (fileSecondsMax + 60) * 1000
 
-const words = process.argv.slice(2).filter((word) => word !== '--every-case')
-const cases = words.length < process.argv.length - 2 ? { PROPERTY_CASES: 'all' } : {}
+/**
+ * Most code of a test runs a few times and never again. V8 spends a third of the processor time on optimising it and
+ * on threads that collect garbage, as if there were cores to spare. Node 22 does not know the second option.
+ */
+const thrift = [
+  '--single-threaded-gc',
+  ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=600000'] : []),
+]
+
+const words = process.argv.slice(2).filter((word) => word !== '--all')
+const all = process.argv.includes('--all') ? { TEST_ALL: '1' } : {}
 const files = readdirSync(path.join(root, 'test'), { recursive: true })
   .map((name) => name.split(path.sep).join('/'))
   .filter((name) => name.endsWith('.test.ts'))
@@ -42,27 +46,15 @@ const files = readdirSync(path.join(root, 'test'), { recursive: true })
   )
   .filter((name) =>
     words.length === 0
-      ? !name.startsWith('house/')
+      ? !name.startsWith('house/') && name !== 'tidy.test.ts'
       : words.some((word) => `test/${name}`.includes(word)),
   )
   .sort()
 
-/** What each process runs. */
-function groupsOf(files) {
-  const groups = new Map()
-  for (const file of files) {
-    const folder = file.split('/', 1)[0]
-    const key = alone.includes(folder) ? file : folder
-    groups.set(key, [...(groups.get(key) ?? []), file])
-  }
-  const rank = (name) =>
-    (alone.indexOf(name.split('/', 1)[0]) + alone.length + 1) % (alone.length + 1)
-  return [...groups].sort(([a], [b]) => rank(a) - rank(b) || (a < b ? -1 : 1))
-}
-
 const running = new Set()
 const total = { total: 0, pass: 0, fail: 0, skip: 0, todo: 0 }
 const failed = []
+const durations = []
 
 /** What tap counted; nothing when the process ended before tap did. */
 function countsOf(output) {
@@ -73,31 +65,37 @@ function countsOf(output) {
   )
 }
 
-function run([name, group]) {
+function run({ name, files }, priority) {
   const startedMs = performance.now()
-  const scripts = group.map((file) => path.join('dist/test', file.replace(/\.ts$/, '.js')))
-  const script = group.length === 1 ? scripts : ['.ci/test-group.js', name]
-  const options = ['--import', './.ci/no-domains.js', '--enable-source-maps']
+  const scripts = files.map((file) => path.join('dist/test', file.replace(/\.ts$/, '.js')))
+  const script = files.length === 1 ? scripts : ['.ci/test-group.js', name]
+  const options = [...thrift, '--import', './.ci/no-domains.js', '--enable-source-maps']
   const child = spawn(process.execPath, [...options, ...script], {
     cwd: root,
     env: {
       ...process.env,
-      ...cases,
+      ...all,
+      // With it Node reads all root certificates at its start, in each of hundreds of processes. Only npm needs it.
+      ...(name.startsWith('install') ? {} : { NODE_EXTRA_CA_CERTS: undefined }),
       TAP_TIMEOUT: String(fileSecondsMax),
       TEST_FILES: JSON.stringify(scripts),
     },
     stdio: ['ignore', 'pipe', 'pipe'],
-    timeout: fileMsMax,
-    killSignal: 'SIGKILL',
   })
+  if (priority > os.getPriority()) os.setPriority(child.pid, priority)
   running.add(child)
+  const silence = setTimeout(() => child.kill('SIGKILL'), silenceMsMax)
   let output = ''
   for (const stream of [child.stdout, child.stderr]) {
-    stream.setEncoding('utf8').on('data', (text) => (output += text))
+    stream.setEncoding('utf8').on('data', (text) => {
+      output += text
+      silence.refresh()
+    })
   }
   return new Promise((resolve) => {
     child.once('close', (code, signal) => {
       running.delete(child)
+      clearTimeout(silence)
       const seconds = ((performance.now() - startedMs) / 1000).toFixed(1)
       report(name, seconds, output, code ?? signal)
       resolve()
@@ -109,6 +107,9 @@ function run([name, group]) {
 function report(name, seconds, output, ending) {
   const counts = countsOf(output)
   for (const name of Object.keys(total)) total[name] += counts?.[name] ?? 0
+  for (const [, file, took] of output.matchAll(/^# file dist.(\S+)\.test\.js in (\S+) s$/gm)) {
+    durations.push({ file, seconds: Number(took) })
+  }
   if (ending === 0 && counts !== undefined && counts.fail === undefined) {
     console.log(`ok test/${name} # ${counts.total} in ${seconds} s`)
     return
@@ -130,12 +131,23 @@ for (const signal of ['SIGINT', 'SIGTERM']) {
 }
 
 const startedMs = performance.now()
-const waiting = groupsOf(files).values()
-const worker = async () => {
-  for (const group of waiting) await run(group)
+const plan = planOf(files)
+const [waiting, computing] = [plan.waiting.values(), plan.computing.values()]
+async function work(queues, priority = os.getPriority()) {
+  for (const queue of queues) for (const group of queue) await run(group, priority)
 }
-await Promise.all(Array.from({ length: jobs }, worker))
+// Two for each core of those that wait. What they leave of the cores goes to those that compute.
+await Promise.all([
+  ...Array.from({ length: 2 * cores }, () => work([waiting, computing])),
+  ...Array.from({ length: cores }, () =>
+    work([computing], os.constants.priority.PRIORITY_BELOW_NORMAL),
+  ),
+])
 
+const slowest = durations.sort((a, b) => b.seconds - a.seconds).slice(0, 20)
+for (const { file, seconds } of slowest.filter(({ seconds }) => seconds >= 5)) {
+  console.log(`# slow: ${file} ${seconds} s`)
+}
 const shown = Object.entries(total).filter(([name, count]) => count > 0 || name === 'total')
 console.log(`# { ${shown.map(([name, count]) => `${name}: ${count}`).join(', ')} }`)
 console.log(`# ${files.length} files in ${((performance.now() - startedMs) / 1000).toFixed(0)} s`)

@@ -3,13 +3,14 @@
  * does not fail by luck. PROPERTY_SEED=N looks at other cases; a failure prints its seed.
  */
 import fc from 'fast-check'
+import { isThorough } from './thorough.js'
 
 fc.configureGlobal({ seed: Number(process.env['PROPERTY_SEED'] ?? '1') })
 
 /**
- * Of a property whose cases are whole histories, `npm test` takes the first third. `npm run test:cases`
+ * Of a property whose cases are whole histories, `npm test` takes the first third. `npm run test:all`
  * takes all, and so does CI.
  */
 export function casesOf(all: number): number {
-  return process.env['PROPERTY_CASES'] === 'all' ? all : Math.ceil(all / 3)
+  return isThorough ? all : Math.ceil(all / 3)
 }

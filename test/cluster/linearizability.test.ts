@@ -18,6 +18,7 @@ import { SeededRandom } from '../simulation/random.js'
 import { isLinearizable } from './brute-force.js'
 import { correctHistory, withStaleRead } from './histories.js'
 import '../property-seed.js'
+import { isThorough } from '../thorough.js'
 
 const key = '/prod/x'
 
@@ -187,8 +188,9 @@ await t.test('the verdict is that of trying every order', async (t) => {
 })
 
 await t.test('the workload that chaos runs produce is within its reach', async (t) => {
-  // Each key is judged alone: a run of twenty keys is four times this one.
-  const big = { clients: 8, operations: 4000 * 5, keys: 5, lost: 0.01 }
+  // Each key is judged alone: a run of twenty keys is four times that of five.
+  const keys = isThorough ? 5 : 1
+  const big = { clients: 8, operations: 4000 * keys, keys, lost: 0.01 }
   const history = correctHistory(new SeededRandom(7), big)
   let startedMs = performance.now()
   const verdict = checkHistory(history)

@@ -1,17 +1,15 @@
 /**
- * The specification holds, its invariants can fail, and the core does what it says. The walks are
- * the same each time; QUINT_SEED=N takes others. `npm run formal` walks farther.
+ * The specification holds, its invariants can fail, and the core does what it says. The walks of
+ * `npm run test:all` are the same each time; QUINT_SEED=N takes others. `npm run formal` walks farther.
  */
 import t from 'tap'
 import { list } from './itf.js'
 import { isByTheCode, randomTraces, scheduleTraces, type Trace } from './quint.js'
 import { Mismatch, replay } from './replay.js'
+import { isThorough } from '../thorough.js'
 
 const seed = Number(process.env['QUINT_SEED'] ?? '1')
-const [schedules, walks] = await Promise.all([
-  scheduleTraces(),
-  randomTraces({ traces: 20, steps: 30, seed }),
-])
+const schedules = await scheduleTraces()
 
 await t.test(
   'figures 7 and 8, votes and approvals end as they must, and the core goes along',
@@ -52,17 +50,19 @@ await t.test('an invariant sees each broken rule, and the core does otherwise', 
   t.end()
 })
 
-await t.test(`the core walks as specified (QUINT_SEED=${String(seed)})`, (t) => {
-  t.equal(walks.length, 20)
-  const replayed = walks.map((walk) => replay(walk))
-  const steps = replayed.reduce((sum, each) => sum + each.steps, 0)
-  t.equal(steps, 600, 'each walk goes all its steps')
-  t.ok(
-    replayed.some(({ led }) => led),
-    'a node comes to lead',
-  )
-  t.end()
-})
+if (isThorough) {
+  await t.test(`the core walks as specified (QUINT_SEED=${String(seed)})`, async (t) => {
+    const walks = await randomTraces({ traces: 20, steps: 30, seed })
+    t.equal(walks.length, 20)
+    const replayed = walks.map((walk) => replay(walk))
+    const steps = replayed.reduce((sum, each) => sum + each.steps, 0)
+    t.equal(steps, 600, 'each walk goes all its steps')
+    t.ok(
+      replayed.some(({ led }) => led),
+      'a node comes to lead',
+    )
+  })
+}
 
 await t.test('a message that the core sends and the specification does not is told', (t) => {
   const altered = schedules.get('figure7Test')?.map((state, step) => ({

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
 import { programPath } from '../../cluster/program.js'
+import { isThorough } from '../thorough.js'
 
 const program = path.resolve(path.dirname(programPath), '..', '..', 'cluster', 'chaos.js')
 
@@ -37,7 +38,8 @@ interface Line {
 
 await t.test('nodes are killed under load, and every check says what it saw', async (t) => {
   const html = path.join(t.testdir(), 'timeline.html')
-  const ran = await chaos('--nemesis', 'kill', '--seconds', '10', '--json', '--html', html)
+  const seconds = isThorough ? '10' : '2'
+  const ran = await chaos('--nemesis', 'kill', '--seconds', seconds, '--json', '--html', html)
   t.equal(ran.code, 0, ran.stderr)
   const line = JSON.parse(ran.stdout) as Line
   t.equal(line.verdict, 'passed')

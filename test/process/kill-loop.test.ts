@@ -18,9 +18,10 @@ import {
 import type { Signer } from '../../src/signing/index.js'
 import { readKeyFile } from '../../src/signing/key-file.js'
 import { SeededRandom } from '../simulation/random.js'
+import { isThorough } from '../thorough.js'
 
 const writers = 4
-const rounds = 6
+const rounds = isThorough ? 6 : 2
 const pauseMs = { min: 100, max: 800 }
 /** So many changes must be acknowledged between two kills. */
 const changesARound = 2

@@ -8,6 +8,7 @@ import {
   checkHistory,
   type Operation,
 } from '../../../cluster/linearizability/index.js'
+import { isThorough } from '../../thorough.js'
 import { work } from '../job.js'
 import { shrink } from '../shrink.js'
 import { failureKind, levels } from '../level.js'
@@ -61,6 +62,7 @@ await t.test('messages come too late by log time, and count for nothing', async 
     const report = await simulateCluster(seed, options)
     t.ok(report.activated > 0, `seed ${String(seed)}: ${report.digest}`)
     expired += report.expired
+    if (expired > 0 && !isThorough) break
   }
   t.ok(expired > 0, `${String(expired)} messages expired`)
 })

@@ -13,7 +13,7 @@ import path from 'node:path'
 import { promisify } from 'node:util'
 import t from 'tap'
 import { readRepositoryFile, repositoryRoot } from '../house/repository.js'
-import { mainJob } from '../install/main-job.js'
+import { mainJob } from './main-job.js'
 
 const run = promisify(execFile)
 

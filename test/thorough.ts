@@ -1,0 +1,5 @@
+/**
+ * Of a slow test with many cases of one kind, `npm test` runs a sample. `npm run test:all` runs all of them, and so
+ * does CI.
+ */
+export const isThorough = process.env['TEST_ALL'] === '1'
