@@ -266,6 +266,10 @@ const sections = [
         'no connection to further ones',
       ],
       leaderWaitMs: ['time that a command or read waits for a leader', '`NOT_LEADER`'],
+      successorWaitMs: [
+        'time that `Status` with `silent_leader` waits for another leader',
+        'it answers',
+      ],
       promiseMs: ['time to certify a promised receipt', 'the promise is broken'],
       receiptLookMs: ['poll interval for witness cosignatures', '-'],
       receiptWaitMs: ['time that a receipt waits for the nodes to cosign', '`NOT_CERTIFIED`'],

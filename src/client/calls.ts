@@ -93,6 +93,7 @@ export async function callUntilAnswered<Request, Response>(
     }
     throwIfAborted(plan.signal)
     const { error } = outcome
+    const isFirstFailure = tried.isNowhere
     tried.failed(address, error)
     const leftAfterMs = endAtMs - performance.now()
     if (error.kind === 'lost') {
@@ -109,6 +110,8 @@ export async function callUntilAnswered<Request, Response>(
       connections.drop(address, client)
       if (plan.target === 'leader') connections.warmOthers(search.addresses, address)
       search.failed(address)
+      // The first loss is no reason to back off: the next node holds the call until it knows a leader.
+      if (isFirstFailure && !search.isOneAddress) continue
     } else if (later.has(error.error.code)) {
       await pause(Math.min(waitOf(error.error), leftAfterMs), plan.signal)
       continue

@@ -25,6 +25,9 @@ export class LeaderSearch {
   /** Address to the highest term seen when it did not answer. */
   readonly #silent = new Map<string, number>()
 
+  /** The latest answer of a leader. */
+  #heard = { address: '', atMs: 0 }
+
   constructor(addresses: readonly string[]) {
     this.#addresses = addresses
     this.#next = 0
@@ -57,8 +60,14 @@ export class LeaderSearch {
 
   answeredAsLeader(address: string): void {
     this.answered(address)
+    this.#heard = { address, atMs: performance.now() }
     if (this.#leader?.address === address) return
     this.#leader = { address, term: this.#highestTerm }
+  }
+
+  /** Since its last answer; null unless it is the last that answered as the leader. */
+  silentForMs(address: string): number | null {
+    return this.#heard.address === address ? performance.now() - this.#heard.atMs : null
   }
 
   notLeader(address: string, refused: CountersignError): NextStep {
@@ -120,17 +129,28 @@ function isAddress(text: string): boolean {
   }
 }
 
-/** Well above the answer of a busy leader, well below the election timeout of 1 to 2 s. */
-const firstAfterMs = 500
+/** A leader that has answered before, and now answers nothing for so long, may be gone. */
+const silentAfterMs = 100
+/** The first call to a node has to connect, too. */
+const firstSilentAfterMs = 500
+/** A node holds the question for so long; an older build answers at once. */
 const everyMs = 250
+const questionMsMax = 1000
+/** An address that was not given may be another name of the silent one: it counts after so many questions. */
+const turnsForStrangers = 2
 
 type Moved = () => void
 
+interface NamedLeader {
+  readonly address: string
+  readonly term: number
+}
+
 /**
  * A frozen or unplugged host refuses nothing: its connections stand and its answers stop. While a call to the
- * presumed leader is silent, the other nodes are asked who leads; once one of them names another node, waiting is
- * pointless, and the same bytes go there. A leader that is only slow keeps its calls, because the others still name
- * it.
+ * presumed leader is silent, the other nodes are told so and asked who leads. That makes them check on the leader, and
+ * elect another if it is silent to them too. Once one of them names another node, waiting is pointless, and the same
+ * bytes go there. A leader that is only slow keeps its calls, because the others still name it.
  */
 export class LeaderProbe {
   readonly #connections: Connections
@@ -154,52 +174,67 @@ export class LeaderProbe {
 
   /** Calls `moved` at most once, when another node leads by now. Returns the end of the wait. */
   whileSilent(address: string, moved: Moved): () => void {
-    const timer = setTimeout(() => {
-      const others = this.#waiting.get(address)
-      if (others !== undefined) {
-        others.add(moved)
-        return
-      }
-      this.#waiting.set(address, new Set([moved]))
-      void this.#ask(address)
-    }, firstAfterMs)
-    timer.unref()
+    const look = (): void => {
+      // A busy leader answers other calls meanwhile.
+      const leftMs = silentAfterMs - (this.#search.silentForMs(address) ?? silentAfterMs)
+      if (leftMs > 0) timer = setTimeout(look, leftMs).unref()
+      else this.#join(address, moved)
+    }
+    const isKnown = this.#search.silentForMs(address) !== null
+    let timer = setTimeout(look, isKnown ? silentAfterMs : firstSilentAfterMs).unref()
     return () => {
       clearTimeout(timer)
-      this.#waiting.get(address)?.delete(moved)
+      const waiting = this.#waiting.get(address)
+      if (waiting?.delete(moved) === true && waiting.size === 0) this.#waiting.delete(address)
     }
   }
 
-  async #ask(address: string): Promise<void> {
-    const others = this.#addresses.filter((other) => other !== address)
-    const waiting = this.#waiting.get(address)
-    for (let turn = 0; waiting !== undefined && waiting.size > 0; turn++) {
-      const other = others[turn % others.length]
-      if (other === undefined || this.#closed.aborted) break
-      if (await this.#namesAnother(other, address)) {
-        for (const moved of waiting) moved()
-        break
+  #join(address: string, moved: Moved): void {
+    const known = this.#waiting.get(address)
+    if (known !== undefined) {
+      known.add(moved)
+      return
+    }
+    const waiting = new Set([moved])
+    this.#waiting.set(address, waiting)
+    // All at once: an election needs a majority that misses the leader.
+    for (const other of this.#addresses) {
+      if (other !== address) void this.#ask(other, address, waiting)
+    }
+  }
+
+  async #ask(other: string, silent: string, waiting: Set<Moved>): Promise<void> {
+    for (let turn = 0; waiting.size > 0 && !this.#closed.aborted; turn++) {
+      const nextTurn = new Promise((resolve) => setTimeout(resolve, everyMs).unref())
+      const named = await this.#otherLeader(other, silent)
+      const counts = named && (this.#search.isGiven(named.address) || turn >= turnsForStrangers)
+      if (counts && waiting.size > 0 && this.#isNews(named)) {
+        const all = [...waiting]
+        waiting.clear()
+        this.#waiting.delete(silent)
+        for (const moved of all) moved()
+        return
       }
+      await nextTurn
     }
-    this.#waiting.delete(address)
   }
 
-  /** Takes `everyMs`, also when the answer comes earlier, unless it settles the question. */
-  async #namesAnother(other: string, silent: string): Promise<boolean> {
-    const nextTurn = new Promise((resolve) => setTimeout(resolve, everyMs).unref())
+  /** Another call of this client may have found the same leader already. */
+  #isNews({ address, term }: NamedLeader): boolean {
+    return this.#search.hinted(address, term) || this.#search.leader === address
+  }
+
+  /** Null: `other` does not answer, knows no leader, or names the silent one. */
+  async #otherLeader(other: string, silent: string): Promise<NamedLeader | null> {
     const { path, request, response } = clusterMethods.status
-    const outcome = await attempt(this.#connections.to(other), path, toBuffer(request.encode({})), {
+    const bytes = toBuffer(request.encode({ silentLeader: silent }))
+    const outcome = await attempt(this.#connections.to(other), path, bytes, {
       address: other,
-      deadlineMs: everyMs,
+      deadlineMs: questionMsMax,
       signal: this.#closed,
     })
-    if (outcome.kind === 'answered') {
-      const { leaderClientAddress, term } = response.decode(outcome.bytes)
-      if (leaderClientAddress !== null && leaderClientAddress !== silent) {
-        if (this.#search.hinted(leaderClientAddress, term)) return true
-      }
-    }
-    await nextTurn
-    return false
+    if (outcome.kind !== 'answered') return null
+    const { leaderClientAddress: address, term } = response.decode(outcome.bytes)
+    return address === null || address === silent ? null : { address, term }
   }
 }

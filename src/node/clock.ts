@@ -1,13 +1,7 @@
-/**
- * Real time for the node: the monotonic clock drives Raft's ticks, the wall clock only stamps.
- *
- * After a stall of the event loop (a long garbage collection, SIGSTOP) the missed time is handed in
- * late and capped at one heartbeat interval. The sockets are drained first: otherwise every pause
- * of a follower would look like silence of a leader whose heartbeats wait unread in the kernel.
- */
+/** Real time for the node: the monotonic clock drives Raft's ticks, the wall clock only stamps. */
 import { performance } from 'node:perf_hooks'
 import { pauseWindowMs } from '../incidents/index.js'
-import type { Clock, Defer } from './ports/index.js'
+import type { Clock } from './ports/index.js'
 
 export const systemClock: Clock = {
   monotonicMs: () => performance.now(),
@@ -20,51 +14,26 @@ export const systemClock: Clock = {
   },
 }
 
-export interface Ticker {
-  stop(): void
-}
-
-export function startTicker(options: {
-  readonly clock: Clock
-  readonly tickMs: number
-  /** No more than this is handed in at once: one heartbeat interval. */
-  readonly ticksMax: number
-  readonly defer: Defer
-  readonly tick: (ticks: number) => void
-  /** The loop stood still for more than that, for so many milliseconds. */
-  readonly stood?: (ms: number) => void
-}): Ticker {
-  const { clock, tickMs, ticksMax, defer, tick, stood } = options
-  let countedMs = clock.monotonicMs()
-  let stopped = false
-  let cancel = clock.after(tickMs, wake)
-
-  function wake(): void {
-    if (stopped) return
-    const ticks = Math.floor((clock.monotonicMs() - countedMs) / tickMs)
-    countedMs += ticks * tickMs
-    cancel = clock.after(tickMs, wake)
-    if (ticks === 0) return
-    if (ticks <= ticksMax) {
-      tick(ticks)
-      return
-    }
-    stood?.(ticks * tickMs)
-    afterTheSockets(() => stopped || tick(ticksMax))
-  }
-
-  /** Timers run before sockets in a turn of the loop; two turns later both were looked at. */
-  function afterTheSockets(callback: () => void): void {
-    defer(() => {
-      defer(callback)
+/**
+ * Calls back every `everyMs` until the returned function is called. Rounds fall on multiples of `everyMs`, so that
+ * all parts of a node share one wake-up: at rest, waking costs more than their work.
+ */
+export function inRounds(
+  clock: Pick<Clock, 'monotonicMs' | 'after'>,
+  everyMs: number,
+  round: () => void,
+): () => void {
+  let cancel = plan()
+  function plan(): () => void {
+    const restMs = everyMs - (Math.floor(clock.monotonicMs()) % everyMs)
+    // A timer that fired early, or very late, does not make two rounds of one.
+    return clock.after(restMs < everyMs / 2 ? restMs + everyMs : restMs, () => {
+      cancel = plan()
+      round()
     })
   }
-
-  return {
-    stop: () => {
-      stopped = true
-      cancel()
-    },
+  return () => {
+    cancel()
   }
 }
 

@@ -9,7 +9,7 @@ import { AuditView } from './certification/audit-view.js'
 import { Diverged, locateDivergence } from './certification/divergence.js'
 import { serveReceipts } from './certification/receipts.js'
 import { Witnesses } from './certification/witnesses.js'
-import { startTicker, type Ticker } from './clock.js'
+import { inRounds } from './clock.js'
 import type { ClusterNodeOptions } from './cluster-node-options.js'
 import { nodeStopping } from './engine/leadership.js'
 import { NodeEngine } from './engine/node-engine.js'
@@ -31,6 +31,9 @@ import type {
   Subscription,
 } from './ports/index.js'
 
+/** A follower that hears its leader reaches no deadline of the core. */
+const membersEveryMs = 1000
+
 export class ClusterNode implements NodePort {
   readonly present: NodePort['present']
   readonly refuseClients: NodePort['refuseClients']
@@ -50,7 +53,7 @@ export class ClusterNode implements NodePort {
   readonly #relay: StatementRelay
   readonly #startedAt: number
   readonly #clocks: ClockWatch
-  #ticker: Ticker | null = null
+  #endRounds: () => void = () => undefined
   #isStopping = false
   #stopped: Promise<void> | null = null
 
@@ -136,12 +139,14 @@ export class ClusterNode implements NodePort {
       ...{ ...byMajority, nodeId },
       written: () => options.logStore.written?.() ?? null,
       members: () => machine.membership().nodes,
+      voters: () => options.raft.status().voters,
+      votersPresent: () => engine.loop.push({ kind: 'votersPresent' }),
     })
   }
 
   /** Opens the doors to the peers and lets time run. */
   async start(): Promise<void> {
-    const { peers, clock, defer, ticks, identity, log } = this.#options
+    const { peers, clock, identity, log } = this.#options
     const engine = this.#engine
     engine.membership.updatePeers()
     await peers.start(
@@ -152,17 +157,11 @@ export class ClusterNode implements NodePort {
         transferAsked: (to) => this.transferLeadership(to),
       }),
     )
-    this.#ticker = startTicker({
-      clock,
-      tickMs: ticks.tickMs,
-      ticksMax: ticks.heartbeatTicks,
-      defer,
-      tick: (count) => {
-        engine.ticked(count)
-      },
-      stood: (ms) => {
-        this.health.pauses.stood(ms)
-      },
+    engine.start((ms) => {
+      this.health.pauses.stood(ms)
+    })
+    this.#endRounds = inRounds(clock, membersEveryMs, () => {
+      engine.membership.ticked()
     })
     engine.audit.start()
     this.health.start()
@@ -205,6 +204,11 @@ export class ClusterNode implements NodePort {
       startedAt: this.#startedAtMs(),
       isStopping: this.#isStopping,
     })
+  }
+
+  leaderSilent(clientAddress: string): Promise<void> {
+    const { leaderWait, hint } = this.#engine
+    return leaderWait.untilOther((leader) => hint.addressOf(leader) === clientAddress)
   }
 
   /** As {@link PeerEvents.transferAsked}, for any caller. */
@@ -250,7 +254,7 @@ export class ClusterNode implements NodePort {
   }
 
   #quiet(): void {
-    this.#ticker?.stop()
+    this.#endRounds()
     this.health.stop()
     this.identities.stop()
     this.#analyser?.stop()

@@ -8,6 +8,8 @@ export const introducedMax = 16
  * from the majority must send its clients on soon.
  */
 export const leaderWaitMs = 150
+/** For the status that a client asks while its leader is silent; the client asks again at this pace. */
+export const successorWaitMs = 250
 
 /**
  * How long a receipt waits to be certified. Checkpoints come many times a second; a client that hears

@@ -63,6 +63,8 @@ export interface LeaderState {
   transfer: Transfer | null
   heartbeatAtTicks: number
   heartbeatDue: boolean
+  /** How long each peer will wait, as it has said since the last heartbeat (rest.ts). */
+  readonly rests: Map<NodeId, number>
   /** Payload bytes above the commit index. */
   uncommittedBytes: number
 }
@@ -83,6 +85,14 @@ interface Transfer {
   readonly startedAtTicks: number
   /** TimeoutNow has left. */
   sent: boolean
+}
+
+/** A follower has told its leader that the next heartbeat may come later (rest.ts). */
+interface Rest {
+  readonly session: number
+  readonly graceTicks: number
+  /** It has asked for that heartbeat since. */
+  readonly isEnded: boolean
 }
 
 type RoleState = FollowerState | PreCandidateState | CandidateState | LeaderState
@@ -123,13 +133,18 @@ export class Core {
   leaderHeardAtTicks = 0
   electionStartedAtTicks = 0
   electionTimeoutTicks = 0
+  /** When the leader last had more than a heartbeat for this node, or a client wanted the leader. */
+  workedAtTicks = 0
+  rest: Rest | null = null
+  /** The leader is wanted, and is given up then unless it is heard. */
+  doubtEndsAtTicks: number | null = null
   /** The leader of this term is not followed for a while: its word is not acknowledged. */
   distrusted: { readonly term: Term; readonly untilTicks: number } | null = null
   /** Somebody without a leader has a shorter log than this one. */
   isNeeded = false
   /** Elections in a row in which a rival of the same term was met. */
   splitsInRow = 0
-  /** When, and which leader of which term, was last forgotten after a refused redial. */
+  /** When, and which leader of which term, was last forgotten as gone. */
   forgotten: { readonly leader: NodeId; readonly term: Term; readonly atTicks: number } | null =
     null
 
@@ -156,7 +171,7 @@ export class Core {
     const { electionTicksMin, electionTicksMax, refusalTicksMax } = options
     this.timing = {
       ...{ electionTicksMin, electionTicksMax, refusalTicksMax },
-      ...{ turnTicks, yields: false },
+      ...{ turnTicks, restTicks: 0, doubtTicks: 0, yields: false },
     }
     this.id = id
     invariant(anchor.index <= snapshot.index, 'a snapshot covers what was purged', {

@@ -3,12 +3,14 @@ import { answer, send, trace, type Core, type LeaderState } from './core.js'
 import { withholdsVotes } from './follower.js'
 import { mayCampaign } from './membership/in-force.js'
 import { hasQuorum, voteResult } from './majority.js'
+import { doubtLeader } from './rest.js'
 import {
   becomeCandidate,
   becomeFollower,
   becomeLeader,
   becomePreCandidate,
   campaignAfterSplit,
+  campaignInTurn,
   campaignSoon,
   restartElectionTimer,
 } from './roles.js'
@@ -31,6 +33,17 @@ export function tickElection(core: Core): void {
   } else {
     startPreVote(core)
   }
+}
+
+/**
+ * All nodes may have started at once. A leader that is there is heard within the first wait, and a
+ * pre-vote would not disturb it.
+ */
+export function campaignAtStart(core: Core): void {
+  const isUntouched = core.leaderOfTerm === null && core.currentTerm === core.options.hardState.term
+  if (core.role.kind !== 'follower' || !isUntouched) return
+  campaignInTurn(core, null)
+  if (otherVoters(core).length > 0) core.electionStartedAtTicks += core.timing.refusalTicksMax
 }
 
 /** The timer of the leader: without answers of a majority it steps down. */
@@ -94,6 +107,8 @@ export function handlePreVote(core: Core, message: PreVote): void {
   if (!granted) core.preVotesRefused += 1
   if (withheld && core.configurations.voters.includes(message.from)) {
     core.withheldFrom.set(message.from, core.now)
+    // A client may wait at the asker alone.
+    doubtLeader(core)
   }
   answer(core, {
     kind: 'preVoteReply',
@@ -251,7 +266,10 @@ const yieldedTimeouts = 3
 export function retime(core: Core, timing: RaftTiming): void {
   core.timing = timing
   if (core.role.kind !== 'leader' && core.electionTimeoutTicks >= timing.electionTicksMax) {
+    const { electionStartedAtTicks } = core
     restartElectionTimer(core)
+    // During a rest the timer has not begun yet.
+    core.electionStartedAtTicks = Math.max(core.now, electionStartedAtTicks)
   }
 }
 

@@ -4,6 +4,7 @@ import { commitTo } from './commit.js'
 import { answer, trace, type Core } from './core.js'
 import { decodeConfiguration } from './membership/configuration.js'
 import { appendToLog, truncateLog } from './membership/in-force.js'
+import { offerRest } from './rest.js'
 import { becomeFollower, campaignInTurn, restartElectionTimer } from './roles.js'
 import {
   logIndex,
@@ -21,6 +22,7 @@ export function handleAppend(core: Core, message: Append): void {
     return
   }
   if (!followLeader(core, message.from)) return
+  core.workedAtTicks = core.now
   const kept = afterAnchor(core, message)
   if (kept === null) {
     reply(core, message, { kind: 'matched', matchIndex: core.commitIndex })
@@ -114,7 +116,8 @@ export function handleHeartbeat(core: Core, message: Heartbeat): void {
     session: message.session,
     readToken: message.readToken,
   }
-  answer(core, reply)
+  const restTicks = offerRest(core, message)
+  answer(core, restTicks === 0 ? reply : { ...reply, restTicks })
 }
 
 /** The leader of the current term has shown that the logs agree up to `index`. */
@@ -172,6 +175,8 @@ export function followLeader(core: Core, leader: NodeId): boolean {
     return false
   }
   core.leaderHeardAtTicks = core.now
+  core.rest = null
+  core.doubtEndsAtTicks = null
   if (core.leader === leader) restartElectionTimer(core)
   else becomeFollower(core, core.currentTerm, leader)
   return true
@@ -184,16 +189,21 @@ export function followLeader(core: Core, leader: NodeId): boolean {
  */
 export function withholdsVotes(core: Core): boolean {
   if (core.role.kind === 'leader') return true
-  return core.leader !== null && core.now - core.leaderHeardAtTicks < core.timing.electionTicksMin
+  return core.leader !== null && silentTicks(core) < core.timing.electionTicksMin
+}
+
+/** A rest that this node has granted is no silence. */
+function silentTicks(core: Core): number {
+  return core.now - core.leaderHeardAtTicks - (core.rest?.graceTicks ?? 0)
 }
 
 /**
- * The leader's process is gone: its port refused a redial. Forgetting it in the same term ends the
- * withholding too, else nobody would grant. A false alarm is harmless: the others still hear the
- * leader, and its next heartbeat restores it here. One leader of one term is forgotten at most once
- * in the least election timeout, so a flapping link makes no stream of pre-votes.
+ * The leader is gone: its port refused a redial, or it was wanted and stayed silent. Forgetting it in
+ * the same term ends the withholding too, else nobody would grant. A false alarm is harmless: the
+ * others still hear the leader, and its next heartbeat restores it here. One leader of one term is
+ * forgotten at most once in the least election timeout, so a flapping link makes no stream of pre-votes.
  */
-export function handlePeerRefused(core: Core, peer: NodeId): void {
+export function forgetLeader(core: Core, peer: NodeId, why: 'refused' | 'silent'): void {
   if (core.role.kind !== 'follower' || core.role.leader !== peer) return
   const last = core.forgotten
   if (
@@ -208,7 +218,13 @@ export function handlePeerRefused(core: Core, peer: NodeId): void {
   core.forgotten = { leader: peer, term: core.currentTerm, atTicks: core.now }
   core.role = { kind: 'follower', leader: null }
   campaignInTurn(core, peer)
-  trace(core, 'ForgetLeader', { leader: peer, why: 'refused' })
+  trace(core, 'ForgetLeader', { leader: peer, why })
+}
+
+export function tickDoubt(core: Core): void {
+  if (core.doubtEndsAtTicks === null || core.now < core.doubtEndsAtTicks) return
+  core.doubtEndsAtTicks = null
+  if (core.leader !== null) forgetLeader(core, core.leader, 'silent')
 }
 
 /**

@@ -7,8 +7,10 @@ import {
   snapshotServed,
 } from './snapshot.js'
 import { answer, Core, trace, traceMessage, type LeaderState } from './core.js'
+import { ticksUntilDue } from './deadline.js'
 import {
   askForVotes,
+  campaignAtStart,
   checkQuorum,
   continueTransfer,
   handlePreVote,
@@ -24,14 +26,16 @@ import {
 } from './election.js'
 import {
   distrustLeader,
+  forgetLeader,
   handleAppend,
   handleHeartbeat,
-  handlePeerRefused,
+  tickDoubt,
   withholdsVotes,
 } from './follower.js'
 import { changeMembership, continueChange, stepDownIfRemoved } from './membership/change.js'
 import { letGo, mayCampaign } from './membership/in-force.js'
 import { handleAppendReply, handleHeartbeatReply, propose, sendAppends } from './replication.js'
+import { beatTicks, doubtLeader } from './rest.js'
 import { becomeFollower, restartElectionTimer } from './roles.js'
 import { factsOf, statusOf } from './status.js'
 import {
@@ -101,9 +105,15 @@ export class Raft {
         connected(core, event.peer)
         return
       case 'peerRefused':
-        handlePeerRefused(core, event.peer)
+        forgetLeader(core, event.peer, 'refused')
         // Whose turn it is need not wait for the next tick.
         if (core.role.kind !== 'leader') tickElection(core)
+        return
+      case 'leaderWanted':
+        doubtLeader(core)
+        return
+      case 'votersPresent':
+        campaignAtStart(core)
         return
       case 'transferLeadership':
         startTransfer(core, event.to)
@@ -166,6 +176,11 @@ export class Raft {
     }
   }
 
+  /** Until then nothing happens unless an event comes. */
+  ticksUntilDue(): number {
+    return ticksUntilDue(this.core)
+  }
+
   status(): RaftStatus {
     return statusOf(this.core)
   }
@@ -210,12 +225,14 @@ function finishDrain(core: Core, leader: LeaderState): void {
 function tick(core: Core, ticks: number): void {
   core.now += ticks
   if (core.role.kind !== 'leader') {
+    tickDoubt(core)
     tickElection(core)
     return
   }
   const leader = core.role
   tickTransfer(core, leader)
-  if (core.now - leader.heartbeatAtTicks >= core.options.heartbeatTicks) {
+  if (core.now - leader.heartbeatAtTicks >= beatTicks(core, leader)) {
+    leader.rests.clear()
     leader.heartbeatAtTicks = core.now
     leader.heartbeatDue = true
   }

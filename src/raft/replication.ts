@@ -109,6 +109,7 @@ function answered(
     return null
   }
   progress.heardAtTicks = core.now
+  leader.rests.delete(reply.from)
   return progress
 }
 
@@ -143,5 +144,6 @@ export function handleHeartbeatReply(core: Core, reply: HeartbeatReply): void {
   const progress = answered(core, core.role, reply)
   if (progress === null) return
   progress.heartbeatAnswered(core.now, core.options.electionTicksMax)
+  if (reply.restTicks !== undefined) core.role.rests.set(reply.from, reply.restTicks)
   core.role.reads.acknowledge(reply.from, reply.readToken)
 }

@@ -39,7 +39,7 @@ export function campaignAfterSplit(core: Core): void {
  * A peer that asked this node a moment ago, while it still heard the leader, was refused and waits for
  * its timeout now: its turn is over.
  */
-export function campaignInTurn(core: Core, lost: NodeId): void {
+export function campaignInTurn(core: Core, lost: NodeId | null): void {
   const { turnTicks, refusalTicksMax } = core.timing
   const isOver = (id: NodeId): boolean => {
     const askedAtTicks = core.withheldFrom.get(id)
@@ -72,6 +72,8 @@ export function becomeFollower(core: Core, newTerm: Term, leader: NodeId | null)
   }
   core.role = { kind: 'follower', leader }
   core.leaderOfTerm ??= leader
+  core.workedAtTicks = core.now
+  core.doubtEndsAtTicks = null
   if (leader !== null) {
     core.splitsInRow = 0
     core.isNeeded = false
@@ -119,6 +121,7 @@ export function becomeLeader(core: Core): void {
     transfer: null,
     heartbeatAtTicks: core.now,
     heartbeatDue: false,
+    rests: new Map(),
     uncommittedBytes: log.payloadBytes(core.commitIndex, log.lastIndex),
   }
   followMembers(core, leader)

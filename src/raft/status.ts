@@ -28,6 +28,7 @@ export function statusOf(core: Core): RaftStatus {
     peers: peersOf(core),
     transferTarget: leader?.transfer?.target ?? null,
     timing: core.timing,
+    graceTicks: core.rest?.graceTicks ?? 0,
     counters: {
       electionsStarted: core.electionsStarted,
       electionsWon: core.electionsWon,

@@ -150,6 +150,8 @@ export interface HeartbeatReply extends Addressed {
   readonly kind: 'heartbeatReply'
   readonly session: number
   readonly readToken: number
+  /** The next heartbeat may take so long (rest.ts). Absent: it is expected as usual. */
+  readonly restTicks?: number
 }
 
 /**
@@ -176,6 +178,10 @@ export type Event =
   | { readonly kind: 'peerConnected'; readonly peer: NodeId }
   /** The peer's stream broke and its port refused a redial: its process is gone. */
   | { readonly kind: 'peerRefused'; readonly peer: NodeId }
+  /** A client waits for the leader, and has turned to this node. */
+  | { readonly kind: 'leaderWanted' }
+  /** Since its start this node has heard from every other voter: no leader is worth a timeout. */
+  | { readonly kind: 'votersPresent' }
   /** Hand leadership over, to the named or to the most up-to-date voter (3.10). */
   | { readonly kind: 'transferLeadership'; readonly to: NodeId | null }
   /**
@@ -334,6 +340,10 @@ export interface RaftTiming {
   readonly turnTicks: number
   /** ... and none later than this. */
   readonly refusalTicksMax: number
+  /** Between two heartbeats while there is no work (rest.ts). 0: as with work. */
+  readonly restTicks: number
+  /** A leader that is wanted is given up when its word is overdue for so long. 0: never. */
+  readonly doubtTicks: number
   /** It is unhealthy, and lets others campaign first. */
   readonly yields: boolean
 }
@@ -443,6 +453,8 @@ export interface RaftStatus {
   readonly peers: readonly PeerStatus[]
   readonly transferTarget: NodeId | null
   readonly timing: RaftTiming
+  /** So much later than usual the leader's next heartbeat may come: this node rests. */
+  readonly graceTicks: number
   readonly counters: {
     readonly electionsStarted: number
     readonly electionsWon: number

@@ -34,8 +34,8 @@ export function messageToWire(message: Message): WireMessage {
       return { ...head, heartbeat: { session, commit, readToken } }
     }
     case 'heartbeatReply': {
-      const { session, readToken } = message
-      return { ...head, heartbeatReply: { session, readToken } }
+      const { session, readToken, restTicks = null } = message
+      return { ...head, heartbeatReply: { session, readToken, restTicks } }
     }
     case 'timeoutNow':
       return { ...head, timeoutNow: {} }
@@ -90,13 +90,16 @@ export function messageFromWire(wire: WireShape): Message {
         commit: indexFromWire(wire.heartbeat.commit, 'commit'),
         readToken: safeInteger(wire.heartbeat.readToken, 'readToken'),
       }
-    case 'heartbeatReply':
+    case 'heartbeatReply': {
+      const restTicks = safeInteger(wire.heartbeatReply.restTicks, 'restTicks')
       return {
         kind: 'heartbeatReply',
         ...head,
         session: safeInteger(wire.heartbeatReply.session, 'session'),
         readToken: safeInteger(wire.heartbeatReply.readToken, 'readToken'),
+        ...(restTicks > 0 && { restTicks }),
       }
+    }
     case 'timeoutNow':
       return { kind: 'timeoutNow', ...head }
     case 'snapshotOffer':

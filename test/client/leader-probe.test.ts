@@ -68,3 +68,22 @@ await t.test('the same bytes go to the new leader, and are applied once', async 
   t.same(on.cluster.node('node-2').received.at(-1), frozenOne)
   t.equal(on.cluster.world.machine.reads.changes({ limit: 10 }).length, 1)
 })
+
+await t.test('every other node is told which leader is silent', async (t) => {
+  const on = await stage(t)
+  const { opinion, search } = opinionOf(t, on)
+  const [first = ''] = on.addresses
+  search.answeredAsLeader(first)
+  const told = ['node-2', 'node-3'].map(
+    (id) =>
+      new Promise<string>((resolve) => {
+        on.cluster.node(id).leaderSilent = (address) => {
+          resolve(address)
+          return Promise.resolve()
+        }
+      }),
+  )
+  const stop = opinion.whileSilent(first, () => t.fail('nobody else leads'))
+  t.same(await Promise.all(told), [first, first])
+  stop()
+})

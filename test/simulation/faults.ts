@@ -10,7 +10,7 @@ import { electionTicksMax, electionTicksMin, refusalTicksMax, type SimNode } fro
 /** As of every start. */
 const startTiming: RaftTiming = {
   ...{ electionTicksMin, electionTicksMax, refusalTicksMax },
-  ...{ turnTicks: 2, yields: false },
+  ...{ turnTicks: 2, restTicks: 0, doubtTicks: 0, yields: false },
 }
 
 export class Faults {
@@ -100,6 +100,10 @@ export class Faults {
     this.every('retime', options.retimeEveryMs, () => {
       this.random.pick(this.nodes).post({ kind: 'retime', timing: this.anyTiming() })
     })
+    // Only a timing that was measured has rests and doubts.
+    this.every('leader wanted', options.retimeEveryMs / 4, () => {
+      this.random.pick(this.nodes).post({ kind: 'leaderWanted' })
+    })
   }
 
   /** Ends every fault. The nodes in `frozen` stay dead; the others are whole and connected. */
@@ -182,6 +186,8 @@ export class Faults {
       electionTicksMin,
       electionTicksMax: 2 * electionTicksMin,
       ...{ turnTicks, refusalTicksMax: 2 * turnTicks },
+      restTicks: random.pick([0, 20, 50]),
+      doubtTicks: random.pick([0, 5, 30]),
       yields: random.chance(0.5),
     }
   }
@@ -220,6 +226,9 @@ export class Faults {
       if (peer === node) continue
       this.connect(peer, node)
       this.connect(node, peer)
+    }
+    if (this.nodes.every(({ alive }) => alive)) {
+      for (const each of this.nodes) each.post({ kind: 'votersPresent' })
     }
   }
 

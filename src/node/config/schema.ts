@@ -213,7 +213,16 @@ export const settings = {
     default: 10,
     minimum: 1,
     maximum: 1000,
-    description: 'Longest interval between two heartbeats of the leader.',
+    description:
+      'Longest interval between two heartbeats of the leader, unless all nodes rest (`raft.restTicks`).',
+  },
+  'raft.restTicks': {
+    type: 'integer',
+    default: 50,
+    minimum: 0,
+    maximum: 100_000,
+    description:
+      'Interval between two heartbeats once a cluster has had no work for this long. Followers wait that much longer. At most half of `raft.electionTicksMin` is used. 0 turns it off.',
   },
   'raft.electionTicksMin': {
     type: 'integer',
@@ -240,11 +249,11 @@ export const settings = {
   },
   'raft.electionTicksFloor': {
     type: 'integer',
-    default: 50,
+    default: 30,
     minimum: 2,
     maximum: 100_000,
     description:
-      'The election timeout [adapts](runbook.md#the-leader-changes-often) down to this when heartbeats arrive regularly. Set it to `raft.electionTicksMin` or more to turn that off.',
+      'The election timeout [adapts](runbook.md#the-leader-changes-often) down to this when heartbeats arrive regularly and a client waits. Set it to `raft.electionTicksMin` or more to turn that off.',
   },
   'raft.electionTicksCeiling': {
     type: 'integer',

@@ -40,6 +40,7 @@ export interface NodeConfig {
   readonly raft: {
     readonly tickMs: number
     readonly heartbeatTicks: number
+    readonly restTicks: number
     readonly electionTicksMin: number
     readonly electionTicksMax: number
     readonly refusalTicksMax: number

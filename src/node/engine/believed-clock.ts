@@ -13,7 +13,7 @@
  */
 import { uptime } from 'node:os'
 import type { Logger } from 'pino'
-import { systemClock } from '../clock.js'
+import { inRounds, systemClock } from '../clock.js'
 import type { Clock, ClockTrust, OwnClockFacts } from '../ports/index.js'
 
 interface MachineClocks extends Clock {
@@ -249,15 +249,14 @@ export async function startOwnClock(memory: ClockMemory, log: Logger): Promise<O
     })
   }
   await remember()
-  const timer = setInterval(() => {
+  const endRounds = inRounds(systemClock, lookEveryMs, () => {
     clock.look()
     void remember()
-  }, lookEveryMs)
-  timer.unref()
+  })
   return {
     clock,
     stop: async () => {
-      clearInterval(timer)
+      endRounds()
       await writing
     },
   }

@@ -2,7 +2,7 @@
 import { CountersignError } from '../../base/errors.js'
 import type { Leadership, NodeId, Term } from '../../raft/index.js'
 import type { ClusterNodeOptions } from '../cluster-node-options.js'
-import { leaderWaitMs } from '../limits.js'
+import { leaderWaitMs, successorWaitMs } from '../limits.js'
 import type { Clock, PeerHello } from '../ports/index.js'
 
 /** What a change of leadership means for this node. */
@@ -89,6 +89,7 @@ export class LeaderWait {
   readonly #clock: Pick<Clock, 'after'>
   readonly #heldMax: number
   readonly #isStopping: () => boolean
+  readonly #wanted: () => void
   #held = 0
 
   constructor(options: {
@@ -97,11 +98,14 @@ export class LeaderWait {
     /** As many may wait at a time; who comes on top is not held. */
     readonly heldMax: number
     readonly isStopping: () => boolean
+    /** A client needs the leader, and that is another node. */
+    readonly wanted: () => void
   }) {
     this.#leadership = options.leadership
     this.#clock = options.clock
     this.#heldMax = options.heldMax
     this.#isStopping = options.isStopping
+    this.#wanted = options.wanted
   }
 
   /**
@@ -110,14 +114,27 @@ export class LeaderWait {
    */
   async untilKnown(): Promise<void> {
     if (this.#isStopping()) throw nodeStopping()
-    if (this.#leadership.leader !== null || this.#held >= this.#heldMax) return
-    this.#held += 1
-    await this.#leadership.until(
-      ({ leader }) => leader !== null,
-      (giveUp) => this.#clock.after(leaderWaitMs, giveUp),
-    )
-    this.#held -= 1
+    if (this.#leadership.leads) return
+    if (this.#leadership.leader !== null) {
+      this.#wanted()
+      return
+    }
+    await this.#hold(({ leader }) => leader !== null, leaderWaitMs)
     if (this.#isStopping()) throw nodeStopping()
+  }
+
+  /** A client hears nothing from a node. Resolves as soon as another one leads, or after a while. */
+  async untilOther(isSilent: (leader: NodeId) => boolean): Promise<void> {
+    if (this.#isStopping()) return
+    this.#wanted()
+    await this.#hold(({ leader }) => leader !== null && !isSilent(leader), successorWaitMs)
+  }
+
+  async #hold(until: (record: LeadershipRecord) => boolean, waitMs: number): Promise<void> {
+    if (this.#held >= this.#heldMax) return
+    this.#held += 1
+    await this.#leadership.until(until, (giveUp) => this.#clock.after(waitMs, giveUp))
+    this.#held -= 1
   }
 }
 

@@ -30,6 +30,7 @@ import { OldestTick } from './stamps.js'
 import { RaftLoop } from './raft-loop.js'
 import { Reads } from './reads.js'
 import { Submissions } from './submissions.js'
+import { TimedCore } from './timed-core.js'
 import { WatchHub } from './watch-hub.js'
 
 interface NodeEngineParts {
@@ -50,6 +51,7 @@ export class NodeEngine {
   readonly feed: AppliedFeed
   readonly leadership: LeadershipRecord
   readonly hint: LeaderHint
+  readonly leaderWait: LeaderWait
   readonly readiness = new Readiness()
   readonly latencies: Latencies
   readonly disk: DiskWatch
@@ -60,6 +62,7 @@ export class NodeEngine {
   readonly audit: NodeAudit
   readonly oldestTick: OldestTick
   readonly #options: ClusterNodeOptions
+  readonly #core: TimedCore
   readonly #applyLoop: ApplyLoop
 
   constructor({ options, clock, isStopping, failed }: NodeEngineParts) {
@@ -70,6 +73,7 @@ export class NodeEngine {
     this.latencies = new Latencies(options.clock, options.tracing ?? null)
     this.disk = new DiskWatch(options.clock, () => this.loop.writingForMs)
     this.oldestTick = new OldestTick(raft)
+    this.#core = new TimedCore(options)
     this.loop = this.#createLoop(failed)
     const { push, fail } = this.loop
     const appliedIndex = (): number => this.feed.appliedIndex
@@ -87,7 +91,9 @@ export class NodeEngine {
       clock: options.clock,
       heldMax: limits.commandsInFlightMax,
       isStopping,
+      wanted: () => push({ kind: 'leaderWanted' }),
     })
+    this.leaderWait = leaderWait
     const asked = { options, leaderWait, hint: this.hint, appliedIndex, isStopping, push }
     this.submissions = new Submissions({
       ...asked,
@@ -150,14 +156,18 @@ export class NodeEngine {
     }
   }
 
-  /** Time has passed. */
-  ticked(ticks: number): void {
-    this.loop.push({ kind: 'tick', ticks })
-    this.membership.ticked()
+  /** Lets time run. `stood`: the event loop stood still for so long. */
+  start(stood: (ms: number) => void): void {
+    const due = (): void => {
+      this.loop.push({ kind: 'tick', ticks: 0 })
+      this.membership.ticked()
+    }
+    this.#core.start({ due, stood })
   }
 
   /** Fails all waiting requests, and starts nothing new. */
   close(): void {
+    this.#core.stop()
     this.logClock.stop()
     this.audit.stop()
     this.submissions.close()
@@ -176,7 +186,7 @@ export class NodeEngine {
     const checker = new InvariantChecker()
     return new RaftLoop({
       ...this.#options,
-      core: raft,
+      core: this.#core,
       applied: machine.status().appliedIndex,
       written: (entries, ms) => {
         this.latencies.persisted(entries, ms)

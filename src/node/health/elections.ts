@@ -4,7 +4,7 @@
  *
  * Each node also adapts its own election timeout. That is safe, because the safety of Raft never depends on time and
  * no two nodes need the same timing. One timing in the log could not change without a leader, which is when it
- * matters. The heartbeat interval is fixed: a shorter one costs idle CPU time and finds a failure no sooner.
+ * matters.
  */
 import type { Logger } from 'pino'
 import { chooseSuccessor, type NodeHealth } from '../../incidents/index.js'
@@ -108,6 +108,8 @@ function isSame(a: RaftTiming, b: RaftTiming): boolean {
 export interface Measured {
   /** Greatest gap between two messages of a leader. */
   readonly gapMs: number | null
+  /** The same without rare faults that ended a leadership. */
+  readonly usualGapMs: number | null
   /** To a majority and back. */
   readonly roundTripMs: number | null
   readonly diskMs: number | null
@@ -119,6 +121,7 @@ export interface TimingBounds {
   readonly electionTicksMin: number
   readonly electionTicksMax: number
   readonly refusalTicksMax: number
+  readonly restTicks: number
   /** The least election timeout stays between these. */
   readonly electionTicksFloor: number
   readonly electionTicksCeiling: number
@@ -136,7 +139,7 @@ const stepTicks = 10
  * longer than its usual gaps, and an election needs time for two round trips and a write on both sides.
  */
 export function fittingTiming(
-  { gapMs, roundTripMs, diskMs }: Measured,
+  { gapMs, usualGapMs, roundTripMs, diskMs }: Measured,
   bounds: TimingBounds,
 ): Omit<RaftTiming, 'yields'> {
   const { tickMs, electionTicksMin, electionTicksMax, refusalTicksMax } = bounds
@@ -158,5 +161,20 @@ export function fittingTiming(
     turnTicks,
     // A node that knows the leader is gone must not wait longer than one that only hears nothing.
     refusalTicksMax: Math.min(Math.ceil((refusalTicksMax * turnTicks) / 2), min),
+    // The leader has to hear a majority within its own timeout.
+    restTicks: Math.min(bounds.restTicks, Math.floor(electionTicksMin / 2)),
+    doubtTicks: usualGapMs === null ? 0 : doubtTicksOf({ usualGapMs, answerMs }, min, bounds),
   }
+}
+
+/** A leader that is wanted owes a word at once: only how late its words come counts, not their interval. */
+function doubtTicksOf(
+  { usualGapMs, answerMs }: { readonly usualGapMs: number; readonly answerMs: number },
+  timeoutTicks: number,
+  { tickMs, heartbeatTicks, electionTicksFloor }: TimingBounds,
+): number {
+  const lateMs = usualGapMs - heartbeatTicks * tickMs
+  const wanted = Math.max(timesGap * lateMs, timesAnswer * answerMs) / tickMs
+  const ticks = Math.max(electionTicksFloor, Math.ceil(wanted / stepTicks) * stepTicks)
+  return ticks < timeoutTicks ? ticks : 0
 }

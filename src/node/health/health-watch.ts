@@ -18,9 +18,10 @@ import {
 } from '../../incidents/index.js'
 import type { Append, Event, Message, NodeId, RaftStatus, Term } from '../../raft/index.js'
 import type { VitalsReport } from '../../wire/index.js'
-import { PauseWatch } from '../clock.js'
+import { inRounds, PauseWatch } from '../clock.js'
 import type { DiskWatch } from '../engine/latencies.js'
 import type { Clock, HealthPort, MeasuredLink, Peers } from '../ports/index.js'
+import { BeatWatch } from './beat-watch.js'
 import type { ClockWatch } from './clock-watch.js'
 import { Exchange } from './exchange.js'
 import { Handover, Pace, type TimingBounds } from './elections.js'
@@ -62,7 +63,7 @@ export class HealthWatch implements HealthPort {
     const nowMs = (): number => clock.monotonicMs()
     this.#links = new LinkWatch(nowMs)
     this.pauses = new PauseWatch(nowMs)
-    this.#beats = new BeatWatch(nowMs)
+    this.#beats = new BeatWatch(nowMs, () => raft.status().graceTicks * (bounds?.tickMs ?? 0))
     this.#handover = new Handover({
       ...{ nodeId, nowMs, push, log, isolated },
       raft: () => raft.status(),
@@ -80,9 +81,8 @@ export class HealthWatch implements HealthPort {
   }
 
   start(): void {
-    this.#cancel = this.#options.clock.after(everyMs, () => {
+    this.#cancel = inRounds(this.#options.clock, everyMs, () => {
       this.#examine()
-      this.start()
     })
   }
 
@@ -142,8 +142,10 @@ export class HealthWatch implements HealthPort {
   #act({ diskMs, links }: Vitals): void {
     const all = this.all()
     this.#handover.examined(all)
+    if (this.#options.raft.status().role === 'leader') this.#beats.led(everyMs)
     const measured = {
       gapMs: this.#beats.gapMs,
+      usualGapMs: this.#beats.usualGapMs,
       roundTripMs: this.#toMajorityMs(links),
       diskMs,
     }
@@ -269,66 +271,6 @@ export class LinkWatch {
       this.#links.set(peer, link)
     }
     return link
-  }
-}
-
-const windowMs = 60_000
-/** Less than this says nothing of what is usual. */
-const knownAfterMs = 5_000
-
-interface Heard {
-  readonly leader: NodeId
-  readonly atMs: number
-}
-
-/** How irregularly a leader is heard on this node: its pauses, ours, and what lies between. */
-export class BeatWatch {
-  readonly #nowMs: () => number
-  #latest: Heard | null = null
-  /** Another one was elected while this one was quiet: was that too soon? */
-  #left: Heard | null = null
-  #heardForMs = 0
-  /** Greatest gap of this window and of the one before. */
-  #gaps = { sinceMs: 0, now: 0, before: 0 }
-
-  constructor(nowMs: () => number) {
-    this.#nowMs = nowMs
-  }
-
-  /** The greatest gap between two messages of one leader lately; null: none was followed for long. */
-  get gapMs(): number | null {
-    return this.#heardForMs < knownAfterMs ? null : Math.max(this.#gaps.now, this.#gaps.before)
-  }
-
-  heard(from: NodeId, messages: readonly Message[]): void {
-    const atMs = this.#nowMs()
-    if (this.#left?.leader === from) {
-      this.#took(atMs - this.#left.atMs)
-      this.#left = null
-    }
-    if (!messages.some(({ kind }) => kind === 'append' || kind === 'heartbeat')) return
-    if (this.#latest?.leader === from) {
-      const gapMs = atMs - this.#latest.atMs
-      this.#heardForMs += gapMs
-      this.#took(gapMs)
-    } else {
-      this.#left = this.#latest
-    }
-    this.#latest = { leader: from, atMs }
-  }
-
-  /** A peer that comes back over a new stream was really gone. */
-  broke(peer: NodeId): void {
-    if (this.#left?.leader === peer) this.#left = null
-    if (this.#latest?.leader === peer) this.#latest = null
-  }
-
-  #took(gapMs: number): void {
-    const nowMs = this.#nowMs()
-    if (nowMs - this.#gaps.sinceMs > windowMs) {
-      this.#gaps = { sinceMs: nowMs, now: 0, before: this.#gaps.now }
-    }
-    this.#gaps.now = Math.max(this.#gaps.now, gapMs)
   }
 }
 

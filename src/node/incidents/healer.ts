@@ -20,6 +20,7 @@ import {
   type Machine,
   type MachineEvent,
 } from '../../state-machine/index.js'
+import { inRounds } from '../clock.js'
 import { logTimeBehindMaxMs } from './limits.js'
 import { OwnService, UnheardStatements } from './own-service.js'
 import type { Clock, HealthPort, NodePort, Statement, Subscription } from '../ports/index.js'
@@ -58,7 +59,7 @@ export class Healer {
   readonly #unheard: UnheardStatements<Topic>
   /** Topics about which there is nothing new to be said before that time. */
   readonly #quietUntil = new Map<string, number>()
-  /** Of the log, at the look before. */
+  /** Of the log, at the look before; infinite if that did not ask. */
   #committed = 0
   #subscription: Subscription | null = null
   #cancel: () => void = () => undefined
@@ -79,7 +80,9 @@ export class Healer {
     this.#subscription = this.#options.node.onApplied(({ events }) => {
       for (const event of events) this.#applied(event)
     })
-    this.#wake()
+    this.#cancel = inRounds(this.#options.clock, lookEveryMs, () => {
+      this.#look()
+    })
   }
 
   stop(): void {
@@ -87,22 +90,16 @@ export class Healer {
     this.#subscription?.close()
   }
 
-  #wake(): void {
-    this.#cancel = this.#options.clock.after(lookEveryMs, () => {
-      this.#look()
-      this.#wake()
-    })
-  }
-
   #look(): void {
     this.#unheard.repeat()
     const { machine, node, clock } = this.#options
     const view = machine.reads.healing()
-    const { raft } = node.status()
     const committedBefore = this.#committed
-    this.#committed = raft.commitIndex
+    this.#committed = Number.POSITIVE_INFINITY
     // The word of a learner counts nowhere.
     if (view.autopilot === undefined || !view.voters.includes(this.#options.nodeId)) return
+    const { raft } = node.status()
+    this.#committed = raft.commitIndex
     const person = this.#service.person()
     // The key of a node that came later is acknowledged by its responder.
     if (person === null || this.#service.isPending()) return

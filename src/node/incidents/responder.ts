@@ -7,6 +7,7 @@ import type { Logger } from 'pino'
 import type { LiveChange, Machine, MachineEvent } from '../../state-machine/index.js'
 import { chooseAction, type SignalAlert } from '../../incidents/index.js'
 import type { Signer } from '../../signing/index.js'
+import { inRounds } from '../clock.js'
 import { OwnService, UnheardStatements } from './own-service.js'
 import type {
   Clock,
@@ -104,7 +105,9 @@ export class Responder implements ResponsePort {
         for (const event of events) this.#applied(event)
       }),
     )
-    this.#wake()
+    this.#cancel = inRounds(this.#options.clock, lookEveryMs, () => {
+      this.#look()
+    })
   }
 
   stop(): void {
@@ -116,13 +119,6 @@ export class Responder implements ResponsePort {
     const { mode } = this.#options
     const comparisons = this.#canaries.facts()
     return { mode, bad: [...this.#findings.values()], comparisons, signed: this.#signedCount }
-  }
-
-  #wake(): void {
-    this.#cancel = this.#options.clock.after(lookEveryMs, () => {
-      this.#look()
-      this.#wake()
-    })
   }
 
   #look(): void {

@@ -19,9 +19,12 @@ import {
 } from '../../raft/index.js'
 import type { WrittenLog } from '../../storage/index.js'
 import type { SetBackReport, DiskReport } from '../../wire/index.js'
+import { inRounds } from '../clock.js'
 import type { Clock, CopySeen, NodeCopy, Peers } from '../ports/index.js'
 
 const everyMs = 1_000
+/** A report that has not changed is repeated after so many rounds: it may have been dropped. */
+const roundsUnsaidMax = 10
 
 interface IdentityWatchOptions {
   readonly nodeId: NodeId
@@ -29,6 +32,12 @@ interface IdentityWatchOptions {
   /** Null: the store does not count its writes. */
   readonly written: () => WrittenLog | null
   readonly members: () => readonly { readonly id: NodeId; readonly incarnation: string }[]
+  readonly voters: () => readonly NodeId[]
+  /**
+   * Once: this node and every other voter have told each other what their disks hold. An election before that
+   * should not be hurried, since the one that is missing may know that this node was set back.
+   */
+  readonly votersPresent: () => void
   readonly clock: Clock
   readonly log: Logger
   readonly setBackBefore?: readonly SetBackReport[]
@@ -42,6 +51,8 @@ export class IdentityWatch {
   readonly #ends = new Map<NodeId, LogEnd>()
   #cancel: () => void = () => undefined
   #isWarned = false
+  #awaitsVoters = true
+  #said = { writes: -1, roundsAgo: 0 }
 
   constructor(options: IdentityWatchOptions) {
     this.#options = options
@@ -50,11 +61,10 @@ export class IdentityWatch {
   }
 
   start(): void {
-    this.#cancel = this.#options.clock.after(everyMs, () => {
-      for (const { id, connected } of this.#options.peers.links())
-        if (connected) this.sendDiskReport(id)
-      this.start()
+    this.#cancel = inRounds(this.#options.clock, everyMs, () => {
+      this.#round()
     })
+    this.#countVoters()
   }
 
   stop(): void {
@@ -74,6 +84,7 @@ export class IdentityWatch {
     const written = this.#options.written()
     if (written === null) return
     this.#options.peers.sendDiskReport(peer, { ...written, setBack: this.#setBack.all })
+    this.#countVoters()
   }
 
   standHeard(from: NodeId, stand: DiskReport): void {
@@ -82,6 +93,7 @@ export class IdentityWatch {
     this.#setBack.standHeard(from, stand)
     // A node that was set back has to know before it votes.
     if (this.#setBack.all.length > known) this.sendDiskReport(from)
+    this.#countVoters()
     const own = this.#own
     if (own === undefined || this.#isWarned) return
     this.#isWarned = true
@@ -106,6 +118,25 @@ export class IdentityWatch {
       .links()
       .flatMap(({ id, connected }) => (connected && this.#ends.get(id)) || [])
     return messages.filter((message) => isHeard(message, { had, own, others }))
+  }
+
+  #round(): void {
+    const { written, peers } = this.#options
+    const writes = written()?.writes ?? -1
+    this.#said.roundsAgo += 1
+    const isNews = writes !== this.#said.writes || this.#setBack.all.length > 0
+    if (!isNews && this.#said.roundsAgo < roundsUnsaidMax) return
+    this.#said = { writes, roundsAgo: 0 }
+    for (const { id, connected } of peers.links()) if (connected) this.sendDiskReport(id)
+  }
+
+  #countVoters(): void {
+    if (!this.#awaitsVoters) return
+    const { nodeId, voters, peers, votersPresent } = this.#options
+    const present = peers.links().filter(({ id, connected }) => connected && this.#ends.has(id))
+    if (!voters().every((id) => id === nodeId || present.some((link) => link.id === id))) return
+    this.#awaitsVoters = false
+    votersPresent()
   }
 
   get #own(): SetBackReport | undefined {

@@ -122,8 +122,8 @@ export class Members {
   }
 }
 
-/** Ticks come far more often. */
-const lookEveryMs = 1_000
+/** Ticks may come far more often; at rest they come about once a second. */
+const lookEveryMs = 500
 /** A peer that has just started is found within seconds. */
 const lastsMs = 15_000
 

@@ -129,4 +129,9 @@ export interface NodePort {
    */
   previewRisk(command: Command): Promise<Json | null>
   status(): NodeStatus
+  /**
+   * A client hears nothing from the leader at this address: this node checks on its leader. Resolves when another
+   * one leads, or after a while.
+   */
+  leaderSilent(clientAddress: string): Promise<void>
 }

@@ -94,6 +94,7 @@ export function nodeFor(node: NodePort, reader: ReaderIdentity): NodeReads {
       return node.audit
     },
     status: () => node.status(),
+    leaderSilent: (clientAddress) => node.leaderSilent(clientAddress),
     read: (consistency, query) =>
       node.read(consistency, (reads) =>
         query(readsFor(reads, permissionsOf(node.present, reader))),

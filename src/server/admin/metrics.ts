@@ -1,6 +1,6 @@
 /** The Prometheus registry of one node: asked for at each scrape, counted as entries are applied. */
 import { performance } from 'node:perf_hooks'
-import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client'
+import { Counter, Gauge, Histogram, Registry } from 'prom-client'
 import type {
   NodePort,
   NodeStatus,
@@ -12,6 +12,7 @@ import type { MachineEvent } from '../../state-machine/index.js'
 import type { Callers } from '../access/index.js'
 import { latencyBuckets, metricCatalogue, type KeyOf, type MetricKey } from './metric-catalogue.js'
 import type { Watching } from './status-view.js'
+import { collectProcessMetrics } from './process-metrics.js'
 
 export interface Metrics {
   readonly contentType: string
@@ -36,7 +37,7 @@ export function createMetrics(
   } & Watching,
 ): Metrics {
   const registry = new Registry()
-  collectDefaultMetrics({ register: registry })
+  collectProcessMetrics(registry)
   const rows = new RowSet(registry, Object.keys(metricCatalogue) as MetricKey[])
   const subscription = node.onApplied(({ events }) => {
     rows.increment('appliedEntries')

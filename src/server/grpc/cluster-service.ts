@@ -11,9 +11,10 @@ export function clusterService(
   node: NodeReads,
 ): UntypedServiceImplementation {
   return {
-    status: unary(context, clusterMethods.status, () =>
-      Promise.resolve(nodeStatusOf(node.status(), context.tickMs)),
-    ),
+    status: unary(context, clusterMethods.status, async ({ silentLeader }) => {
+      if (silentLeader !== undefined) await node.leaderSilent(silentLeader)
+      return nodeStatusOf(node.status(), context.tickMs)
+    }),
     getHealing: unary(context, clusterMethods.getHealing, async (request) => {
       const { value, revision } = await node.read(fields.consistency(request), (reads) =>
         reads.healing(),

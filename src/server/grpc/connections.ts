@@ -194,7 +194,8 @@ export class UnfinishedRequests {
   /** In order of their beginning. */
   readonly #requests = new Set<Unfinished>()
   readonly #streams = new Set<Unfinished>()
-  readonly #timer: NodeJS.Timeout
+  /** Null while no request is on its way. */
+  #timer: NodeJS.Timeout | null = null
 
   constructor(options: {
     readonly limits: ApiLimits
@@ -206,21 +207,23 @@ export class UnfinishedRequests {
     this.#limits = options.limits
     this.#began = options.began
     this.#cut = options.cut
-    this.#timer = setInterval(() => {
-      this.#cutOld()
-    }, checkEveryMs).unref()
   }
 
   readonly interceptor: ServerInterceptor = (method, call) => {
     const peer = call.getPeer()
     this.#began(peer)
     const one: Unfinished = { peer, sinceMs: performance.now() }
+    this.#timer ??= setInterval(() => {
+      this.#cutOld()
+      if (this.#requests.size === 0) this.stop()
+    }, checkEveryMs).unref()
     if (!method.requestStream) return watched(call, this.#requests, one)
     return this.#hasRoomForStream(peer) ? watched(call, this.#streams, one) : refused(call)
   }
 
   stop(): void {
-    clearInterval(this.#timer)
+    if (this.#timer !== null) clearInterval(this.#timer)
+    this.#timer = null
   }
 
   #hasRoomForStream(peer: string): boolean {

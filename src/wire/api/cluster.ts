@@ -237,7 +237,7 @@ const healing = message(() => v1.GetHealingResponse, {
 export const clusterMethods = {
   status: unary(
     'Cluster/Status',
-    request(() => v1.StatusRequest, {}),
+    request(() => v1.StatusRequest, { silentLeader: optional(text) }),
     status,
   ),
   getHealing: unary(

@@ -9,10 +9,12 @@ const led: Leadership = { role: 'follower', term: term(4), leader: 'node-2' }
 function standing(now: Leadership, heldMax = 10) {
   const leadership = new LeadershipRecord(now)
   const timers = new Set<() => void>()
+  const asked = { count: 0 }
   const wait = new LeaderWait({
     leadership,
     heldMax,
     isStopping: () => false,
+    wanted: () => (asked.count += 1),
     clock: {
       after: (_ms, callback) => {
         timers.add(callback)
@@ -31,6 +33,7 @@ function standing(now: Leadership, heldMax = 10) {
     ])
   return {
     wait,
+    asked,
     timers,
     isOver,
     becomes: (next: Leadership) => leadership.changed(next, () => 1),
@@ -73,4 +76,29 @@ await t.test('no more are held than may be, and places become free again', async
   on.timeIsUp()
   await Promise.all(held)
   t.equal(await on.isOver(on.wait.untilKnown()), false)
+})
+
+await t.test('a follower that is asked wants its leader; a leader does not', async (t) => {
+  const on = standing(led)
+  await on.wait.untilKnown()
+  t.equal(on.asked.count, 1)
+  on.becomes({ role: 'leader', term: term(5), leader: 'node-1' })
+  await on.wait.untilKnown()
+  t.equal(on.asked.count, 1)
+})
+
+await t.test('who misses a leader is held until another one leads', async (t) => {
+  const on = standing(led)
+  const isSilent = (leader: string): boolean => leader === 'node-2'
+  const inVain = on.wait.untilOther(isSilent)
+  t.equal(on.asked.count, 1)
+  t.equal(await on.isOver(inVain), false)
+  on.timeIsUp()
+  t.equal(await on.isOver(inVain), true)
+  const held = on.wait.untilOther(isSilent)
+  on.becomes(leaderless)
+  t.equal(await on.isOver(held), false)
+  on.becomes({ role: 'follower', term: term(5), leader: 'node-3' })
+  t.equal(await on.isOver(held), true)
+  t.equal(await on.isOver(on.wait.untilOther(isSilent)), true, 'at once, when it is over already')
 })

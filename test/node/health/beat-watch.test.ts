@@ -1,20 +1,24 @@
 import t from 'tap'
-import { BeatWatch } from '../../../src/node/health/health-watch.js'
+import { BeatWatch } from '../../../src/node/health/beat-watch.js'
 import type { Message } from '../../../src/raft/index.js'
 
-const beat = [{ kind: 'heartbeat' }] as unknown as readonly Message[]
+const beat = (term: number) => [{ kind: 'heartbeat', term }] as unknown as readonly Message[]
 const vote = [{ kind: 'preVote' }] as unknown as readonly Message[]
 
 function watched() {
   let nowMs = 0
-  const beats = new BeatWatch(() => nowMs)
-  const hear = (from: string, gapsMs: readonly number[], messages = beat): void => {
+  const own = { graceMs: 0 }
+  const beats = new BeatWatch(
+    () => nowMs,
+    () => own.graceMs,
+  )
+  const hear = (from: string, gapsMs: readonly number[], messages = beat(1)): void => {
     for (const gapMs of gapsMs) {
       nowMs += gapMs
       beats.heard(from, messages)
     }
   }
-  return { beats, hear }
+  return { beats, hear, own }
 }
 const usual = Array.from({ length: 60 }, () => 100)
 
@@ -45,5 +49,45 @@ await t.test('but not who was really gone', (t) => {
   hear('b', [600, ...usual])
   hear('a', [200], vote)
   t.equal(beats.gapMs, 100)
+  t.end()
+})
+
+await t.test('a rest that was granted is no gap, but what comes on top is', (t) => {
+  const { beats, hear, own } = watched()
+  hear('a', usual)
+  own.graceMs = 400
+  hear('a', [500, 500])
+  t.same([beats.gapMs, beats.usualGapMs], [100, 100])
+  hear('a', [650])
+  t.same([beats.gapMs, beats.usualGapMs], [250, 250])
+  t.end()
+})
+
+await t.test('the time between two terms of one leader is no gap', (t) => {
+  const { beats, hear } = watched()
+  hear('a', usual)
+  hear('a', [5_000, 100], beat(3))
+  t.equal(beats.gapMs, 100)
+  t.end()
+})
+
+await t.test('leaders that come back are usual from the third in a minute on', (t) => {
+  const { beats, hear } = watched()
+  hear('a', usual)
+  const seen = (['ab', 'ba', 'ab'] as const).map(([old = '', next = ''], at) => {
+    hear(next, [400], beat(at + 2))
+    hear(old, [50], beat(at + 1))
+    hear(next, [50], beat(at + 2))
+    return beats.usualGapMs
+  })
+  t.same(seen, [100, 100, 450])
+  t.end()
+})
+
+await t.test('a node that has only led does not hold up the replacement of the next', (t) => {
+  const { beats, hear } = watched()
+  beats.led(5_000)
+  hear('a', [100, 100])
+  t.same([beats.gapMs, beats.usualGapMs], [null, 100])
   t.end()
 })

@@ -9,42 +9,42 @@ const bounds = {
   electionTicksMin: 100,
   electionTicksMax: 200,
   refusalTicksMax: 4,
-  electionTicksFloor: 50,
+  restTicks: 50,
+  electionTicksFloor: 30,
   electionTicksCeiling: 1000,
 }
-const near: Measured = { gapMs: 110, roundTripMs: 1, diskMs: 4 }
+const near: Measured = { gapMs: 110, usualGapMs: 110, roundTripMs: 1, diskMs: 4 }
 
 const rows: readonly [string, Partial<Measured>, ReturnType<typeof fittingTiming>][] = [
-  ['near nodes with good disks', {}, timing({ electionTicksMin: 50, electionTicksMax: 100 })],
+  ['near nodes with good disks', {}, timing(50, 30)],
   [
     'nothing is known yet',
-    { gapMs: null, roundTripMs: null, diskMs: null },
-    timing({ electionTicksMin: 100, electionTicksMax: 200 }),
+    { gapMs: null, usualGapMs: null, roundTripMs: null, diskMs: null },
+    timing(100, 0),
   ],
-  [
-    'a leader that is heard irregularly',
-    { gapMs: 310 },
-    timing({ electionTicksMin: 80, electionTicksMax: 160 }),
-  ],
+  ['a leader that is heard irregularly', { gapMs: 310, usualGapMs: 310 }, timing(80, 60)],
+  ['a busy machine: only the timeout counts', { gapMs: 500, usualGapMs: 500 }, timing(100, 0)],
+  ['a slow disk', { diskMs: 100 }, { ...timing(50, 0), turnTicks: 11, refusalTicksMax: 22 }],
   [
     'a leader that was gone for long does not make the next one be missed later',
     { gapMs: 9_000 },
-    timing({ electionTicksMin: 100, electionTicksMax: 200 }),
+    timing(100, 30),
   ],
   [
     'nodes that are far: turns after a refused redial are longer, too',
     { roundTripMs: 400 },
     {
       ...{ electionTicksMin: 170, electionTicksMax: 340 },
-      ...{ turnTicks: 61, refusalTicksMax: 122 },
+      ...{ turnTicks: 61, refusalTicksMax: 122, restTicks: 50, doubtTicks: 0 },
     },
   ],
 ]
 
-function timing(
-  some: Pick<ReturnType<typeof fittingTiming>, 'electionTicksMin' | 'electionTicksMax'>,
-): ReturnType<typeof fittingTiming> {
-  return { ...some, turnTicks: 2, refusalTicksMax: 4 }
+function timing(electionTicksMin: number, doubtTicks: number): ReturnType<typeof fittingTiming> {
+  return {
+    ...{ electionTicksMin, electionTicksMax: 2 * electionTicksMin, doubtTicks },
+    ...{ turnTicks: 2, refusalTicksMax: 4, restTicks: 50 },
+  }
 }
 
 for (const [name, measured, expected] of rows) {
@@ -55,16 +55,29 @@ const ms = fc.option(fc.integer({ min: 0, max: 100_000 }))
 
 await t.test('whatever is measured: five heartbeats in a timeout, and within the bounds', (t) => {
   fc.assert(
-    fc.property(fc.record({ gapMs: ms, roundTripMs: ms, diskMs: ms }), (measured) => {
-      const made = fittingTiming(measured, bounds)
-      return (
-        made.electionTicksMin >= 5 * bounds.heartbeatTicks &&
-        made.electionTicksMin >= bounds.electionTicksFloor &&
-        made.electionTicksMin <= bounds.electionTicksCeiling &&
-        made.refusalTicksMax <= made.electionTicksMin &&
-        made.electionTicksMax === 2 * made.electionTicksMin
-      )
-    }),
+    fc.property(
+      fc.record({ gapMs: ms, usualGapMs: ms, roundTripMs: ms, diskMs: ms }),
+      (measured) => {
+        const made = fittingTiming(measured, bounds)
+        return (
+          made.electionTicksMin >= 5 * bounds.heartbeatTicks &&
+          made.electionTicksMin >= bounds.electionTicksFloor &&
+          made.electionTicksMin <= bounds.electionTicksCeiling &&
+          (made.doubtTicks === 0 || made.doubtTicks >= bounds.electionTicksFloor) &&
+          made.refusalTicksMax <= made.electionTicksMin &&
+          made.electionTicksMax === 2 * made.electionTicksMin
+        )
+      },
+    ),
   )
+  t.end()
+})
+
+await t.test('the configuration bounds rests and doubts', (t) => {
+  const made = (change: Partial<typeof bounds>) => fittingTiming(near, { ...bounds, ...change })
+  t.equal(made({ electionTicksFloor: 40 }).doubtTicks, 40)
+  t.equal(made({ electionTicksFloor: 100 }).doubtTicks, 0, 'a fixed timeout')
+  t.equal(made({ electionTicksMin: 30, electionTicksMax: 60 }).restTicks, 15)
+  t.equal(made({ restTicks: 0 }).restTicks, 0)
   t.end()
 })

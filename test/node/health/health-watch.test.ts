@@ -9,7 +9,7 @@ import { ManualClock } from '../manual-clock.js'
 const voters = ['a', 'b', 'c']
 const timing = {
   ...{ electionTicksMin: 100, electionTicksMax: 200, turnTicks: 2, refusalTicksMax: 4 },
-  yields: false,
+  ...{ restTicks: 50, doubtTicks: 0, yields: false },
 }
 
 /** Node `a`, which follows `b`; `c` does not answer. */

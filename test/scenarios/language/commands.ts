@@ -218,6 +218,31 @@ const yields: Command = (words) => {
   }
 }
 
+/** `timing 1..3 rest 50 doubt 30`: as a node sets it once it has measured. */
+const timing: Command = (words) => {
+  const nodes = words.nodes()
+  words.expect('rest')
+  const restTicks = words.number('ticks')
+  words.expect('doubt')
+  const doubtTicks = words.number('ticks')
+  return (world) => {
+    for (const id of nodes) {
+      const { timing: before } = world.replica(id).core.status()
+      world.step(id, { kind: 'retime', timing: { ...before, restTicks, doubtTicks } })
+    }
+  }
+}
+
+/** `wanted 2 3`: a client turns to them for the leader. `present 1..3`: they have heard every voter. */
+const tells =
+  (kind: 'leaderWanted' | 'votersPresent'): Command =>
+  (words) => {
+    const nodes = words.nodes()
+    return (world) => {
+      for (const id of nodes) world.step(id, { kind })
+    }
+  }
+
 const start: Command = () => (world) => world.start()
 
 const expect: Command = (words) => {
@@ -279,5 +304,8 @@ export const commands: ReadonlyMap<string, Command> = new Map([
   ['fetch', fetch],
   ['distrust', distrust],
   ['yields', yields],
+  ['timing', timing],
+  ['wanted', tells('leaderWanted')],
+  ['present', tells('votersPresent')],
   ['expect', expect],
 ])

@@ -82,9 +82,12 @@ const leaderRaft: RaftStatus = {
     electionTicksMin: 100,
     electionTicksMax: 200,
     turnTicks: 2,
+    restTicks: 0,
+    doubtTicks: 0,
     refusalTicksMax: 4,
     yields: false,
   },
+  graceTicks: 0,
   counters: {
     electionsStarted: 2,
     electionsWon: 1,
@@ -193,6 +196,10 @@ export class FakeNode implements NodePort {
   onApplied(listener: AppliedListener): { close(): void } {
     this.#listeners.add(listener)
     return { close: () => this.#listeners.delete(listener) }
+  }
+
+  leaderSilent(_clientAddress: string): Promise<void> {
+    return Promise.resolve()
   }
 
   status(): NodeStatus {

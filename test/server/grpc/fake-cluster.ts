@@ -218,6 +218,10 @@ export class FakeNode implements NodePort {
     throw new Error('not asked for by the API')
   }
 
+  leaderSilent(_clientAddress: string): Promise<void> {
+    return Promise.resolve()
+  }
+
   status(): NodeStatus {
     const { leader, term: currentTerm } = this.#cluster
     const machine = this.#cluster.world.machine.status()
@@ -277,9 +281,12 @@ export class FakeNode implements NodePort {
           electionTicksMin: 100,
           electionTicksMax: 200,
           turnTicks: 2,
+          restTicks: 0,
+          doubtTicks: 0,
           refusalTicksMax: 4,
           yields: false,
         },
+        graceTicks: 0,
         counters: {
           electionsStarted: 0,
           electionsWon: 0,

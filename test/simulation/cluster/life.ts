@@ -128,6 +128,7 @@ export async function startLife(parts: LifeParts): Promise<Running> {
     ticks: options,
     pace: {
       ...options,
+      restTicks: 3 * options.heartbeatTicks,
       ...{ refusalTicksMax, electionTicksFloor: 2, electionTicksCeiling: options.electionTicksMax },
     },
     limits: { commandsInFlightMax: options.tightLimits ? 4 : 1000, watchersMax: 100 },

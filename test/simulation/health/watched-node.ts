@@ -19,7 +19,7 @@ import {
 /** The defaults of the configuration. */
 const pace = {
   ...{ tickMs, heartbeatTicks, electionTicksMin, electionTicksMax, refusalTicksMax },
-  ...{ electionTicksFloor: 50, electionTicksCeiling: 1000 },
+  ...{ restTicks: 50, electionTicksFloor: 30, electionTicksCeiling: 1000 },
 }
 const log = pino({ level: 'silent' })
 
@@ -97,12 +97,13 @@ export class WatchedNode {
     })
   }
 
-  /** The event loop stands still; its ticker tells so afterwards, when it was long. */
+  /** The event loop stands still; its timer tells how late it was, when that was long. */
   stall(ms: number): void {
     this.node.stalledUntilMs = Math.max(this.node.stalledUntilMs, this.schedule.nowMs + ms)
     if (ms <= heartbeatTicks * tickMs) return
     this.schedule.after(ms, () => {
-      this.watch.pauses.stood(ms)
+      // In the mean the pause begins halfway to the next deadline.
+      this.watch.pauses.stood(ms - (heartbeatTicks * tickMs) / 2)
     })
   }
 
