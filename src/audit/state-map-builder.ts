@@ -5,7 +5,7 @@
  */
 import { sha256Latin1 } from '../signing/index.js'
 import { hashBytes } from './merkle/hash.js'
-import { copyOf, headOf, rootOf } from './state-map.js'
+import { copyOf, headOf } from './state-map.js'
 import { mapLeafBytes, MapTree, type MapWrite } from './state-map-tree.js'
 
 const chunkBytes = 64 * mapLeafBytes
@@ -41,7 +41,7 @@ export class MapBuilder {
 
   root(): Uint8Array {
     for (const _pages of this.#build()) continue
-    return copyOf(rootOf(this.#tree))
+    return copyOf(this.#tree.root())
   }
 
   /** To be written in this order; the last one has the head, after which `StateMap.open` finds the map. */

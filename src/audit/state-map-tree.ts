@@ -6,7 +6,7 @@
  * cutting and comparing them takes no loop of ours.
  */
 import { CountersignError } from '../base/errors.js'
-import { sha256Latin1, toHex } from '../signing/index.js'
+import { sha256Latin1, toHex, toLatin1 } from '../signing/index.js'
 import { hashBytes } from './merkle/hash.js'
 import { fanOut, innerPrefix, leafPrefix } from './state-map-proof.js'
 
@@ -38,13 +38,13 @@ export interface TreeLimits {
 export interface Step {
   /** Bit i is set when child i is there. */
   readonly bitmap: number
-  /** By nibble; empty where there is no child. */
-  readonly hashes: readonly Bytes[]
+  /** Of the children that are there, by nibble. */
+  readonly hashes: Bytes
 }
 
 class Inner implements Step {
   bitmap = 0
-  readonly hashes = noHashes.slice()
+  hashes: Bytes = ''
   /** Null: there is none, or it is an inner node that is not in memory. */
   readonly children = noChildren.slice()
   /** Bit i is set when child i has changed since it was hashed. */
@@ -57,19 +57,45 @@ class Inner implements Step {
     this.children[slot] = child
     this.isStored = false
     if (child === null) {
+      this.hashes = hashesWithout(this, slot)
       this.bitmap &= ~bit
       this.stale &= ~bit
-      this.hashes[slot] = ''
-    } else {
-      this.bitmap |= bit
-      this.stale |= bit
+      return
     }
+    if ((this.bitmap & bit) === 0) {
+      const at = hashOffset(this.bitmap, slot)
+      this.hashes = this.hashes.slice(0, at) + zeroHash + this.hashes.slice(at)
+      this.bitmap |= bit
+    }
+    this.stale |= bit
   }
+
+  /** Of a child that is there. */
+  hashOf(slot: number): Bytes {
+    const at = hashOffset(this.bitmap, slot)
+    return this.hashes.slice(at, at + hashBytes)
+  }
+
+  setHash(slot: number, hash: Bytes): void {
+    const at = hashOffset(this.bitmap, slot)
+    this.hashes = this.hashes.slice(0, at) + hash + this.hashes.slice(at + hashBytes)
+  }
+}
+
+/** Those of the siblings of a child, which need not be there. */
+export function hashesWithout({ bitmap, hashes }: Step, slot: number): Bytes {
+  return hashes.slice(0, hashOffset(bitmap, slot)) + hashes.slice(hashOffset(bitmap, slot + 1))
+}
+
+function hashOffset(bitmap: number, slot: number): number {
+  let at = 0
+  for (let before = bitmap & ((1 << slot) - 1); before !== 0; before &= before - 1) at += hashBytes
+  return at
 }
 
 type Child = Inner | MapLeaf | null
 
-const noHashes = Array.from({ length: fanOut }, (): Bytes => '')
+const zeroHash: Bytes = '\0'.repeat(hashBytes)
 const noChildren = Array.from({ length: fanOut }, (): Child => null)
 
 export class MapTree {
@@ -95,10 +121,10 @@ export class MapTree {
     this.#top = this.#decode(topPage)
   }
 
-  /** Empty when there is no leaf. */
+  /** All zeros when there is no leaf. */
   root(): Bytes {
     this.#refresh(this.#top)
-    return this.#top.hashes[0] as Bytes
+    return (this.#top.bitmap & 1) === 0 ? zeroHash : this.#top.hashOf(0)
   }
 
   put(leaf: MapLeaf): void {
@@ -208,8 +234,8 @@ export class MapTree {
     const name = pageName(keyHash, depth)
     const page = this.#read?.(name)
     if (page === undefined) throw damaged(name, 'is missing')
-    const child = this.#decode(textOf(page))
-    if (this.#hashOf(child) !== node.hashes[slot]) throw damaged(name, 'has the wrong hash')
+    const child = this.#decode(toLatin1(page))
+    if (this.#hashOf(child) !== node.hashOf(slot)) throw damaged(name, 'has the wrong hash')
     child.isStored = true
     node.children[slot] = child
     this.#nodesAdded += 1
@@ -228,7 +254,7 @@ export class MapTree {
       const length = isLeaf ? mapLeafBytes : hashBytes
       const child = page.slice(at, at + length).padEnd(length, '\0')
       if (isLeaf) node.place(slot, child)
-      else node.hashes[slot] = child
+      node.hashes += isLeaf ? zeroHash : child
       at += length
     }
     return node
@@ -237,7 +263,7 @@ export class MapTree {
   #refresh(node: Inner): void {
     while (node.stale !== 0) {
       const slot = 31 - Math.clz32(node.stale)
-      node.hashes[slot] = this.#hashOf(node.children[slot] as Inner | MapLeaf)
+      node.setHash(slot, this.#hashOf(node.children[slot] as Inner | MapLeaf))
       node.stale ^= 1 << slot
     }
   }
@@ -254,7 +280,7 @@ export class MapTree {
       input[0] = innerPrefix
       input[1] = child.bitmap >> 8
       input[2] = child.bitmap & 0xff
-      length = innerHeadBytes + input.write(child.hashes.join(''), innerHeadBytes, 'latin1')
+      length = innerHeadBytes + input.write(child.hashes, innerHeadBytes, 'latin1')
     }
     return sha256Latin1((this.#views[length] ??= input.subarray(0, length)))
   }
@@ -267,13 +293,15 @@ const pageHeadBytes = 4
 const pagePrefix = 'page/'
 
 /** After the head, each child that is there: a leaf whole, of an inner node the hash. */
-function pageOf({ bitmap, children, hashes }: Inner): Bytes {
+function pageOf(node: Inner): Bytes {
+  const { bitmap, children } = node
   let leaves = 0
   let body = ''
   for (let slot = 0; slot < fanOut; slot += 1) {
+    if ((bitmap & (1 << slot)) === 0) continue
     const child = children[slot]
     if (typeof child === 'string') leaves |= 1 << slot
-    body += typeof child === 'string' ? child : (hashes[slot] as Bytes)
+    body += typeof child === 'string' ? child : node.hashOf(slot)
   }
   return uint16(bitmap) + uint16(leaves) + body
 }
@@ -308,10 +336,6 @@ function uint16At(bytes: Bytes, at: number): number {
 
 export function bytesOf(text: Bytes): Uint8Array {
   return Buffer.from(text, 'latin1')
-}
-
-export function textOf(bytes: Uint8Array): Bytes {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1')
 }
 
 function damaged(mapPage: string, how: string): CountersignError {

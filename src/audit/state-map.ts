@@ -15,15 +15,15 @@
  * A mark names a state, as its digest does: the map is taken only for the state that it was written with.
  */
 import { CountersignError } from '../base/errors.js'
-import { sha256Latin1 } from '../signing/index.js'
+import { sha256Latin1, toLatin1 } from '../signing/index.js'
 import { hashBytes } from './merkle/hash.js'
 import type { MapLevel, MapProof } from './state-map-proof.js'
 import {
   bytesOf,
+  hashesWithout,
   mapLeafBytes,
   MapTree,
   nibbleOf,
-  textOf,
   uint16,
   type Bytes,
   type MapWrite,
@@ -88,7 +88,7 @@ export class StateMap {
    * STORE_DAMAGED with `details.mapPage` when a page is missing or wrong.
    */
   set(key: string, recordHash: Uint8Array): void {
-    const leaf = sha256Latin1(key) + textOf(recordHash)
+    const leaf = sha256Latin1(key) + toLatin1(recordHash)
     this.#tree.put(leaf)
     this.#note(putTag + leaf)
   }
@@ -101,17 +101,19 @@ export class StateMap {
 
   /** 32 bytes; hashes only what has changed since it was asked for last. */
   root(): Uint8Array {
-    return copyOf(rootOf(this.#tree))
+    return copyOf(this.#tree.root())
   }
 
   /** What the map has at a key, against {@link root}. The caller adds the record. */
   prove(key: string): MapProof {
     const keyHash = sha256Latin1(key)
     const { steps, end } = this.#tree.wayTo(keyHash)
-    const levels = steps.map(({ bitmap, hashes }, depth): MapLevel => {
-      const taken = nibbleOf(keyHash, depth)
-      const siblings = hashes.filter((hash, nibble) => hash !== '' && nibble !== taken)
-      return { bitmap, siblings: siblings.map(copyOf) }
+    const levels = steps.map((step, depth): MapLevel => {
+      const hashes = hashesWithout(step, nibbleOf(keyHash, depth))
+      const siblings = Array.from({ length: hashes.length / hashBytes }, (_, n) =>
+        copyOf(hashes.slice(n * hashBytes, (n + 1) * hashBytes)),
+      )
+      return { bitmap: step.bitmap, siblings }
     })
     if (end === null) return { levels }
     const [there, recordHash] = [end.slice(0, hashBytes), end.slice(hashBytes)]
@@ -123,7 +125,7 @@ export class StateMap {
     const nodes = new Set<Bytes>()
     for (const key of keys) {
       const { steps } = this.#tree.wayTo(sha256Latin1(key))
-      for (const { bitmap, hashes } of steps) nodes.add(uint16(bitmap) + hashes.join(''))
+      for (const { bitmap, hashes } of steps) nodes.add(uint16(bitmap) + hashes)
     }
     return [...nodes].map(copyOf)
   }
@@ -171,13 +173,13 @@ export class StateMap {
   #resume(read: ReadPage, mark: string): boolean {
     const head = read(mapHeadName)
     if (head === undefined) return false
-    let last = textOf(head)
+    let last = toLatin1(head)
     this.#tree.resume(last.slice(sealBytes))
     const markHash = sha256Latin1(mark)
     while (!last.startsWith(markHash)) {
       const step = read(redoName(this.#redoSteps))
       if (step === undefined) return false
-      last = textOf(step)
+      last = toLatin1(step)
       if (!this.#replay(last.slice(sealBytes))) return false
       this.#redoSteps += 1
       this.#redoLength += 1
@@ -208,13 +210,8 @@ const sealBytes = 2 * hashBytes
 const redoName = (step: number): string => `redo/${step}`
 const nothingToKeep = (): void => undefined
 
-/** That of an empty map is all zeros. */
-export function rootOf(tree: MapTree): Bytes {
-  return tree.root().padEnd(hashBytes, '\0')
-}
-
 function sealOf(tree: MapTree, mark: string): Bytes {
-  return sha256Latin1(mark) + rootOf(tree)
+  return sha256Latin1(mark) + tree.root()
 }
 
 export function headOf(tree: MapTree, mark: string): MapWrite {

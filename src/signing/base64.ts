@@ -10,6 +10,11 @@ export function fromHex(text: string): Uint8Array | null {
   return bytes.toString('hex') === text ? new Uint8Array(bytes) : null
 }
 
+/** One character a byte. */
+export function toLatin1(bytes: Uint8Array): string {
+  return view(bytes).toString('latin1')
+}
+
 /** RFC 4648 section 4, with padding. */
 export function toBase64(bytes: Uint8Array): string {
   return view(bytes).toString('base64')
@@ -32,6 +37,10 @@ export function utf8Of(bytes: Uint8Array): string | null {
   }
 }
 
+/** V8 keeps so many bytes inside the object, and allocates when it is asked for their buffer. */
+const inlineBytesMax = 64
+
 function view(bytes: Uint8Array): Buffer {
+  if (bytes.length <= inlineBytesMax) return Buffer.from(bytes)
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }

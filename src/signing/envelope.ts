@@ -1,15 +1,9 @@
 /** DSSE v1.0.2 envelopes: what exactly is signed, and the JSON form for files. */
 import { refusal, type Refusal } from '../base/errors.js'
 import { fromBase64, fromHex, toBase64 } from './base64.js'
-import {
-  compareCodeUnits,
-  decodeCanonical,
-  encodeCanonical,
-  valueDepthMax,
-  type Json,
-  type JsonObject,
-} from './canonical-json.js'
+import { decodeCanonical, encodeCanonical, valueDepthMax } from './canonical-json.js'
 import { sha256Hex } from './hash.js'
+import { compareCodeUnits, type Json, type JsonObject } from './json.js'
 import { malformed, parsed, type Parsed } from './parsed.js'
 import { signatureBytes, verifyStrict, type Verify } from './verify.js'
 

@@ -25,10 +25,19 @@ export function sha256Hex(...parts: readonly Uint8Array[]): string {
   return hash('sha256', joined(parts), 'hex')
 }
 
+const scratch = new Uint8Array(4096)
+
 /** What is hashed here is small: copying it costs less than a hash object with an update a part. */
 function joined(parts: readonly Uint8Array[]): Uint8Array {
-  const [first] = parts
-  return first !== undefined && parts.length === 1 ? first : Buffer.concat(parts)
+  if (parts.length === 1) return parts[0] as Uint8Array
+  let length = 0
+  for (let i = 0; i < parts.length; i++) {
+    const part = parts[i] as Uint8Array
+    if (length + part.length > scratch.length) return Buffer.concat(parts)
+    scratch.set(part, length)
+    length += part.length
+  }
+  return scratch.subarray(0, length)
 }
 
 const alphabet = '0123456789ABCDEFGHJKMNPQRSTVWXYZ'

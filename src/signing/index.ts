@@ -36,15 +36,13 @@ export {
 } from './verify.js'
 export {
   canonicalText,
-  compareCodeUnits,
   decodeCanonical,
   depthOf,
   encodeCanonical,
-  isWellFormed,
   valueDepthMax,
-  type Json,
-  type JsonObject,
 } from './canonical-json.js'
+export { compareCodeUnits, isWellFormed, type Json, type JsonObject } from './json.js'
+export { verifyText } from './recent-signatures.js'
 export { sha256, sha256Hex, sha256Into, sha256Latin1, shortCode } from './hash.js'
 export {
   decodeVerifierKey,
@@ -67,4 +65,4 @@ export {
   type VerifierKey,
 } from './note.js'
 export { readContainer, type SealedKey } from './sealed-container.js'
-export { fromBase64, fromHex, toBase64, toHex, utf8Of } from './base64.js'
+export { fromBase64, fromHex, toBase64, toHex, toLatin1, utf8Of } from './base64.js'

@@ -9,7 +9,8 @@ import { fromBase64, fromHex, toBase64, toHex, utf8Of } from './base64.js'
 import type { Signer } from './envelope.js'
 import { sha256 } from './hash.js'
 import { malformed, parsed, type Malformed, type Parsed } from './parsed.js'
-import { isPrimeOrderPoint, publicKeyBytes, rawPublicKey, verifyStrict } from './verify.js'
+import { verifyText } from './recent-signatures.js'
+import { isPrimeOrderPoint, publicKeyBytes, rawPublicKey } from './verify.js'
 
 export interface NoteSignature {
   readonly name: string
@@ -41,6 +42,7 @@ export const noteBytesMax = 1024 * 1024
 const encoder = new TextEncoder()
 
 const dash = '\u2014'
+const signatureLine = new RegExp(`^${dash} ([^ ]+) ([^ ]+)$`)
 const keyIdBytes = 4
 /** Below U+0020, but for the newline. */
 const control = /[\u0000-\u0009\u000b-\u001f]/
@@ -106,7 +108,7 @@ export function ed25519NoteVerifier({ name, keyId, publicKey }: VerifierKey): No
   return {
     name,
     keyId,
-    verify: (text, signature) => verifyStrict(publicKey, encoder.encode(text), signature),
+    verify: (text, signature) => verifyText(publicKey, text, signature),
   }
 }
 
@@ -140,7 +142,7 @@ export function verifyNote(note: Note, known: readonly NoteVerifier[]): Verified
 }
 
 function parseSignatureLine(line: string): NoteSignature | null {
-  const [, name, base64] = new RegExp(`^${dash} ([^ ]+) ([^ ]+)$`).exec(line) ?? []
+  const [, name, base64] = signatureLine.exec(line) ?? []
   if (name === undefined || base64 === undefined || !isKeyName(name)) return null
   const bytes = fromBase64(base64)
   if (bytes === null || bytes.length <= keyIdBytes) return null

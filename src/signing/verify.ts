@@ -65,16 +65,16 @@ export function strictVerifier(library: Ed25519Library): Verify {
   let hasCofactor: boolean | undefined
   return (publicKey, message, signature) => {
     if (publicKey.length !== publicKeyBytes || signature.length !== signatureBytes) return false
-    if (!isBelow(signature.subarray(32), order)) return false
-    const r = signature.subarray(0, 32)
-    if (!isSoundPoint(r) || !isSoundPoint(publicKey)) return false
+    if (compareAt(signature, 32, order) >= 0) return false
+    // R is the first half of the signature.
+    if (!isSoundPoint(signature) || !isSoundPoint(publicKey)) return false
     if (!library.crypto_sign_verify_detached(signature, message, publicKey)) return false
     hasCofactor ??= library.crypto_sign_verify_detached(
       cofactorProbe.signature,
       new Uint8Array(),
       cofactorProbe.publicKey,
     )
-    return !hasCofactor || library.crypto_core_ed25519_is_valid_point(r)
+    return !hasCofactor || library.crypto_core_ed25519_is_valid_point(signature.subarray(0, 32))
   }
 }
 
@@ -86,24 +86,21 @@ export function isPrimeOrderPoint(publicKey: Uint8Array): boolean {
   return publicKey.length === publicKeyBytes && sodium.crypto_core_ed25519_is_valid_point(publicKey)
 }
 
-/** A canonical encoding of no point of small order. Whether it lies on the curve is seen later. */
+/** It begins with a canonical encoding of no point of small order. Whether that lies on the curve is seen later. */
 function isSoundPoint(encoded: Uint8Array): boolean {
-  const y = Uint8Array.from(encoded)
   // The top bit is the sign of x.
-  y[31] = (y[31] as number) & 0x7f
-  return isBelow(y, prime) && !smallOrderY.some((small) => isEqual(y, small))
+  const yBits = 0x7f
+  for (const small of smallOrderY) if (compareAt(encoded, 0, small, yBits) === 0) return false
+  return compareAt(encoded, 0, prime, yBits) < 0
 }
 
-function isBelow(number: Uint8Array, bound: Uint8Array): boolean {
-  for (let i = 31; i >= 0; i--) {
-    const difference = (number[i] as number) - (bound[i] as number)
-    if (difference !== 0) return difference < 0
+/** The number in the 32 bytes from `at` on against another: below 0 when it is smaller. `topBits`: of its last byte. */
+function compareAt(bytes: Uint8Array, at: number, other: Uint8Array, topBits = 0xff): number {
+  let difference = ((bytes[at + 31] as number) & topBits) - (other[31] as number)
+  for (let i = 30; i >= 0 && difference === 0; i--) {
+    difference = (bytes[at + i] as number) - (other[i] as number)
   }
-  return false
-}
-
-function isEqual(a: Uint8Array, b: Uint8Array): boolean {
-  return a.every((byte, i) => byte === b[i])
+  return difference
 }
 
 function littleEndian(hex: string): Uint8Array {

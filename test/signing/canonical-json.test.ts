@@ -239,3 +239,23 @@ await t.test('property: one altered byte is refused or gives another value', (t)
   )
   t.end()
 })
+
+await t.test(
+  'large values, and more forms than are remembered, are written like all others',
+  (t) => {
+    const many = Array.from({ length: 1200 }, (_, n) => ({ z: n, [`name ${n}`]: null, a: 'é"' }))
+    const values = [many, many, { b: 'x'.repeat(200_000), a: '€'.repeat(70_000) }, { b: 1, a: 2 }]
+    const encoded = values.map((value) => encodeCanonical(value))
+    const isRight = encoded.map(
+      (bytes, n) => Buffer.from(bytes).toString() === canonicalize(values[n]),
+    )
+    t.same(isRight, [true, true, true, true], 'and bytes that were handed out stay as they are')
+    t.end()
+  },
+)
+
+await t.test('of two faults that of a name is told, as the audit log may have recorded it', (t) => {
+  const decoded = decodeCanonical(new TextEncoder().encode('{"a":1e300,"b\\ud800":1}'))
+  t.match(decoded, { refusal: { message: 'a string has a lone surrogate' } })
+  t.end()
+})

@@ -10,7 +10,7 @@ import {
   parsed,
   signatureBytes,
   toBase64,
-  verifyStrict,
+  verifyText,
   type NoteSignature,
   type NoteVerifier,
   type Parsed,
@@ -84,7 +84,11 @@ const secondsMax = 2n ** 63n - 1n
  * `text` is the whole text of the checkpoint, extension lines and last newline included.
  */
 export function cosignatureMessage(text: string, seconds: bigint): Uint8Array {
-  return new TextEncoder().encode(`${cosignatureHeader}\ntime ${String(seconds)}\n${text}`)
+  return new TextEncoder().encode(cosignedText(text, seconds))
+}
+
+function cosignedText(text: string, seconds: bigint): string {
+  return `${cosignatureHeader}\ntime ${String(seconds)}\n${text}`
 }
 
 /** The 0x04 verifier key of a cosigner. Throws RangeError for a name that no note can carry. */
@@ -122,7 +126,7 @@ export function cosignatureVerifier({ name, keyId, publicKey }: VerifierKey): No
       const seconds = cosignedAt(payload)
       if (seconds === null) return false
       const signature = payload.subarray(timeBytes)
-      return verifyStrict(publicKey, cosignatureMessage(text, seconds), signature)
+      return verifyText(publicKey, cosignedText(text, seconds), signature)
     },
   }
 }

@@ -1,0 +1,173 @@
+/**
+ * Writes a value as canonical JSON, byte by byte. Every entry of the log has several kilobytes of it, in rows and
+ * leaves whose names are in no order; to put a text together first costs half as much again, and makes garbage.
+ */
+import { CountersignError } from '../base/errors.js'
+import { compareCodeUnits, isWellFormed, type Json, type JsonObject } from './json.js'
+
+const usualBytes = 64 * 1024
+let out = new Uint8Array(usualBytes)
+
+/** The bytes are good until the next call. Throws VALUE_NOT_CANONICAL for what I-JSON cannot say. */
+export function writeCanonical(value: Json, depthMax: number): Uint8Array {
+  const end = writeValue(value, depthMax, 0)
+  const bytes = out.subarray(0, end)
+  if (out.length > usualBytes) out = new Uint8Array(usualBytes)
+  return bytes
+}
+
+/** Like all below, it writes from `at` on and returns where it ended. */
+function writeValue(value: Json | undefined, depthLeft: number, at: number): number {
+  if (typeof value === 'string') return writeString(value, at)
+  if (typeof value === 'number') {
+    if (!isNumberInRange(value)) throw notIJson('a number is beyond 2^53-1; write it as a string')
+    // ECMAScript's shortest form is what RFC 8785 3.2.2.3 asks for; -0 becomes 0.
+    return writeAscii(String(value), at)
+  }
+  if (value === null || typeof value === 'boolean') return writeAscii(String(value), at)
+  if (typeof value !== 'object') throw notIJson(`a ${typeof value} is not JSON`)
+  if (depthLeft === 0) throw notIJson('arrays and objects are nested too deep')
+  return isList(value) ? writeList(value, depthLeft - 1, at) : writeObject(value, depthLeft - 1, at)
+}
+
+function writeList(values: readonly Json[], depthLeft: number, from: number): number {
+  let at = writeByte(openBracket, from)
+  for (let i = 0; i < values.length; i++) {
+    if (i > 0) at = writeByte(comma, at)
+    // A hole in a sparse array reads as undefined and is refused.
+    at = writeValue(values[i], depthLeft, at)
+  }
+  return writeByte(closeBracket, at)
+}
+
+function writeObject(members: JsonObject, depthLeft: number, from: number): number {
+  const names = inOrder(Object.keys(members))
+  let at = writeByte(openBrace, from)
+  for (let i = 0; i < names.length; i++) {
+    const name = names[i] as string
+    if (i > 0) at = writeByte(comma, at)
+    at = writeValue(members[name], depthLeft, writeByte(colon, writeString(name, at)))
+  }
+  return writeByte(closeBrace, at)
+}
+
+/** Above this length the calls into V8 cost less than the loop. */
+const loopedLengthMax = 256
+
+function writeString(text: string, from: number): number {
+  const { length } = text
+  if (length > loopedLengthMax) return writeAnyString(text, from)
+  const bytes = withRoom(from + length + 2)
+  let at = from
+  bytes[at++] = quote
+  for (let i = 0; i < length; i++) {
+    const unit = text.charCodeAt(i)
+    const isPlain = unit >= 0x20 && unit < 0x80 && unit !== quote && unit !== backslash
+    if (!isPlain) return writeAnyString(text, from)
+    bytes[at++] = unit
+  }
+  bytes[at++] = quote
+  return at
+}
+
+const encoder = new TextEncoder()
+/** Bytes of UTF-8 that a UTF-16 code unit takes at the most. */
+const utf8BytesMax = 3
+
+function writeAnyString(text: string, at: number): number {
+  const quoted = JSON.stringify(text)
+  // A lone surrogate is the only thing that JSON.stringify writes as an escape \ud...
+  if (quoted.includes('\\ud')) checkWellFormed(text)
+  const bytes = withRoom(at + utf8BytesMax * quoted.length)
+  return at + encoder.encodeInto(quoted, bytes.subarray(at)).written
+}
+
+function writeAscii(text: string, at: number): number {
+  const bytes = withRoom(at + text.length)
+  for (let i = 0; i < text.length; i++) bytes[at + i] = text.charCodeAt(i)
+  return at + text.length
+}
+
+function writeByte(byte: number, at: number): number {
+  withRoom(at + 1)[at] = byte
+  return at + 1
+}
+
+function withRoom(length: number): Uint8Array {
+  if (length > out.length) {
+    const larger = new Uint8Array(2 * length)
+    larger.set(out)
+    out = larger
+  }
+  return out
+}
+
+const quote = 0x22
+const comma = 0x2c
+const colon = 0x3a
+const openBracket = 0x5b
+const backslash = 0x5c
+const closeBracket = 0x5d
+const openBrace = 0x7b
+const closeBrace = 0x7d
+
+interface Order {
+  readonly given: readonly string[]
+  readonly sorted: readonly string[]
+}
+
+/**
+ * By the first name. The names of our own forms come again and again in the same order, and sorting them costs as
+ * much as writing the values; names that others choose must not fill memory.
+ */
+const knownOrders = new Map<string, Order[]>()
+let knownCount = 0
+const knownCountMax = 500
+const knownNamesLengthMax = 256
+
+function inOrder(given: readonly string[]): readonly string[] {
+  const first = given[0]
+  if (first === undefined) return given
+  const known = knownOrders.get(first) ?? []
+  for (let i = 0; i < known.length; i++) {
+    const order = known[i] as Order
+    if (isSameList(order.given, given)) return order.sorted
+  }
+  // Before any value: which of two faults is named may be recorded in the audit log.
+  for (const name of given) checkWellFormed(name)
+  const sorted = given.toSorted(compareCodeUnits)
+  if (given.join().length <= knownNamesLengthMax) remember(first, { given, sorted })
+  return sorted
+}
+
+function remember(first: string, order: Order): void {
+  if (knownCount === knownCountMax) {
+    knownOrders.clear()
+    knownCount = 0
+  }
+  knownOrders.set(first, [...(knownOrders.get(first) ?? []), order])
+  knownCount += 1
+}
+
+function isSameList(a: readonly string[], b: readonly string[]): boolean {
+  if (a.length !== b.length) return false
+  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false
+  return true
+}
+
+function isList(value: readonly Json[] | JsonObject): value is readonly Json[] {
+  return Array.isArray(value)
+}
+
+/** NaN fails the comparison too. */
+function isNumberInRange(value: number): boolean {
+  return Math.abs(value) <= Number.MAX_SAFE_INTEGER
+}
+
+function checkWellFormed(text: string): void {
+  if (!isWellFormed(text)) throw notIJson('a string has a lone surrogate')
+}
+
+function notIJson(message: string): CountersignError {
+  return new CountersignError('VALUE_NOT_CANONICAL', message)
+}
