@@ -123,6 +123,8 @@ export class ChangeReader {
   private readonly state: State
   private readonly constants: ClusterConstants
   private readonly kept = new Map<Hex16, Kept>()
+  /** Most changes come under the same few rules; by {@link nameOf}, under the policies of this version. */
+  private shared = { policiesVersion: -1, byName: new Map<string, BindingRules>() }
 
   constructor(state: State, constants: ClusterConstants) {
     this.state = state
@@ -135,6 +137,11 @@ export class ChangeReader {
   /** The current revision as it was signed. */
   body(change: ChangeRow): ProposeBody {
     return this.keep(change).body
+  }
+
+  /** Of a revision that was just written, so that it is not decoded a second time. */
+  remember({ changeId, contentDigest }: ChangeRow, body: ProposeBody): void {
+    this.kept.set(changeId, { contentDigest, body })
   }
 
   /** The rules that bind the change under the policies in force now. */
@@ -192,6 +199,19 @@ export class ChangeReader {
   }
 
   private rulesOf(body: ProposeBody, matched: MatchedPolicies, reported?: Tier): BindingRules {
+    const hasOwnTerms = (body.origin ?? body.open ?? body.use ?? body.stages) !== undefined
+    if (hasOwnTerms) return this.workOut(body, matched, reported)
+    const { policiesVersion } = this.state.governance
+    if (this.shared.policiesVersion !== policiesVersion || this.shared.byName.size >= sharedMax) {
+      this.shared = { policiesVersion, byName: new Map() }
+    }
+    const name = nameOf(body, matched, reported)
+    const binding = this.shared.byName.get(name) ?? this.workOut(body, matched, reported)
+    this.shared.byName.set(name, binding)
+    return binding
+  }
+
+  private workOut(body: ProposeBody, matched: MatchedPolicies, reported?: Tier): BindingRules {
     const rules = rulesThatBind(body.kind, matched).map((one) => boundBy(one, body.origin))
     const terms = termsOf(rules, this.constants.genesis.defaults, body)
     const tier = terms.asksRisk ? (reported ?? 'high') : 'low'
@@ -220,6 +240,17 @@ export class ChangeReader {
     if (isMoving(change)) this.kept.set(change.changeId, kept)
     return kept
   }
+}
+
+const sharedMax = 64
+
+/** All that the binding rules follow from, where the change has no terms of its own. Ids have no space or slash. */
+function nameOf({ kind }: ProposeBody, matched: MatchedPolicies, reported?: Tier): string {
+  let name = `${kind} ${reported ?? 'none'}`
+  for (const rules of matched.values()) {
+    for (const { policy, rule } of rules) name += ` ${policy}/${rule.id}`
+  }
+  return name
 }
 
 /** It is looked at again and again: whether it may become active, or its next stage begin. */

@@ -4,7 +4,6 @@
  */
 import {
   checkAuthor as checkAuthorByRules,
-  evaluateQuorum,
   floorOf,
   isActiveHuman,
   isMember,
@@ -27,6 +26,7 @@ import { invariant } from '../base/invariant.js'
 import { compareCodeUnits } from '../signing/index.js'
 import { atTopTier, type BindingRules, type ReadContext } from './apply-context.js'
 import type { CountedApproval } from './events.js'
+import { knownQuorum } from './known-quorums.js'
 import type { ChangeRow, DecisionRow } from './state/records.js'
 import type { State } from './state/state.js'
 
@@ -45,10 +45,8 @@ export function evaluateApprovals(context: ReadContext, change: ChangeRow): Appr
   const binding = context.reader.binding(change)
   const counting = countingApprovals(context, change, binding)
   const quorum = quorumOf(context, change, binding, counting.keys())
-  return {
-    ...quorum,
-    counted: quorum.reached ? countedOf(counting, quorum) : [],
-  }
+  const { reached, seats, floor } = quorum
+  return { reached, seats, floor, counted: reached ? countedOf(counting, quorum) : [] }
 }
 
 /** Why a decision does not count now; undefined: it does. */
@@ -256,18 +254,13 @@ function hasOldKey(context: ReadContext, change: Pick<ChangeRow, 'openedAt'>, pe
 function quorumOf(
   context: ReadContext,
   change: ChangeRow,
-  { rules, tier }: BindingRules,
+  binding: BindingRules,
   approvers: Iterable<Id>,
 ): Quorum {
   const { governance } = context.state
   const author = governance.person(change.author)
-  return evaluateQuorum({
-    rules,
-    tier,
-    governed: governance,
-    approvers,
-    floorNeed: floorOf(context.constants.genesis.floor, change, author?.kind ?? 'agent'),
-  })
+  const floorNeed = floorOf(context.constants.genesis.floor, change, author?.kind ?? 'agent')
+  return knownQuorum(governance, binding, [...approvers], floorNeed)
 }
 
 /** Those who fill a seat with their seats, then those who only count for the floor. */
@@ -275,14 +268,16 @@ export function countedOf(
   counting: ReadonlyMap<Id, DecisionRow>,
   quorum: Quorum,
 ): readonly CountedApproval[] {
-  return quorum.floor.by.flatMap((person) => {
+  const counted: CountedApproval[] = []
+  for (const person of quorum.floor.by) {
     const row = counting.get(person)
-    if (row === undefined) return []
+    if (row === undefined) continue
     const seats = quorum.seats
       .filter((seat) => seat.filledBy === person)
       .map(({ policy, rule, line }) => ({ policy, rule, line }))
-    return [{ person, keyId: row.keyId, messageDigest: row.messageDigest, seats }]
-  })
+    counted.push({ person, keyId: row.keyId, messageDigest: row.messageDigest, seats })
+  }
+  return counted
 }
 
 /** One sentence about what is missing. */

@@ -17,12 +17,14 @@ import { isGoingOut } from './state/change-index.js'
 /** The first obstacle; undefined: the change becomes active at this index. */
 export function firstObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
   // Cheap ones first: which obstacle is named does not matter here, only whether there is one.
-  const timed = setsClock(change) ? [] : [timeObstacle, dependencyObstacle, bakeObstacle]
-  for (const obstacleIn of [...timed, deadlineObstacle]) {
-    const obstacle = obstacleIn(context, change)
-    if (obstacle !== null) return obstacle
-  }
+  const waits = setsClock(change)
+    ? null
+    : (timeObstacle(context, change) ??
+      dependencyObstacle(context, change) ??
+      bakeObstacle(context, change))
   return (
+    waits ??
+    deadlineObstacle(context, change) ??
     approvalObstacle(context, change) ??
     baseObstacle(context, change) ??
     afterStateObstacle(context, change)
@@ -141,12 +143,12 @@ export function checkBase(
 ): Refusal | null {
   const moved = (expected: readonly { readonly path: string; readonly modRevision: number }[]) =>
     expected
+      .filter(({ path, modRevision }) => modRevision !== state.modRevision(path))
       .map(({ path, modRevision }) => ({
         path,
         expected: modRevision,
         actual: state.modRevision(path),
       }))
-      .filter(({ expected: was, actual }) => was !== actual)
   const base = moved(body.base)
   if (base.length > 0) {
     const paths = base.map(({ path }) => path).join(', ')

@@ -26,23 +26,17 @@ export function transition(
   move: { readonly reason?: Refusal } & Partial<ChangeRow> = {},
 ): ChangeRow {
   const { reason, ...fields } = move
-  const { approvedIndex, approvedAt, useFrom, useDeadline, ...rest } = change
-  const approved = { approvedIndex, approvedAt, useFrom, useDeadline }
-  const kept = to === 'OPEN' ? rest : { ...rest, ...definedOf(approved) }
-  const row: ChangeRow = {
-    ...kept,
-    ...fields,
-    state: to,
-    updatedIndex: context.index,
-    ...(isClosed(to)
-      ? {
-          closed: {
-            at: context.state.logTime,
-            index: context.index,
-            ...(reason === undefined ? {} : { reason }),
-          },
-        }
-      : {}),
+  const { index } = context
+  const row: Writable<ChangeRow> = Object.assign(
+    {},
+    to === 'OPEN' ? unapproved(change) : change,
+    fields,
+  )
+  row.state = to
+  row.updatedIndex = index
+  if (isClosed(to)) {
+    const at = context.state.logTime
+    row.closed = reason === undefined ? { at, index } : { at, index, reason }
   }
   context.state.changes.put(row.changeId, row)
   context.events.push({
@@ -166,12 +160,17 @@ function isClosed(state: ChangeState): boolean {
   return state !== 'OPEN' && state !== 'APPROVED' && state !== 'ACTIVE'
 }
 
-function definedOf<Fields extends object>(
-  fields: Fields,
-): { [Name in keyof Fields]?: Exclude<Fields[Name], undefined> } {
-  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as {
-    [Name in keyof Fields]?: Exclude<Fields[Name], undefined>
-  }
+type Writable<Row> = { -readonly [Name in keyof Row]: Row[Name] }
+
+function unapproved(change: ChangeRow): ChangeRow {
+  const {
+    approvedIndex: _index,
+    approvedAt: _at,
+    useFrom: _from,
+    useDeadline: _to,
+    ...rest
+  } = change
+  return rest
 }
 
 /** What closed a change, for the refusal that says so. */

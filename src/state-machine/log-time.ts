@@ -107,10 +107,24 @@ function checkStamp(
   if (node?.role !== 'voter') return invalid(`A stamp is of ${stamp.node}, which is no voter.`)
   const publicKey = nodeKeyOf(node, stamp)
   if (publicKey === undefined) return invalid(`A stamp of ${stamp.node} names another key.`)
-  if (!verifyEnvelope(envelope, publicKey, verify)) {
+  if (!isSignedBy(envelope, publicKey, verify)) {
     return refuse(refusal('BAD_SIGNATURE', `The stamp of ${stamp.node} does not verify.`))
   }
   return refuseStale(state, stamp) ?? { kind: 'ok', node: stamp.node, ms: stamp.ms }
+}
+
+/** The leader asks twice for the same object: before it appends the Tick, and when it applies it. */
+const verified = new WeakMap<
+  Envelope,
+  { readonly publicKey: Uint8Array; readonly verify: Verify }
+>()
+
+function isSignedBy(stamp: Envelope, publicKey: Uint8Array, verify: Verify): boolean {
+  const known = verified.get(stamp)
+  if (known?.publicKey === publicKey && known.verify === verify) return true
+  if (!verifyEnvelope(stamp, publicKey, verify)) return false
+  verified.set(stamp, { publicKey, verify })
+  return true
 }
 
 function refuseStale(state: State, stamp: StampBody): Refused | null {
@@ -126,8 +140,12 @@ function refuseStale(state: State, stamp: StampBody): Refused | null {
   return null
 }
 
+/** Documents are immutable, and to check a point costs as much as a signature. */
+const nodeKeys = new WeakMap<GenesisNode, ReturnType<typeof decodePublicKey>>()
+
 function nodeKeyOf(node: GenesisNode, stamp: StampBody): Uint8Array | undefined {
-  const decoded = decodePublicKey(node.nodeKey)
+  const decoded = nodeKeys.get(node) ?? decodePublicKey(node.nodeKey)
+  nodeKeys.set(node, decoded)
   return decoded.kind === 'ok' && decoded.keyId === stamp.keyId ? decoded.publicKey : undefined
 }
 

@@ -19,7 +19,7 @@ import type { Membership, NodeMember } from './reads/views.js'
 
 /** Who votes, by id; in no defined order. */
 export function votersOf(nodes: Iterable<Pick<GenesisNode, 'id' | 'role'>>): readonly Id[] {
-  return [...nodes].flatMap(({ id, role }) => (role === 'voter' ? [id] : []))
+  return [...nodes].filter(({ role }) => role === 'voter').map(({ id }) => id)
 }
 
 /** Worked out once for each change of the node documents. */

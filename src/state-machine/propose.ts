@@ -208,6 +208,7 @@ function open(
     result,
   })
   state.changes.put(changeId, row)
+  context.reader.remember(row, body)
   if (admitted.person.quota !== undefined) countProposal(context, body.person)
   if (before !== undefined) {
     events.push({ kind: 'revisionSuperseded', changeId, revision: before.revision })

@@ -5,7 +5,7 @@ import { createMachine, restoreMachine } from '../../src/state-machine/index.js'
 import type { StateWrite } from '../../src/state-machine/index.js'
 import { verifyStrict } from '../../src/signing/index.js'
 import { play, scripts } from './script.js'
-import { World, json, policy, rule, second } from './world.js'
+import { World, group, hour, json, policy, rule, second } from './world.js'
 import '../property-seed.js'
 
 const humans = ['alice', 'bob', 'carol', 'dave']
@@ -138,5 +138,57 @@ await t.test('open changes follow a policy that comes, changes and goes', (t) =>
   t.not(digests()[0], second, 'a changed policy binds as it reads now')
   world.carry({ by: 'dave', set: { '/sys/policies/extra': null } }, ['bob', 'carol'])
   t.same(digests(), [first, other], 'a policy that is gone binds nobody')
+  t.end()
+})
+
+await t.test('the same approvers are judged by the groups of now', (t) => {
+  const need = ['operators', 'security'].map((name) => ({ count: 1, group: name }))
+  const world = new World({
+    humans,
+    groups: [group('security', ['carol', 'dave'])],
+    prod: { need },
+  })
+  const approved = (path: string): string => {
+    const { changeId } = world.propose({ by: 'alice', set: { [path]: 1 } })
+    for (const by of ['bob', 'carol']) world.approve(by, changeId)
+    return world.change(changeId).state
+  }
+  t.equal(approved('/prod/a'), 'ACTIVE')
+  const set = { '/sys/groups/security': json(group('security', ['alice', 'dave'])) }
+  world.carry({ by: 'alice', set }, ['bob', 'carol'])
+  t.equal(approved('/prod/b'), 'OPEN')
+  t.end()
+})
+
+await t.test("a change's own deadline is not that of others under the same rules", (t) => {
+  const world = new World({ humans })
+  const ids = [{}, { open: '1h' }, {}].map(
+    (own, n) => world.propose({ by: 'alice', set: { [`/prod/${n}`]: 1 }, ...own }).changeId,
+  )
+  world.tick()
+  world.tick(2 * hour)
+  t.same(
+    ids.map((id) => world.change(id).state),
+    ['OPEN', 'EXPIRED', 'OPEN'],
+  )
+  t.end()
+})
+
+await t.test('the leader verifies the stamps of a Tick once, and so does a follower', (t) => {
+  const world = new World({ humans })
+  world.now += second
+  const command = world.tickCommand()
+  const follower = createMachine(world.genesis, world.clusterId)
+  follower.skip(1, 1)
+  let verified = 0
+  const verify: typeof verifyStrict = (...given) => {
+    verified += 1
+    return verifyStrict(...given)
+  }
+  world.machine.check(command, verify)
+  world.machine.apply({ index: 2, term: 1, command }, verify)
+  t.equal(verified, 2)
+  follower.apply({ index: 2, term: 1, command: structuredClone(command) }, verify)
+  t.equal(verified, 4)
   t.end()
 })

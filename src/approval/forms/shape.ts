@@ -40,19 +40,20 @@ export function object<T>(
   also?: (value: T, at: string) => Refusal | null,
 ): Check {
   const byName = new Map<string, Field>(Object.entries(fields))
+  const inOrder = [...byName].map(([name, { check, presence }]) => ({ name, check, presence }))
   return (value, at) => {
     if (!isObject(value)) return invalid(at, 'must be an object')
     for (const name of Object.keys(value)) {
       if (!byName.has(name)) return invalid(within(at, name), 'is not a known field')
     }
-    for (const [name, field] of byName) {
+    for (const { name, check, presence } of inOrder) {
       // Own members only: an inherited one was never signed.
       const member = Object.hasOwn(value, name) ? value[name] : undefined
       if (member === undefined) {
-        if (field.presence === 'required') return invalid(within(at, name), 'is missing')
+        if (presence === 'required') return invalid(within(at, name), 'is missing')
         continue
       }
-      const fault = field.check(member, within(at, name))
+      const fault = check(member, within(at, name))
       if (fault !== null) return fault
     }
     return also?.(value as T, at) ?? null
@@ -184,7 +185,13 @@ export const hex16 = hexOf(16)
 export const hex32 = hexOf(32)
 
 export function isHex(text: string, bytes: number): boolean {
-  return text.length === 2 * bytes && every(text, (c) => isDigit(c) || (c >= 0x61 && c <= 0x66))
+  if (text.length !== 2 * bytes) return false
+  // Not by `every`: a body has hundreds of these characters, and a call for each costs more than the test.
+  for (let i = 0; i < text.length; i++) {
+    const c = text.charCodeAt(i)
+    if (c < 0x30 || c > 0x66 || (c > 0x39 && c < 0x61)) return false
+  }
+  return true
 }
 
 function hexOf(bytes: number): Check {
@@ -241,5 +248,5 @@ export function every(text: string, holds: (charCode: number) => boolean): boole
 }
 
 function utf8Length(text: string): number {
-  return new TextEncoder().encode(text).length
+  return Buffer.byteLength(text)
 }

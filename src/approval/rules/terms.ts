@@ -171,13 +171,15 @@ type GrantVerdict =
   | { readonly kind: 'granted'; readonly terms: GrantTerms }
   | { readonly kind: 'none'; readonly why: WhyNoGrant }
 
+/** Deadlines are none of a grant's business. */
+const noDeadlines = { open: '0s', use: '0s' }
+
+/** The last parameter is for a caller who has the terms of these rules and stages already. */
 export function grantTermsOf(
   rules: readonly EffectiveRule[],
   { rollback, stages }: Pick<ProposeBody, 'rollback' | 'stages'>,
+  { grantBy, bakeMs, watch }: Terms = termsOf(rules, noDeadlines, stages && { stages }),
 ): GrantVerdict {
-  // Deadlines are none of its business.
-  const noDeadlines = { open: '0s', use: '0s' }
-  const { grantBy, bakeMs, watch } = termsOf(rules, noDeadlines, stages && { stages })
   const { plan = 'inverse', triggers = [], until } = rollback ?? {}
   if (plan === 'none') return { kind: 'none', why: 'author' }
   if (grantBy === null) return { kind: 'none', why: 'rules' }

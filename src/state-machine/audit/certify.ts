@@ -14,6 +14,7 @@ import {
   verifierKey,
   verifyNote,
   type Note,
+  type NoteVerifier,
 } from '../../signing/index.js'
 import type { ApplyContext } from '../apply-context.js'
 import type { CommandResult } from '../events.js'
@@ -25,6 +26,8 @@ import { frontierIn, rootIn } from './leaves.js'
 
 /** So many certified checkpoints can be named as seen. */
 const checkpointsKept = 256
+
+const decoder = new TextDecoder()
 
 export type CheckpointVerdict =
   { readonly kind: 'ok'; readonly checkpoint: ParsedCheckpoint; readonly note: string } | Refused
@@ -47,7 +50,7 @@ export function checkCheckpointEntry(
   }
   const why = whyNotCertified(state, origin, note.value, Number(size))
   if (why !== undefined) return invalid(why)
-  const certified = { checkpoint: checkpoint.value, note: new TextDecoder().decode(bytes) }
+  const certified = { checkpoint: checkpoint.value, note: decoder.decode(bytes) }
   return size > BigInt(tree.size)
     ? tooFewLeaves(tree.size, certified)
     : { kind: 'ok', ...certified }
@@ -75,15 +78,13 @@ function whyNotCertified(
   size: number,
 ): string | undefined {
   const keys = keysAt(state, size)
-  const logs = keys.map((row) =>
-    ed25519NoteVerifier(verifierKey(origin, noteKeyTypes.ed25519, rawKeyOf(row.logKey))),
-  )
+  const logs = keys.map((row) => verifiersOf(origin, row).log)
   const signed = verifyNote(note, logs)
   if (signed.kind === 'refused') return signed.why
   const voters = keys.filter(({ node }) => state.governance.node(node)?.role === 'voter')
   const cosigned = verifyNote(
     note,
-    voters.map((row) => cosignatureVerifier(cosignerOf(origin, row))),
+    voters.map((row) => verifiersOf(origin, row).cosigner),
   )
   if (cosigned.kind === 'refused') return cosigned.why
   const need = cosignQuorumOf(state)
@@ -91,8 +92,32 @@ function whyNotCertified(
   return have < need ? `${String(have)} nodes have cosigned it, ${String(need)} must.` : undefined
 }
 
-function cosignerOf(origin: string, { node, cosignerKey }: LogKeyRow) {
-  return verifierKey(`${origin}/node/${node}`, noteKeyTypes.cosignature, rawKeyOf(cosignerKey))
+interface Verifiers {
+  readonly origin: string
+  readonly log: NoteVerifier
+  readonly cosigner: NoteVerifier
+}
+
+/** Rows are immutable, and every checkpoint asks for the same ones. */
+const verifiers = new WeakMap<LogKeyRow, Verifiers>()
+
+function verifiersOf(origin: string, row: LogKeyRow): Verifiers {
+  const known = verifiers.get(row)
+  if (known?.origin === origin) return known
+  const { ed25519, cosignature } = noteKeyTypes
+  const logKey = verifierKey(origin, ed25519, rawKeyOf(row.logKey))
+  const cosignerKey = verifierKey(
+    `${origin}/node/${row.node}`,
+    cosignature,
+    rawKeyOf(row.cosignerKey),
+  )
+  const made = {
+    origin,
+    log: ed25519NoteVerifier(logKey),
+    cosigner: cosignatureVerifier(cosignerKey),
+  }
+  verifiers.set(row, made)
+  return made
 }
 
 /** Whoever cosigned had applied these leaves before the entry was proposed: this state lacks some. */

@@ -25,7 +25,7 @@ import type { ApplyContext, ClusterConstants } from '../apply-context.js'
 import type { Command } from '../commands.js'
 import type { Activation, MachineEvent } from '../events.js'
 import { auditLevel } from '../features.js'
-import type { TreeRow } from '../state/records.js'
+import type { SubjectRow, TreeRow } from '../state/records.js'
 import { isProven, type State } from '../state/state.js'
 import { logOriginOf, openKeys } from './log-keys.js'
 import type { StateWrite } from '../state/table.js'
@@ -67,7 +67,7 @@ export function draftLeaves(context: ApplyContext, command: Command | null): rea
     cmdHash: signed.cmdHash,
     sigs: signed.sigs,
     rulesDigest: rulesDigest ?? 'none',
-    body: at === 0 && isSigned ? { ...body, ...commandOf(command) } : body,
+    body: at === 0 && isSigned ? Object.assign({}, body, commandOf(command)) : body,
   }))
 }
 
@@ -87,6 +87,13 @@ export function startOf(at: Pick<LeafDraft, 'ri' | 'rt' | 'ts'>, body: JsonObjec
   }
 }
 
+/** Types of leaves whose place is kept with their subject. */
+const marks: { readonly [Type in LeafDraft['type']]?: keyof SubjectRow } = {
+  activated: 'activated',
+  rolled_back: 'takenBack',
+  replaced: 'replaced',
+}
+
 /** The number of this leaf among those of its subject; `at` is the index of the leaf. */
 function count(state: State, { subj, type }: Pick<LeafDraft, 'subj' | 'type'>, at: number): number {
   // Counted above the state map: so the root of a state at rest is that of a certified leaf.
@@ -94,19 +101,18 @@ function count(state: State, { subj, type }: Pick<LeafDraft, 'subj' | 'type'>, a
   const { subjects } = state
   const before = subjects.get(subj)
   const leaves = (before?.leaves ?? 0) + 1
-  subjects.put(subj, {
-    ...before,
-    leaves,
-    last: at,
-    ...(type === 'activated' && { activated: at }),
-    ...(type === 'rolled_back' && { takenBack: at }),
-    ...(type === 'replaced' && { replaced: at }),
-  })
+  const row = before === undefined ? { leaves, last: at } : { ...before, leaves, last: at }
+  const mark = marks[type]
+  subjects.put(subj, mark === undefined ? row : { ...row, [mark]: at })
   return leaves
 }
 
 function contentsOf(context: ApplyContext, command: Command | null): readonly LeafContent[] {
-  const contents = context.events.flatMap((event) => contentOf(event, context.state) ?? [])
+  const contents: LeafContent[] = []
+  for (const event of context.events) {
+    const content = contentOf(event, context.state)
+    if (content !== null) contents.push(content)
+  }
   // Time alone is no news: each leaf says what time it is.
   if (command?.kind !== 'tick' || !context.state.journal.hasTouched(isProven)) return contents
   const stamps = command.stamps.map((stamp) => envelopeToJson(stamp))
@@ -282,7 +288,8 @@ export function seal(
   { origin, parts }: { readonly origin: string; readonly parts: readonly Leaf['parts'][] },
 ): readonly Leaf[] {
   const post = toHex(state.map.root())
-  const before = frontierIn(state.tree)
+  const { tree: stood } = state
+  const before = frontierIn(stood)
   let frontier = before
   const leaves = drafts.map((draft, k) => {
     const bytes = encodeLeaf(draft, { origin, post, k, n: drafts.length })
@@ -292,12 +299,12 @@ export function seal(
   const size = Number(frontier.size)
   const isNews = drafts.some(({ type }) => type !== 'checkpoint')
   const tree = {
-    ...state.tree,
+    ...stood,
     size,
     frontier: frontier.hashes.map((hash, at) =>
-      hash === before.hashes[at] ? (state.tree.frontier[at] as string) : toHex(hash),
+      hash === before.hashes[at] ? (stood.frontier[at] as string) : toHex(hash),
     ),
-    ...(isNews && { news: size }),
+    news: isNews ? size : stood.news,
   }
   frontiers.set(tree, frontier)
   state.setTree(tree)

@@ -49,7 +49,7 @@ function grantFor(
   const paths = body.ops.map(({ path }) => path)
   if (state.governance.featureLevel < levelOfRollback) return { kind: 'none', why: 'level' }
   if (kindWritten({ kind, paths }) === 'node') return { kind: 'none', why: 'node' }
-  const verdict = grantTermsOf(rules, body)
+  const verdict = grantTermsOf(rules, body, terms)
   if (verdict.kind === 'none') return verdict
   const ops = body.rollback?.ops
   // Nobody had to wait before for what stands there now, so going back to it needs no delay.
