@@ -185,7 +185,10 @@ const sections = [
       firstCallMs: ['time until the first call on a connection', closed],
       unfinishedRequestsMax: ['incomplete requests', 'the oldest such connection is closed'],
       requestTimeoutMs: ['time to receive a request', closed],
-      requestStreamsMax: ['calls with a stream of requests', '`BUSY`'],
+      requestStreamsMax: [
+        'calls with a stream of requests; as many again of `Calls.Stream`',
+        '`BUSY`',
+      ],
       requestStreamsPerConnectionMax: ['the same on one connection', '`BUSY`'],
       streamsPerConnectionMax: ['calls on one connection, including watches', waits],
       callsInFlightMax: ['calls in progress', '`BUSY`'],
@@ -196,7 +199,7 @@ const sections = [
       watchProgressMs: ['heartbeat interval of an idle watch', '-'],
       watchReceiptsBytesMax: ['receipts cached for watches', 'the oldest are dropped'],
       watchReceiptRetryMs: ['longest retry delay for a receipt that is not ready', '-'],
-      submitStreamWindow: ['unanswered messages on one ProposeStream', waits],
+      submitStreamWindow: ['unanswered messages on one `ProposeStream` or `Calls.Stream`', waits],
       noisePerConnection: [
         'messages without a valid signature on one connection',
         '`RATE_LIMITED`',

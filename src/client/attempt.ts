@@ -9,23 +9,25 @@ import {
 import { CountersignError } from '../base/errors.js'
 import { decodeRefusal, refusalTrailer, traceparentHeader } from '../wire/index.js'
 
-type Outcome =
-  | { readonly kind: 'answered'; readonly bytes: Buffer }
+export type Outcome =
+  | { readonly kind: 'answered'; readonly bytes: Uint8Array }
   | { readonly kind: 'failed'; readonly error: Failure }
+
+export interface AttemptOptions {
+  readonly address: string
+  readonly deadlineMs: number
+  readonly signal: AbortSignal
+  /** Tells the node what this request is called. */
+  readonly traceparent?: string
+  /** Is handed the way to give up; returns the end of the wait. */
+  readonly whileSilent?: (giveUp: () => void) => () => void
+}
 
 export function attempt(
   client: Client,
   path: string,
   bytes: Buffer,
-  options: {
-    readonly address: string
-    readonly deadlineMs: number
-    readonly signal: AbortSignal
-    /** Tells the node what this request is called. */
-    readonly traceparent?: string
-    /** Is handed the way to give up; returns the end of the wait. */
-    readonly whileSilent?: (giveUp: () => void) => () => void
-  },
+  options: AttemptOptions,
 ): Promise<Outcome> {
   const metadata = new Metadata()
   if (options.traceparent !== undefined) metadata.set(traceparentHeader, options.traceparent)
@@ -109,7 +111,7 @@ function wasNeverSent(words: string): boolean {
   )
 }
 
-function lost(address: string, words: string, wasSent: boolean): Failure {
+export function lost(address: string, words: string, wasSent: boolean): Failure {
   if (!wasSent && hasEnded(words)) {
     const error = new CountersignError(
       'CERTIFICATE_MISFIT',

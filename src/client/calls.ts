@@ -6,7 +6,7 @@ import { Backoff, pause } from '../base/backoff.js'
 import { toBuffer } from '../base/bytes.js'
 import { CountersignError, type ErrorCode } from '../base/errors.js'
 import { writeTraceparent, type Method } from '../wire/index.js'
-import { attempt, type Failure } from './attempt.js'
+import type { Failure } from './attempt.js'
 import type { Connections } from './connections.js'
 import type { LeaderSearch, LeaderProbe } from './leader.js'
 import { isClockSkew } from './read-token.js'
@@ -76,7 +76,7 @@ export async function callUntilAnswered<Request, Response>(
       isOnly(plan) ||
       search.isGiven(address) ||
       (await connections.settled(client, Math.min(hintMs, leftMs)))
-    const outcome = await attempt(client, method.path, bytes, {
+    const outcome = await connections.callerOn(client).attempt(method.path, bytes, {
       address,
       // Without a connection it only says why.
       deadlineMs: isReached ? Math.max(1, Math.min(attemptMs, endAtMs - performance.now())) : 1,

@@ -2,7 +2,6 @@
 import { setMaxListeners } from 'node:events'
 import { splitAddress } from '../base/address.js'
 import { CountersignError, type ErrorCode } from '../base/errors.js'
-import { payloadWord, type PayloadWord } from '../signing/index.js'
 import {
   auditMethods,
   changesMethods,
@@ -20,7 +19,7 @@ import { LeaderSearch, LeaderProbe } from './leader.js'
 import { Proofs } from './proofs.js'
 import { ProvenReads, type PlainReads, type ReadFrom } from './proven-reads.js'
 import { messageLifeMs, SigningTime } from './signing-time.js'
-import { ReroutingSubmitStream, SharedStream } from './submit-stream.js'
+import { ReroutingSubmitStream } from './submit-stream.js'
 import type {
   CallOptions,
   ConfigReadOptions,
@@ -69,7 +68,8 @@ export function connect(options: ConnectOptions): CountersignClient {
     const { signal } = callOptions
     return named({ name: method.path.slice(1), requestId, tracing }, (traceparent) =>
       callUntilAnswered(attempts, method, request, {
-        ...how,
+        target: how.target,
+        isWrite: how.isWrite,
         deadlineMs: callOptions.deadlineMs ?? deadlineMs,
         signal: signal === undefined ? closing.signal : AbortSignal.any([closing.signal, signal]),
         traceparent,
@@ -79,19 +79,13 @@ export function connect(options: ConnectOptions): CountersignClient {
 
   const proposeStream = () =>
     new ReroutingSubmitStream(attempts, { deadlineMs, closed: closing.signal })
-  const shared = new SharedStream(proposeStream)
 
-  /** `words`: what the call takes. A stream takes every message, and would not refuse the others. */
   const submit =
-    (method: Method<SignedMessage, SubmitResult>, ...words: readonly PayloadWord[]) =>
+    (method: Method<SignedMessage, SubmitResult>) =>
     async (message: SignedMessage, callOptions?: CallOptions): Promise<SubmitResult> => {
       const requestId = requestIdOf(message.envelope)
       const how = { target: 'leader', isWrite: true } as const
-      const alone = () => call(method, message, how, callOptions, requestId)
-      const word = payloadWord(message.envelope.type)
-      const isOfStream = word !== null && words.includes(word)
-      const result = await (isOfStream ? shared.submit(message, callOptions, alone) : alone())
-      return { ...result, requestId }
+      return { ...(await call(method, message, how, callOptions, requestId)), requestId }
     }
 
   function read<Request extends { readonly local: boolean }, Response>(
@@ -133,14 +127,14 @@ export function connect(options: ConnectOptions): CountersignClient {
   const signingTime = new SigningTime({ addresses, status, clusterAhead })
 
   const client: CountersignClient = {
-    propose: submit(changesMethods.propose, 'propose'),
-    decide: submit(changesMethods.decide, 'approve', 'reject', 'revoke', 'ratify'),
-    withdraw: submit(changesMethods.withdraw, 'withdraw'),
-    activate: submit(changesMethods.activate, 'activate'),
-    rollback: submit(changesMethods.rollback, 'rollback'),
-    stage: submit(changesMethods.stage, 'stage'),
-    acknowledge: submit(changesMethods.acknowledge, 'ack'),
-    attachRisk: submit(changesMethods.attachRisk, 'risk'),
+    propose: submit(changesMethods.propose),
+    decide: submit(changesMethods.decide),
+    withdraw: submit(changesMethods.withdraw),
+    activate: submit(changesMethods.activate),
+    rollback: submit(changesMethods.rollback),
+    stage: submit(changesMethods.stage),
+    acknowledge: submit(changesMethods.acknowledge),
+    attachRisk: submit(changesMethods.attachRisk),
     proposeStream,
 
     async preview(message, callOptions) {

@@ -15,6 +15,7 @@ import { isLoopback, splitAddress } from '../base/address.js'
 import { CountersignError } from '../base/errors.js'
 import { readerHeader, readNotCounted } from '../wire/index.js'
 import { refusalIn } from './attempt.js'
+import { Caller } from './call-stream.js'
 import { composeReadToken, isClockSkew, lifeMs, TokenClocks, type ReadAs } from './read-token.js'
 import type { ConnectOptions } from './types.js'
 
@@ -45,6 +46,7 @@ export class Connections {
   readonly #options: Pick<ConnectOptions, 'ca' | 'plaintext' | 'readAs'>
   readonly #tokenClocks: TokenClocks
   readonly #clients = new Map<string, Client>()
+  readonly #callers = new WeakMap<Client, Caller>()
   #isClosed = false
 
   /** Throws INPUT_INVALID when there is neither a CA nor leave to do without. */
@@ -64,6 +66,16 @@ export class Connections {
     const client = this.#open(address)
     this.#clients.set(address, client)
     return client
+  }
+
+  /** Makes the unary calls of this channel. */
+  callerOn(client: Client): Caller {
+    let caller = this.#callers.get(client)
+    if (caller === undefined) {
+      caller = new Caller(client)
+      this.#callers.set(client, caller)
+    }
+    return caller
   }
 
   /** This server refused a token for its time. Why no other one will do there; null: the next one may. */
@@ -109,13 +121,18 @@ export class Connections {
   /** This channel failed; another call may have made a new one already. */
   drop(address: string, failed: Client): void {
     if (this.#clients.get(address) === failed) this.#clients.delete(address)
-    failed.close()
+    this.#shut(failed)
   }
 
   close(): void {
     this.#isClosed = true
-    for (const client of this.#clients.values()) client.close()
+    for (const client of this.#clients.values()) this.#shut(client)
     this.#clients.clear()
+  }
+
+  #shut(client: Client): void {
+    this.#callers.get(client)?.close()
+    client.close()
   }
 
   #open(address: string): Client {

@@ -47,6 +47,14 @@ export type { SnapshotDescription } from './raft-codec.js'
 
 // The API half: what server/grpc/ and client/ speak.
 export { auditMethods } from './api/audit.js'
+export {
+  callsInBatchMax,
+  callsMethods,
+  isStreamed,
+  streamedBytesMax,
+  type StreamedAnswer,
+  type StreamedCall,
+} from './api/calls.js'
 export { clusterMethods } from './api/cluster.js'
 export { incidentsMethods } from './api/incidents.js'
 export { signalsMethods } from './api/signals.js'

@@ -1,6 +1,7 @@
 /** How much of a call's time one attempt gets. */
 import type { Client } from '@grpc/grpc-js'
 import t from 'tap'
+import { Caller } from '../../src/client/call-stream.js'
 import { callUntilAnswered, type Attempts, type CallPlan } from '../../src/client/calls.js'
 import type { Method } from '../../src/wire/index.js'
 
@@ -23,7 +24,7 @@ async function attemptMs(target: CallPlan['target']): Promise<number> {
     },
   } as unknown as Client
   const attempts = {
-    connections: { to: () => client },
+    connections: { to: () => client, callerOn: () => new Caller(client) },
     search: {
       ...{ addresses: ['a:1', 'b:1'], answered: () => undefined, forAny: () => 'a:1' },
       ...{ answeredAsLeader: () => undefined, forLeader: () => 'a:1', isGiven: () => true },

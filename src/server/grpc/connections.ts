@@ -15,6 +15,7 @@ import {
 } from '@grpc/grpc-js'
 import { parseAddress, type HostPort } from '../../base/address.js'
 import { CountersignError } from '../../base/errors.js'
+import { callsMethods } from '../../wire/index.js'
 import type { Logger } from './handlers.js'
 import type { ApiLimits } from './limits.js'
 import { toGrpcStatus } from './to-grpc-status.js'
@@ -194,6 +195,8 @@ export class UnfinishedRequests {
   /** In order of their beginning. */
   readonly #requests = new Set<Unfinished>()
   readonly #streams = new Set<Unfinished>()
+  /** Counted apart: clients open them unasked, which must not take the place of a stream that a program asks for. */
+  readonly #callStreams = new Set<Unfinished>()
   /** Null while no request is on its way. */
   #timer: NodeJS.Timeout | null = null
 
@@ -218,7 +221,8 @@ export class UnfinishedRequests {
       if (this.#requests.size === 0) this.stop()
     }, checkEveryMs).unref()
     if (!method.requestStream) return watched(call, this.#requests, one)
-    return this.#hasRoomForStream(peer) ? watched(call, this.#streams, one) : refused(call)
+    const streams = method.path === callsMethods.stream.path ? this.#callStreams : this.#streams
+    return this.#hasRoom(streams, peer) ? watched(call, streams, one) : refused(call)
   }
 
   stop(): void {
@@ -226,10 +230,10 @@ export class UnfinishedRequests {
     this.#timer = null
   }
 
-  #hasRoomForStream(peer: string): boolean {
+  #hasRoom(streams: ReadonlySet<Unfinished>, peer: string): boolean {
     const { requestStreamsMax, requestStreamsPerConnectionMax } = this.#limits
-    const ofPeer = [...this.#streams].filter((stream) => stream.peer === peer)
-    return this.#streams.size < requestStreamsMax && ofPeer.length < requestStreamsPerConnectionMax
+    const ofPeer = [...streams].filter((stream) => stream.peer === peer)
+    return streams.size < requestStreamsMax && ofPeer.length < requestStreamsPerConnectionMax
   }
 
   #cutOld(): void {

@@ -9,6 +9,7 @@ import type {
   MethodDefinition,
   ServerDuplexStream,
   ServerWritableStream,
+  UntypedServiceImplementation,
 } from '@grpc/grpc-js'
 import { toBuffer } from '../../base/bytes.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
@@ -22,7 +23,7 @@ import {
   traceparentHeader,
   type Method,
 } from '../../wire/index.js'
-import { isNoise, RateLimit, type Callers } from '../access/index.js'
+import { isNoise, RateLimit, type Callers, type ReaderIdentity } from '../access/index.js'
 import type { ApiLimits } from './limits.js'
 import { toGrpcStatus } from './to-grpc-status.js'
 
@@ -37,6 +38,9 @@ export interface ServiceContext {
   /** Absent: nobody traces calls. */
   readonly tracing?: Tracing
 }
+
+/** The service as this reader gets it. */
+export type ServiceFor = (reader: ReaderIdentity) => UntypedServiceImplementation
 
 type Bytes = MethodDefinition<Buffer, Buffer>
 
@@ -59,34 +63,55 @@ export interface AnyMethod {
   readonly responseStream: boolean
 }
 
+/** A unary call, however it has come. */
+export interface UnaryCall {
+  readonly peer: string
+  readonly request: Uint8Array
+  readonly arrival: IncomingRequest
+}
+
+/** For the library; with `answer`, for a stream of calls. */
+export type UnaryHandler = handleUnaryCall<Buffer, Buffer> & {
+  readonly answer: (call: UnaryCall) => Promise<Uint8Array>
+}
+
 export function unary<Request, Response>(
   context: ServiceContext,
   method: Method<Request, Response>,
   run: (request: Request) => Promise<Response>,
   /** Of a call that brings a signed message. */
   envelopeOf?: (request: Request) => Envelope,
-): handleUnaryCall<Buffer, Buffer> {
-  return (call, callback) => {
-    const arrival = new IncomingRequest(() => call.metadata.get(traceparentHeader)[0])
-    context.gate
-      .pass(call.getPeer(), async () => {
+): UnaryHandler {
+  async function answer({ peer, request: bytes, arrival }: UnaryCall): Promise<Uint8Array> {
+    try {
+      const response = await context.gate.pass(peer, () => {
         context.refuse?.()
-        const request = method.request.decode(call.request)
+        const request = method.request.decode(bytes)
         arrival.began(method.path.slice(1), envelopeOf?.(request), context.tracing)
         return run(request)
       })
+      const encoded = method.response.encode(response)
+      arrival.ended()
+      return encoded
+    } catch (error) {
+      arrival.ended(CountersignError.from(error).code)
+      logFailure(context.logger, { path: method.path, requestId: arrival.id }, error)
+      throw error
+    }
+  }
+  const handle: handleUnaryCall<Buffer, Buffer> = (call, callback) => {
+    const arrival = new IncomingRequest(() => call.metadata.get(traceparentHeader)[0])
+    answer({ peer: call.getPeer(), request: call.request, arrival })
       .then((response) => {
-        arrival.ended()
-        callback(null, toBuffer(method.response.encode(response)))
+        callback(null, toBuffer(response))
       })
       .catch((error: unknown) => {
-        arrival.ended(CountersignError.from(error).code)
-        logFailure(context.logger, { path: method.path, requestId: arrival.id }, error)
         const failure = toGrpcStatus(error)
         failure.metadata.set(requestIdHeader, arrival.id)
         callback(failure)
       })
   }
+  return Object.assign(handle, { answer })
 }
 
 /** `serve` ends the call itself, or throws before it began. */

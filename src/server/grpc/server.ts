@@ -10,7 +10,7 @@ import {
   type UntypedHandleCall,
   type UntypedServiceImplementation,
 } from '@grpc/grpc-js'
-import { Callers, configFor, everybody, nodeFor, type ReaderIdentity } from '../access/index.js'
+import { Callers, configFor, everybody, nodeFor } from '../access/index.js'
 import { isLoopback } from '../../base/address.js'
 import { CountersignError } from '../../base/errors.js'
 import type {
@@ -22,6 +22,7 @@ import type {
 } from '../../node/ports/index.js'
 import {
   auditMethods,
+  callsMethods,
   changesMethods,
   clusterMethods,
   configMethods,
@@ -32,6 +33,7 @@ import {
   writeNotCounted,
 } from '../../wire/index.js'
 import { auditService } from './audit-service.js'
+import { CallStreams } from './call-streams.js'
 import { changesService } from './changes-service.js'
 import { clusterService } from './cluster-service.js'
 import { configService } from './config-service.js'
@@ -43,6 +45,7 @@ import {
   type AnyMethod,
   type Logger,
   type ServiceContext,
+  type ServiceFor,
 } from './handlers.js'
 import { defaultLimits, receiveBytesMax, type ApiLimits } from './limits.js'
 import { listen, splitAddress, UnfinishedRequests, type Listener } from './connections.js'
@@ -102,9 +105,6 @@ export interface ApiCounters {
   readonly watches: number
   readonly watchQueueBytes: number
 }
-
-/** The service as this reader gets it. */
-type ServiceFor = (reader: ReaderIdentity) => UntypedServiceImplementation
 
 type Add = (methods: Readonly<Record<string, AnyMethod>>, serviceFor: ServiceFor) => void
 
@@ -190,7 +190,9 @@ async function serve(
       'This node has reached its limit of client connections. Ask another node, or try again.'
     throw new CountersignError('BUSY', message)
   }
+  const callStreams = new CallStreams(context, limits.submitStreamWindow)
   const addService: Add = (methods, serviceFor) => {
+    callStreams.offer(methods, serviceFor)
     services.push(...serviceIn(methods))
     add(server, { callers, refuseSurplus }, methods, serviceFor)
   }
@@ -199,6 +201,7 @@ async function serve(
   )
   addService(auditMethods, (reader) => auditService(context, configFor(source, reader)))
   addOthers(addService, context)
+  addService(callsMethods, () => callStreams.service)
   const { isLeader } = options
   const isReady = (): boolean => source.status().ready
   const health = addHealth(server, { services, isReady, ...(isLeader && { isLeader }) })
@@ -232,6 +235,7 @@ async function serve(
       unfollow?.()
       open.close()
       watches.stop()
+      callStreams.stop()
       unfinished.stop()
       await shutdown(server, limits.stopGraceMs)
       await open.finish()

@@ -136,7 +136,12 @@ await t.test('an edge tells of what it offers, and of nothing else', async (t) =
   t.equal(await check('leader'), String(status.NOT_FOUND))
   const { listServicesResponse } = await reflect({ listServices: '' })
   const names = listServicesResponse?.service.map(({ name }) => name).sort()
-  t.same(names, ['countersign.v1.Audit', 'countersign.v1.Config', 'grpc.health.v1.Health'])
+  t.same(names, [
+    'countersign.v1.Audit',
+    'countersign.v1.Calls',
+    'countersign.v1.Config',
+    'grpc.health.v1.Health',
+  ])
 })
 
 await t.test('what is reflected has maps as Go programs want them', async (t) => {

@@ -1,0 +1,182 @@
+/**
+ * Service `Calls`: unary calls that come on a stream. Each goes through the same handler as a call of its own, for the
+ * reader that the token of the stream names at that moment. Above a window of unanswered calls, or while answers are not
+ * read, nothing more is read, so that the pressure reaches the caller and not the memory.
+ */
+import type { ServerDuplexStream, UntypedServiceImplementation } from '@grpc/grpc-js'
+import { toBuffer } from '../../base/bytes.js'
+import { CountersignError } from '../../base/errors.js'
+import {
+  callsInBatchMax,
+  callsMethods,
+  isIdentityRequired,
+  isStreamed,
+  readerHeader,
+  streamedBytesMax,
+  type StreamedAnswer,
+  type StreamedCall,
+} from '../../wire/index.js'
+import { everybody, type ReaderIdentity } from '../access/index.js'
+import {
+  bidiStream,
+  failStream,
+  IncomingRequest,
+  type AnyMethod,
+  type ServiceContext,
+  type ServiceFor,
+  type UnaryHandler,
+} from './handlers.js'
+import { fitted, toRefusal } from './to-grpc-status.js'
+
+type Stream = ServerDuplexStream<Buffer, Buffer>
+type HandlerFor = (reader: ReaderIdentity) => UnaryHandler
+
+const method = callsMethods.stream
+const nothing = new Uint8Array()
+
+export class CallStreams {
+  readonly service: UntypedServiceImplementation
+  readonly #handlers = new Map<string, HandlerFor>()
+  readonly #open = new Set<CallStream>()
+
+  /** `window`: unanswered calls of one stream. */
+  constructor(context: ServiceContext, window: number) {
+    this.service = {
+      stream: bidiStream(context, method, (call) => {
+        const stream = new CallStream(call, { context, window, handlers: this.#handlers })
+        this.#open.add(stream)
+        call.once('close', () => this.#open.delete(stream))
+      }),
+    }
+  }
+
+  /** Takes those of a service's methods that a stream may carry. */
+  offer(methods: Readonly<Record<string, AnyMethod>>, serviceFor: ServiceFor): void {
+    for (const [name, { path }] of Object.entries(methods)) {
+      if (!isStreamed(path)) continue
+      const forEverybody = serviceFor(everybody)[name] as UnaryHandler
+      this.#handlers.set(path, (reader) =>
+        reader === everybody ? forEverybody : (serviceFor(reader)[name] as UnaryHandler),
+      )
+    }
+  }
+
+  /** Each stream ends when what it has taken is answered. */
+  stop(): void {
+    for (const stream of this.#open) stream.finish()
+  }
+}
+
+interface CallStreamParts {
+  readonly context: ServiceContext
+  readonly window: number
+  readonly handlers: ReadonlyMap<string, HandlerFor>
+}
+
+class CallStream {
+  readonly #call: Stream
+  readonly #parts: CallStreamParts
+  readonly #peer: string
+  readonly #authorization: string | undefined
+  readonly #isIdentityRequired: boolean
+  /** They leave together, at the end of this turn. */
+  #answers: StreamedAnswer[] = []
+  #unanswered = 0
+  #state: 'open' | 'finishing' | 'over' = 'open'
+
+  constructor(call: Stream, parts: CallStreamParts) {
+    this.#call = call
+    this.#parts = parts
+    this.#peer = call.getPeer()
+    this.#authorization = call.metadata.get('authorization')[0]?.toString()
+    this.#isIdentityRequired = isIdentityRequired(call.metadata.get(readerHeader)[0])
+    call.on('data', (bytes: Buffer) => {
+      if (this.#state === 'open') this.#take(bytes)
+    })
+    call.on('end', () => {
+      this.finish()
+    })
+    call.on('cancelled', () => {
+      this.#state = 'over'
+    })
+    call.on('drain', () => {
+      this.#regulate()
+    })
+    this.#write([])
+  }
+
+  finish(): void {
+    if (this.#state === 'open') this.#state = 'finishing'
+    this.#regulate()
+  }
+
+  #take(bytes: Buffer): void {
+    try {
+      const { calls } = method.request.decode(bytes)
+      if (calls.length > callsInBatchMax) {
+        const message = `A batch has at most ${String(callsInBatchMax)} calls.`
+        throw new CountersignError('MALFORMED_REQUEST', message)
+      }
+      this.#unanswered += calls.length
+      for (const call of calls) void this.#answer(call)
+      this.#regulate()
+    } catch (error) {
+      this.#parts.context.gate.noted(this.#peer, CountersignError.from(error).code)
+      this.#state = 'over'
+      failStream(this.#call, error)
+    }
+  }
+
+  async #answer({ number, method: path, request, traceparent }: StreamedCall): Promise<void> {
+    let answer: StreamedAnswer = { number, response: nothing, declined: true }
+    try {
+      const arrival = new IncomingRequest(() => traceparent)
+      const response = await this.#handlerOf(path)?.answer({ peer: this.#peer, request, arrival })
+      if (response !== undefined && response.length <= streamedBytesMax) {
+        answer = { number, response, declined: false }
+      }
+    } catch (error) {
+      const refusal = fitted(toRefusal(error))
+      // What is wrong with a token is said to a call of its own, which brings a new one.
+      if (refusal.code !== 'TOKEN_REFUSED') answer = { ...answer, refusal, declined: false }
+    }
+    if (this.#answers.push(answer) === 1) process.nextTick(this.#flush)
+  }
+
+  /** Null: not on this stream. Throws TOKEN_REFUSED, RATE_LIMITED. */
+  #handlerOf(path: string): UnaryHandler | null {
+    const { handlers, context } = this.#parts
+    const handlerFor = handlers.get(path)
+    if (handlerFor === undefined) return null
+    const reader = context.callers.reader(this.#authorization, this.#isIdentityRequired)
+    // Only a call of its own has a header that can say why.
+    return reader !== everybody && reader.person === null ? null : handlerFor(reader)
+  }
+
+  readonly #flush = (): void => {
+    const answers = this.#answers
+    this.#answers = []
+    this.#unanswered -= answers.length
+    if (this.#state === 'over') return
+    for (let at = 0; at < answers.length; at += callsInBatchMax) {
+      this.#write(answers.slice(at, at + callsInBatchMax))
+    }
+    this.#regulate()
+  }
+
+  #write(answers: readonly StreamedAnswer[]): void {
+    this.#call.write(toBuffer(method.response.encode({ answers })))
+  }
+
+  #regulate(): void {
+    if (this.#state === 'over') return
+    if (this.#state === 'finishing' && this.#unanswered === 0) {
+      this.#state = 'over'
+      this.#call.end()
+    } else if (this.#unanswered >= this.#parts.window || this.#call.writableNeedDrain) {
+      this.#call.pause()
+    } else {
+      this.#call.resume()
+    }
+  }
+}
