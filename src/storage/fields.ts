@@ -6,17 +6,19 @@ import { invariant } from '../base/invariant.js'
 import { sha256 } from '../signing/index.js'
 
 export class FieldWriter {
-  readonly #parts: Uint8Array[] = []
+  /** Most records are smaller. */
+  #bytes = Buffer.allocUnsafe(192)
+  #length = 0
 
   u8(value: number): this {
-    this.#parts.push(Buffer.of(value))
+    const at = this.#claim(1)
+    this.#bytes[at] = value
     return this
   }
 
   u32(value: number): this {
-    const bytes = Buffer.alloc(4)
-    bytes.writeUInt32BE(value)
-    this.#parts.push(bytes)
+    const at = this.#claim(4)
+    this.#bytes.writeUInt32BE(value, at)
     return this
   }
 
@@ -24,14 +26,12 @@ export class FieldWriter {
     invariant(Number.isSafeInteger(value) && value >= 0, 'A stored number is a safe integer.', {
       value,
     })
-    const bytes = Buffer.alloc(8)
-    bytes.writeBigUInt64BE(BigInt(value))
-    this.#parts.push(bytes)
-    return this
+    return this.u32(Math.floor(value / 2 ** 32)).u32(value >>> 0)
   }
 
   bytes(value: Uint8Array): this {
-    this.#parts.push(value)
+    const at = this.#claim(value.length)
+    this.#bytes.set(value, at)
     return this
   }
 
@@ -50,7 +50,19 @@ export class FieldWriter {
   }
 
   take(): Buffer {
-    return Buffer.concat(this.#parts)
+    return this.#bytes.subarray(0, this.#length)
+  }
+
+  /** Where the next so many bytes go. */
+  #claim(length: number): number {
+    const at = this.#length
+    this.#length += length
+    if (this.#length > this.#bytes.length) {
+      const larger = Buffer.allocUnsafe(Math.max(this.#length + sealBytes, 2 * this.#bytes.length))
+      this.#bytes.copy(larger, 0, 0, at)
+      this.#bytes = larger
+    }
+    return at
   }
 }
 

@@ -169,8 +169,13 @@ export class LevelLogStore implements LogStore, VerifiableLog {
         ? start.anchor
         : await this.#anchorAfterPurge(batch.purgeTo, start, end, points)
     const purged = points.filter(({ index }) => index <= anchor.index).length
+    // Named one by one: V8 makes a spread with more behind it a slow object.
     const head: HardStateRecord = {
-      ...end,
+      term: end.term,
+      votedFor: end.votedFor,
+      commit: end.commit,
+      lastIndex: end.lastIndex,
+      lastTerm: end.lastTerm,
       generation: this.#head.generation + 1,
       firstIndex: anchor.index + 1,
       lastChain: chain,
@@ -242,7 +247,7 @@ export class LevelLogStore implements LogStore, VerifiableLog {
     }
     try {
       await this.#db.batch([...operations, ...records], { sync: true })
-      await this.#guard.write({ ...head, clusterId, incarnation })
+      await this.#guard.write({ clusterId, incarnation, ...head })
     } catch (thrown) {
       throw writeFailure(this.#file, thrown)
     }

@@ -135,9 +135,9 @@ export function nextLogEnd(now: LogEnd, batch: LogBatch, keptTerm: number): LogE
   }
   const commit = Math.max(now.commit, hardState?.commit ?? 0)
   invariant(commit <= lastIndex, 'What is committed here is in the durable log.', {
-    ...facts,
     commit,
     lastIndex,
+    ...facts,
   })
   return { term, votedFor, commit, lastIndex, lastTerm }
 }

@@ -93,10 +93,16 @@ export function encodeEntry(
   entry: Entry,
   chainBefore: Uint8Array,
 ): { value: Buffer; chain: Buffer } {
-  const head = entryHead(entry)
-  const digest = entryDigest(entry)
+  const payloadEnd = 1 + entryHeadBytes + entry.payload.length
+  const value = Buffer.allocUnsafe(payloadEnd + 64)
+  value[0] = storeFormat
+  value.set(entryHead(entry), 1)
+  value.set(entry.payload, 1 + entryHeadBytes)
+  // Head and payload stand in the record as the digest takes them.
+  const digest = sha256(value.subarray(1, payloadEnd))
   const chain = chainAfter(chainBefore, digest)
-  const value = Buffer.concat([Buffer.of(storeFormat), head, entry.payload, digest, chain])
+  value.set(digest, payloadEnd)
+  value.set(chain, payloadEnd + 32)
   return { value, chain }
 }
 
@@ -133,12 +139,13 @@ export function decodeEntry(index: number, value: Uint8Array): DecodedEntry {
 const entryHeadBytes = 21
 
 function entryHead(entry: Entry): Buffer {
-  const head = Buffer.alloc(entryHeadBytes)
-  head.writeBigUInt64BE(BigInt(entry.index), 0)
-  head.writeBigUInt64BE(BigInt(entry.term), 8)
-  head.writeUInt8(entryKinds.indexOf(entry.kind), 16)
-  head.writeUInt32BE(entry.payload.length, 17)
-  return head
+  const kind = entryKinds.indexOf(entry.kind)
+  return new FieldWriter()
+    .u64(entry.index)
+    .u64(entry.term)
+    .u8(kind)
+    .u32(entry.payload.length)
+    .take()
 }
 
 export function encodeHardState(record: HardStateRecord): Buffer {

@@ -10,64 +10,75 @@ type WireAppendReply = countersign.peer.v1.AppendReply.$Shape
 type AppendReplyResult = Extract<Message, { kind: 'appendReply' }>['result']
 
 export function messageToWire(message: Message): WireMessage {
-  const head = { from: message.from, to: message.to, term: message.term }
+  // Named one by one: V8 makes a spread with more behind it a slow object.
+  const { from, to, term } = message
   switch (message.kind) {
     case 'preVote':
-      return { ...head, preVote: { lastIndex: message.lastIndex, lastTerm: message.lastTerm } }
+      return {
+        from,
+        to,
+        term,
+        preVote: { lastIndex: message.lastIndex, lastTerm: message.lastTerm },
+      }
     case 'preVoteReply':
-      return { ...head, preVoteReply: { granted: message.granted } }
+      return { from, to, term, preVoteReply: { granted: message.granted } }
     case 'vote': {
       const { lastIndex, lastTerm, transfer } = message
-      return { ...head, vote: { lastIndex, lastTerm, transfer } }
+      return { from, to, term, vote: { lastIndex, lastTerm, transfer } }
     }
     case 'voteReply':
-      return { ...head, voteReply: { granted: message.granted } }
+      return { from, to, term, voteReply: { granted: message.granted } }
     case 'append': {
       const { session, prevIndex, prevTerm, commit } = message
       const entries = message.entries.map(entryToWire)
-      return { ...head, append: { session, prevIndex, prevTerm, entries, commit } }
+      return { from, to, term, append: { session, prevIndex, prevTerm, entries, commit } }
     }
     case 'appendReply':
-      return { ...head, appendReply: { session: message.session, ...resultToWire(message.result) } }
+      return {
+        from,
+        to,
+        term,
+        appendReply: { session: message.session, ...resultToWire(message.result) },
+      }
     case 'heartbeat': {
       const { session, commit, readToken } = message
-      return { ...head, heartbeat: { session, commit, readToken } }
+      return { from, to, term, heartbeat: { session, commit, readToken } }
     }
     case 'heartbeatReply': {
       const { session, readToken, restTicks = null } = message
-      return { ...head, heartbeatReply: { session, readToken, restTicks } }
+      return { from, to, term, heartbeatReply: { session, readToken, restTicks } }
     }
     case 'timeoutNow':
-      return { ...head, timeoutNow: {} }
+      return { from, to, term, timeoutNow: {} }
     case 'snapshotOffer': {
       const { session, snapshot } = message
-      return { ...head, snapshotOffer: { session, snapshot: metaToWire(snapshot) } }
+      return { from, to, term, snapshotOffer: { session, snapshot: metaToWire(snapshot) } }
     }
   }
 }
 
 export function messageFromWire(wire: WireShape): Message {
-  const head = {
-    from: nodeIdFromWire(wire.from, 'from'),
-    to: nodeIdFromWire(wire.to, 'to'),
-    term: termFromWire(wire.term, 'term'),
-  }
+  const from = nodeIdFromWire(wire.from, 'from')
+  const to = nodeIdFromWire(wire.to, 'to')
+  const term = termFromWire(wire.term, 'term')
   switch (wire.message) {
     case 'preVote':
-      return { kind: 'preVote', ...head, ...lastOf(wire.preVote) }
+      return { kind: 'preVote', from, to, term, ...lastOf(wire.preVote) }
     case 'preVoteReply':
-      return { kind: 'preVoteReply', ...head, granted: wire.preVoteReply.granted ?? false }
+      return { kind: 'preVoteReply', from, to, term, granted: wire.preVoteReply.granted ?? false }
     case 'vote': {
       const transfer = wire.vote.transfer ?? false
-      return { kind: 'vote', ...head, ...lastOf(wire.vote), transfer }
+      return { kind: 'vote', from, to, term, ...lastOf(wire.vote), transfer }
     }
     case 'voteReply':
-      return { kind: 'voteReply', ...head, granted: wire.voteReply.granted ?? false }
+      return { kind: 'voteReply', from, to, term, granted: wire.voteReply.granted ?? false }
     case 'append': {
       const prevIndex = indexFromWire(wire.append.prevIndex, 'prevIndex')
       return {
         kind: 'append',
-        ...head,
+        from,
+        to,
+        term,
         session: safeInteger(wire.append.session, 'session'),
         prevIndex,
         prevTerm: termFromWire(wire.append.prevTerm, 'prevTerm'),
@@ -78,14 +89,18 @@ export function messageFromWire(wire: WireShape): Message {
     case 'appendReply':
       return {
         kind: 'appendReply',
-        ...head,
+        from,
+        to,
+        term,
         session: safeInteger(wire.appendReply.session, 'session'),
         result: resultFromWire(wire.appendReply),
       }
     case 'heartbeat':
       return {
         kind: 'heartbeat',
-        ...head,
+        from,
+        to,
+        term,
         session: safeInteger(wire.heartbeat.session, 'session'),
         commit: indexFromWire(wire.heartbeat.commit, 'commit'),
         readToken: safeInteger(wire.heartbeat.readToken, 'readToken'),
@@ -94,18 +109,22 @@ export function messageFromWire(wire: WireShape): Message {
       const restTicks = safeInteger(wire.heartbeatReply.restTicks, 'restTicks')
       return {
         kind: 'heartbeatReply',
-        ...head,
+        from,
+        to,
+        term,
         session: safeInteger(wire.heartbeatReply.session, 'session'),
         readToken: safeInteger(wire.heartbeatReply.readToken, 'readToken'),
         ...(restTicks > 0 && { restTicks }),
       }
     }
     case 'timeoutNow':
-      return { kind: 'timeoutNow', ...head }
+      return { kind: 'timeoutNow', from, to, term }
     case 'snapshotOffer':
       return {
         kind: 'snapshotOffer',
-        ...head,
+        from,
+        to,
+        term,
         session: safeInteger(wire.snapshotOffer.session, 'session'),
         snapshot: metaFromWire(wire.snapshotOffer.snapshot),
       }

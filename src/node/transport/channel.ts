@@ -104,4 +104,6 @@ export const channelOptions: ChannelOptions = {
   // The stream is one long call: retries would only keep copies of what was sent.
   'grpc.enable_retries': 0,
   'grpc.service_config_disable_resolution': 1,
+  // Bookkeeping, with each message, for a debugging service that is not offered.
+  'grpc.enable_channelz': 0,
 }
