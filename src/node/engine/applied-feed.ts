@@ -45,7 +45,7 @@ export class AppliedFeed {
     return { close: () => this.#listeners.delete(listener) }
   }
 
-  /** Calls after each batch whose leaves and records are written. */
+  /** Calls after each batch whose leaves are written. */
   onStored(listener: () => void): Subscription {
     this.#storedListeners.add(listener)
     return { close: () => this.#storedListeners.delete(listener) }

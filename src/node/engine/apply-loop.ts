@@ -1,10 +1,9 @@
 /**
- * What is committed, applied: decode, machine, state store, in log order, in batches between which
+ * What is committed, applied: decode, machine, audit log, in log order, in batches between which
  * heartbeats pass. What the leader's pre-check found out about a command is not worked out again.
  *
- * Callers and watchers hear of an entry as soon as the machine has applied it. The state store is
- * written behind: it is not synced anyway, and replay makes it again. Before it the leaves of the audit
- * log are written: a state whose leaves are lost would not make them again.
+ * Callers and watchers hear of an entry as soon as the machine has applied it. Then its leaves go to the
+ * audit log. Its records are written behind, by state-writer.ts.
  *
  * A snapshot takes its turn in the same queue: what was committed before it is applied before it,
  * what comes after it is applied to its state.
@@ -29,25 +28,15 @@ import type {
   TreePoint,
 } from '../../storage/index.js'
 import type { Defer } from '../ports/index.js'
-import type { FaultPoint } from './rare-sites.js'
+import { StateWriter, type StateWriterPorts } from './state-writer.js'
 
-/** Entries of one batch: enough to share a write, few enough not to hold up heartbeats. */
+/** Of one batch: enough to share a write, few enough not to hold up heartbeats. */
 const batchEntriesMax = 64
 
 /** What the loop needs of the state machine. */
 type ApplyingMachine = Pick<Machine, 'apply' | 'skip' | 'replaceState' | 'audit'>
 
-export interface StoredBatch {
-  readonly entries: number
-  /** Of their payloads. */
-  readonly bytes: number
-  /** Leaves of the audit log after them. */
-  readonly leaves: number
-  /** The committed configuration as of the last of them. */
-  readonly configuration: ConfigurationInForce
-}
-
-interface ApplyPorts {
+interface ApplyPorts extends StateWriterPorts {
   readonly machine: ApplyingMachine
   readonly stateStore: StateStore
   readonly auditLog: AuditLogStore
@@ -61,33 +50,31 @@ interface ApplyPorts {
   readonly entryApplied: (entry: Entry, applied: Applied, command: Command | null) => void
   /** A batch is applied up to here. */
   readonly batchApplied: (index: number) => void
-  /** It is in the state store, which is not written again before this resolves. */
-  readonly batchStored: (batch: StoredBatch) => Promise<void>
+  /** Its leaves are in the audit log. */
+  readonly leavesWritten: () => void
   /** The state store is about to be emptied; resolves when nobody reads it. */
   readonly restoring: () => Promise<void>
   /** The whole state is now that of this snapshot. */
   readonly restored: (snapshot: SnapshotMeta) => Promise<void>
   readonly defer: Defer
-  readonly rare?: FaultPoint
-  readonly failed: (thrown: unknown) => void
 }
 
 type Item =
   | { readonly kind: 'entry'; readonly entry: Entry }
   | { readonly kind: 'restore'; readonly snapshot: SnapshotMeta }
-  | { readonly kind: 'stored'; readonly batch: StoredBatch }
 
 export class ApplyLoop {
   readonly #ports: ApplyPorts
+  readonly #writer: StateWriter
   #queue: Item[] = []
   #isRunning = false
   #run: Promise<void> = Promise.resolve()
   #stopped = false
-  #lastStored: StoredBatch | null = null
   #configuration: ConfigurationInForce
 
   constructor(ports: ApplyPorts) {
     this.#ports = ports
+    this.#writer = new StateWriter({ ...ports, failed: this.#fail })
     this.#configuration = ports.configuration
   }
 
@@ -105,18 +92,23 @@ export class ApplyLoop {
     this.#start()
   }
 
-  /** Calls `batchStored` for an empty batch, unless a real one is on its way. */
+  /** Has `batchStored` called soon, also when no entry comes. */
   repeatStored(): void {
-    if (this.#stopped || this.#isRunning || this.#lastStored === null) return
-    this.#queue.push({ kind: 'stored', batch: { ...this.#lastStored, entries: 0, bytes: 0 } })
-    this.#start()
+    if (!this.#stopped) this.#writer.repeatStored()
   }
 
-  /** Takes nothing in any more; resolves when the batch at hand is applied and stored. */
+  /** Takes nothing in any more; resolves when all that was applied is stored. */
   async stop(): Promise<void> {
     this.#stopped = true
     this.#queue = []
     await this.#run
+    await this.#writer.flush()
+  }
+
+  readonly #fail = (thrown: unknown): void => {
+    this.#stopped = true
+    this.#queue = []
+    this.#ports.failed(thrown)
   }
 
   #start(): void {
@@ -128,24 +120,28 @@ export class ApplyLoop {
   async #applyAll(): Promise<void> {
     try {
       while (this.#queue.length > 0) {
+        // What the core has just sent reaches its sockets first, and heartbeats pass between two batches.
+        await this.#nextTurn()
         const [next] = this.#queue
         if (next?.kind === 'restore') {
           this.#queue.shift()
-          await this.#restore(next.snapshot)
-        } else if (next?.kind === 'stored') {
-          this.#queue.shift()
-          await this.#ports.batchStored(next.batch)
+          await this.#writer.release()
+          if (!this.#stopped) await this.#restore(next.snapshot)
         } else {
           await this.#applyBatch(this.#takeBatch())
         }
       }
     } catch (thrown) {
-      this.#stopped = true
-      this.#queue = []
-      this.#ports.failed(thrown)
+      this.#fail(thrown)
     } finally {
       this.#isRunning = false
     }
+  }
+
+  #nextTurn(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#ports.defer(resolve)
+    })
   }
 
   #takeBatch(): readonly Entry[] {
@@ -161,19 +157,18 @@ export class ApplyLoop {
   }
 
   async #applyBatch(batch: readonly Entry[]): Promise<void> {
-    const { stateStore, auditLog, entryApplied, batchApplied, batchStored } = this.#ports
+    const { entryApplied, batchApplied } = this.#ports
     const { machine, verify, commandIn } = this.#ports
-    // A record that several entries of the batch change is written once, as it ends up.
-    const writes = new Map<string, StateWrite>()
+    const writes: StateWrite[] = []
     const leaves: AuditLeaf[] = []
-    let last: { index: number; term: number; digest: string } | null = null
+    let last: AppliedPoint | null = null
     let bytes = 0
     for (const entry of batch) {
       const { index, term, payload } = entry
       const command = entry.kind === 'command' ? commandIn(payload) : null
       const applied =
         command === null ? this.#skip(entry) : machine.apply({ index, term, command }, verify)
-      for (const write of applied.writes) writes.set(write.key, write)
+      for (const write of applied.writes) writes.push(write)
       leaves.push(...applied.leaves)
       last = { index, term, digest: applied.digest }
       bytes += payload.byteLength
@@ -181,17 +176,26 @@ export class ApplyLoop {
     }
     if (last === null) return
     batchApplied(last.index)
-    if (this.#ports.rare?.('apply-loop: a portion is stored late') === true) {
-      await new Promise<void>((resolve) => {
-        this.#ports.defer(resolve)
-      })
-    }
+    const written = this.#writeLeaves(leaves)
+    const hasRoom = this.#writer.add({
+      point: last,
+      writes,
+      entries: batch.length,
+      bytes,
+      leaves: written,
+      configuration: this.#configuration,
+    })
+    await written
+    await hasRoom
+  }
+
+  /** Resolves with the number of all leaves. */
+  async #writeLeaves(leaves: readonly AuditLeaf[]): Promise<number> {
+    const { auditLog, leavesWritten, rare } = this.#ports
+    if (rare?.('apply-loop: a portion is stored late') === true) await this.#nextTurn()
     await auditLog.append(leaves)
-    await stateStore.write([...writes.values()], last)
-    const configuration = this.#configuration
-    const { size } = auditLog
-    this.#lastStored = { entries: batch.length, bytes, leaves: size, configuration }
-    await batchStored(this.#lastStored)
+    leavesWritten()
+    return auditLog.size
   }
 
   /** An entry of the consensus core: the state machine only counts it. */
@@ -207,7 +211,6 @@ export class ApplyLoop {
   async #restore(snapshot: SnapshotMeta): Promise<void> {
     const { machine, stateStore, auditLog, snapshotStore, restoring, restored } = this.#ports
     const { index, term } = snapshot
-    this.#lastStored = null
     await restoring()
     const info = snapshotStore.info(index)
     if (info === null) {

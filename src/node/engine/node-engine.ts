@@ -12,7 +12,7 @@ import {
   type Output,
   type SnapshotMeta,
 } from '../../raft/index.js'
-import type { Command, Machine } from '../../state-machine/index.js'
+import { batchesOf, type Applied, type Command, type Machine } from '../../state-machine/index.js'
 import type { HeldAuditLog } from '../recovery/peer-answers.js'
 import { Backfill } from '../certification/backfill.js'
 import { NodeAudit } from '../certification/node-audit.js'
@@ -206,8 +206,9 @@ export class NodeEngine {
         this.#report(output)
       },
       // About 3 us a step with a log of 5,000 entries: it stays on in production.
-      stepped: () => {
+      stepped: (event) => {
         checker.check(raft.facts())
+        if (event.kind === 'read') this.reads.roundBegan()
       },
       failed,
     })
@@ -221,15 +222,16 @@ export class NodeEngine {
       entryApplied: (entry, applied, command) => {
         this.audit.entryApplied(applied.events)
         this.feed.entryApplied(entry, applied, command)
+        if (isAwaitedEverywhere(applied, command)) this.loop.tellCommit()
       },
       batchApplied: (index) => {
         this.#appliedUpTo(index)
       },
-      batchStored: (batch) => {
+      leavesWritten: () => {
         this.feed.stored()
         this.audit.stored()
-        return this.snapshots.stored(batch)
       },
+      batchStored: (batch) => this.snapshots.stored(batch),
       restoring: () => this.snapshots.restoring(),
       restored: (snapshot) => this.#restored(snapshot),
       failed: this.loop.fail,
@@ -281,6 +283,11 @@ export class NodeEngine {
     await this.snapshots.restored(snapshot)
     this.backfill.start()
   }
+}
+
+/** Watchers on any node wait for new values and for the checkpoint that proves them, members for the entries of the core. */
+function isAwaitedEverywhere({ events }: Applied, command: Command | null): boolean {
+  return command === null || command.kind === 'checkpoint' || batchesOf(events).length > 0
 }
 
 interface NodeLogClockParts {

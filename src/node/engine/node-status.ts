@@ -39,7 +39,8 @@ export function nodeStatus(parts: NodeStatusParts): NodeStatus {
     isolated,
     clientAddress: options.clientAddress,
     leaderClientAddress: engine.hint.addressOf(raftStatus.leader),
-    raft: raftStatus,
+    // The core counts rounds, which many reads share.
+    raft: { ...raftStatus, pendingReads: engine.reads.waiting },
     machine: machine.status(),
     links,
     members: membership.facts(),

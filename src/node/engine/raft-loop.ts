@@ -5,7 +5,7 @@
  * 1. One inbox. A drain steps every event that has gathered through the core, then takes one
  *    output. Nobody else touches the core.
  * 2. `send` leaves at once, before and beside the disk: these messages promise nothing about it.
- *    So a leader sends while it writes.
+ *    So a leader sends while it writes. Only the news of a commit may wait (peer-sender.ts).
  * 3. `persist` goes to the one writer, first in, first out: one synced batch, then the guard
  *    record. No write overtakes another.
  * 4. `thenSend` leaves only after its write, and every write before it, is durable. These are the
@@ -24,7 +24,6 @@ import { CountersignError } from '../../base/errors.js'
 import type {
   Entry,
   Event,
-  Message,
   NodeId,
   Output,
   PersistEffect,
@@ -33,6 +32,7 @@ import type {
 } from '../../raft/index.js'
 import type { LogBatch, LogStore } from '../../storage/index.js'
 import type { Clock, Defer, Peers } from '../ports/index.js'
+import { PeerSender } from './peer-sender.js'
 import type { FaultPoint } from './rare-sites.js'
 
 interface RaftLoopPorts {
@@ -41,7 +41,7 @@ interface RaftLoopPorts {
   readonly logStore: Pick<LogStore, 'write'>
   /** Takes the messages of one drain to one peer, in order. */
   readonly peers: Pick<Peers, 'send'>
-  readonly clock: Pick<Clock, 'monotonicMs'>
+  readonly clock: Pick<Clock, 'monotonicMs' | 'after'>
   readonly defer: Defer
   /** Index of the last entry that an earlier life has applied. */
   readonly applied: number
@@ -65,6 +65,7 @@ export class RaftLoop {
   readonly #ports: RaftLoopPorts
   readonly #writer: LogWriter
   readonly #guard: AppliedGuard
+  readonly #sender: PeerSender
   #inbox: Event[] = []
   #isDrainDue = false
   #stopped = false
@@ -72,6 +73,7 @@ export class RaftLoop {
   constructor(ports: RaftLoopPorts) {
     this.#ports = ports
     this.#guard = new AppliedGuard(ports.applied)
+    this.#sender = new PeerSender(ports)
     this.#writer = new LogWriter(ports, {
       durable: (effect) => {
         this.#durable(effect)
@@ -89,6 +91,11 @@ export class RaftLoop {
     this.#ports.defer(() => {
       this.#drainInbox()
     })
+  }
+
+  /** Somebody waits for the followers to apply what is committed. */
+  tellCommit(): void {
+    this.#sender.tellCommit()
   }
 
   /** Ends the loop for a fault of this process; the first one counts. */
@@ -112,6 +119,7 @@ export class RaftLoop {
   #halt(): void {
     this.#stopped = true
     this.#inbox = []
+    this.#sender.stop()
   }
 
   #drainInbox(): void {
@@ -133,7 +141,7 @@ export class RaftLoop {
       }
       const output = core.takeOutput()
       if (output === null) return
-      this.#send(output.send)
+      this.#sender.send(output.send)
       this.#guard.check(output)
       if (output.persist !== null) this.#writer.add(output.persist)
       if (output.restore !== null) restore(output.restore)
@@ -147,19 +155,8 @@ export class RaftLoop {
 
   #durable(effect: PersistEffect): void {
     if (this.#stopped) return
-    this.#send(effect.thenSend)
+    this.#sender.send(effect.thenSend)
     this.push({ kind: 'persisted', token: effect.token })
-  }
-
-  #send(messages: readonly Message[]): void {
-    if (messages.length === 0) return
-    const byPeer = new Map<NodeId, Message[]>()
-    for (const message of messages) {
-      const queue = byPeer.get(message.to)
-      if (queue === undefined) byPeer.set(message.to, [message])
-      else queue.push(message)
-    }
-    for (const [peer, queue] of byPeer) this.#ports.peers.send(peer, queue)
   }
 }
 

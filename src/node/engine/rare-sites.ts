@@ -18,6 +18,8 @@ export const rareSites = [
   'apply-loop: a portion is one entry',
   /** Other work gets a turn between applying a portion and storing it. */
   'apply-loop: a portion is stored late',
+  /** The state store is written without waiting for more. */
+  'state-writer: a portion is stored at once',
   /** A snapshot is made although it is not due yet. */
   'snapshot-maker: a snapshot is due early',
   /** A finished snapshot is told to the core late: the log may have moved on. */

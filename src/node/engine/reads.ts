@@ -23,16 +23,29 @@ interface ReadsParts {
   readonly push: (event: Event) => void
 }
 
-interface Waiting {
-  readonly resolve: () => void
-  readonly reject: (error: CountersignError) => void
+/** Linearizable reads that share one ReadIndex round of the core (dissertation 6.4). */
+class Round {
+  readonly id: number
+  readers = 0
+  /** Resolves when the applied state is at least as new as the beginning of the round. */
+  readonly ended: Promise<void>
+  end: (error?: CountersignError) => void = () => undefined
+
+  constructor(id: number) {
+    this.id = id
+    this.ended = new Promise((resolve, reject) => {
+      this.end = (error) => (error === undefined ? resolve() : reject(error))
+    })
+  }
 }
 
 export class Reads {
   readonly present: PresentState
   readonly #parts: ReadsParts
-  /** Linearizable reads that wait for a ReadIndex round of the core (dissertation 6.4). */
-  readonly #waiting = new Map<number, Waiting>()
+  /** The core has begun it: it proves nothing to a read that comes later. */
+  #underWay: Round | null = null
+  /** It gathers reads until the one under way is over, and the core begins it. */
+  #next: Round | null = null
   #lastId = 0
 
   constructor(parts: ReadsParts) {
@@ -76,29 +89,43 @@ export class Reads {
     if (options.machine.reads.isolated().includes(options.identity.nodeId)) throw hint.isolated()
   }
 
+  /** Linearizable reads that have no answer yet. */
+  get waiting(): number {
+    return (this.#underWay?.readers ?? 0) + (this.#next?.readers ?? 0)
+  }
+
+  /** The core has been given the `read` event. */
+  roundBegan(): void {
+    this.#underWay = this.#next
+    this.#next = null
+  }
+
   /** What came of a ReadIndex round. */
   outcome(outcome: ReadOutcome): void {
-    const waiting = this.#waiting.get(outcome.id)
-    if (waiting === undefined) return
-    this.#waiting.delete(outcome.id)
-    if (outcome.kind === 'ready') waiting.resolve()
-    else waiting.reject(outcome.leader === null ? noQuorum() : this.#parts.hint.notLeader())
+    const round = this.#underWay
+    if (round?.id !== outcome.id) return
+    this.#underWay = null
+    if (outcome.kind === 'ready') round.end()
+    else round.end(outcome.leader === null ? noQuorum() : this.#parts.hint.notLeader())
+    if (this.#next !== null) this.#parts.push({ kind: 'read', id: this.#next.id })
   }
 
   close(): void {
-    const all = [...this.#waiting.values()]
-    this.#waiting.clear()
-    for (const { reject } of all) reject(nodeStopping())
+    this.#underWay?.end(nodeStopping())
+    this.#next?.end(nodeStopping())
+    this.#underWay = null
+    this.#next = null
   }
 
   /** Resolves when the applied state of this node is at least as new as the call. */
   #untilCurrent(): Promise<void> {
-    this.#lastId += 1
-    const id = this.#lastId
-    return new Promise((resolve, reject) => {
-      this.#waiting.set(id, { resolve, reject })
-      this.#parts.push({ kind: 'read', id })
-    })
+    if (this.#next === null) {
+      this.#lastId += 1
+      this.#next = new Round(this.#lastId)
+      if (this.#underWay === null) this.#parts.push({ kind: 'read', id: this.#lastId })
+    }
+    this.#next.readers += 1
+    return this.#next.ended
   }
 }
 

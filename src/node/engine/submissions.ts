@@ -117,7 +117,7 @@ export class Submissions {
     if (waiting === undefined) return
     this.#proposed.delete(outcome.id)
     if (outcome.kind === 'appended') {
-      this.#appended.set(outcome.index, { ...waiting, term: outcome.term })
+      this.#appended.set(outcome.index, { term: outcome.term, ...waiting })
     } else {
       const isNotLeader = outcome.code === 'NOT_LEADER'
       this.#refused[isNotLeader ? 'notLeader' : 'bytesWaiting'] += 1

@@ -14,7 +14,7 @@ import type {
   SnapshotStore,
   StateStore,
 } from '../../storage/index.js'
-import type { StoredBatch } from '../engine/apply-loop.js'
+import type { StoredBatch } from '../engine/state-writer.js'
 import type { Defer } from '../ports/index.js'
 import type { FaultPoint } from '../engine/rare-sites.js'
 

@@ -13,7 +13,7 @@ import type {
 } from '../../storage/index.js'
 import type { FetchAnswer, Wanted } from '../../wire/index.js'
 import { firstCovering } from '../certification/receipts.js'
-import type { StoredBatch } from '../engine/apply-loop.js'
+import type { StoredBatch } from '../engine/state-writer.js'
 import type { FaultPoint } from '../engine/rare-sites.js'
 import type { Clock, Defer, Peers, SnapshotFacts } from '../ports/index.js'
 import { SnapshotFetcher, type SnapshotWish } from './snapshot-fetcher.js'
