@@ -258,7 +258,10 @@ const sections = [
         'time for a process to answer when a second one claims its node id',
         'the second one replaces it',
       ],
-      ownAddressMs: ['interval at which a node checks its own address for a copy', '-'],
+      ownAddressMs: [
+        'interval at which a node checks its own address for a copy; six times as long while it reaches a peer',
+        '-',
+      ],
       unprovenBytesMax: [
         'audit log leaves sent between two proofs, not counting the last leaf',
         'another proof; the fetch ends',

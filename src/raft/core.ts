@@ -63,7 +63,7 @@ export interface LeaderState {
   transfer: Transfer | null
   heartbeatAtTicks: number
   heartbeatDue: boolean
-  /** How long each peer will wait, as it has said since the last heartbeat (rest.ts). */
+  /** How long each peer will wait, if its last answer said so (rest.ts). */
   readonly rests: Map<NodeId, number>
   /** Payload bytes above the commit index. */
   uncommittedBytes: number

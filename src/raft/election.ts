@@ -3,7 +3,7 @@ import { answer, send, trace, type Core, type LeaderState } from './core.js'
 import { withholdsVotes } from './follower.js'
 import { mayCampaign } from './membership/in-force.js'
 import { hasQuorum, voteResult } from './majority.js'
-import { doubtLeader } from './rest.js'
+import { doubtLeader, graceTicksOf } from './rest.js'
 import {
   becomeCandidate,
   becomeFollower,
@@ -51,7 +51,8 @@ export function checkQuorum(core: Core, leader: LeaderState): void {
   const isHeard = (voter: NodeId) => {
     if (voter === core.id) return true
     const progress = leader.peers.get(voter)
-    return progress !== undefined && core.now - progress.heardAtTicks <= core.patienceTicks
+    const patienceTicks = core.patienceTicks + graceTicksOf(core, leader, voter)
+    return progress !== undefined && core.now - progress.heardAtTicks <= patienceTicks
   }
   if (!hasQuorum(core.configurations.inForce.configuration, isHeard)) {
     trace(core, 'Refused', { what: 'leading without a majority' })

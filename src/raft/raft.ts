@@ -232,7 +232,6 @@ function tick(core: Core, ticks: number): void {
   const leader = core.role
   tickTransfer(core, leader)
   if (core.now - leader.heartbeatAtTicks >= beatTicks(core, leader)) {
-    leader.rests.clear()
     leader.heartbeatAtTicks = core.now
     leader.heartbeatDue = true
   }

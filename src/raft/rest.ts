@@ -11,16 +11,23 @@
  */
 import { answer, type Core, type LeaderState } from './core.js'
 import { mayCampaign } from './membership/in-force.js'
-import type { Heartbeat } from './types.js'
+import type { Heartbeat, NodeId } from './types.js'
 
 /** From one heartbeat of this leader to the next. */
 export function beatTicks(core: Core, leader: LeaderState): number {
   let ticks = core.timing.restTicks
   for (const [peer, progress] of leader.peers) {
     const isCurrent = progress.kind === 'replicate' && progress.matchIndex === core.log.lastIndex
-    ticks = Math.min(ticks, isCurrent ? (leader.rests.get(peer) ?? 0) : 0)
+    const hasAnswered = progress.heardAtTicks >= leader.heartbeatAtTicks
+    ticks = Math.min(ticks, isCurrent && hasAnswered ? (leader.rests.get(peer) ?? 0) : 0)
   }
   return Math.max(ticks, core.options.heartbeatTicks)
+}
+
+/** So much later than usual the next answer of this peer may come. */
+export function graceTicksOf(core: Core, leader: LeaderState, peer: NodeId): number {
+  const restTicks = Math.min(leader.rests.get(peer) ?? 0, core.options.electionTicksMin)
+  return Math.max(0, restTicks - core.options.heartbeatTicks)
 }
 
 /** This heartbeat was followed. Returns how long the next one may take; 0: as usual. */

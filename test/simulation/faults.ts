@@ -186,7 +186,7 @@ export class Faults {
       electionTicksMin,
       electionTicksMax: 2 * electionTicksMin,
       ...{ turnTicks, refusalTicksMax: 2 * turnTicks },
-      restTicks: random.pick([0, 20, 50]),
+      restTicks: random.pick([0, 20, 100]),
       doubtTicks: random.pick([0, 5, 30]),
       yields: random.chance(0.5),
     }

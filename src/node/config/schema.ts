@@ -218,11 +218,11 @@ export const settings = {
   },
   'raft.restTicks': {
     type: 'integer',
-    default: 50,
+    default: 100,
     minimum: 0,
     maximum: 100_000,
     description:
-      'Interval between two heartbeats once a cluster has had no work for this long. Followers wait that much longer. At most half of `raft.electionTicksMin` is used. 0 turns it off.',
+      'Interval between two heartbeats once a cluster has had no work for this long. Followers wait that much longer. At most `raft.electionTicksMin` is used. 0 turns it off.',
   },
   'raft.electionTicksMin': {
     type: 'integer',

@@ -113,6 +113,8 @@ export interface Measured {
   /** To a majority and back. */
   readonly roundTripMs: number | null
   readonly diskMs: number | null
+  /** For how long this node stood still lately. */
+  readonly pausedMs: number
 }
 
 export interface TimingBounds {
@@ -139,7 +141,7 @@ const stepTicks = 10
  * longer than its usual gaps, and an election needs time for two round trips and a write on both sides.
  */
 export function fittingTiming(
-  { gapMs, usualGapMs, roundTripMs, diskMs }: Measured,
+  { gapMs, usualGapMs, roundTripMs, diskMs, pausedMs }: Measured,
   bounds: TimingBounds,
 ): Omit<RaftTiming, 'yields'> {
   const { tickMs, electionTicksMin, electionTicksMax, refusalTicksMax } = bounds
@@ -161,8 +163,8 @@ export function fittingTiming(
     turnTicks,
     // A node that knows the leader is gone must not wait longer than one that only hears nothing.
     refusalTicksMax: Math.min(Math.ceil((refusalTicksMax * turnTicks) / 2), min),
-    // The leader has to hear a majority within its own timeout.
-    restTicks: Math.min(bounds.restTicks, Math.floor(electionTicksMin / 2)),
+    // A node at rest sleeps through most of its pauses: one that has seen some stays up to measure them.
+    restTicks: pausedMs > 0 ? 0 : Math.min(bounds.restTicks, electionTicksMin),
     doubtTicks: usualGapMs === null ? 0 : doubtTicksOf({ usualGapMs, answerMs }, min, bounds),
   }
 }

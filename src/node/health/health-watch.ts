@@ -139,7 +139,7 @@ export class HealthWatch implements HealthPort {
     this.#act(vitals)
   }
 
-  #act({ diskMs, links }: Vitals): void {
+  #act({ diskMs, pausedMs, links }: Vitals): void {
     const all = this.all()
     this.#handover.examined(all)
     if (this.#options.raft.status().role === 'leader') this.#beats.led(everyMs)
@@ -148,6 +148,7 @@ export class HealthWatch implements HealthPort {
       usualGapMs: this.#beats.usualGapMs,
       roundTripMs: this.#toMajorityMs(links),
       diskMs,
+      pausedMs,
     }
     this.#pace?.measured(measured, this.#yields(all))
   }

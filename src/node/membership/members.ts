@@ -122,7 +122,7 @@ export class Members {
   }
 }
 
-/** Ticks may come far more often; at rest they come about once a second. */
+/** Ticks may come far more often; at rest they come once a second. */
 const lookEveryMs = 500
 /** A peer that has just started is found within seconds. */
 const lastsMs = 15_000

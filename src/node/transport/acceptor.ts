@@ -76,7 +76,8 @@ export class Acceptor {
       ...channelOptions,
       // One is used; the second leaves room for a client that is told why it is refused.
       'grpc.max_concurrent_streams': 2,
-      'grpc.keepalive_time_ms': timing.keepaliveMs,
+      // The side that dials has to notice a dead stream soon, and replaces it here. This side only tidies up.
+      'grpc.keepalive_time_ms': 5 * timing.keepaliveMs,
       'grpc.keepalive_timeout_ms': timing.keepaliveMs,
     })
     this.#server.register(exchange.path, this.#exchange.bind(this), asBuffer, asBytes, 'bidi')

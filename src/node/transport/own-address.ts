@@ -18,6 +18,9 @@ import { parseAddress } from '../../base/address.js'
 import { probe } from './probe.js'
 import { MemberList } from './peer-identity.js'
 
+/** Both ends of a TLS handshake are this process: it costs as much as seconds of rest. */
+const skippedWhileSeenMax = 5
+
 export class OwnAddress {
   readonly #options: PeersOptions
   readonly #timing: TransportTiming
@@ -71,12 +74,16 @@ export class OwnAddress {
     if (why?.code === 'NODE_COPIED') throw why
   }
 
-  /** From now on, until {@link stop}. */
-  watch(): void {
+  /** From now on, until {@link stop}. `isSeen`: a peer hears this process, and would hear a copy too. */
+  watch(isSeen: () => boolean, skipped = 0): void {
     this.#timer = setTimeout(() => {
+      if (skipped < skippedWhileSeenMax && isSeen()) {
+        this.watch(isSeen, skipped + 1)
+        return
+      }
       this.ask().then(
         () => {
-          if (!this.#isStopped) this.watch()
+          if (!this.#isStopped) this.watch(isSeen)
         },
         (thrown: unknown) => {
           if (!this.#isStopped) this.#events.displaced(CountersignError.from(thrown))

@@ -41,7 +41,7 @@ export function createPeers(options: PeersOptions): GrpcPeers {
     acceptor = createAcceptor(events, ownAddress)
     await ownAddress.ask()
     await acceptor.listen()
-    ownAddress.watch()
+    ownAddress.watch(() => [...dialers.values()].some(({ outbox }) => outbox !== null))
     listening = events
     for (const dialer of dialers.values()) dialer.start()
   }

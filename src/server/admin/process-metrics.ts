@@ -2,7 +2,7 @@
 import { collectDefaultMetrics, type Gauge, type Registry } from 'prom-client'
 
 /** A shorter delay of the event loop is sampled, a longer one is always seen. */
-const sampleEveryMs = 100
+const sampleEveryMs = 250
 const delays = ['min', 'max', 'mean', 'p50', 'p90', 'p99']
 
 export function collectProcessMetrics(registry: Registry): void {

@@ -9,11 +9,11 @@ const bounds = {
   electionTicksMin: 100,
   electionTicksMax: 200,
   refusalTicksMax: 4,
-  restTicks: 50,
+  restTicks: 100,
   electionTicksFloor: 30,
   electionTicksCeiling: 1000,
 }
-const near: Measured = { gapMs: 110, usualGapMs: 110, roundTripMs: 1, diskMs: 4 }
+const near: Measured = { gapMs: 110, usualGapMs: 110, roundTripMs: 1, diskMs: 4, pausedMs: 0 }
 
 const rows: readonly [string, Partial<Measured>, ReturnType<typeof fittingTiming>][] = [
   ['near nodes with good disks', {}, timing(50, 30)],
@@ -24,6 +24,11 @@ const rows: readonly [string, Partial<Measured>, ReturnType<typeof fittingTiming
   ],
   ['a leader that is heard irregularly', { gapMs: 310, usualGapMs: 310 }, timing(80, 60)],
   ['a busy machine: only the timeout counts', { gapMs: 500, usualGapMs: 500 }, timing(100, 0)],
+  [
+    'a node that has stood still does not rest',
+    { pausedMs: 80 },
+    { ...timing(50, 30), restTicks: 0 },
+  ],
   ['a slow disk', { diskMs: 100 }, { ...timing(50, 0), turnTicks: 11, refusalTicksMax: 22 }],
   [
     'a leader that was gone for long does not make the next one be missed later',
@@ -35,7 +40,7 @@ const rows: readonly [string, Partial<Measured>, ReturnType<typeof fittingTiming
     { roundTripMs: 400 },
     {
       ...{ electionTicksMin: 170, electionTicksMax: 340 },
-      ...{ turnTicks: 61, refusalTicksMax: 122, restTicks: 50, doubtTicks: 0 },
+      ...{ turnTicks: 61, refusalTicksMax: 122, restTicks: 100, doubtTicks: 0 },
     },
   ],
 ]
@@ -43,7 +48,7 @@ const rows: readonly [string, Partial<Measured>, ReturnType<typeof fittingTiming
 function timing(electionTicksMin: number, doubtTicks: number): ReturnType<typeof fittingTiming> {
   return {
     ...{ electionTicksMin, electionTicksMax: 2 * electionTicksMin, doubtTicks },
-    ...{ turnTicks: 2, refusalTicksMax: 4, restTicks: 50 },
+    ...{ turnTicks: 2, refusalTicksMax: 4, restTicks: 100 },
   }
 }
 
@@ -58,7 +63,7 @@ await t.test('whatever is measured: five heartbeats in a timeout, and within the
     fc.property(
       fc.record({ gapMs: ms, usualGapMs: ms, roundTripMs: ms, diskMs: ms }),
       (measured) => {
-        const made = fittingTiming(measured, bounds)
+        const made = fittingTiming({ ...measured, pausedMs: 0 }, bounds)
         return (
           made.electionTicksMin >= 5 * bounds.heartbeatTicks &&
           made.electionTicksMin >= bounds.electionTicksFloor &&
@@ -77,7 +82,7 @@ await t.test('the configuration bounds rests and doubts', (t) => {
   const made = (change: Partial<typeof bounds>) => fittingTiming(near, { ...bounds, ...change })
   t.equal(made({ electionTicksFloor: 40 }).doubtTicks, 40)
   t.equal(made({ electionTicksFloor: 100 }).doubtTicks, 0, 'a fixed timeout')
-  t.equal(made({ electionTicksMin: 30, electionTicksMax: 60 }).restTicks, 15)
+  t.equal(made({ electionTicksMin: 30, electionTicksMax: 60 }).restTicks, 30)
   t.equal(made({ restTicks: 0 }).restTicks, 0)
   t.end()
 })

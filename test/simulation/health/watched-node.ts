@@ -19,7 +19,7 @@ import {
 /** The defaults of the configuration. */
 const pace = {
   ...{ tickMs, heartbeatTicks, electionTicksMin, electionTicksMax, refusalTicksMax },
-  ...{ restTicks: 50, electionTicksFloor: 30, electionTicksCeiling: 1000 },
+  ...{ restTicks: 100, electionTicksFloor: 30, electionTicksCeiling: 1000 },
 }
 const log = pino({ level: 'silent' })
 
