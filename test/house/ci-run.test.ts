@@ -70,12 +70,15 @@ await t.test('tests are counted by their summary, and every failure counts', asy
 await t.test('lanes run side by side', async (t) => {
   const meets = (own: string, other: string) =>
     `touch ${own}; timeout 60 sh -c 'until [ -e ${other} ]; do sleep 0.05; done';;`
-  const { status } = ci(t, `'run demo') ${meets('a', 'b')}\n*mixed-version) ${meets('b', 'a')}`)
+  const { status } = ci(
+    t,
+    `'run test:page') ${meets('a', 'b')}\n*mixed-version) ${meets('b', 'a')}`,
+  )
   t.equal(status, 0)
 })
 
 await t.test('a lane that is ended has failed', async (t) => {
-  const { status, lastLine } = ci(t, `'run demo') kill -KILL $PPID;;`)
+  const { status, lastLine } = ci(t, `'run test:page') kill -KILL $PPID;;`)
   t.equal(status, 1)
   t.match(lastLine, /^\d+ passed, 1 failed$/)
 })
