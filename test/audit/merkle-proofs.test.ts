@@ -1,5 +1,5 @@
 /**
- * Proofs of every leaf of every tree up to 256 leaves, and between any two such trees, against a naive
+ * Proofs of every leaf of every tree up to `sizeMax` leaves, and between any two such trees, against a naive
  * tree. Every single bit is flipped in trees up to 9 leaves; above, one bit of each proof, another one
  * each time.
  */
@@ -22,9 +22,10 @@ import {
   type InclusionProof,
 } from '../../src/audit/index.js'
 import '../property-seed.js'
+import { isThorough } from '../thorough.js'
 import { NaiveTree } from './naive-tree.js'
 
-const sizeMax = 256
+const sizeMax = isThorough ? 256 : 64
 const everyBitUpTo = 9
 const tree = NaiveTree.ofSize(sizeMax)
 
@@ -91,7 +92,7 @@ await t.test('the frontier has the root of every size', (t) => {
 })
 
 await t.test(
-  'inclusion, all leaves of all sizes up to 256: made, accepted, one bit refused',
+  `inclusion, all leaves of all sizes up to ${sizeMax}: made, accepted, one bit refused`,
   (t) => {
     let proofs = 0
     let mutations = 0
@@ -110,12 +111,12 @@ await t.test(
       }
     }
     t.equal(proofs, (sizeMax * (sizeMax + 1)) / 2)
-    t.ok(mutations > 85_000, `${mutations} mutations`)
+    t.ok(mutations > proofs + 52_000, `${mutations} mutations`)
     t.end()
   },
 )
 
-await t.test('consistency, all pairs of sizes up to 256: made, accepted, one bit refused', (t) => {
+await t.test(`consistency, all pairs up to ${sizeMax}: made, accepted, one bit refused`, (t) => {
   let proofs = 0
   for (let n = 1; n <= sizeMax; n++) {
     for (let m = 1; m <= n; m++) {

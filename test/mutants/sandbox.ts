@@ -16,7 +16,7 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import ts from 'typescript'
+import { transformSync } from 'esbuild'
 import { mutate, type Mutant } from './mutant.js'
 
 /** What the scenarios and the simulator need. */
@@ -117,12 +117,11 @@ export class Sandbox {
 
   private write(file: string, source: string): void {
     const target = join(this.folder, file.replace(/\.ts$/, '.js'))
-    const compilerOptions = {
-      target: ts.ScriptTarget.ES2023,
-      module: ts.ModuleKind.ESNext,
-      verbatimModuleSyntax: true,
-    }
+    const { code } = transformSync(source, {
+      ...{ loader: 'ts', format: 'esm', target: 'node20.19', sourcefile: file },
+      tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
+    })
     mkdirSync(dirname(target), { recursive: true })
-    writeFileSync(target, ts.transpileModule(source, { compilerOptions }).outputText)
+    writeFileSync(target, code)
   }
 }

@@ -70,7 +70,7 @@ await t.test('messages come too late by log time, and count for nothing', async 
 await t.test('clocks that are days off for a moment leave nothing behind', async (t) => {
   const shifting = { nodes: 3, clockShiftEveryMs: 800, crashEveryMs: 2_000, clockJumpEveryMs: 0 }
   // By a year, too: then nobody could sign anything any more. That people can is asked at the end.
-  for (const seed of [1, 2, 3]) {
+  for (const seed of isThorough ? [1, 2, 3] : [1]) {
     const report = await simulateCluster(seed, { ...short, ...shifting })
     t.ok((report.faults['clock shift'] ?? 0) > 2, `seed ${String(seed)}: ${report.digest}`)
   }
