@@ -3,7 +3,7 @@
  * (docs/decisions/074-one-package.md). A command starts several times faster so, and installing Countersign
  * installs one package. What only some commands need is in files that they load. Called by bundle.js.
  */
-import { writeFileSync } from 'node:fs'
+import { renameSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { rolldown } from 'rolldown'
 import { packageOf } from './bundled-packages.js'
@@ -165,6 +165,9 @@ export async function bundleProgram(dist) {
       codeSplitting: { groups: together.filter(({ name }) => name === 'client') },
     }),
   ])
+  // For `npm run chaos`, which edits compiled files.
+  const main = path.join(dist, 'src', 'cli', 'main')
+  renameSync(`${main}.js`, `${main}.unbundled.js`)
   for (const [name, source] of Object.entries(programs)) {
     const started = path.join(dist, source.replace(/\.ts$/, '.js'))
     writeFileSync(started, starterOf(name, slashed(path.relative(path.dirname(started), dir))))

@@ -11,7 +11,7 @@ const root = path.resolve(path.dirname(programPath), '..', '..', '..')
 /** What keeps acknowledged entries through a power cut, and how it is taken out. */
 const syncs = [
   { file: 'storage/level-log-store.js', find: '{ sync: true }', replace: '{ sync: false }' },
-  { file: 'storage/guard-file.js', find: 'await this.#file.sync();', replace: '' },
+  { file: 'storage/level-log-store.js', find: 'await this.#file.sync();', replace: '' },
 ] as const
 
 /** A copy of this build whose log and guard are written without a sync; returns its program. */
@@ -23,6 +23,9 @@ export async function unsyncedBuild({ directory }: Plan): Promise<string> {
   const source = path.resolve(path.dirname(programPath), '..')
   const copy = path.join(folder, 'dist', 'src')
   await cp(source, copy, { recursive: true })
+  // The starters of the program and its threads load the bundle; the program is to run from the edited files.
+  await symlink(path.join(source, '..', 'bundle'), path.join(folder, 'dist', 'bundle'))
+  await cp(path.join(copy, 'cli', 'main.unbundled.js'), path.join(copy, 'cli', 'main.js'))
   for (const { file, find, replace } of syncs) {
     const before = await readFile(path.join(copy, file), 'utf8')
     if (!before.includes(find)) throw new Error(`${file} has no "${find}" to take out`)
