@@ -174,7 +174,7 @@ export function addRoutes(server: FastifyInstance, parts: RouteParts): void {
   const { node, signals, response, metrics, live, clock, page } = parts
 
   for (const { route, contentType, content } of page) {
-    server.get(route, (_request, reply) => reply.type(contentType).send(content))
+    server.get(route, (_request, reply) => reply.type(contentType).send(content()))
   }
   server.get('/healthz', () => ({ status: 'ok' }))
   server.get('/readyz', (_request, reply) => {
@@ -279,7 +279,7 @@ function filterOf(node: NodeReads, query: ChangesQuery): ChangeFilter {
 interface PageFile {
   readonly route: string
   readonly contentType: string
-  readonly content: Buffer
+  readonly content: () => Buffer
 }
 
 const typeOf: Readonly<Record<string, string>> = {
@@ -290,13 +290,18 @@ const typeOf: Readonly<Record<string, string>> = {
   '.map': 'application/json; charset=utf-8',
 }
 
-/** The files of the page, as the build makes them: read once at start, nothing else is reachable. */
+/**
+ * The files of the page, as the build makes them; nothing else is reachable. They are read once at start, but for the
+ * large source maps of a clone.
+ */
 export function readPageFiles(): readonly PageFile[] {
   const folder = folderOfPage()
   return readdirSync(folder).flatMap((name) => {
+    const read = (): Buffer => readFileSync(path.join(folder, name))
+    const kept = name.endsWith('.map') ? undefined : read()
     const file = {
       contentType: typeOf[path.extname(name)] ?? 'application/octet-stream',
-      content: readFileSync(path.join(folder, name)),
+      content: () => kept ?? read(),
     }
     // Receipts and documents name the second address.
     const routes = name === 'index.html' ? ['/', '/verify'] : [`/page/${name}`]
