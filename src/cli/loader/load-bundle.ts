@@ -2,6 +2,7 @@
  * Runs a program of the bundle as `require` would, but with the code that V8 compiled for it in earlier runs.
  * Node's own compile cache needs version 22, and holds no function that is compiled when it is first called: most are.
  */
+import { isAscii } from 'node:buffer'
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import path from 'node:path'
@@ -104,8 +105,9 @@ class Bundle {
     const checksum = crc32(source)
     const engine = engineNow()
     const cached = this.#cache.read(`${name}.${engine}`, checksum)
+    const text = source.toString(isAscii(source) ? 'latin1' : 'utf8')
     const script = new Script(
-      `(function (exports, require, module, __filename, __dirname) {\n${source.toString()}\n})`,
+      `(function (exports, require, module, __filename, __dirname) {\n${text}\n})`,
       { filename, lineOffset: -1, ...(cached && { cachedData: cached.data }) },
     )
     const jobs = cached === null || script.cachedDataRejected === true ? [] : cached.jobs
