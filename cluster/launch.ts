@@ -223,7 +223,9 @@ export async function runCluster(options: RunOptions): Promise<number> {
   })
   print('Starting the nodes ...')
   const cluster = await launch({ ...options, signal: controller.signal })
-  const leader = await cluster.leader()
+  // Cheaper than `leader()`, which needs TLS.
+  const roles = await Promise.all(cluster.nodes.map((node) => node.readyAs()))
+  const leader = cluster.nodes[roles.indexOf('leader')]?.id
   options.serving?.(cluster.file, leader)
   printAddresses(cluster.file, leader, print)
   for (const line of options.next) print(line)

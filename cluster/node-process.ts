@@ -4,8 +4,9 @@
  */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { closeSync, openSync, readFileSync } from 'node:fs'
-import { get } from 'node:http'
+import { get, type IncomingMessage } from 'node:http'
 import path from 'node:path'
+import { json } from 'node:stream/consumers'
 import { setTimeout as delay } from 'node:timers/promises'
 import { CountersignError } from '../src/base/errors.js'
 import { programPath } from './program.js'
@@ -37,7 +38,9 @@ export interface NodeExit {
 
 /** Long enough for a machine that is busy with other work; what is ready earlier returns earlier. */
 const readyWithinMs = 120_000
-const pollMs = 15
+const pollMs = 25
+/** A starting node says when it is ready. It is asked all the same: an older build says nothing. */
+const startingPollMs = 250
 
 const running = new Set<ChildProcess>()
 
@@ -52,11 +55,19 @@ for (const [signal, number] of Object.entries({ SIGINT: 2, SIGTERM: 15, SIGHUP: 
   })
 }
 
+/** `starting`: ends the pause, also when it was aborted during the question before. */
+function pause(starting: AbortSignal | undefined): Promise<void> {
+  if (starting === undefined) return delay(pollMs)
+  return delay(startingPollMs, undefined, { signal: starting }).catch(() => undefined)
+}
+
 export class NodeProcess {
   readonly id: string
   readonly #options: NodeProcessOptions
   #child: ChildProcess | undefined
   #exited: Promise<NodeExit> | undefined
+  /** Aborted when this run has said that it is ready, or has ended. */
+  #starting = new AbortController()
 
   constructor(options: NodeProcessOptions) {
     this.id = options.id
@@ -102,6 +113,8 @@ export class NodeProcess {
     for (const reader of [child.stdout, child.stderr]) reader?.destroy()
     running.add(child)
     this.#child = child
+    const starting = (this.#starting = new AbortController())
+    for (const event of ['message', 'exit']) child.once(event, () => starting.abort())
     this.#exited = new Promise((resolve, reject) => {
       child.once('error', reject)
       child.once('exit', (code, signal) => {
@@ -121,7 +134,9 @@ export class NodeProcess {
   /** Waits until the node knows a leader and has caught up with what it first heard of. */
   async ready(withinMs = readyWithinMs): Promise<void> {
     const deadline = performance.now() + withinMs
-    while (!(await this.isReady())) {
+    for (;;) {
+      const starting = this.#starting.signal.aborted ? undefined : this.#starting.signal
+      if (await this.isReady()) return
       if (this.#child === undefined) {
         const { code, signal } = await this.exited()
         throw new CountersignError(
@@ -135,21 +150,26 @@ export class NodeProcess {
           `${this.id} was not ready within ${withinMs} ms:\n${this.logTail()}`,
         )
       }
-      await delay(pollMs)
+      await pause(starting)
     }
   }
 
-  /** Not by `fetch`, which takes a fifth of a second of processor to load while the nodes need it. */
-  isReady(): Promise<boolean> {
-    return new Promise((resolve) => {
+  async isReady(): Promise<boolean> {
+    return (await this.readyAs()) !== undefined
+  }
+
+  /** Its role; undefined while it is not ready. Not by `fetch`, which takes a fifth of a second to load. */
+  async readyAs(): Promise<string | undefined> {
+    try {
       const how = { agent: false, signal: AbortSignal.timeout(5000) }
-      get(`http://${this.#options.status}/readyz`, how, (answer) => {
-        answer.resume()
-        resolve(answer.statusCode === 200)
-      }).on('error', () => {
-        resolve(false)
+      const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+        get(`http://${this.#options.status}/readyz`, how, resolve).on('error', reject)
       })
-    })
+      const { role = '' } = (await json(answer)) as { readonly role?: string }
+      return answer.statusCode === 200 ? role : undefined
+    } catch {
+      return undefined
+    }
   }
 
   /** SIGTERM: the node hands leadership over, closes its stores and exits with 0. */

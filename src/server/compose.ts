@@ -12,6 +12,8 @@ import { StopOrder } from './stop-order.js'
 export interface RunningNode {
   readonly clientAddress: string
   readonly statusUrl: string
+  /** What /readyz says. */
+  isReady(): boolean
   /** Takes up new certificate files now; it does so anyway within seconds. */
   reloadCertificates(): Promise<void>
   /** Hands leadership over, lets running calls finish, closes everything. */
@@ -38,6 +40,7 @@ export async function composeNode(options: StartOptions): Promise<RunningNode> {
     ends.set('drain', () => engine.node.drain())
     return {
       ...ports,
+      isReady: () => engine.node.status().ready,
       reloadCertificates: async () => {
         await certificates.reload()
       },

@@ -8,6 +8,8 @@ import { createLogger } from './log-output.js'
 import { composeSurvivor, composeTransfer } from './compose-offline.js'
 import { composeNode } from './compose.js'
 import { reloadOnHangUp, stopAsked } from './process-signals.js'
+import { tellParentWhenReady } from './tell-parent.js'
+import { applyV8Settings } from './v8-settings.js'
 import type { Survivor } from '../node/recovery/recover-node.js'
 import type { TransferResult } from '../node/membership/leadership-transfer.js'
 
@@ -52,9 +54,14 @@ async function run(configFile: string): Promise<void> {
     reloads.set('certificates', () => node.reloadCertificates())
     log.info({ client: node.clientAddress, status: node.statusUrl }, 'serving')
     workDone('start of a node')
+    const takeSettingsBack = applyV8Settings()
+    const stopping = new AbortController()
+    void tellParentWhenReady(() => node.isReady(), stopping.signal)
     const signal = await asked
+    stopping.abort()
     log.info({ signal }, 'stopping')
     await node.stop()
+    takeSettingsBack()
   }
   process.off('uncaughtException', end)
   await output.close()

@@ -1,10 +1,12 @@
 /** A command answers at once because it loads little: that is counted here, since time would tell of the machine. */
+import { fork } from 'node:child_process'
+import { once } from 'node:events'
 import { existsSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { loopbackHosts } from '../../cluster/loopback.js'
-import { runProgram } from '../../cluster/program.js'
+import { programPath, runProgram } from '../../cluster/program.js'
 
 interface Loaded {
   readonly output: string
@@ -15,10 +17,14 @@ interface Loaded {
 
 const notes = t.testdir()
 
-/** Node notes every file that a process has run; the source maps say what was bundled into it. */
 async function loadedBy(...parameters: readonly string[]): Promise<Loaded> {
   const folder = mkdtempSync(path.join(notes, 'run-'))
   const run = await runProgram(parameters, { environment: { NODE_V8_COVERAGE: folder } })
+  return { output: run.stdout + run.stderr, ...notedIn(folder) }
+}
+
+/** Node notes every file that a process has run; the source maps say what was bundled into it. */
+function notedIn(folder: string): Omit<Loaded, 'output'> {
   const [name = ''] = readdirSync(folder)
   const { result } = JSON.parse(readFileSync(path.join(folder, name), 'utf8')) as {
     readonly result: readonly { readonly url: string }[]
@@ -35,7 +41,7 @@ async function loadedBy(...parameters: readonly string[]): Promise<Loaded> {
     const [, found] = /.*node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(source) ?? []
     return found === undefined ? [] : [found]
   })
-  return { output: run.stdout + run.stderr, files: files.length, packages: new Set(packages) }
+  return { files: files.length, packages: new Set(packages) }
 }
 
 await t.test('help, version and completion load the command line alone', async (t) => {
@@ -65,5 +71,33 @@ await t.test(
       t.notOk(packages.has(name), name)
     }
     t.ok(files <= 20, `get loads ${String(files)} files`)
+  },
+)
+
+await t.test(
+  'a node tells its parent that it is ready, without the libraries of rare calls',
+  async (t) => {
+    const directory = path.join(t.testdir(), 'cluster')
+    const [host = ''] = loopbackHosts(1)
+    await runProgram(['init', '--example', '--dir', directory, `--node=node-1=${host}`])
+    const folder = mkdtempSync(path.join(notes, 'run-'))
+    const env = { ...process.env, NODE_V8_COVERAGE: folder }
+    const node = fork(programPath, ['node', '--dir', directory], {
+      env,
+      execArgv: [],
+      silent: true,
+    })
+    const ended = once(node, 'exit')
+    t.teardown(() => node.kill('SIGKILL'))
+    const [word] = (await Promise.race([once(node, 'message'), ended])) as unknown[]
+    t.equal(word, 'ready')
+    t.equal((await fetch(`http://${host}:7300/readyz`)).status, 200)
+    node.kill()
+    await ended
+    const { packages } = notedIn(folder)
+    t.ok(packages.has('fastify'))
+    for (const name of ['@grpc/proto-loader', '@grpc/reflection', 'yaml', '@peculiar/x509']) {
+      t.notOk(packages.has(name), name)
+    }
   },
 )
