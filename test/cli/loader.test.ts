@@ -51,7 +51,7 @@ await t.test('code is kept after a job, once for each job and each engine', asyn
   t.notSame(second, first)
   await run('a')
   t.same(inodes(), second, 'it holds both jobs')
-  t.equal(await run('a', { NODE_OPTIONS: '--max-old-space-size=333' }), 'one')
+  t.equal(await run('a', { NODE_OPTIONS: '--disallow-code-generation-from-strings' }), 'one')
   t.equal(files().length, 4)
 })
 
