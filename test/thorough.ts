@@ -3,3 +3,6 @@
  * does CI.
  */
 export const isThorough = process.env['TEST_ALL'] === '1'
+
+/** Options of a test that `npm test` leaves out. A quicker one of its kind must stay. */
+export const onlyThorough = { skip: isThorough ? false : 'runs in `npm run test:all`' }

@@ -6,7 +6,7 @@ import t from 'tap'
 import { list } from './itf.js'
 import { isByTheCode, randomTraces, scheduleTraces, type Trace } from './quint.js'
 import { Mismatch, replay } from './replay.js'
-import { isThorough } from '../thorough.js'
+import { onlyThorough } from '../thorough.js'
 
 const seed = Number(process.env['QUINT_SEED'] ?? '1')
 const schedules = await scheduleTraces()
@@ -50,8 +50,10 @@ await t.test('an invariant sees each broken rule, and the core does otherwise', 
   t.end()
 })
 
-if (isThorough) {
-  await t.test(`the core walks as specified (QUINT_SEED=${String(seed)})`, async (t) => {
+await t.test(
+  `the core walks as specified (QUINT_SEED=${String(seed)})`,
+  onlyThorough,
+  async (t) => {
     const walks = await randomTraces({ traces: 20, steps: 30, seed })
     t.equal(walks.length, 20)
     const replayed = walks.map((walk) => replay(walk))
@@ -61,8 +63,8 @@ if (isThorough) {
       replayed.some(({ led }) => led),
       'a node comes to lead',
     )
-  })
-}
+  },
+)
 
 await t.test('a message that the core sends and the specification does not is told', (t) => {
   const altered = schedules.get('figure7Test')?.map((state, step) => ({

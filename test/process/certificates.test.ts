@@ -11,6 +11,7 @@ import { connect, readClusterDirectory } from '../../src/client/index.js'
 import { openConfig } from '../../src/client/config/index.js'
 import { authorityOf } from '../../src/cli/founding/authority.js'
 import { identityOf } from '../base/certificates/pairs.js'
+import { isThorough } from '../thorough.js'
 
 function resultOf(outcome: Outcome): Readonly<Record<string, unknown>> {
   if (outcome.ok) return outcome.result
@@ -132,7 +133,9 @@ await t.test('a node whose certificate has ended is mended while it runs', async
     { node: 'node-2', inUse: true },
   ])
   t.equal((await stage.client.status(third?.client ?? '')).nodeId, 'node-3')
-  await until(async () => !/expires in|expired/.test(await linksOfFirst()))
+  await until(async () => !(await linksOfFirst()).includes('expired'))
+  // Over a stream that stands, a neighbour looks at the certificate once a minute.
+  if (isThorough) await until(async () => !/expires in|expired/.test(await linksOfFirst()))
   const kept = path.join(directory, 'nodes', 'node-3', 'certificate.pem.old')
   t.match(await readFile(kept, 'utf8'), /BEGIN CERTIFICATE/, 'what was there is kept')
 })

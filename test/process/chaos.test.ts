@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
 import { programPath } from '../../cluster/program.js'
-import { isThorough } from '../thorough.js'
+import { onlyThorough } from '../thorough.js'
 
 const program = path.resolve(path.dirname(programPath), '..', '..', 'cluster', 'chaos.js')
 
@@ -36,10 +36,9 @@ interface Line {
   readonly checks?: readonly { readonly name: string; readonly holds: boolean }[]
 }
 
-await t.test('nodes are killed under load, and every check says what it saw', async (t) => {
+await t.test('nodes are killed, and each check says what it saw', onlyThorough, async (t) => {
   const html = path.join(t.testdir(), 'timeline.html')
-  const seconds = isThorough ? '10' : '2'
-  const ran = await chaos('--nemesis', 'kill', '--seconds', seconds, '--json', '--html', html)
+  const ran = await chaos('--nemesis', 'kill', '--seconds', '10', '--json', '--html', html)
   t.equal(ran.code, 0, ran.stderr)
   const line = JSON.parse(ran.stdout) as Line
   t.equal(line.verdict, 'passed')

@@ -9,6 +9,7 @@ import { loopbackHosts } from '../../cluster/loopback.js'
 import { programPath, runProgram } from '../../cluster/program.js'
 import { Stage, type Outcome } from '../../cluster/stage.js'
 import { connect } from '../../src/client/index.js'
+import { onlyThorough } from '../thorough.js'
 
 /** A second cluster on the material of the first one. */
 async function restored(t: Test, stage: Stage, source: readonly string[]) {
@@ -103,7 +104,7 @@ await t.test('from a backup: everything up to it, and nothing of the time after'
   t.match(again.stderr, /EPOCH_ENDED.*now runs on new-1 at /, 'and says where the cluster is')
 })
 
-await t.test('from the one node that survives: everything that it had', async (t) => {
+await t.test('from the one node that survives: all that it had', onlyThorough, async (t) => {
   const stage = await Stage.open()
   t.teardown(() => stage.close())
   await stage.carry('Before', { '/prod/a': 1 })

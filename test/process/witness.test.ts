@@ -18,8 +18,9 @@ import {
 } from '../../src/signing/index.js'
 import { ExampleLog, utf8 } from '../audit/example-log.js'
 import { NaiveTree } from '../audit/naive-tree.js'
+import { isThorough } from '../thorough.js'
 
-const lives = 10
+const lives = isThorough ? 10 : 4
 const sizeMax = 400
 const log = new ExampleLog(1)
 /** Two histories that part at their first entry. */

@@ -8,7 +8,7 @@ import {
   checkHistory,
   type Operation,
 } from '../../../cluster/linearizability/index.js'
-import { isThorough } from '../../thorough.js'
+import { isThorough, onlyThorough } from '../../thorough.js'
 import { work } from '../job.js'
 import { shrink } from '../shrink.js'
 import { failureKind, levels } from '../level.js'
@@ -36,7 +36,7 @@ await t.test('fixed seeds: safe under faults, and live after them', async (t) =>
   t.ok(total(({ starts }) => starts) > 25, 'nodes were started again')
 })
 
-await t.test('the nodes change under load and faults', async (t) => {
+await t.test('the nodes change under load and faults', onlyThorough, async (t) => {
   const report = await simulateCluster(26, { nodes: 3, faultyMs: 10_000, membershipEveryMs: 400 })
   t.ok(report.memberships > 0, `${String(report.memberships)} governed changes of the nodes`)
 })
