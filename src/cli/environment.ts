@@ -55,8 +55,13 @@ export function processEnvironment(): ProcessEnvironment {
     workingDirectory: process.cwd(),
     stdout: sinkOf(process.stdout),
     stderr: sinkOf(process.stderr),
-    stdinIsTerminal: process.stdin.isTTY,
-    stdin: process.stdin,
+    // Node makes the stream when it is first asked for, and most commands read nothing.
+    get stdinIsTerminal() {
+      return process.stdin.isTTY
+    },
+    get stdin() {
+      return process.stdin
+    },
     async ask(question, options) {
       const { askOnTerminal } = await import('./ask.js')
       const { isTerminal, columns } = sinkOf(process.stderr)

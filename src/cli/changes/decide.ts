@@ -92,6 +92,8 @@ export async function decide(
   const decider: Decider = { session, client, word, author, signer }
 
   const ids = await changesNamed(session, client, texts)
+  // The client remembers the cluster's time: asked beside the reads, it costs no round trip of its own.
+  client.notAfter().catch(() => undefined)
   const read = await readAll(decider, ids)
   checkCodes(read, options.code ?? [])
   if (word === 'rollback') for (const { change } of read) refuseRollback(change, author.person)

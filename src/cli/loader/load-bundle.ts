@@ -16,7 +16,7 @@ interface Chunk {
   readonly exports: object
   readonly script: Script
   readonly checksum: number
-  readonly engine: string
+  readonly variant: string
   /** Those whose functions are in the cache. */
   jobs: readonly string[]
 }
@@ -49,9 +49,12 @@ function isCacheWanted(): boolean {
   return !off && !coverage && !process.sourceMapsEnabled && typeof crc32 === 'function'
 }
 
+/** A node calls many functions of the files that it shares with commands, and each command would have to read them. */
+const use = process.argv[2] === 'node' ? 'node' : 'command'
+
 /** Compiled code fits one version of V8 with one set of options. A node sets some while it runs. */
-function engineNow(): string {
-  return `${process.version}-${process.arch}-${cachedDataVersionTag().toString(16)}`
+function variantNow(): string {
+  return `${use}-${process.version}-${process.arch}-${cachedDataVersionTag().toString(16)}`
 }
 
 class Bundle {
@@ -85,11 +88,11 @@ class Bundle {
 
   /** Adds the functions of this job to the cache, unless an earlier run has. */
   keep(job: string): void {
-    const engine = engineNow()
+    const variant = variantNow()
     for (const [name, chunk] of this.#chunks) {
-      if (chunk.engine !== engine || chunk.jobs.includes(job)) continue
+      if (chunk.variant !== variant || chunk.jobs.includes(job)) continue
       chunk.jobs = [...chunk.jobs, job]
-      this.#cache.write(`${name}.${engine}`, chunk.checksum, () => ({
+      this.#cache.write(`${name}.${variant}`, chunk.checksum, () => ({
         jobs: chunk.jobs,
         data: chunk.script.createCachedData(),
       }))
@@ -103,14 +106,14 @@ class Bundle {
     const filename = path.join(this.#folder, name)
     const source = readFileSync(filename)
     const checksum = crc32(source)
-    const engine = engineNow()
-    const cached = this.#cache.read(`${name}.${engine}`, checksum)
+    const variant = variantNow()
+    const cached = this.#cache.read(`${name}.${variant}`, checksum)
     const text = source.toString(isAscii(source) ? 'latin1' : 'utf8')
     const script = new Script(
       `(function (exports, require, module, __filename, __dirname) {\n${text}\n})`,
       { filename, lineOffset: -1, ...(cached && { cachedData: cached.data }) },
     )
     const jobs = cached === null || script.cachedDataRejected === true ? [] : cached.jobs
-    return { exports: {}, script, checksum, engine, jobs }
+    return { exports: {}, script, checksum, variant, jobs }
   }
 }

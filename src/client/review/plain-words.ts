@@ -257,7 +257,7 @@ const patterns: Readonly<Record<string, string>> = {
 
 const placeholder = /\{(\w+)\}/g
 
-/** A pattern is made for the first message that begins like its row: all of them take a command 5 ms. */
+/** A pattern is made for the first message that has the words of its row: all of them take a command 5 ms. */
 const compiled = new Map<string, RegExp>()
 
 /** A recorded message in plain words. Any other text comes back as it is. */
@@ -268,7 +268,7 @@ export function plainWords(message: string): string {
 function reworded(message: string, depth: number): string {
   if (message.length > lengthMax || depth > depthMax) return message
   for (const [recorded, plain] of rewordings) {
-    if (!message.startsWith(recorded.split('{', 1)[0] ?? '')) continue
+    if (!recorded.split(/\{\w+\}/).every((words) => message.includes(words))) continue
     const pattern = compiled.get(recorded) ?? patternOf(recorded)
     compiled.set(recorded, pattern)
     const found = pattern.exec(message)
