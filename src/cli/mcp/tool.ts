@@ -5,6 +5,9 @@ import type { Json, JsonObject } from '../../signing/index.js'
 import { badInput } from '../failures.js'
 import { explain } from '../failure-text.js'
 
+/** One for all tools: each would compile the schema of schemas again. */
+const ajv = new Ajv({ useDefaults: true })
+
 export interface ToolDescription {
   readonly name: string
   readonly title: string
@@ -53,7 +56,7 @@ export function defineTool<Arguments>(definition: Definition<Arguments>): Tool {
     ...(needs.length > 0 && { required: needs }),
     additionalProperties: false,
   }
-  const isRight = new Ajv({ useDefaults: true }).compile<Arguments>(inputSchema)
+  const isRight = ajv.compile<Arguments>(inputSchema)
   const annotations = { readOnlyHint: !signs, destructiveHint: false }
   return {
     description: { name, title, description, inputSchema, annotations },
