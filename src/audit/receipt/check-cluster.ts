@@ -25,6 +25,7 @@ import {
 } from '../../signing/index.js'
 import { isQuorum, shortOrigin, type SeenCosignature, type TrustPolicy } from '../index.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
+import { LastCheck } from './last-check.js'
 
 /** As a file has it. */
 export interface Founding {
@@ -52,11 +53,20 @@ interface ClusterCheck {
   readonly cluster: Cluster | null
 }
 
+const lastFounding = new LastCheck<Trust, ClusterCheck>()
+
 /**
  * The hash of genesis is the cluster id, so a reader who knows the id can verify it. A later epoch must be signed
  * by the people of genesis, or listed in the reader's trust policy.
  */
-export function checkCluster({ genesis: json, epoch }: Founding, trust: Trust): ClusterCheck {
+export function checkCluster(founding: Founding, trust: Trust): ClusterCheck {
+  const meant =
+    trust.kind === 'genesis' ? trust.clusterId : trust.policy.logs.map(({ key }) => key.name)
+  const text = JSON.stringify([meant, founding.genesis, founding.epoch])
+  return lastFounding.of(trust, text, () => checkFounding(founding, trust))
+}
+
+function checkFounding({ genesis: json, epoch }: Founding, trust: Trust): ClusterCheck {
   const decoded = decodeGenesis(encodeCanonical(json))
   if (decoded.kind === 'refused') {
     const { code, message } = decoded.refusal

@@ -22,11 +22,12 @@ import {
 } from '../../approval/index.js'
 import {
   canonicalText,
-  decodePublicKey,
+  fromBase64,
   malformed,
   messageDigest,
   parsed,
   payloadType,
+  rawPublicKey,
   verifyEnvelope,
   type Envelope,
   type Json,
@@ -103,9 +104,10 @@ function checkSignature(envelope: Envelope, person: Id, past: PastState): Receip
     : bad('signatures', `the signature of ${person} is not valid`)
 }
 
+/** That the key is a sound one was checked with its document. */
 function isSignedWith({ publicKey }: PersonKey, envelope: Envelope): boolean {
-  const decoded = decodePublicKey(publicKey)
-  return decoded.kind === 'ok' && verifyEnvelope(envelope, decoded.publicKey)
+  const raw = rawPublicKey(fromBase64(publicKey) ?? new Uint8Array())
+  return raw !== null && verifyEnvelope(envelope, raw)
 }
 
 function evaluateApprovals(

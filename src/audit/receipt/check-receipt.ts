@@ -42,9 +42,10 @@ import {
 import { checkPeople, rulesIn } from './check-people.js'
 import type { ReceiptFile } from './decode-receipt.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
+import { LastCheck } from './last-check.js'
 import { PastState, type StageBegun } from './past-state.js'
 import { checkPromise, type PromisedPlace } from './promise.js'
-import type { ProvenActivation, Receipt } from './receipt.js'
+import { activationJson, type ProvenActivation, type Receipt } from './receipt.js'
 import { checkStood, type StoodEntry, type StoodFile } from './stood.js'
 
 /** `certified` by a majority of the nodes; `witnessed` by outsiders too, as the policy asks. */
@@ -155,6 +156,8 @@ function checkRollbackOf(
   return checkRollback(receipt, takenBack, content, rulesIn(rules) ?? [])
 }
 
+const lastMembers = new LastCheck<Cluster, HandedOver>()
+
 function trustedNow(
   { members }: Pick<Receipt, 'members'>,
   trust: Trust,
@@ -162,7 +165,8 @@ function trustedNow(
 ): HandedOver {
   // A policy names the keys of today itself.
   if (trust.kind === 'policy') return { policy: trust.policy, findings: [] }
-  return followMembers(members, cluster)
+  const text = JSON.stringify(members.map(activationJson))
+  return lastMembers.of(cluster, text, () => followMembers(members, cluster))
 }
 
 /** State, signatures and rules, as far as what comes before allows. */

@@ -4,6 +4,7 @@
  */
 import {
   decodeDocument,
+  type GovernedDocument,
   type Group,
   type Id,
   type Person,
@@ -93,9 +94,7 @@ export class PastState {
 
   #document(path: string) {
     const value = this.#valueAt(path)
-    if (value === undefined) return undefined
-    const decoded = decodeDocument({ action: 'put', path, value })
-    return decoded.kind === 'ok' ? decoded.document : undefined
+    return value === undefined ? undefined : documentOf(path, value)
   }
 
   #valueAt(path: string): Json | undefined {
@@ -117,6 +116,24 @@ export class PastState {
     const record = Object.hasOwn(this.#records, key) ? this.#records[key] : undefined
     return isObject(record) ? record : undefined
   }
+}
+
+/** The same few people approve again and again, and the check of a key costs as much as that of a signature. */
+const decodedDocuments = new Map<string, GovernedDocument>()
+const decodedDocumentsMax = 256
+const decodedTextLengthMax = 4096
+
+function documentOf(path: string, value: Json): GovernedDocument | undefined {
+  const text = JSON.stringify([path, value])
+  const known = decodedDocuments.get(text)
+  if (known !== undefined) return known
+  // A copy: what is kept must not be a part of somebody's receipt.
+  const [, copy] = JSON.parse(text) as [string, Json]
+  const decoded = decodeDocument({ action: 'put', path, value: copy })
+  if (decoded.kind === 'refused') return undefined
+  if (decodedDocuments.size >= decodedDocumentsMax) decodedDocuments.clear()
+  if (text.length <= decodedTextLengthMax) decodedDocuments.set(text, decoded.document)
+  return decoded.document
 }
 
 function isBefore(row: JsonObject | undefined, index: number): row is JsonObject {

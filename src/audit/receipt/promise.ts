@@ -4,7 +4,6 @@
  * node that anybody with genesis can verify.
  */
 import {
-  canonicalText,
   decodeCanonical,
   decodePublicKey,
   envelopeToJson,
@@ -55,7 +54,7 @@ export function signPromise(place: PromisedPlace, signer: Signer): Envelope {
 
 export function renderPromise({ leaf, promise, genesis, epoch }: NodePromise): string {
   const signed = { promise: envelopeToJson(promise), ...(epoch && { epoch }) }
-  return spaced(canonicalText({ format: promiseFormat, leaf, genesis, ...signed }))
+  return spaced({ format: promiseFormat, leaf, genesis, ...signed })
 }
 
 export function checkPromise(file: NodePromise, trust: Trust): PromiseReport {

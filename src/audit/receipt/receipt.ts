@@ -3,7 +3,7 @@
  * rules. It carries everything that is checked; trust comes from outside (docs/audit.md).
  */
 import {
-  canonicalText,
+  compareCodeUnits,
   envelopeToJson,
   toBase64,
   type Envelope,
@@ -62,18 +62,16 @@ export interface Receipt extends ProvenActivation, Founding {
 /** Canonical JSON, with white space for people. */
 export function renderReceipt(receipt: Receipt): string {
   const { approvals, rules, risk, state, takenBack, genesis, epoch, members } = receipt
-  return spaced(
-    canonicalText({
-      format: receiptFormat,
-      ...activationJson(receipt),
-      approvals: approvals.map(envelopeToJson),
-      ...{ rules, genesis, ...(epoch && { epoch }) },
-      ...(risk !== null && { risk: envelopeToJson(risk) }),
-      ...(takenBack !== null && { takenBack: placeJson(takenBack) }),
-      state: stateJson(state),
-      members: members.map(activationJson),
-    }),
-  )
+  return spaced({
+    format: receiptFormat,
+    ...activationJson(receipt),
+    approvals: approvals.map(envelopeToJson),
+    ...{ rules, genesis, ...(epoch && { epoch }) },
+    ...(risk !== null && { risk: envelopeToJson(risk) }),
+    ...(takenBack !== null && { takenBack: placeJson(takenBack) }),
+    state: stateJson(state),
+    members: members.map(activationJson),
+  })
 }
 
 export function stateJson(state: StateExtract): JsonObject {
@@ -84,7 +82,7 @@ function placeJson({ leaf, index, path }: PlacedLeaf): JsonObject {
   return { leaf, index, path: path.map(toBase64) }
 }
 
-function activationJson(activation: ProvenActivation): JsonObject {
+export function activationJson(activation: ProvenActivation): JsonObject {
   return { ...signedLeafJson(activation), parts: activation.parts.map(toBase64) }
 }
 
@@ -95,60 +93,35 @@ export function signedLeafJson(activation: Omit<ProvenActivation, 'parts'>): Jso
 
 const indent = '  '
 
+/** A string, to its end or that of the text; or white space. */
+const stringOrSpace = /("[^"\\]*(?:\\[^][^"\\]*)*"?)|[ \t\r\n]+/g
+
 /**
  * A JSON text without white space between its tokens, as canonical JSON has it. People want some: so a receipt is
  * written with it, and checked without it. The order of names is never touched.
  */
 export function dense(text: string): string {
-  let out = ''
-  for (const token of tokens(text)) out += token
-  return out
+  return text.replace(stringOrSpace, '$1')
 }
 
-/** A line for each member and element, from dense text. Ends in a newline. */
-export function spaced(text: string): string {
-  let out = ''
-  let depth = 0
-  let last = ''
-  const newLine = (): string => `\n${indent.repeat(depth)}`
-  for (const token of tokens(text)) {
-    const isOpened = last === '{' || last === '['
-    if (token === '}' || token === ']') {
-      depth -= 1
-      out += isOpened ? token : newLine() + token
-    } else {
-      out += (isOpened || last === ',' ? newLine() : '') + (last === ':' ? ' ' : '') + token
-      if (token === '{' || token === '[') depth += 1
-    }
-    last = token
+/** Canonical JSON with a line for each member and element. Ends in a newline. */
+export function spaced(value: Json): string {
+  return `${linesOf(value, '\n')}\n`
+}
+
+/** `newLine`: with the indentation of the value itself. */
+function linesOf(value: Json, newLine: string): string {
+  if (typeof value !== 'object' || value === null) return JSON.stringify(value)
+  const inner = newLine + indent
+  let text = ''
+  if (Array.isArray(value)) {
+    for (const each of value as readonly Json[])
+      text += `${text && ','}${inner}${linesOf(each, inner)}`
+    return text === '' ? '[]' : `[${text}${newLine}]`
   }
-  return `${out}\n`
-}
-
-/** Strings whole, brackets, colons and commas one by one, what lies between them as it stands. */
-function* tokens(text: string): Generator<string> {
-  let at = 0
-  while (at < text.length) {
-    const char = text.charAt(at)
-    const end = char === '"' ? endOfString(text, at) : endOfWord(text, at)
-    if (!' \t\r\n'.includes(char)) yield text.slice(at, end)
-    at = end
+  for (const name of Object.keys(value).sort(compareCodeUnits)) {
+    const member = linesOf((value as JsonObject)[name] as Json, inner)
+    text += `${text && ','}${inner}${JSON.stringify(name)}: ${member}`
   }
-}
-
-function endOfString(text: string, start: number): number {
-  let at = start + 1
-  while (at < text.length && text.charAt(at) !== '"') at += text.charAt(at) === '\\' ? 2 : 1
-  return at + 1
-}
-
-function endOfWord(text: string, start: number): number {
-  if (!isWord(text.charAt(start))) return start + 1
-  let at = start + 1
-  while (at < text.length && isWord(text.charAt(at))) at += 1
-  return at
-}
-
-function isWord(char: string): boolean {
-  return !' \t\r\n"{}[]:,'.includes(char)
+  return text === '' ? '{}' : `{${text}${newLine}}`
 }

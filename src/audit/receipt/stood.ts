@@ -4,7 +4,7 @@
  */
 import type { Hex16, Path } from '../../approval/index.js'
 import { MapExtract } from '../index.js'
-import { canonicalText, fromHex, toBase64, type JsonObject } from '../../signing/index.js'
+import { fromHex, toBase64, type JsonObject } from '../../signing/index.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
 import { checkCluster, type Founding, type Trust } from './check-cluster.js'
 import type { StandingContent } from './check-content.js'
@@ -33,12 +33,10 @@ interface StoodReport {
 }
 
 export function renderStood({ genesis, epoch, records, nodes }: StoodFile): string {
-  return spaced(
-    canonicalText({
-      ...{ format: stoodFormat, genesis, records, nodes: nodes.map(toBase64) },
-      ...(epoch && { epoch }),
-    }),
-  )
+  return spaced({
+    ...{ format: stoodFormat, genesis, records, nodes: nodes.map(toBase64) },
+    ...(epoch && { epoch }),
+  })
 }
 
 export function checkStood(file: StoodFile, trust: Trust): StoodReport {
