@@ -123,6 +123,9 @@ export class LeafTree {
     const readAny: HashReader = (level, index) => {
       if ((index + 1n) << BigInt(level) <= this.#stored.size) return readStored(level, index)
       if (level === 0) return this.#pendingAt(index).hash
+      // A left child is the smallest subtree of the tree that ends with it: its leaves are not hashed again.
+      const last = ((index + 1n) << BigInt(level)) - 1n
+      if (index % 2n === 0n) return this.#pendingAt(last).after.hashes.at(-1) as Uint8Array
       return nodeHash(readAny(level - 1, 2n * index), readAny(level - 1, 2n * index + 1n))
     }
     return readAny
@@ -157,6 +160,11 @@ export class LeafTail {
   /** The tree with all of them. */
   get end(): Frontier {
     return this.#leaves.at(-1)?.after ?? this.#base
+  }
+
+  /** The tree of this size, if it ends with one of them. */
+  treeAt(size: number): Frontier | undefined {
+    return this.#leaves[size - Number(this.#base.size) - 1]?.after
   }
 
   part(digest: string): Uint8Array | undefined {

@@ -17,7 +17,7 @@ import {
   type Frontier,
 } from '../../audit/index.js'
 import { crc32c } from '../crc32c.js'
-import { guarded } from '../failure.js'
+import { guarded, writeFailure } from '../failure.js'
 import type { Files, OpenFile } from '../files.js'
 import type { AuditLeaf } from './audit-log-store.js'
 
@@ -90,15 +90,24 @@ export class PendingLeaves {
 
   /** `before` is the tree that they stand on; needed when they begin a file. */
   async append(leaves: readonly AuditLeaf[], before: Frontier): Promise<void> {
-    const current = await this.#current(before)
-    const bytes = Buffer.concat(leaves.map((leaf) => record(encodeLeaf(leaf))))
+    const last = this.#all.at(-1)
+    const current = last?.file == null ? await this.#begin(before) : last
+    const bytes = recordsOf(leaves)
     const { file, position } = current
     current.position += bytes.length
     current.end += leaves.length
     current.synced = false
     if (file === null) return
-    current.writing = written(file, bytes, position)
-    await guarded(this.#directory, current.writing)
+    if (bytes.length > smallBytesMax) {
+      current.writing = file.write(bytes, position)
+      await guarded(this.#directory, current.writing)
+      return
+    }
+    try {
+      file.writeSmall(bytes, position)
+    } catch (thrown) {
+      throw writeFailure(this.#directory, thrown)
+    }
   }
 
   /** What is appended from now on stands in a file of its own. */
@@ -135,9 +144,7 @@ export class PendingLeaves {
     for (const each of this.#all) await this.#seal(each)
   }
 
-  async #current(before: Frontier): Promise<LeafFile> {
-    const last = this.#all.at(-1)
-    if (last?.file != null) return last
+  async #begin(before: Frontier): Promise<LeafFile> {
     const start = Number(before.size)
     const path = this.#pathOf(start)
     await guarded(this.#directory, this.#files.makeDirectory(this.#directory))
@@ -191,14 +198,6 @@ export class PendingLeaves {
   }
 }
 
-function written(file: OpenFile, bytes: Uint8Array, position: number): Promise<void> {
-  if (bytes.length > smallBytesMax) return file.write(bytes, position)
-  return new Promise((resolve) => {
-    file.writeSmall(bytes, position)
-    resolve()
-  })
-}
-
 const isName = (name: string): boolean => /^[0-9]{16}$/.test(name)
 
 /** Null when the second does not go on where the first one ends, or inside it. */
@@ -249,9 +248,9 @@ function decodeFile(bytes: Buffer): PendingRun | null {
   return before === null ? null : { before, leaves }
 }
 
-export function pendingLeaf(leaf: AuditLeaf, before: Frontier): PendingLeaf {
-  const hash = leafHash(leaf.bytes)
-  return { ...leaf, hash, after: appendLeaf(before, hash) }
+export function pendingLeaf({ bytes, parts }: AuditLeaf, before: Frontier): PendingLeaf {
+  const hash = leafHash(bytes)
+  return { bytes, parts, hash, after: appendLeaf(before, hash) }
 }
 
 /** The size in eight bytes, then the hashes. */
@@ -270,15 +269,26 @@ function decodeFrontier(payload: Buffer): Frontier | null {
   return frontierOf(payload.readBigUInt64BE(), hashes)
 }
 
-/** The leaf and then each of its parts, all after their length in four bytes. */
-function encodeLeaf({ bytes, parts }: AuditLeaf): Buffer {
-  return Buffer.concat(
-    [bytes, ...parts].flatMap((piece) => {
-      const length = Buffer.alloc(4)
-      length.writeUInt32BE(piece.length)
-      return [length, piece]
-    }),
-  )
+/** A record for each: the leaf and then each of its parts, all after their length in four bytes. */
+function recordsOf(leaves: readonly AuditLeaf[]): Buffer {
+  let length = 0
+  for (const { bytes, parts } of leaves) {
+    length += recordHeadBytes + 4 + bytes.length
+    for (const part of parts) length += 4 + part.length
+  }
+  const records = Buffer.allocUnsafe(length)
+  let end = 0
+  for (const { bytes, parts } of leaves) {
+    const start = end + recordHeadBytes
+    end = start
+    for (const piece of [bytes, ...parts]) {
+      records.set(piece, records.writeUInt32BE(piece.length, end))
+      end += 4 + piece.length
+    }
+    records.writeUInt32BE(end - start, start - recordHeadBytes)
+    records.writeUInt32BE(crc32c(records.subarray(start, end)), start - 4)
+  }
+  return records
 }
 
 function decodeLeaf(payload: Buffer): AuditLeaf {

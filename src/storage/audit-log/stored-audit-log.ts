@@ -35,8 +35,11 @@ import {
  * of every single bundle took more time than the leaves themselves.
  */
 const flushedAtOnce = 4096
-/** No leaf has come for so long: what waits is written. */
-const idleMs = 200
+/**
+ * No leaf has come for so long, or up to twice as long: what waits is written. The steps of one change share a
+ * flush, and its syncs are not in the way of theirs.
+ */
+const idleMs = 1500
 
 const partPath = /^parts\/([0-9a-f]{64})$/
 
@@ -61,7 +64,8 @@ export class StoredAuditLog implements AuditLogStore {
   readonly #trees: ProvenTrees
   #onDamaged: () => void = () => undefined
   #flushIsDue = false
-  #cancelIdle: () => void = () => undefined
+  /** Null while no timer runs. */
+  #cancelIdle: (() => void) | null = null
   #isMade = false
 
   constructor(options: StoredAuditLogOptions) {
@@ -120,8 +124,9 @@ export class StoredAuditLog implements AuditLogStore {
   async append(leaves: readonly AuditLeaf[]): Promise<void> {
     this.#writer.refuseWhenFailed()
     if (leaves.length === 0) return
-    await this.#make()
-    const fresh = await this.#withoutKnown(leaves)
+    if (!this.#isMade) await this.#make()
+    const isAgain = this.#tiles.size > this.#tail.end.size
+    const fresh = isAgain ? await this.#withoutKnown(leaves) : leaves
     if (fresh.length === 0) return
     const before = this.#tail.end
     this.#tail.append(fresh)
@@ -161,6 +166,8 @@ export class StoredAuditLog implements AuditLogStore {
   }
 
   frontierAt(size: number): Promise<readonly Uint8Array[] | null> {
+    const pending = this.#tail.treeAt(size)
+    if (pending !== undefined) return Promise.resolve(pending.hashes)
     const known = this.#hasGap
       ? this.#tiles.head
       : { size: this.#tail.base.size, root: rootOf(this.#tail.base) }
@@ -217,7 +224,7 @@ export class StoredAuditLog implements AuditLogStore {
   }
 
   async close(): Promise<void> {
-    this.#cancelIdle()
+    this.#endIdle()
     try {
       if (!this.#writer.hasFailed && this.#tiles.isOpen) await this.flush()
     } finally {
@@ -273,7 +280,6 @@ export class StoredAuditLog implements AuditLogStore {
   /** Leaves that are in tiles already were made again after a restart: they must be the same. */
   async #withoutKnown(leaves: readonly AuditLeaf[]): Promise<readonly AuditLeaf[]> {
     const known = Number(this.#tiles.size - this.#tail.end.size)
-    if (known <= 0) return leaves
     const again = leaves
       .slice(0, known)
       .reduce((before, { bytes }) => appendLeaf(before, leafHash(bytes)), this.#tail.base)
@@ -283,10 +289,23 @@ export class StoredAuditLog implements AuditLogStore {
   }
 
   #flushSoon(): void {
-    this.#cancelIdle()
     if (this.#hasGap || this.#flushIsDue) return
-    if (this.#tail.leaves.length >= flushedAtOnce) this.#flushBehind()
-    else this.#cancelIdle = this.#options.after(idleMs, () => this.#flushBehind())
+    if (this.#tail.leaves.length >= flushedAtOnce) {
+      this.#flushBehind()
+      return
+    }
+    if (this.#cancelIdle !== null) return
+    const { end } = this.#tail
+    this.#cancelIdle = this.#options.after(idleMs, () => {
+      this.#cancelIdle = null
+      if (this.#tail.end === end) this.#flushBehind()
+      else this.#flushSoon()
+    })
+  }
+
+  #endIdle(): void {
+    this.#cancelIdle?.()
+    this.#cancelIdle = null
   }
 
   #flushBehind(): void {
@@ -302,7 +321,7 @@ export class StoredAuditLog implements AuditLogStore {
 
   /** What is pending now. */
   async #flushPending(): Promise<void> {
-    this.#cancelIdle()
+    this.#endIdle()
     if (this.#hasGap || this.#tail.leaves.length === 0) return
     const due = [...this.#tail.leaves]
     await this.#pendingFiles.rotate()
