@@ -19,7 +19,8 @@ import { encodeDetached, type Json, type Signer } from '../../signing/index.js'
 import { OwnService } from '../incidents/own-service.js'
 import type { Clock } from '../ports/index.js'
 
-const lookEveryMs = 100
+/** A report could not be submitted. */
+const retryMs = 100
 /** What programs approve at once is gone by then, and nobody would have read its report. */
 const patienceMs = 100
 /** The loop of the node is shared: for each millisecond of analysis it has four for everything else. */
@@ -48,6 +49,8 @@ export class Analyser {
   /** Those of an earlier leader's time that somebody has reported on. */
   #again: ReadonlySet<string> = new Set()
   #led = false
+  /** It has a timer or an analysis under way, and looks again after that. */
+  #isAwake = false
   #isStopped = false
   #cancel: () => void = () => undefined
 
@@ -77,6 +80,9 @@ export class Analyser {
         this.#wanted.delete(event.changeId)
       }
     }
+    if (this.#isAwake) return
+    if (!this.#led) this.#wake(0)
+    else if (this.#wanted.size > 0) this.#wake(patienceMs)
   }
 
   #want(changeId: string): void {
@@ -87,6 +93,7 @@ export class Analyser {
   #wake(ms: number): void {
     this.#cancel()
     if (this.#isStopped) return
+    this.#isAwake = true
     this.#cancel = this.#options.clock.after(ms, () => {
       this.#look()
     })
@@ -102,16 +109,18 @@ export class Analyser {
     // A second opinion can wait for those that have none.
     const wanted = [...this.#wanted]
     const first = wanted.find(([changeId]) => !this.#again.has(changeId)) ?? wanted[0]
-    if (first === undefined || begun - first[1] < patienceMs) {
-      this.#wake(lookEveryMs)
+    this.#isAwake = first !== undefined
+    if (first === undefined) return
+    const [changeId, sinceMs] = first
+    if (begun - sinceMs < patienceMs) {
+      this.#wake(sinceMs + patienceMs - begun)
       return
     }
-    const [changeId] = first
     this.#wanted.delete(changeId)
     void this.#reportOn(changeId).then(async (report) => {
       const restMs = restPerWork * (clock.monotonicMs() - begun)
       const isDone = await this.#send(changeId, report)
-      this.#wake(isDone ? restMs : lookEveryMs)
+      this.#wake(isDone ? restMs : retryMs)
     })
   }
 

@@ -12,6 +12,8 @@ import { dataOf, SubjectSender, type SubjectData } from './subject-data.js'
 
 /** One that takes longer is given up, and its thread with it. */
 const patienceMs = 20_000
+/** V8 would let the young generation of each thread grow to 48 MiB, and keep it. */
+const resourceLimits = { maxYoungGenerationSizeMb: 3 }
 
 type Answer = { readonly report: RiskReport } | { readonly failure: string }
 
@@ -72,7 +74,7 @@ export class AnalysisThread {
   /** Its start is not counted: on a busy machine that alone takes seconds. */
   async #open(): Promise<Worker> {
     const url = new URL('./analysis-worker.js', import.meta.url)
-    const thread = new Worker(url, { workerData: this.#version })
+    const thread = new Worker(url, { workerData: this.#version, resourceLimits })
     // The waiting caller gets the error too; without a listener it would end the node.
     thread.on('error', () => {
       if (this.#thread === thread) this.#thread = undefined
@@ -157,7 +159,10 @@ export class SecretScanner {
 
   async #open(): Promise<Worker> {
     // Loaders of the process, such as those of a test, are not needed there.
-    const thread = new Worker(new URL('./scanner-worker.js', import.meta.url), { execArgv: [] })
+    const thread = new Worker(new URL('./scanner-worker.js', import.meta.url), {
+      execArgv: [],
+      resourceLimits,
+    })
     this.#scansLeft = scansOfThreadMax
     await once(thread, 'message')
     thread.unref()
