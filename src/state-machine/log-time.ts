@@ -240,9 +240,26 @@ export function timedPendingOf(context: ReadContext): TimedPending {
   return {
     pending,
     startsWait,
+    ...(pending && !waits && waitsForPeopleOnly(context) && { isUnhurried: true }),
     ...(next === undefined ? {} : { next }),
     ...(raiseAt === undefined ? {} : { raiseAt }),
   }
+}
+
+/** Some seconds more make no difference to a deadline so far away. */
+const farDeadlineMs = 60 * 60 * 1000
+
+/** Nothing is approved, and all that the next Tick starts are far deadlines of open changes. */
+function waitsForPeopleOnly({ state, reader, constants }: ReadContext): boolean {
+  const { changeIndex, governance, changes } = state
+  if (changeIndex.approved.size > 0 || governance.waitingKeys.size > 0) return false
+  return [...changeIndex.waiting].every((changeId) => {
+    const change = changes.get(changeId)
+    if (change?.state !== 'OPEN' || change.kind === 'emergency') return false
+    const { openMs, asksRisk } = reader.binding(change).terms
+    const waitsForReport = asksRisk && change.risk === undefined
+    return !waitsForReport && Math.min(openMs, constants.lifeMaxMs) >= farDeadlineMs
+  })
 }
 
 /** Where the moment is not known yet, the next Tick may be it. */

@@ -107,13 +107,14 @@ await t.test('what waits for log time', async (t) => {
   const { changeId } = world.propose({ by: 'alice', schedule: { notBefore: monday + 3 * hour } })
   t.same(
     world.machine.timedPending(),
-    { pending: true, startsWait: true },
+    { pending: true, startsWait: true, isUnhurried: true },
     'its start is taken from the next Tick',
   )
   world.tick(minute)
   t.same(world.machine.timedPending(), {
     pending: true,
     startsWait: false,
+    isUnhurried: true,
     next: monday + minute + 72 * hour,
   })
   world.approve('bob', changeId)
@@ -127,6 +128,21 @@ await t.test('what waits for log time', async (t) => {
   world.tickTo(monday + 3 * hour)
   t.equal(world.state(changeId), 'ACTIVE')
   t.same(world.machine.timedPending(), { pending: false, startsWait: false })
+})
+
+await t.test('a near deadline is in a hurry to start, and so is an approved change', async (t) => {
+  const near = new World({ humans: five })
+  near.propose({ by: 'alice', open: '10m' })
+  t.same(near.machine.timedPending(), { pending: true, startsWait: true })
+  near.tick()
+  t.match(near.machine.timedPending(), { isUnhurried: true }, 'once it runs, its end is known')
+
+  const world = new World({ humans: five })
+  const { changeId } = world.propose({ by: 'alice', schedule: { notBefore: monday + 3 * hour } })
+  world.approve('bob', changeId)
+  t.match(world.machine.timedPending(), { isUnhurried: true })
+  world.approve('carol', changeId)
+  t.same(world.machine.timedPending(), { pending: true, startsWait: true })
 })
 
 await t.test('a new key waits for its first Tick', async (t) => {

@@ -1,9 +1,8 @@
 /**
  * Log time, outside of apply. The leader collects signed stamps of exactly a majority (its own
  * among them) and proposes them as a Tick: at the next deadline, within a second when a start waits
- * for it, at least every ten seconds while something timed is pending, and before the first command
- * after an idle spell. Every node signs stamps on request; followers watch that the leader does
- * not hold time back.
+ * for it, regularly while something timed is pending, and before the first command after an idle
+ * spell. Every node signs stamps on request; followers watch that the leader does not hold time back.
  */
 import type { Command, TimedPending } from '../../state-machine/index.js'
 import type { Leadership, NodeId } from '../../raft/index.js'
@@ -14,6 +13,14 @@ import { StampRound } from './stamps.js'
 
 /** While something timed is pending, a Tick comes at least this often. */
 const tickEveryMs = 10_000
+/**
+ * The same while changes only wait for people, whose next command brings its own Tick. These are there so that
+ * followers can tell a leader that holds time back, and leave room for a second try within {@link stallMs}.
+ */
+const unhurriedTickMs = 20_000
+const unhurriedRetryMs = 3000
+/** What is pending is looked up no more often: that takes time for each open change. */
+const lookGapMs = 200
 /** Starts that wait for a Tick (a key's age, a deadline) should not keep people waiting. */
 const startTickMs = 1000
 /** Log time older than this is idle: the next command brings a Tick along. */
@@ -73,6 +80,10 @@ export class LogClock {
   #seenTickIndex = 0
   /** Stamps for the next Tick must be made after this one, so it has to be applied first. */
   #proposed: { readonly afterTickIndex: number; readonly atMs: number } | null = null
+  /** No Tick was applied since the last round began. */
+  #isRoundFruitless = false
+  #lookedAtMs = Number.NEGATIVE_INFINITY
+  #cancelLook: (() => void) | null = null
   #cancel: () => void = () => undefined
   #stopped = false
 
@@ -93,14 +104,19 @@ export class LogClock {
 
   /** After each portion that was applied. */
   applied(): void {
-    const { machine } = this.#ports
+    const { machine, clock, attested } = this.#ports
     const { lastTickIndex } = machine
-    if (lastTickIndex !== this.#seenTickIndex) this.#ports.attested?.(machine.logTime)
-    if (lastTickIndex !== this.#seenTickIndex || !machine.timedPending().pending) {
+    if (lastTickIndex !== this.#seenTickIndex) {
+      attested?.(machine.logTime)
       this.#seenTickIndex = lastTickIndex
-      this.#quietSinceMs = this.#ports.clock.monotonicMs()
+      this.#quietSinceMs = clock.monotonicMs()
+      this.#isRoundFruitless = false
+      this.#look()
+    } else if (this.#cancelLook === null && !this.#stopped) {
+      const inMs = this.#lookedAtMs + lookGapMs - clock.monotonicMs()
+      if (inMs <= 0) this.#look()
+      else this.#cancelLook = clock.after(inMs, () => this.#look())
     }
-    this.#arm()
   }
 
   /** Resolves when a command may be proposed: at once, unless log time is old and we lead. */
@@ -140,8 +156,18 @@ export class LogClock {
 
   stop(): void {
     this.#stopped = true
+    this.#cancelLook?.()
     this.#cancel()
     this.#endRound()
+  }
+
+  #look(): void {
+    this.#cancelLook?.()
+    this.#cancelLook = null
+    this.#lookedAtMs = this.#ports.clock.monotonicMs()
+    const pending = this.#ports.machine.timedPending()
+    if (!pending.pending) this.#quietSinceMs = this.#lookedAtMs
+    this.#arm(pending)
   }
 
   #leads(): boolean {
@@ -160,6 +186,7 @@ export class LogClock {
   #startRound(): void {
     if (this.#round !== null || this.#stopped) return
     this.#lastRoundAtMs = this.#ports.clock.monotonicMs()
+    this.#isRoundFruitless = true
     const round = this.#ask(this.#ports.machine.logTime)
     this.#round = round
     if (round.isComplete) this.#finish(round)
@@ -220,27 +247,24 @@ export class LogClock {
   }
 
   /** Sets the one timer for whatever is due next. */
-  #arm(): void {
+  #arm(pending = this.#ports.machine.timedPending()): void {
     this.#cancel()
     this.#cancel = () => undefined
     if (this.#stopped || this.#leadership === null) return
-    const delayMs = this.#leads() ? this.#leaderDelayMs() : this.#followerDelayMs()
+    const delayMs = this.#leads() ? this.#leaderDelayMs(pending) : followerDelayMs(pending)
     if (delayMs === null) return
     this.#cancel = this.#ports.clock.after(delayMs, () => {
       this.#wake()
     })
   }
 
-  #leaderDelayMs(): number | null {
-    const { clock } = this.#ports
+  #leaderDelayMs(pending: TimedPending): number | null {
+    const { clock, machine } = this.#ports
     const now = clock.monotonicMs()
     if (this.#round !== null) return Math.max(0, this.#lastRoundAtMs + roundTimeoutMs - now)
-    const { machine } = this.#ports
-    const pending = machine.timedPending()
     if (!pending.pending) return null
     if (this.#isTickInFlight()) return tickLostAfterMs
-    const regularMs = pending.startsWait ? startTickMs : tickEveryMs
-    const untilRegular = this.#lastRoundAtMs + regularMs - now
+    const untilRegular = this.#lastRoundAtMs + this.#regularMs(pending) - now
     const untilDeadline =
       pending.next === undefined || pending.next <= machine.logTime
         ? Number.POSITIVE_INFINITY
@@ -249,8 +273,9 @@ export class LogClock {
     return Math.max(0, untilAllowed, Math.min(untilRegular, untilDeadline))
   }
 
-  #followerDelayMs(): number | null {
-    return this.#ports.machine.timedPending().pending ? tickEveryMs / 2 : null
+  #regularMs({ isUnhurried, startsWait }: TimedPending): number {
+    if (isUnhurried) return this.#isRoundFruitless ? unhurriedRetryMs : unhurriedTickMs
+    return startsWait ? startTickMs : tickEveryMs
   }
 
   #wake(): void {
@@ -307,4 +332,8 @@ export class LogClock {
     this.#doubt = null
     this.#ports.distrustLeader(why)
   }
+}
+
+function followerDelayMs({ pending }: TimedPending): number | null {
+  return pending ? tickEveryMs / 2 : null
 }

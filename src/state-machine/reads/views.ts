@@ -377,6 +377,8 @@ export interface TimedPending {
   readonly pending: boolean
   /** A new key's age, or a deadline, starts at the next Tick. */
   readonly startsWait: boolean
+  /** Only changes that wait for people are pending, and no timer of theirs needs to start promptly. */
+  readonly isUnhurried?: true
   /** From when on a Tick may raise the feature level, if an approved change waits for that. */
   readonly raiseAt?: Ms
   readonly next?: Ms

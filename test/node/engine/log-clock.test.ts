@@ -24,8 +24,12 @@ class Fixture {
     pending: false,
     next: undefined as number | undefined,
     startsWait: false,
+    isUnhurried: false,
+    looks: 0,
     raiseAt: undefined as number | undefined,
     timedPending: () => ({
+      looks: (this.machine.looks += 1),
+      ...(this.machine.isUnhurried && { isUnhurried: true as const }),
       ...(this.machine.raiseAt === undefined ? {} : { raiseAt: this.machine.raiseAt }),
       pending: this.machine.pending,
       startsWait: this.machine.startsWait,
@@ -192,6 +196,41 @@ await t.test('while something is pending: every ten seconds, and at the deadline
     at.machine.next = startMs + 13_000
   }
   t.same(rounds, [100, 10_000, 13_000, 23_000])
+  t.end()
+})
+
+await t.test('changes that only wait for people bring a Tick every twenty seconds', (t) => {
+  const at = new Fixture()
+  Object.assign(at.machine, { pending: true, startsWait: true, isUnhurried: true })
+  at.lead()
+  const rounds: number[] = []
+  for (let ms = 0; ms < 70_000; ms += 100) {
+    at.clock.pass(100)
+    const request = at.requests.splice(0).pop()
+    if (request === undefined) continue
+    rounds.push(at.clock.nowMs)
+    // The third round gets no answer.
+    if (rounds.length === 3) continue
+    at.logClock.stampReceived('b', { id: request.id, envelope: at.stampOf('b') })
+    at.applyTick()
+  }
+  t.same(rounds, [100, 20_000, 40_000, 43_000, 63_000], 'never thirty seconds without one')
+  t.end()
+})
+
+await t.test('many batches share one look at what is pending, and the last is seen', (t) => {
+  const at = new Fixture()
+  at.lead()
+  at.machine.looks = 0
+  for (let batch = 0; batch < 100; batch += 1) {
+    at.logClock.applied()
+    at.clock.pass(1)
+  }
+  t.equal(at.machine.looks, 1)
+  Object.assign(at.machine, { pending: true, startsWait: true })
+  at.logClock.applied()
+  at.clock.pass(100)
+  t.equal(at.requests.length, 2)
   t.end()
 })
 
