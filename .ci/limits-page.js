@@ -277,6 +277,10 @@ const sections = [
         'it answers',
       ],
       promiseMs: ['time to certify a promised receipt', 'the promise is broken'],
+      checkpointWaitMs: [
+        'time that a reader of the audit log waits for a checkpoint of the newest leaves',
+        'the previous checkpoint is served',
+      ],
       receiptLookMs: ['poll interval for witness cosignatures', '-'],
       receiptWaitMs: ['time that a receipt waits for the nodes to cosign', '`NOT_CERTIFIED`'],
     },

@@ -104,6 +104,7 @@ export class EdgePort implements ConfigPort {
   }
 
   readonly audit: ConfigPort['audit'] = {
+    upToDate: () => Promise.resolve(),
     checkpoint: () => this.#replica.confirmed?.certified.text ?? null,
     consistency: (from, to) => Promise.resolve(this.#replica.proofBetween(from, to)),
   }

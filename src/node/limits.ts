@@ -12,11 +12,13 @@ export const leaderWaitMs = 150
 export const successorWaitMs = 250
 
 /**
- * How long a receipt waits to be certified. Checkpoints come many times a second; a client that hears
+ * How long a receipt waits to be certified. That takes one exchange with the voters; a client that hears
  * nothing for some three seconds takes the node for dead.
  */
 export const receiptWaitMs = 2000
-/** How often it looks for cosignatures of external witnesses meanwhile. */
+/** How long a reader of the audit log waits for a checkpoint of its newest leaves; then it gets the one before. */
+export const checkpointWaitMs = 1000
+/** How often a receipt looks for cosignatures of external witnesses. */
 export const receiptLookMs = 100
 /** By then at the latest shall be certified what a node has promised. */
 export const promiseMs = 60_000

@@ -41,6 +41,7 @@ export async function above(t: Test, world = youngWorld()): Promise<Above> {
   }
   Object.defineProperty(node, 'audit', {
     value: {
+      upToDate: () => Promise.resolve(),
       checkpoint: () =>
         scene.showsCheckpoint ? (world.machine.audit()?.certified?.note ?? null) : null,
       consistency: (from: number, to: number) => {

@@ -27,10 +27,15 @@ export async function serve(
   const view = new AuditView({
     ...{ machine, auditLog, clock: systemClock },
     witnesses: { joined: (text) => text, latest: () => null },
-    nodeAudit: { note: { of: (certified) => certified.note }, differing: [] },
+    nodeAudit: {
+      note: { of: (certified) => certified.note },
+      checkpointWait: { wait: () => Promise.resolve() },
+      differing: [],
+    },
   })
   const shown: AuditPort = {
     checkpoint: () => view.checkpoint(),
+    upToDate: () => view.upToDate(),
     witnessed: () => null,
     entriesFrom: () => 0,
     consistency: (from, to) => view.consistency(from, to),

@@ -4,12 +4,14 @@ import { parseNote, renderNote, type Note, type NoteSignature } from '../../sign
 import type { AuditFacts, CertifiedCheckpoint, Machine } from '../../state-machine/index.js'
 import type { AuditLogStore } from '../../storage/index.js'
 import type { AuditLogFacts, AuditPort, Clock, DifferingNode } from '../ports/index.js'
+import type { CheckpointWait } from './checkpoint-wait.js'
 import { voterKeys, type Cosignatures } from './cosignatures.js'
 import type { Witnesses } from './witnesses.js'
 
 /** What the node's part in certifying the log knows of it. */
 interface AuditParts {
   readonly note: Pick<FreshNote, 'of'>
+  readonly checkpointWait: Pick<CheckpointWait, 'wait'>
   readonly differing: readonly DifferingNode[]
 }
 
@@ -37,6 +39,10 @@ export class AuditView implements AuditPort {
   checkpoint(): string | null {
     const certified = this.#machine.audit()?.certified
     return certified ? this.#witnesses.joined(this.#nodeAudit.note.of(certified)) : null
+  }
+
+  upToDate(): Promise<void> {
+    return this.#nodeAudit.checkpointWait.wait()
   }
 
   witnessed(): string | null {
@@ -81,6 +87,7 @@ const retryAfterMs = 5000
 interface FreshNotePorts {
   readonly machine: Pick<Machine, 'audit' | 'membership'>
   readonly cosignatures: Pick<Cosignatures, 'collect'>
+  readonly checkpointWait: Pick<CheckpointWait, 'ask'>
   readonly clock: Clock
 }
 
@@ -130,6 +137,8 @@ export class FreshNote {
     if (facts === null || certified === null) return renewAfterMs
     const ageMs = clock.wallMs() - (cosignedAtMs(this.of(certified)) ?? 0)
     if (ageMs < renewAfterMs) return Math.min(renewAfterMs, renewAfterMs - ageMs)
+    // A tree that is not the latest any more gets no new signatures.
+    if (this.#ports.checkpointWait.ask() !== null) return retryAfterMs
     const cosigned = await cosignAgain(this.#ports, facts, certified)
     if (cosigned === null) return retryAfterMs
     this.#renewed = { size: certified.size, note: withNewer(certified.note, cosigned) }

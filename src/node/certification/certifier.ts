@@ -1,33 +1,38 @@
 /**
- * The leader has the audit log certified: it collects what enough nodes, itself perhaps among them, have
- * signed of the tree that it has applied, and proposes it all as an entry. Nothing of this is on the way of
- * a command.
+ * The leader puts checkpoints into the log: what enough nodes, itself perhaps among them, have signed of the tree
+ * that it has applied. Neither commands nor receipts wait for that (cosigned-trees.ts), so one entry serves much.
  */
 import type { Logger } from 'pino'
 import { decodeLeaf, renderCheckpoint } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { NodeId } from '../../raft/index.js'
 import { renderNote } from '../../signing/index.js'
-import type { AuditFacts, Command, Machine } from '../../state-machine/index.js'
+import type { AuditFacts, Command, Machine, MachineEvent } from '../../state-machine/index.js'
 import type { AuditLogStore } from '../../storage/index.js'
 import type { Clock } from '../ports/index.js'
+import type { CheckpointWait } from './checkpoint-wait.js'
 import { keysOf, logKeysOf, voterKeys, type Cosignatures } from './cosignatures.js'
+import type { CosignedTrees } from './cosigned-trees.js'
 import { cosignAgain } from './audit-view.js'
 
 /**
- * What nobody waits for is certified so long after it came, with all that came since. Each round costs every
- * node a signature, a sync and an entry of the log: so in the long run no more rounds than that are made.
+ * A checkpoint follows so long after what it is for, and covers all that came since. Each costs every node a
+ * signature, a sync and an entry of the log.
  */
-const roundGapMs = 250
+const soonMs = 250
+/** The steps of an open change wait for its end, or for somebody who asks, but no longer than this. */
+const openStepsMs = 60_000
 /**
- * Watches hold an activation back until it is proven: its round begins at once, and may be so far ahead of the
- * pace. Steps of people are seconds apart, and only a load of many changes uses this up.
+ * A follower asks for a checkpoint that should have come soon. A leader whose state differs may see only open changes
+ * where the others see more, and it is by the round that they find out.
  */
-const aheadMs = 4 * roundGapMs
+const remindAfterMs = 1000
 
 interface CertifierPorts {
   readonly machine: Pick<Machine, 'audit' | 'membership'>
   readonly cosignatures: Pick<Cosignatures, 'collect'>
+  readonly cosigned: Pick<CosignedTrees, 'covering' | 'ahead'>
+  readonly checkpointWait: Pick<CheckpointWait, 'ask'>
   readonly handOver: Pick<HandOver, 'votersBefore'>
   readonly clock: Clock
   readonly log: Logger
@@ -39,13 +44,15 @@ interface CertifierPorts {
 
 export class Certifier {
   readonly #ports: CertifierPorts
-  /** When the next round may begin by the pace alone. */
-  #paceMs = Number.NEGATIVE_INFINITY
-  #isAwaited = false
+  /** When the next round begins, if this node leads; infinite while nothing needs one. */
+  #dueAtMs = Number.POSITIVE_INFINITY
+  /** Leaves that the last round was for. */
+  #roundSize = 0
   #isBusy = false
   /** This node has come to lead, and has not yet heard whether the others have the same tree. */
   #isNew = false
   #next: { readonly atMs: number; readonly cancel: () => void } | null = null
+  #cancelReminder: (() => void) | null = null
   #stopped = false
 
   constructor(ports: CertifierPorts) {
@@ -54,24 +61,32 @@ export class Certifier {
 
   leadershipChanged(): void {
     this.#isNew = true
-    this.#isAwaited = true
-    this.look()
+    this.#dueWithin(0)
   }
 
-  /** Watches wait for the proof of what is being applied. */
-  awaited(): void {
-    this.#isAwaited = true
+  /** Of one entry. */
+  applied(events: readonly MachineEvent[]): void {
+    for (const event of events) {
+      const ms = mayWaitMs(event)
+      this.#dueWithin(ms)
+      if (event.kind === 'certified') this.#endReminder()
+      else if (ms <= soonMs) this.#remindLater()
+    }
   }
 
-  /** Something was applied, or this node leads now. */
+  /** Some node has asked for cosignatures of a tree of this size. */
+  asked(size: number): void {
+    if (size > this.#roundSize) this.#dueWithin(soonMs)
+  }
+
+  /** Sets the timer for what is due, once this node leads. */
   look(): void {
     const { clock, leads } = this.#ports
+    const atMs = this.#dueAtMs
+    if (atMs >= (this.#next?.atMs ?? Number.POSITIVE_INFINITY)) return
     if (this.#isBusy || this.#stopped || !leads()) return
-    const nowMs = clock.monotonicMs()
-    const atMs = this.#isAwaited ? Math.max(nowMs, this.#paceMs - aheadMs) : nowMs + roundGapMs
-    if (this.#next !== null && this.#next.atMs <= atMs) return
     this.#next?.cancel()
-    const cancel = clock.after(atMs - nowMs, () => {
+    const cancel = clock.after(Math.max(0, atMs - clock.monotonicMs()), () => {
       this.#next = null
       void this.#runRound()
     })
@@ -81,42 +96,72 @@ export class Certifier {
   stop(): void {
     this.#stopped = true
     this.#next?.cancel()
+    this.#endReminder()
+  }
+
+  #remindLater(): void {
+    const { clock, leads, checkpointWait } = this.#ports
+    if (this.#stopped || leads()) return
+    this.#cancelReminder ??= clock.after(remindAfterMs, () => {
+      this.#cancelReminder = null
+      checkpointWait.ask()
+    })
+  }
+
+  #endReminder(): void {
+    this.#cancelReminder?.()
+    this.#cancelReminder = null
+  }
+
+  #dueWithin(ms: number): void {
+    this.#dueAtMs = Math.min(this.#dueAtMs, this.#ports.clock.monotonicMs() + ms)
+    this.look()
   }
 
   async #runRound(): Promise<void> {
-    const { machine, clock, leads, log } = this.#ports
+    const { machine, leads, log } = this.#ports
+    if (!leads()) return
+    this.#dueAtMs = Number.POSITIVE_INFINITY
     const facts = machine.audit()
-    if (facts === null || !leads()) return
-    this.#isAwaited = false
-    if (!facts.wantsCheckpoint && !this.#isNew) return
+    if (facts === null || (!facts.wantsCheckpoint && !this.#isNew)) return
     this.#isNew = false
     this.#isBusy = true
-    this.#paceMs = Math.max(this.#paceMs, clock.monotonicMs()) + roundGapMs
+    this.#roundSize = facts.size
     try {
-      if (!facts.wantsCheckpoint) await this.#compare(facts)
-      else if (!(await this.#certify(facts))) this.#isAwaited = true
+      await (facts.wantsCheckpoint ? this.#certify(facts) : this.#compare(facts))
     } catch (thrown) {
-      this.#isAwaited = true
       log.debug({ code: CountersignError.from(thrown).code }, 'checkpoint not committed')
     } finally {
       this.#isBusy = false
     }
-    this.look()
+    const hasFailed = facts.wantsCheckpoint && (machine.audit()?.certified?.size ?? 0) < facts.size
+    if (hasFailed) this.#dueWithin(soonMs)
+    else this.look()
   }
 
-  /** False when too few nodes have signed in time. */
-  async #certify(facts: AuditFacts): Promise<boolean> {
-    const { cosignatures, machine, leads, propose } = this.#ports
-    const { origin, root, cosignQuorum: quorum } = facts
-    const tree = { origin, size: BigInt(facts.size), root }
-    const votersBefore = keysOf(facts, await this.#votersBefore(facts))
-    const voters = voterKeys(facts, machine, facts.size)
-    const logKeys = logKeysOf(facts)
-    const signatures = await cosignatures.collect({ tree, voters, quorum, votersBefore, logKeys })
-    if (signatures === null || !leads()) return false
-    const note = new TextEncoder().encode(renderNote({ text: renderCheckpoint(tree), signatures }))
-    await propose({ kind: 'checkpoint', note })
-    return true
+  async #certify(facts: AuditFacts): Promise<void> {
+    const { cosigned, leads, propose } = this.#ports
+    const votersBefore = await this.#votersBefore(facts)
+    const note =
+      votersBefore.length === 0
+        ? (cosigned.ahead(facts) ?? (await cosigned.covering(facts.size)))?.note
+        : await this.#handedOver(facts, votersBefore)
+    if (note === undefined || !leads()) return
+    await propose({ kind: 'checkpoint', note: new TextEncoder().encode(note) })
+  }
+
+  /** The note of the first tree after a change of the nodes; undefined when too few have signed in time. */
+  async #handedOver(facts: AuditFacts, before: readonly NodeId[]): Promise<string | undefined> {
+    const { cosignatures, machine } = this.#ports
+    const { origin, size, root, cosignQuorum: quorum } = facts
+    const tree = { origin, size: BigInt(size), root }
+    const signatures = await cosignatures.collect({
+      ...{ tree, quorum, logKeys: logKeysOf(facts) },
+      ...{ voters: voterKeys(facts, machine, size), votersBefore: keysOf(facts, before) },
+    })
+    return signatures === null
+      ? undefined
+      : renderNote({ text: renderCheckpoint(tree), signatures })
   }
 
   /**
@@ -134,6 +179,28 @@ export class Certifier {
       this.#ports.log.warn({ err: thrown }, 'cannot read the previous voters from the audit log')
       return []
     }
+  }
+}
+
+/** How long the leaf of an event may be without a checkpoint. */
+function mayWaitMs(event: MachineEvent): number {
+  switch (event.kind) {
+    case 'certified':
+    case 'noise':
+      return Number.POSITIVE_INFINITY
+    case 'timeAdvanced':
+    case 'proposed':
+    case 'revisionSuperseded':
+    case 'riskReported':
+    case 'decided':
+      return openStepsMs
+    case 'stateChanged':
+      return event.to === 'OPEN' || event.to === 'APPROVED' ? openStepsMs : soonMs
+    case 'activated':
+      // A node that is removed has to cosign before it goes.
+      return event.written.some(({ path }) => path.startsWith('/sys/nodes/')) ? 0 : soonMs
+    default:
+      return soonMs
   }
 }
 

@@ -34,7 +34,8 @@ interface CosignerPorts {
   readonly signedTrees: SignedTreeStore
   readonly clock: Pick<Clock, 'wallMs'>
   readonly log: Logger
-  readonly answer: (to: NodeId, signed: SignedRoot) => void
+  /** `isNew`: this node had not signed that tree before. */
+  readonly answer: (to: NodeId, signed: SignedRoot, isNew: boolean) => void
   /** What was signed could not be written down. */
   readonly failed: (thrown: unknown) => void
 }
@@ -44,6 +45,7 @@ export class Cosigner {
   /** A node asks for another size only when it has given the last one up. */
   readonly #waiting = new Map<NodeId, number>()
   #isAnswering = false
+  #answeredSize = 0
   /** One signature after the other: each is written down before the next. */
   #turn: Promise<unknown> = Promise.resolve()
   #stopped = false
@@ -86,15 +88,20 @@ export class Cosigner {
         this.#waiting.delete(from)
         const signed = await this.sign(size)
         if (this.#stopped) return
-        if (signed !== null) this.#ports.answer(from, signed)
+        if (signed === null) continue
+        const isNew = size > this.#answeredSize
+        this.#answeredSize = size
+        this.#ports.answer(from, signed, isNew)
       }
     } finally {
       this.#isAnswering = false
     }
   }
 
+  /** The smallest first: after a larger one it would be refused. */
   #ready(): readonly [NodeId, number] | undefined {
-    return [...this.#waiting].find(([, size]) => size <= this.#ports.auditLog.size)
+    const [smallest] = [...this.#waiting].sort(([, a], [, b]) => a - b)
+    return smallest !== undefined && smallest[1] <= this.#ports.auditLog.size ? smallest : undefined
   }
 
   async #sign(size: number): Promise<SignedRoot | null> {
@@ -126,7 +133,7 @@ export class Cosigner {
 }
 
 /** A round without enough answers is given up after this: requests may be lost, nodes may be away. */
-const roundMs = 2000
+export const roundMs = 2000
 /** So long the voters before a change of the nodes are waited for. */
 const handOverMs = 5000
 
@@ -141,7 +148,7 @@ interface CosignaturesPorts {
   readonly request: (to: NodeId, size: number) => void
 }
 
-/** Asks the voters for cosignatures of a tree, and waits for enough of them. */
+/** Asks the voters for cosignatures of exactly this tree, and waits for enough of them. */
 export class Cosignatures {
   readonly #ports: CosignaturesPorts
   readonly #open = new Set<OpenRound>()

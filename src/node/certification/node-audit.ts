@@ -3,15 +3,17 @@
  * when the others have certified another one.
  */
 import { renderCheckpoint } from '../../audit/index.js'
-import { batchesOf, type Command, type MachineEvent } from '../../state-machine/index.js'
+import type { Command, MachineEvent } from '../../state-machine/index.js'
 import type { NodeId } from '../../raft/index.js'
 import { renderNote } from '../../signing/index.js'
 import type { ClusterNodeOptions } from '../cluster-node-options.js'
 import type { DifferingNode, SignedRoot } from '../ports/index.js'
 import { Certifier, HandOver } from './certifier.js'
 import { Cosignatures, Cosigner, keysOf } from './cosignatures.js'
+import { CosignedTrees } from './cosigned-trees.js'
 import { Diverged, divergenceFormat, OtherTrees, type OtherTree } from './divergence.js'
 import { FreshNote } from './audit-view.js'
+import { CheckpointWait } from './checkpoint-wait.js'
 import { SnapshotConfirmation } from '../snapshots/snapshot-trust.js'
 
 interface NodeAuditParts {
@@ -24,6 +26,8 @@ interface NodeAuditParts {
 
 export class NodeAudit {
   readonly note: FreshNote
+  readonly cosigned: CosignedTrees
+  readonly checkpointWait: CheckpointWait
   readonly #cosigner: Cosigner
   readonly #cosignatures: Cosignatures
   readonly #certifier: Certifier
@@ -40,9 +44,8 @@ export class NodeAudit {
       ...options,
       nodeId,
       keys: auditKeys,
-      answer: (to, signed) => {
-        if (to === nodeId) this.cosignatureReceived(nodeId, signed)
-        else peers.sendCosignature(to, signed)
+      answer: (to, signed, isNew) => {
+        this.#answer(to, signed, isNew)
       },
       failed,
     })
@@ -52,14 +55,18 @@ export class NodeAudit {
     }
     this.#cosignatures = new Cosignatures({ ...options, request: ask })
     const cosignatures = this.#cosignatures
-    this.note = new FreshNote({ ...options, cosignatures })
-    this.#certifier = new Certifier({
-      ...options,
-      cosignatures,
-      handOver: new HandOver(options),
-      leads,
-      propose,
-    })
+    const handOver = new HandOver(options)
+    const cosigned = new CosignedTrees({ ...options, handOver, request: ask, failed })
+    this.cosigned = cosigned
+    const askLeader = (size: number): void => {
+      const { leader } = options.raft.status()
+      if (leader !== null) ask(leader, size)
+    }
+    const checkpointWait = new CheckpointWait({ ...options, askLeader })
+    this.checkpointWait = checkpointWait
+    this.note = new FreshNote({ ...options, cosignatures, checkpointWait })
+    const collecting = { cosignatures, cosigned, handOver, checkpointWait }
+    this.#certifier = new Certifier({ ...options, ...collecting, leads, propose })
     this.#confirmation = new SnapshotConfirmation(options)
     this.#otherTrees = new OtherTrees({
       ...options,
@@ -88,6 +95,8 @@ export class NodeAudit {
     this.note.stop()
     this.#certifier.stop()
     this.#cosignatures.stop()
+    this.cosigned.stop()
+    this.checkpointWait.stop()
     this.#cosigner.stop()
     this.#confirmation.stop()
   }
@@ -102,23 +111,37 @@ export class NodeAudit {
 
   entryApplied(events: readonly MachineEvent[]): void {
     this.#otherTrees.applied(events)
-    if (batchesOf(events).length > 0) this.#certifier.awaited()
+    this.#certifier.applied(events)
   }
 
   /** What was applied is in the audit log of this node. */
   stored(): void {
     this.#cosigner.leavesStored()
+    this.cosigned.look()
+    this.checkpointWait.look()
     this.#otherTrees.stored().catch(this.#parts.failed)
     this.#confirmation.look().catch(this.#parts.failed)
   }
 
   cosignatureRequested(from: NodeId, size: number): void {
     this.#cosigner.requested(from, size)
+    this.#certifier.asked(size)
   }
 
   cosignatureReceived(from: NodeId, signed: SignedRoot): void {
     this.#cosignatures.received(from, signed)
+    this.cosigned.received(from, signed)
     this.#otherTrees.heard(from, signed).catch(this.#parts.failed)
+  }
+
+  /** A new cosignature goes to every node: it may have taken the place of one that another has asked for. */
+  #answer(asker: NodeId, signed: SignedRoot, isNew: boolean): void {
+    const { machine, peers, identity } = this.#parts.options
+    const others = isNew ? machine.membership().nodes.map(({ id }) => id) : []
+    for (const to of new Set([asker, ...others])) {
+      if (to === identity.nodeId) this.cosignatureReceived(to, signed)
+      else peers.sendCosignature(to, signed)
+    }
   }
 
   async #diverged(by: OtherTree, before: OtherTree | null): Promise<Diverged> {

@@ -38,10 +38,13 @@ import {
 import type { AuditLogStore } from '../../storage/index.js'
 import { promiseMs, receiptLookMs, receiptWaitMs } from '../limits.js'
 import type { Clock, NodePort, ReceiptLevel, Subscription } from '../ports/index.js'
+import type { CosignedTrees } from './cosigned-trees.js'
 
 interface ReceiptParts {
   /** The latest checkpoint of this level, a signed note; null before the first. */
   readonly checkpoint: (level: CosignedLevel) => string | null
+  /** Asks the voters, and with that the leader for a checkpoint. */
+  readonly cosigned: Pick<CosignedTrees, 'covering'>
   readonly auditLog: Pick<AuditLogStore, 'entry' | 'entriesFrom' | 'inclusion' | 'size'>
   readonly clock: Pick<Clock, 'monotonicMs' | 'wallMs' | 'after'>
   readonly identity: { readonly nodeId: string; readonly clusterId: string }
@@ -144,42 +147,49 @@ export class Receipts {
     return new TextEncoder().encode(text)
   }
 
-  /** The latest checkpoint, once it covers so many leaves. */
+  /** The latest checkpoint if it covers so many leaves, else the first tree that does. */
   #covered(size: number, level: CosignedLevel): Promise<Signed> {
-    const { clock, onStored } = this.#parts
-    const known = this.#latest(size, level)
+    const { clock, onStored, checkpoint, cosigned } = this.#parts
+    const known = this.#usable(checkpoint(level), size)
     if (known !== null) return Promise.resolve(known)
     const until = clock.monotonicMs() + receiptWaitMs
     return new Promise((resolve, reject) => {
       let cancel = (): void => undefined
+      let collected: string | null = null
+      let isOver = false
       const look = (): void => {
+        if (isOver) return
         cancel()
-        const signed = this.#latest(size, level)
-        // Nodes are heard of with what is applied; witnesses answer whenever they like.
+        const signed = this.#usable(collected ?? checkpoint(level), size)
+        // Nodes are heard of as they answer, or with what is applied; witnesses answer whenever they like.
         if (signed === null && clock.monotonicMs() < until) {
           cancel = clock.after(receiptLookMs, look)
           return
         }
+        isOver = true
         subscription.close()
         if (signed === null) reject(this.#tooEarly(size, level))
         else resolve(signed)
       }
       const subscription = onStored(look)
-      look()
+      cancel = clock.after(receiptLookMs, look)
+      void cosigned.covering(size).then((tree) => {
+        if (level === 'certified') collected = tree?.note ?? null
+        look()
+      })
     })
   }
 
-  #latest(size: number, level: CosignedLevel): Signed | null {
-    const { checkpoint, auditLog } = this.#parts
-    const text = checkpoint(level)
-    const signed = text === null ? null : signedIn(text)
+  /** Null unless the tree of this note has so many leaves, and this node has all of it. */
+  #usable(note: string | null, size: number): Signed | null {
+    const signed = note === null ? null : signedIn(note)
     const covered = Number(signed?.checkpoint.size ?? 0n)
-    return covered >= size && covered <= auditLog.size ? signed : null
+    return covered >= size && covered <= this.#parts.auditLog.size ? signed : null
   }
 
   #tooEarly(size: number, level: CosignedLevel): CountersignError {
     // What the nodes have not cosigned no witness was asked for.
-    if (level === 'witnessed' && this.#latest(size, 'certified') !== null) {
+    if (level === 'witnessed' && this.#usable(this.#parts.checkpoint('certified'), size) !== null) {
       const message = `Not enough external witnesses have cosigned the audit log up to leaf ${String(size)}.`
       return new CountersignError('UNWITNESSED', message, { details: { size } })
     }

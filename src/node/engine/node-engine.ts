@@ -123,7 +123,11 @@ export class NodeEngine {
       repeatStored: () => {
         this.#applyLoop.repeatStored()
       },
-      push,
+      push: (event) => {
+        push(event)
+        // Whoever fetches it may find no second node to vouch for leaves without a checkpoint.
+        if (event.kind === 'snapshotSaved') this.audit.checkpointWait.ask()
+      },
       fed: () => raft.status().peers.flatMap(({ fedIndex }) => fedIndex ?? []),
       failed: fail,
     })

@@ -112,7 +112,7 @@ export interface ConfigPort {
     changeId: string,
     options: { readonly level: ReceiptLevel; readonly consistency: Consistency },
   ): Promise<Uint8Array>
-  readonly audit: Pick<AuditPort, 'checkpoint' | 'consistency'>
+  readonly audit: Pick<AuditPort, 'checkpoint' | 'upToDate' | 'consistency'>
   status(): {
     readonly ready: boolean
     readonly machine: Pick<MachineStatus, 'appliedIndex'>
@@ -181,6 +181,8 @@ export interface AuditPort {
    * null before the first.
    */
   checkpoint(): string | null
+  /** Resolves when that checkpoint covers what has happened so far, or after a second. */
+  upToDate(): Promise<void>
   /** The latest that a majority of the external witnesses has cosigned too; null before the first. */
   witnessed(): string | null
   /**

@@ -32,7 +32,8 @@ const immutable = 'public, max-age=31536000, immutable'
  * each checkpoint there.
  */
 function addAuditLogRoutes(server: FastifyInstance, audit: AuditPort): void {
-  server.get(`${prefix}checkpoint`, (_request, reply) => {
+  server.get(`${prefix}checkpoint`, async (_request, reply) => {
+    await audit.upToDate()
     const note = audit.checkpoint()
     if (note !== null) return sendCheckpoint(reply, note)
     const message = 'The audit log has no certified checkpoint yet.'

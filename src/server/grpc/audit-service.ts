@@ -17,6 +17,8 @@ export function auditService(
       return { receipt: await node.receipt(fields.changeId(request.changeId), how) }
     }),
     getCheckpoint: unary(context, auditMethods.getCheckpoint, async ({ known, size }) => {
+      // Who names a size wants a proof, and has its checkpoint already.
+      if (size === 0) await node.audit.upToDate()
       const note = node.audit.checkpoint()
       const { machine, audit } = node.status()
       const revision = machine.appliedIndex

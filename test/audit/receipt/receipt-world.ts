@@ -52,6 +52,7 @@ export class ReceiptWorld extends AuditedWorld {
     }
     const receipts = new Receipts({
       checkpoint: (asked) => this.#noteOf(asked),
+      cosigned: { covering: () => Promise.resolve(null) },
       auditLog: await this.#auditLog(),
       clock: impatient(),
       identity: { nodeId: 'node-1', clusterId: this.clusterId },

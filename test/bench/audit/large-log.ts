@@ -124,6 +124,7 @@ async function receiptFigures(store: AuditLogStore, world: AuditedWorld) {
   const note = new TextDecoder().decode(world.checkpointCommand({ size, root }).note)
   const receipts = new Receipts({
     checkpoint: () => note,
+    cosigned: { covering: () => Promise.resolve(null) },
     auditLog: store,
     clock: { monotonicMs: () => 0, wallMs: () => 0, after: () => () => undefined },
     identity: { nodeId: 'node-1', clusterId: world.clusterId },

@@ -16,7 +16,8 @@ import {
   verifierKey,
   type Json,
 } from '../../../src/signing/index.js'
-import { InProcessCluster, until } from '../in-process-cluster.js'
+import { checkReceiptFile, decodeReceiptFile } from '../../../src/audit/receipt/index.js'
+import { command, InProcessCluster, until } from '../in-process-cluster.js'
 import { write } from '../engine/work.js'
 
 await t.test('what is applied is certified, also after the leader is gone', async (t) => {
@@ -41,6 +42,56 @@ await t.test('what is applied is certified, also after the leader is gone', asyn
   t.ok(certifiedSize(next) > second)
   t.equal(judge(cluster, next, cluster.genesis.nodes, 2).verdict, 'valid')
   t.same([...cluster.failures], [])
+})
+
+await t.test('each node gives a receipt while no checkpoint gets into the log', async (t) => {
+  let takesCheckpoints = true
+  const cluster = new InProcessCluster({
+    certifies: true,
+    patch: (_id, machine) => {
+      const apply = machine.apply.bind(machine)
+      machine.apply = (entry, verify) =>
+        entry.command.kind === 'checkpoint' && !takesCheckpoints
+          ? machine.skip(entry.index, entry.term)
+          : apply(entry, verify)
+    },
+  })
+  await cluster.startAll()
+  t.teardown(() => cluster.stopAll())
+  const leader = await cluster.leader()
+  await until(() => isCertified(cluster))
+  const before = certifiedSize(leader)
+  takesCheckpoints = false
+  const { changeId, message } = cluster.propose('alice', '/prod/limit', 1)
+  await leader.submit(command(message))
+  for (const person of ['bob', 'carol'] as const) {
+    await leader.submit(command(await cluster.approve(person, changeId, leader)))
+  }
+  const trust = { kind: 'genesis', clusterId: cluster.clusterId } as const
+  for (const [id, node] of cluster.running) {
+    await until(() => cluster.machines.get(id)?.reads.change(changeId)?.state === 'ACTIVE')
+    const how = { level: 'certified', consistency: 'local' } as const
+    const file = decodeReceiptFile(await node.receipt(changeId, how))
+    if (file.kind === 'refused') throw new Error(file.why)
+    t.match(checkReceiptFile(file.value, trust), { verdict: 'valid', level: 'certified' })
+    t.equal(certifiedSize(node), before)
+  }
+  t.same([...cluster.failures], [])
+})
+
+await t.test('who reads the log of a follower gets the steps of an open change', async (t) => {
+  const cluster = new InProcessCluster({ certifies: true })
+  await cluster.startAll()
+  t.teardown(() => cluster.stopAll())
+  const leader = await cluster.leader()
+  const follower = [...cluster.running.values()].find((node) => node !== leader)!
+  await until(() => isCertified(cluster))
+  await leader.submit(command(cluster.propose('alice', '/prod/limit', 1).message))
+  const size = leader.status().audit!.size
+  await until(() => follower.status().audit!.size >= size)
+  await follower.audit.upToDate()
+  await until(() => certifiedSize(follower) >= size)
+  t.equal(judge(cluster, follower, cluster.genesis.nodes, 2).verdict, 'valid')
 })
 
 await t.test('a restarted node cosigns on, and a cluster at rest certifies nothing', async (t) => {

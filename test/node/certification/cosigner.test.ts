@@ -94,6 +94,17 @@ await t.test('never a smaller tree, nor another root, also after a power cut', a
   t.equal(fixture.failure, null)
 })
 
+await t.test('requests that wait together are all answered, the smaller first', async (t) => {
+  const fixture = new Fixture()
+  const cosigner = await fixture.start(new MemorySignedTreeDisk())
+  cosigner.requested('b', 12)
+  cosigner.requested('c', 11)
+  fixture.auditLog.size = 12
+  cosigner.leavesStored()
+  await until(() => fixture.answers.length === 2)
+  t.same(await fixture.signed(), [11, 12])
+})
+
 await t.test('nothing below what is certified, whatever its own record says', async (t) => {
   const fixture = new Fixture()
   fixture.facts = factsOf(keys, { certified: { size: 7, root: rootAt(7), note: '' } })

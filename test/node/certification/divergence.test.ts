@@ -9,7 +9,7 @@ import {
 import { MultisetDigest, recordHash } from '../../../src/state-machine/index.js'
 import { Diverged, type Divergence } from '../../../src/node/certification/divergence.js'
 import { encodeCanonical, fromBase64, type Json } from '../../../src/signing/index.js'
-import { InProcessCluster, until } from '../in-process-cluster.js'
+import { command, InProcessCluster, until } from '../in-process-cluster.js'
 import { allAgree, write } from '../engine/work.js'
 
 /** Those of `wrong` do not take what bob has signed when they apply it. */
@@ -77,6 +77,28 @@ for (const role of ['follower', 'leader'] as const) {
     t.match(right, { kind: 'ok', value: { type: 'decided', actor: 'bob' } })
   })
 }
+
+await t.test('a wrong leader ends also when the others have signed past its tree', async (t) => {
+  const wrong = new Set<string>()
+  const cluster = clusterWith(wrong, 3)
+  await cluster.startAll()
+  t.teardown(() => cluster.stopAll())
+  const leader = await cluster.leader()
+  const id = leader.status().nodeId
+  const other = cluster.ids.find((each) => each !== id) ?? ''
+  await until(() => isCertified(cluster))
+  wrong.add(id)
+  const { changeId, message } = cluster.propose('alice', '/prod/limit', 1)
+  await leader.submit(command(message))
+  for (const person of ['bob', 'carol'] as const) {
+    await leader.submit(command(await cluster.approve(person, changeId, leader)))
+  }
+  await until(() => cluster.machines.get(other)?.reads.change(changeId)?.state === 'ACTIVE')
+  await cluster.node(other).receipt(changeId, { level: 'certified', consistency: 'local' })
+  await until(() => cluster.failures.has(id))
+  t.ok(cluster.failures.get(id) instanceof Diverged)
+  t.same([...cluster.failures.keys()], [id])
+})
 
 await t.test('without a majority both say so, and nobody ends', async (t) => {
   const wrong = new Set<string>()

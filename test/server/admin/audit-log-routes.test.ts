@@ -39,7 +39,11 @@ async function scene(
   }
   node.audit = new AuditView({
     ...{ machine, auditLog, clock: systemClock, witnesses },
-    nodeAudit: { note: { of: (certified) => certified.note }, differing: [] },
+    nodeAudit: {
+      note: { of: (certified) => certified.note },
+      checkpointWait: { wait: () => Promise.resolve() },
+      differing: [],
+    },
   })
   const server = createStatusServer({ node, listen: '127.0.0.1:0', wallMs: () => openedAt })
   t.teardown(() => server.close())

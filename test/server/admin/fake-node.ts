@@ -133,6 +133,7 @@ export class FakeNode implements NodePort {
   clusterId = 'c1'.repeat(32)
   audit: AuditPort = {
     checkpoint: () => this.note,
+    upToDate: () => Promise.resolve(),
     witnessed: () => this.witnessed,
     resource: async (path) => this.resources.get(path) ?? null,
     entriesFrom: () => 0,

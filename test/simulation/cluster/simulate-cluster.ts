@@ -276,6 +276,10 @@ class ClusterSimulation {
     }
     const converged = (): boolean => isLive && this.isOfOneMind(core)
     await this.runUntil(healedAtMs + 30 * electionMs, converged)
+    // The last leaves may be steps of an open change, whose checkpoint takes a minute.
+    if (!converged() && isLive && this.isOfOneMind(core, false)) {
+      await this.runUntil(this.schedule.nowMs + 61_000, converged)
+    }
     if (!converged()) {
       throw new OracleViolation('liveness: a healed majority converges in 30 election timeouts', {
         isLive,
@@ -296,7 +300,7 @@ class ClusterSimulation {
     return members.some(({ id }) => id === one.nodeId)
   }
 
-  private isOfOneMind(core: readonly Server[]): boolean {
+  private isOfOneMind(core: readonly Server[], withCheckpoint = true): boolean {
     // It may be one that was being repaired when the others were healed.
     const leader = this.servers.find((server) => server.isLeader)
     if (leader === undefined) return false
@@ -304,7 +308,7 @@ class ClusterSimulation {
     const members = leader.configurations.flatMap(membersOf)
     const living = core.filter(({ id }) => members.includes(id))
     const standings = living.map(({ node }) => node?.status())
-    const certifies = canCertify(living)
+    const certifies = withCheckpoint && canCertify(living)
     return (
       standings.every(
         (status) =>

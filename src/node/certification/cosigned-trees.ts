@@ -1,0 +1,165 @@
+/**
+ * Trees that a majority has cosigned, before an entry of the log says so. Their signatures are the proof, so a node
+ * that needs one asks the voters itself and waits for no round of consensus
+ * (docs/decisions/029-certified-checkpoints.md).
+ *
+ * A voter signs no tree below its last one, so of requests that cross only the largest is sure to be answered. That
+ * is enough: each new cosignature goes to all nodes, and a larger tree serves whoever asked for a smaller one.
+ */
+import type { Logger } from 'pino'
+import { renderCheckpoint } from '../../audit/index.js'
+import type { NodeId } from '../../raft/index.js'
+import { renderNote } from '../../signing/index.js'
+import type { AuditFacts, CertifiedCheckpoint, Machine } from '../../state-machine/index.js'
+import type { AuditLogStore, SignedTree } from '../../storage/index.js'
+import type { Clock, SignedRoot } from '../ports/index.js'
+import type { HandOver } from './certifier.js'
+import { CosignRound, logKeysOf, ownRootAt, roundMs, voterKeys } from './cosignatures.js'
+
+/** Of each voter. Each node has one request open at a time, so few sizes are under way. */
+const heardMax = 16
+
+interface CosignedTreesPorts {
+  readonly machine: Pick<Machine, 'audit' | 'membership'>
+  readonly auditLog: Pick<AuditLogStore, 'size' | 'rootAt'>
+  readonly handOver: Pick<HandOver, 'votersBefore'>
+  readonly clock: Clock
+  readonly log: Logger
+  /** This node too. */
+  readonly request: (to: NodeId, size: number) => void
+  readonly failed: (thrown: unknown) => void
+}
+
+interface Waiting {
+  readonly size: number
+  readonly end: (tree: CertifiedCheckpoint | null) => void
+}
+
+export class CosignedTrees {
+  readonly #ports: CosignedTreesPorts
+  /** The latest first. They are verified when somebody waits for them. */
+  readonly #heard = new Map<NodeId, readonly SignedRoot[]>()
+  readonly #waiting = new Set<Waiting>()
+  #latest: CertifiedCheckpoint | null = null
+  #asked = { size: 0, atMs: Number.NEGATIVE_INFINITY }
+  #stopped = false
+
+  constructor(ports: CosignedTreesPorts) {
+    this.#ports = ports
+  }
+
+  /** A tree of at least so many leaves; null when too few voters have signed one in time. */
+  covering(size: number): Promise<CertifiedCheckpoint | null> {
+    if (this.#stopped) return Promise.resolve(null)
+    if (this.#latest !== null && this.#latest.size >= size) return Promise.resolve(this.#latest)
+    return new Promise((resolve) => {
+      const end = (tree: CertifiedCheckpoint | null): void => {
+        cancel()
+        this.#waiting.delete(waiting)
+        resolve(tree)
+      }
+      const waiting = { size, end }
+      const cancel = this.#ports.clock.after(roundMs, () => {
+        end(null)
+        this.look()
+      })
+      this.#waiting.add(waiting)
+      this.look()
+    })
+  }
+
+  /**
+   * A tree that a quorum has signed and that is larger than this node's. Those voters sign its own no more. Either
+   * it is behind in applying, or it makes fewer leaves of the same entries: the checkpoint in the log shows which.
+   */
+  ahead(facts: AuditFacts): CertifiedCheckpoint | null {
+    for (const [latest] of this.#heard.values()) {
+      const tree = latest && latest.size > facts.size ? this.#counted(facts, latest) : null
+      if (tree !== null) return tree
+    }
+    return null
+  }
+
+  received(from: NodeId, signed: SignedRoot): void {
+    this.#heard.set(from, [signed, ...(this.#heard.get(from) ?? [])].slice(0, heardMax))
+    this.look()
+  }
+
+  /** The audit log of this node has grown. */
+  look(): void {
+    if (this.#waiting.size > 0) this.#serve().catch(this.#ports.failed)
+  }
+
+  stop(): void {
+    this.#stopped = true
+    for (const { end } of [...this.#waiting]) end(null)
+  }
+
+  async #serve(): Promise<void> {
+    const { machine, handOver } = this.#ports
+    const facts = machine.audit()
+    if (facts === null) return
+    if (facts.certified !== null) this.#take(facts.certified)
+    // The first tree after a change of the nodes is for the leader to collect: the voters before it sign, too.
+    if ((await handOver.votersBefore(facts).catch(() => [])).length > 0) return
+    for (const size of this.#sizesHeard(facts)) {
+      const root = await ownRootAt(this.#ports, size)
+      const tree = root && this.#counted(facts, { size, root })
+      if (tree === null) continue
+      this.#take(tree)
+      break
+    }
+    this.#ask(facts)
+  }
+
+  #take(tree: CertifiedCheckpoint): void {
+    if (tree.size <= (this.#latest?.size ?? 0)) return
+    this.#latest = tree
+    for (const { size, end } of [...this.#waiting]) if (size <= tree.size) end(tree)
+  }
+
+  /** Those that somebody waits for and that enough nodes seem to have signed, the largest first. */
+  #sizesHeard({ size: applied, cosignQuorum }: AuditFacts): readonly number[] {
+    const least = Math.min(...this.#sizesWanted())
+    const most = Math.min(applied, this.#ports.auditLog.size)
+    const counts = new Map<number, number>()
+    for (const heard of this.#heard.values()) {
+      for (const size of new Set(heard.map((each) => each.size))) {
+        if (size >= least && size <= most) counts.set(size, (counts.get(size) ?? 0) + 1)
+      }
+    }
+    const enough = [...counts].filter(([, count]) => count >= cosignQuorum)
+    return enough.map(([size]) => size).sort((a, b) => b - a)
+  }
+
+  /** Null unless a quorum of the voters has signed it. */
+  #counted(facts: AuditFacts, { size, root }: SignedTree): CertifiedCheckpoint | null {
+    const tree = { origin: facts.origin, size: BigInt(size), root }
+    const round = new CosignRound({
+      ...{ tree, quorum: facts.cosignQuorum, logKeys: logKeysOf(facts) },
+      ...{ voters: voterKeys(facts, this.#ports.machine, size), votersBefore: new Map() },
+    })
+    for (const [from, heard] of this.#heard) {
+      const signed = heard.find((each) => each.size === size)
+      if (signed !== undefined && !round.isCertified) round.take(from, signed)
+    }
+    if (!round.isCertified) return null
+    const note = renderNote({ text: renderCheckpoint(tree), signatures: round.signatures() })
+    return { size, root, note }
+  }
+
+  /** One size at a time: a voter that lags forgets a request when the next one comes, and would never sign. */
+  #ask(facts: AuditFacts): void {
+    const { machine, clock, request } = this.#ports
+    const nowMs = clock.monotonicMs()
+    const isOpen = this.#asked.size > (this.#latest?.size ?? 0)
+    if (this.#waiting.size === 0 || (isOpen && nowMs - this.#asked.atMs < roundMs)) return
+    const size = Math.max(...this.#sizesWanted())
+    this.#asked = { size, atMs: nowMs }
+    for (const voter of voterKeys(facts, machine, size).keys()) request(voter, size)
+  }
+
+  #sizesWanted(): ReadonlySet<number> {
+    return new Set([...this.#waiting].map(({ size }) => size))
+  }
+}
