@@ -1,5 +1,5 @@
 /** How irregularly a leader is heard on this node: its pauses, ours, and what lies between. */
-import type { Message, NodeId, Term } from '../../raft/index.js'
+import type { Message, NodeId } from '../../raft/index.js'
 
 const windowMs = 60_000
 /** Less than this says nothing of what is usual. */
@@ -9,13 +9,14 @@ const comebacksUsual = 3
 
 interface Heard {
   readonly leader: NodeId
-  readonly term: Term
   readonly atMs: number
 }
 
 export class BeatWatch {
   readonly #nowMs: () => number
   readonly #graceMs: () => number
+  /** The highest that was heard. */
+  #term = 0
   #latest: Heard | null = null
   /** Another one was elected while this one was quiet: was that too soon? */
   #left: Heard | null = null
@@ -49,18 +50,29 @@ export class BeatWatch {
   heard(from: NodeId, messages: readonly Message[]): void {
     const atMs = this.#nowMs()
     if (this.#left?.leader === from) this.#cameBack(atMs, atMs - this.#left.atMs)
-    const term = messages.find(({ kind }) => kind === 'append' || kind === 'heartbeat')?.term
-    const latest = this.#latest
-    if (term === undefined || (latest !== null && term < latest.term)) return
-    if (latest?.leader !== from) this.#left = latest
-    else if (latest.term === term) this.#followed(atMs, atMs - latest.atMs)
-    this.#latest = { leader: from, term, atMs }
+    for (const { kind, term } of messages) {
+      // The term of a pre-vote has not begun.
+      if (kind === 'preVote' || kind === 'preVoteReply' || term < this.#term) continue
+      const isLeader = kind === 'append' || kind === 'heartbeat'
+      if (term > this.#term || (isLeader && this.#latest?.leader !== from)) this.#ended(from)
+      this.#term = term
+      if (!isLeader) continue
+      if (this.#latest !== null) this.#followed(atMs, atMs - this.#latest.atMs)
+      this.#latest = { leader: from, atMs }
+      return
+    }
   }
 
   /** A peer that comes back over a new stream was really gone. */
   broke(peer: NodeId): void {
     if (this.#left?.leader === peer) this.#left = null
     if (this.#latest?.leader === peer) this.#latest = null
+  }
+
+  /** A word of `from` shows that the leadership is over. */
+  #ended(from: NodeId): void {
+    if (this.#latest !== null && this.#latest.leader !== from) this.#left = this.#latest
+    this.#latest = null
   }
 
   #followed(atMs: number, wholeMs: number): void {

@@ -91,3 +91,12 @@ await t.test('a node that has only led does not hold up the replacement of the n
   t.same([beats.gapMs, beats.usualGapMs], [null, 100])
   t.end()
 })
+
+await t.test('the node that won the election does not go on following the one it replaced', (t) => {
+  const { beats, hear } = watched()
+  hear('a', usual)
+  hear('c', [400], [{ kind: 'voteReply', term: 2 }] as unknown as readonly Message[])
+  hear('a', [100])
+  t.same([beats.gapMs, beats.usualGapMs], [500, 100])
+  t.end()
+})
