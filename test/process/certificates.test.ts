@@ -26,17 +26,8 @@ await t.test('the CA is replaced, and nobody notices', async (t) => {
   const { directory } = stage
   const before = await readClusterDirectory(directory)
   const addresses = before.nodes.map(({ client }) => client)
-  const processes = async (): Promise<readonly string[]> =>
-    Promise.all(
-      before.nodes.map(async ({ status }) => {
-        const answer = await fetch(`http://${status}/status`)
-        const { node } = (await answer.json()) as {
-          readonly node: { readonly startedAtMs: number }
-        }
-        return String(node.startedAtMs)
-      }),
-    )
-  const startedAt = await processes()
+  const processes = () => stage.cluster.nodes.map(({ pid }) => pid)
+  const started = processes()
 
   // A service that has read its folder once, and a program that writes all the time.
   await stage.carry('first', { [setting]: 0 })
@@ -90,7 +81,7 @@ await t.test('the CA is replaced, and nobody notices', async (t) => {
   })
   await t.rejects(late.get(setting), { code: 'CERTIFICATE_MISFIT' }, 'the old CA is gone')
   t.match(JSON.stringify(resultOf(await stage.countersign('get', setting))), String(written))
-  t.same(await processes(), startedAt, 'no node was restarted')
+  t.same(processes(), started, 'no node was restarted')
 })
 
 await t.test('a node whose certificate has ended is mended while it runs', async (t) => {
