@@ -26,6 +26,7 @@ import {
   readSetBack,
   writeClockAnchor,
   type OpenedStores,
+  type StateStore,
 } from '../storage/index.js'
 import { identityOf, peersOf, type NodeParts } from './compose-parts.js'
 import type { StopOrder } from './stop-order.js'
@@ -99,7 +100,9 @@ export async function startEngine(
   return { node, machine, tracing }
 }
 
-async function recover(parts: NodeParts, stores: OpenedStores): Promise<RecoveredNode> {
+type UsedStores = Omit<OpenedStores, 'stateStore'> & { readonly stateStore: StateStore }
+
+async function recover(parts: NodeParts, stores: UsedStores): Promise<RecoveredNode> {
   const { log, genesis, clusterId, self, auditKeys } = parts
   const { logStore, recovered: recoveredLog, stateStore, auditLog, snapshots } = stores
   const recovered = await recoverNode({

@@ -1,7 +1,6 @@
 /** What a node does besides consensus: it watches signals, notifies, answers incidents, reads its disk again. */
 import { durationMs } from '../approval/index.js'
 import { systemClock } from '../node/clock.js'
-import type { ClusterNode } from '../node/cluster-node.js'
 import { Healer } from '../node/incidents/healer.js'
 import { readServiceKey } from '../node/incidents/own-service.js'
 import { Responder } from '../node/incidents/responder.js'
@@ -85,12 +84,13 @@ async function startDetector(
 /** Last of a start: it reads everything on the disk once more, and nobody waits for that. */
 export function startScrub(
   { config, log, failed }: NodeParts,
-  { logStore, auditLog, snapshots: snapshotStore }: OpenedStores,
-  node: ClusterNode,
+  { logStore, stateStore, auditLog, snapshots: snapshotStore }: OpenedStores,
+  { node, machine }: Engine,
   ends: StopOrder,
 ): void {
   const scrub = new Scrub({
-    ...{ snapshotStore, logStore, auditLog, clock: systemClock, log, failed },
+    ...{ snapshotStore, stateStore, machine, logStore, auditLog, clock: systemClock, log, failed },
+    isUnchecked: stateStore.isUnchecked || snapshotStore.isUnchecked,
     leavesLost: () => {
       node.leavesLost()
     },
@@ -98,6 +98,8 @@ export function startScrub(
   })
   ends.set('scrub', () => scrub.stop())
   scrub.start()
+  // Also where only a reader has met the damage, and nothing is being applied.
+  stateStore.onDistrusted(failed)
   auditLog.onDamaged(() => {
     scrub.now()
   })

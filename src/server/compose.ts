@@ -35,7 +35,7 @@ export async function composeNode(options: StartOptions): Promise<RunningNode> {
     const engine = await startEngine(parts, stores, ends)
     const watching = await startWatching(parts, engine, ends)
     const ports = await startPorts(parts, engine, watching, ends)
-    startScrub(parts, stores, engine.node, ends)
+    startScrub(parts, stores, engine, ends)
     // Entered last: a node that never served has no leadership to hand over.
     ends.set('drain', () => engine.node.drain())
     return {

@@ -112,13 +112,8 @@ function standing({ code, message, details }: Refusal): Refusal {
   return refusal(code, `${what}${message}`, details)
 }
 
-function* standingBelow(state: State, start: string): Iterable<Path> {
-  const { paths } = state.writeIndex
-  for (let at = paths.firstAtOrAfter(start); at < paths.items.length; at++) {
-    const path = paths.items[at]
-    if (path?.startsWith(start) !== true) return
-    yield path
-  }
+function standingBelow(state: State, start: string): Iterable<Path> {
+  return state.writeIndex.paths(start)
 }
 
 /** What every path begins with that the glob matches. */

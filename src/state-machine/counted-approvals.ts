@@ -56,7 +56,7 @@ export function whyDecisionFails(
   row: DecisionRow,
 ): Refusal | null {
   const latest = context.state.decisionIndex.latest(change.changeId).get(row.person)
-  if (row.contentDigest === change.contentDigest && latest !== row) {
+  if (row.contentDigest === change.contentDigest && latest?.index !== row.index) {
     return refusal('REPLAYED', `${row.person} has decided again since.`)
   }
   return row.word === 'approve'

@@ -77,7 +77,7 @@ export function advance(context: ApplyContext, ms: Ms): void {
   const previous = state.logTime
   state.setMeta({ logTime: ms, lastTickIndex: context.index })
   context.events.push({ kind: 'timeAdvanced', ms })
-  for (const digest of state.seenIndex.expired(previous, ms)) state.seen.delete(digest)
+  for (const id of state.seenIndex.expired(previous, ms)) state.seen.delete(id)
   takeStarts(context)
   expire(context)
   beginDueStages(context)

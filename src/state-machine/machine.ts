@@ -27,7 +27,8 @@ import {
 } from './apply-context.js'
 import { auditLevel } from './features.js'
 import type { Command, CommittedCommand } from './commands.js'
-import { MultisetDigest, recordHash, type StateWrite } from './state/table.js'
+import { MultisetDigest, recordHash } from './state/digest.js'
+import type { RecordSource, StateWrite, Unsaved } from './state/shelf.js'
 import {
   checkLaterEpoch,
   logSigners,
@@ -43,7 +44,7 @@ import { admit, ParseCache, type Message } from './admit.js'
 import { checkBuilds, MembershipView, type MemberBuild } from './membership.js'
 import { createReads, type MachineReads } from './reads/reads.js'
 import { firstResultOf, repeatedResult } from './replay.js'
-import { checkState, stateAfter, stateFrom, type KnownState } from './state/restore.js'
+import { checkState, stateFrom, stateIn } from './state/restore.js'
 import type { State } from './state/state.js'
 import { submit } from './submit.js'
 import type { MachineStatus, Membership, TimedPending, Viewer } from './reads/views.js'
@@ -98,12 +99,20 @@ export interface Machine {
   membership(): Membership
   /**
    * Puts the state of a snapshot in the place of this one; the machine and its `reads` stay the
-   * same objects. `records` in any order. Throws STORE_DAMAGED, and then nothing has changed.
+   * same objects. `records`: in any order, or the store that holds them as for {@link openMachine}.
+   * Throws STORE_DAMAGED, and then nothing has changed.
    */
   replaceState(
-    records: Iterable<readonly [key: string, value: Uint8Array]>,
+    records: Iterable<readonly [key: string, value: Uint8Array]> | RecordSource,
     applied: { readonly index: Revision; readonly digest: Hex32 },
   ): void
+  /**
+   * What goes into the state store in one batch with the writes of all entries since it was asked for last.
+   * Nothing, of a machine that has no store.
+   */
+  unsaved(): Unsaved
+  /** Reads everything that lies in the store, a record a step; entries may come in between. Throws STORE_DAMAGED. */
+  verifyStored(): Iterable<void>
   /** Every record of the state as it is stored, in no defined order. */
   records(): Iterable<readonly [key: string, value: Uint8Array]>
   /** The records of a new state store. */
@@ -131,7 +140,7 @@ export function createMachine(genesis: Genesis, clusterId: Hex32): Machine {
   return new ReplicatedMachine(constants, foundState(constants).state)
 }
 
-/** From the records of a state store, in any order. Throws STORE_DAMAGED. */
+/** All in memory, from the records of a state in any order. Throws STORE_DAMAGED. */
 export function restoreMachine(
   genesis: Genesis,
   clusterId: Hex32,
@@ -140,14 +149,17 @@ export function restoreMachine(
   return new ReplicatedMachine(constantsOf(genesis, clusterId), stateFrom(records))
 }
 
-/** The same from a state that is known, and what has changed since. Throws STORE_DAMAGED. */
-export function restoreMachineAfter(
+/**
+ * On a state store that holds the state of this digest, and reads from it what it needs. Null when the derived data
+ * there is not of that state: a `StateIndexer` makes it. `cacheShare`: of the usual sizes. Throws STORE_DAMAGED.
+ */
+export function openMachine(
   genesis: Genesis,
   clusterId: Hex32,
-  known: KnownState,
-  changes: Iterable<StateWrite>,
-): Machine {
-  return new ReplicatedMachine(constantsOf(genesis, clusterId), stateAfter(known, changes))
+  stored: { readonly source: RecordSource; readonly digest: Hex32; readonly cacheShare?: number },
+): Machine | null {
+  const state = stateIn(stored.source, stored.digest, stored.cacheShare)
+  return state && new ReplicatedMachine(constantsOf(genesis, clusterId), state)
 }
 
 class ReplicatedMachine implements Machine {
@@ -244,15 +256,28 @@ class ReplicatedMachine implements Machine {
   }
 
   replaceState(
-    records: Iterable<readonly [key: string, value: Uint8Array]>,
+    records: Iterable<readonly [key: string, value: Uint8Array]> | RecordSource,
     applied: { readonly index: Revision; readonly digest: Hex32 },
   ): void {
     // Built whole beside the old one, so that a damaged snapshot leaves everything as it was.
-    const state = stateFrom(records)
+    const state = Symbol.iterator in records ? stateFrom(records) : stateIn(records, applied.digest)
     checkState(state, applied)
+    this.state.shelf.close()
     this.state = state
     this.reader = new ChangeReader(state, this.constants)
     this.nodes = new MembershipView()
+  }
+
+  unsaved(): Unsaved {
+    return this.state.unsaved()
+  }
+
+  *verifyStored(): Generator<void> {
+    const { state } = this
+    for (const step of state.verify()) {
+      yield step
+      if (this.state !== state) return
+    }
   }
 
   *records(): Generator<readonly [key: string, value: Uint8Array]> {

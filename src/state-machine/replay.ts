@@ -11,12 +11,12 @@ import { clockPath, levelOfClock, limits, type Hex16, type Id } from '../approva
 import { notAfterAheadMs } from './apply-context.js'
 import type { CommandResult } from './events.js'
 import type { Admitted, Message } from './admit.js'
-import { revisionRowId, type FirstResult } from './state/records.js'
+import { revisionRowId, seenRowId, type FirstResult } from './state/records.js'
 import type { State } from './state/state.js'
 
 export function firstResultOf(state: State, admitted: Admitted): FirstResult | undefined {
   const { message, messageDigest } = admitted
-  const seen = state.seen.get(messageDigest)
+  const seen = state.seen.get(seenRowId(message.body.notAfter, messageDigest))
   if (seen !== undefined) return seen.result
   if (message.word === 'ack') return undefined
   const { changeId } = message.body
@@ -63,7 +63,11 @@ export function remember(
   const { notAfter } = message.body
   if (notAfter < state.logTime || notAfter > state.logTime + notAfterAheadMs) return
   const isKept = mayComeAgain(state, message, result)
-  state.seen.put(messageDigest, { notAfter, result, ...(isKept && { isKept }) })
+  state.seen.put(seenRowId(notAfter, messageDigest), {
+    notAfter,
+    result,
+    ...(isKept && { isKept }),
+  })
   if (isKept) forgetOldest(state)
 }
 
@@ -79,10 +83,10 @@ function mayComeAgain(state: State, { body }: Message, result: FirstResult): boo
  * Each has a leaf: so whoever checks the audit log again, from wherever it begins, forgets the same ones.
  */
 function forgetOldest({ seen, seenIndex, logTime }: State): void {
-  const digest = seenIndex.oldestKept(limits.keptMessagesMax)
-  const row = digest === undefined ? undefined : seen.get(digest)
-  if (digest === undefined || row === undefined) return
+  const id = seenIndex.oldestKept(limits.keptMessagesMax)
+  const row = id === undefined ? undefined : seen.get(id)
+  if (id === undefined || row === undefined) return
   const { notAfter, result } = row
-  if (notAfter < logTime) seen.delete(digest)
-  else seen.put(digest, { notAfter, result })
+  if (notAfter < logTime) seen.delete(id)
+  else seen.put(id, { notAfter, result })
 }

@@ -23,13 +23,21 @@ export function setBack(context: ApplyContext, now: Ms): void {
   context.events.push({ kind: 'timeAdvanced', ms: now })
   recountPeople(state, now)
   recountNodes(context, now)
-  update(state.changes, (change) =>
-    isOpen(change) ? openSince(context, change, now) : endingWithin(state, change, now),
-  )
+  recountChanges(context, now)
   // Keys that were old enough may be too new again.
   for (const changeId of [...state.changeIndex.open].sort(compareCodeUnits)) {
     const change = state.changes.get(changeId)
     if (change !== undefined && isOpen(change)) reevaluate(context, change)
+  }
+}
+
+function recountChanges(context: ApplyContext, now: Ms): void {
+  const { state } = context
+  for (const { changeId, isTimed } of state.changeList.newestFirst()) {
+    const change = isTimed ? state.changes.get(changeId) : undefined
+    if (change === undefined) continue
+    const next = isOpen(change) ? openSince(context, change, now) : endingWithin(state, change, now)
+    if (next !== change) state.changes.put(changeId, next)
   }
 }
 
@@ -56,10 +64,7 @@ function recountNodes({ state, constants }: ApplyContext, now: Ms): void {
 
 /** What services say of themselves is believed after a while (incidents/suspects.ts). */
 function recountServices({ writeIndex, writes }: State, now: Ms): void {
-  const { paths } = writeIndex
-  for (let at = paths.firstAtOrAfter(servicesPrefix); ; at++) {
-    const path = paths.items[at]
-    if (path?.startsWith(servicesPrefix) !== true) return
+  for (const path of writeIndex.paths(servicesPrefix)) {
     for (const revision of writeIndex.revisions(path)) {
       const id = writeRowId(path, revision)
       const row = writes.get(id)
@@ -113,7 +118,7 @@ function atMost<Row extends object>(row: Row, names: readonly (keyof Row)[], mos
 
 /** Rows that stay as they are are not written. */
 function update<Row extends object>(table: Table<Row>, next: (row: Row) => Row): void {
-  for (const [id, row] of [...table.entries()]) {
+  for (const [id, row] of table.entries()) {
     const after = next(row)
     if (after !== row) table.put(id, after)
   }

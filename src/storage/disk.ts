@@ -14,16 +14,19 @@ export type BatchOperation =
 
 export interface Disk {
   readonly files: Files
-  openLevel(path: string, options: { readonly createIfMissing: boolean }): Promise<BinaryLevel>
+  openLevel(
+    path: string,
+    options: { readonly createIfMissing: boolean; readonly maxOpenFiles?: number },
+  ): Promise<BinaryLevel>
 }
 
 export const systemDisk: Disk = {
   files: systemFiles,
-  openLevel: async (path, { createIfMissing }) => {
+  openLevel: async (path, options) => {
     const db = new Level<Buffer, Buffer>(path, {
       keyEncoding: 'buffer',
       valueEncoding: 'buffer',
-      createIfMissing,
+      ...options,
     }) as BinaryLevel
     await db.open()
     return db

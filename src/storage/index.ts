@@ -6,7 +6,13 @@ export type {
   SnapshotStore,
   StateCheck,
 } from './snapshots/snapshot-store.js'
-export type { AppliedPoint, StateStore, StateWrite } from './state-store.js'
+export type {
+  AppliedPoint,
+  StateReader,
+  StateStore,
+  StateWrite,
+  VerifiableState,
+} from './state-store.js'
 export type {
   AuditLeaf,
   AuditLogStore,

@@ -8,10 +8,12 @@
  * | `raft/`    | `e` + index, 8 bytes big-endian        | entry, its digest and chain |
  * | `raft/`    | `h`                                    | hard state                  |
  * | `raft/`    | `i`                                    | identity                    |
+ * | `state/`   | `d` + key, ASCII                       | derived from the records    |
  * | `state/`   | `m`                                    | applied point               |
  * | `state/`   | `s`                                    | settled point               |
  * | `state/`   | `r` + key, UTF-16 big-endian           | one record of the state     |
- * | `state/`   | `w` + index, 8 bytes big-endian        | keys written up to there    |
+ * | `state/`   | `w` + index, 8 bytes big-endian        | the write up to there       |
+ * | `state/DOUBTS` | -                                  | doubts-file.ts              |
  * | `snapshots/` | index, 16 digits, `.snapshot`        | snapshot-file.ts            |
  * | `tlog/`    | stored-audit-log.ts                    | leaves, tiles, parts        |
  * | `identity` | -                                      | identity                    |
@@ -41,7 +43,7 @@ export const dataFiles = {
 
 const entryPrefix = 0x65 // e
 const recordPrefix = 0x72 // r
-const writtenPrefix = 0x77 // w
+const stepPrefix = 0x77 // w
 
 export const raftKeys = {
   anchor: Buffer.from('a'),
@@ -55,18 +57,17 @@ export function entryKey(index: number): Buffer {
   return indexKey(entryPrefix, index)
 }
 
-/** Of the keys that a write to the state store named; `index` is that of its applied point. */
-export function writtenKey(index: number): Buffer {
-  return indexKey(writtenPrefix, index)
+/** Of the step that a write to the state store made; `index` is that of its applied point. */
+export function stepKey(index: number): Buffer {
+  return indexKey(stepPrefix, index)
 }
 
 /** Bounds of these from above `index` on. */
-export const writtenAfter = (index: number) =>
-  ({ gt: writtenKey(index), lt: Buffer.of(writtenPrefix + 1) }) as const
+export const stepsAfter = (index: number) =>
+  ({ gt: stepKey(index), lt: Buffer.of(stepPrefix + 1) }) as const
 
 /** Bounds of these up to `index`. */
-export const writtenUpTo = (index: number) =>
-  ({ gte: writtenKey(0), lte: writtenKey(index) }) as const
+export const stepsUpTo = (index: number) => ({ gte: stepKey(0), lte: stepKey(index) }) as const
 
 function indexKey(prefix: number, index: number): Buffer {
   const key = Buffer.alloc(9)
@@ -96,6 +97,10 @@ export function textOfRecordKey(bytes: Uint8Array): string {
 
 export function recordKey(key: string): Buffer {
   return Buffer.concat([Buffer.of(recordPrefix), recordKeyBytes(key)])
+}
+
+export function derivedKey(key: string): Buffer {
+  return Buffer.from(`d${key}`, 'latin1')
 }
 
 export function recordKeyText(key: Uint8Array): string {

@@ -3,69 +3,130 @@
  * synced, so after a power cut this store can be out of date or have a hole. That is harmless: everything in it can
  * be rebuilt from the log, so a store that cannot be opened or read is discarded, never repaired.
  *
- * Each write also records the keys that it changed. A start can then load the newest snapshot, which it has to verify
- * anyway, and read only the keys changed since. That is allowed only for a settled snapshot: one up to which this
- * store has been compacted into synced tables, so that a power cut cannot have lost the records that are skipped.
+ * Each write also records from which applied point it went on. A start finds a hole by these steps, without reading the
+ * records. They begin at the settled point: up to there this store has been compacted into synced tables.
  */
+import { CountersignError } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
 import { systemDisk, type BatchOperation, type BinaryLevel, type Disk } from './disk.js'
+import { DoubtsFile } from './doubts-file.js'
 import { damaged, openFailure, writeFailure } from './failure.js'
 import {
+  derivedKey,
   recordKey,
   recordKeyRange,
   recordKeyText,
   stateKeys,
-  writtenAfter,
-  writtenKey,
-  writtenUpTo,
+  stepKey,
+  stepsAfter,
+  stepsUpTo,
 } from './keys.js'
-import { damagedTables } from './leveldb-tables.js'
+import { damagedTables, tablesExceed } from './leveldb-tables.js'
 import {
   decodeApplied,
   decodeSettled,
-  decodeWrittenKeys,
+  decodeStep,
   encodeApplied,
   encodeSettled,
-  encodeWrittenKeys,
-  type WrittenKeys,
+  encodeStep,
 } from './record.js'
-import type { AppliedPoint, StateStore, StateWrite } from './state-store.js'
+import {
+  isDerivedKey,
+  leadsTo,
+  type AppliedPoint,
+  type StateReader,
+  type StateStore,
+  type StateWrite,
+  type VerifiableState,
+} from './state-store.js'
 
-export async function openLevelStateStore(file: string, disk = systemDisk): Promise<StateStore> {
+/** What a start checks itself of a store or a snapshot that grows with history; more is left to the scrub. */
+export const checkedAtStartBytes = 4 * 1024 * 1024
+
+/** LevelDB maps each open table into memory, where what was read of it counts as resident. This is its least. */
+const maxOpenFiles = 74
+
+interface Opened {
+  readonly db: BinaryLevel
+  readonly doubts: DoubtsFile
+}
+
+export async function openLevelStateStore(
+  file: string,
+  disk = systemDisk,
+  checkedBytesMax = checkedAtStartBytes,
+): Promise<StateStore & VerifiableState> {
   try {
-    const [table] = await damagedTables(file, disk.files)
-    if (table !== undefined) throw damaged(table.file, 'the table', table.problem)
-    const db = await disk.openLevel(file, { createIfMissing: true })
-    return new LevelStateStore(file, db, disk)
+    const { ofTables } = await DoubtsFile.read(file, disk.files)
+    const isUnchecked = !ofTables && (await tablesExceed(file, disk.files, checkedBytesMax))
+    if (!isUnchecked) await checkTables(file, disk)
+    const opened = await open(file, disk)
+    if (isUnchecked) opened.doubts.tablesLeftUnchecked()
+    else opened.doubts.tablesCleared()
+    return new LevelStateStore(file, opened, disk, { isUnchecked })
   } catch (thrown) {
     const failure = openFailure(file, thrown)
     if (failure.code !== 'STORE_DAMAGED') throw failure
-    return new LevelStateStore(file, await recreate(file, disk), disk, failure.message)
+    const found = { isUnchecked: false, thrownAway: failure.message }
+    return new LevelStateStore(file, await recreate(file, disk), disk, found)
   }
 }
 
-async function recreate(file: string, disk: Disk): Promise<BinaryLevel> {
+async function checkTables(file: string, disk: Disk, rest?: () => Promise<void>): Promise<void> {
+  const [table] = await damagedTables(file, disk.files, rest)
+  if (table !== undefined) throw damaged(table.file, 'the table', table.problem)
+}
+
+async function open(file: string, disk: Disk): Promise<Opened> {
+  const db = await disk.openLevel(file, { createIfMissing: true, maxOpenFiles })
+  try {
+    return { db, doubts: await DoubtsFile.open(file, disk.files) }
+  } catch (thrown) {
+    await db.close()
+    throw thrown
+  }
+}
+
+async function recreate(file: string, disk: Disk): Promise<Opened> {
   try {
     await disk.files.remove(file)
-    return await disk.openLevel(file, { createIfMissing: true })
+    return await open(file, disk)
   } catch (thrown) {
     throw openFailure(file, thrown)
   }
 }
 
-class LevelStateStore implements StateStore {
+type Snapshot = ReturnType<BinaryLevel['snapshot']>
+
+const keyOf = (key: string): Buffer => (isDerivedKey(key) ? derivedKey(key) : recordKey(key))
+
+class LevelStateStore implements StateStore, VerifiableState {
   readonly thrownAway?: string
+  readonly isUnchecked: boolean
   readonly #file: string
   readonly #disk: Disk
   #db: BinaryLevel
+  #doubts: DoubtsFile
   #failure: Error | null = null
   /** Undefined until it was read, null for none. */
   #appliedIndex: number | null | undefined
+  /** Of each open reader; with a snapshot once the store was cleared. */
+  readonly #views = new Set<{ snapshot?: Snapshot }>()
+  /** Since the newest reader was made. */
+  #isDistrusted = false
+  #onDistrusted: (error: CountersignError) => void = () => undefined
 
-  constructor(file: string, db: BinaryLevel, disk: Disk, thrownAway?: string) {
-    if (thrownAway !== undefined) this.thrownAway = thrownAway
+  constructor(
+    file: string,
+    { db, doubts }: Opened,
+    disk: Disk,
+    found: { readonly isUnchecked: boolean; readonly thrownAway?: string },
+  ) {
+    if (found.thrownAway !== undefined) this.thrownAway = found.thrownAway
+    this.isUnchecked = found.isUnchecked
     this.#file = file
     this.#db = db
+    this.#doubts = doubts
     this.#disk = disk
   }
 
@@ -81,8 +142,9 @@ class LevelStateStore implements StateStore {
   }
 
   async *readAll(): AsyncIterable<readonly [key: string, value: Uint8Array]> {
+    const options = { ...recordKeyRange, fillCache: false, highWaterMarkBytes: 256 * 1024 }
     try {
-      for await (const [key, value] of this.#db.iterator({ ...recordKeyRange, fillCache: false })) {
+      for await (const [key, value] of this.#db.iterator(options)) {
         yield [recordKeyText(key), value]
       }
     } catch (thrown) {
@@ -90,56 +152,88 @@ class LevelStateStore implements StateStore {
     }
   }
 
-  async readSince(index: number): Promise<readonly StateWrite[] | null> {
+  reader(): StateReader {
+    // The state machine has its own cache.
+    const view: { snapshot?: Snapshot; readonly fillCache: false } = { fillCache: false }
+    this.#views.add(view)
+    this.#isDistrusted = false
+    return {
+      get: (key) => {
+        if (this.#db.status !== 'open' || !this.#views.has(view)) {
+          throw new CountersignError('NODE_STOPPING', 'The state store is closed.')
+        }
+        try {
+          return this.#db.getSync(keyOf(key), view)
+        } catch (thrown) {
+          throw openFailure(this.#file, thrown)
+        }
+      },
+      close: () => {
+        this.#views.delete(view)
+        void view.snapshot?.close().catch(() => undefined)
+      },
+    }
+  }
+
+  async isWhole(): Promise<boolean> {
     const applied = await this.readApplied()
-    if (applied === null) return null
+    if (applied === null || this.#doubts.doubts.ofRecords) return false
     try {
-      const settled = (await this.#db.get(stateKeys.settled)) as Buffer | undefined
-      if (settled === undefined || (decodeSettled(settled) ?? -1) < index) return null
-      const written = []
-      for await (const [, value] of this.#db.iterator(writtenAfter(index))) {
-        written.push(decodeWrittenKeys(value))
+      const bytes = (await this.#db.get(stateKeys.settled)) as Buffer | undefined
+      const settled = bytes === undefined ? null : decodeSettled(bytes)
+      if (settled === null) return false
+      const steps = []
+      for await (const [, value] of this.#db.iterator(stepsAfter(settled))) {
+        steps.push(decodeStep(value))
       }
-      const keys = keysWrittenSince(index, written, applied.index)
-      if (keys === null) return null
-      const all = [...keys]
-      // The declared type leaves out what a missing key gives.
-      const values: readonly (Buffer | undefined)[] = await this.#db.getMany(all.map(recordKey))
-      return all.map((key, at) => ({ key, value: values[at] ?? null }))
+      return leadsTo(settled, steps, applied.index)
     } catch (thrown) {
       throw openFailure(this.#file, thrown)
     }
+  }
+
+  async settle(index: number): Promise<void> {
+    try {
+      await this.#makeDurable()
+      const removals: BatchOperation[] = []
+      for await (const [key] of this.#db.iterator(stepsUpTo(index))) {
+        removals.push({ type: 'del', key })
+      }
+      const value = encodeSettled(index)
+      await this.#db.batch([...removals, { type: 'put', key: stateKeys.settled, value }])
+    } catch (thrown) {
+      throw writeFailure(this.#file, thrown)
+    }
+    if (!this.#isDistrusted) this.#doubts.recordsCleared()
   }
 
   /**
    * A synced write would not do: LevelDB does not sync a log file that it has just left. What it
    * compacts is in a table, and tables are synced.
    */
-  async settle(index: number): Promise<void> {
-    try {
-      await this.#db.compactRange(stateKeys.settled, stateKeys.settled)
-      await this.#forget(index, [
-        { type: 'put', key: stateKeys.settled, value: encodeSettled(index) },
-      ])
-    } catch (thrown) {
-      throw writeFailure(this.#file, thrown)
-    }
+  #makeDurable(): Promise<void> {
+    return this.#db.compactRange(stateKeys.settled, stateKeys.settled)
   }
 
-  async forgetChanges(): Promise<void> {
-    try {
-      await this.#forget(Number.MAX_SAFE_INTEGER, [{ type: 'del', key: stateKeys.settled }])
-    } catch (thrown) {
-      throw writeFailure(this.#file, thrown)
-    }
+  distrust(error: CountersignError): void {
+    this.#isDistrusted = true
+    this.#doubts.recordsDamaged()
+    this.#onDistrusted(error)
   }
 
-  async #forget(upTo: number, operations: readonly BatchOperation[]): Promise<void> {
-    const removals: BatchOperation[] = []
-    for await (const [key] of this.#db.iterator(writtenUpTo(upTo))) {
-      removals.push({ type: 'del', key })
+  onDistrusted(listener: (error: CountersignError) => void): void {
+    this.#onDistrusted = listener
+  }
+
+  async verify(rest: () => Promise<void>): Promise<void> {
+    try {
+      await checkTables(this.#file, this.#disk, rest)
+    } catch (thrown) {
+      const failure = openFailure(this.#file, thrown)
+      if (failure.code === 'STORE_DAMAGED') this.#doubts.recordsDamaged()
+      throw failure
     }
-    await this.#db.batch([...removals, ...operations])
+    this.#doubts.tablesCleared()
   }
 
   async write(writes: readonly StateWrite[], applied: AppliedPoint): Promise<void> {
@@ -147,20 +241,15 @@ class LevelStateStore implements StateStore {
     this.#appliedIndex ??= (await this.readApplied())?.index ?? null
     const from = this.#appliedIndex
     this.#appliedIndex = applied.index
-    // A store that is being filled: what stands in it is everything, and no change of anything.
-    const isChange = from !== null && applied.index > from
-    const keys = writes.map(({ key }) => key)
-    const written = isChange ? encodeWrittenKeys({ from, to: applied.index, keys }) : null
+    // A store that is being filled makes no step.
+    const isStep = from !== null && applied.index > from
+    const step = isStep ? encodeStep({ from, to: applied.index }) : null
     try {
       await this.#db.batch([
-        ...(written === null
+        ...(step === null
           ? []
-          : [{ type: 'put', key: writtenKey(applied.index), value: written } as const]),
-        ...writes.map(({ key, value }) =>
-          value === null
-            ? ({ type: 'del', key: recordKey(key) } as const)
-            : ({ type: 'put', key: recordKey(key), value: Buffer.from(value) } as const),
-        ),
+          : [{ type: 'put', key: stepKey(applied.index), value: step } as const]),
+        ...writes.map(operationOf),
         { type: 'put', key: stateKeys.applied, value: encodeApplied(applied) },
       ])
     } catch (thrown) {
@@ -171,34 +260,37 @@ class LevelStateStore implements StateStore {
 
   async clear(): Promise<void> {
     invariant(this.#failure === null, 'A store that failed is not written again.')
-    await this.#db.close()
-    this.#db = await recreate(this.#file, this.#disk)
+    if (this.#views.size > 0) await this.#clearBehindReaders()
+    else {
+      await this.close()
+      ;({ db: this.#db, doubts: this.#doubts } = await recreate(this.#file, this.#disk))
+    }
     this.#appliedIndex = null
   }
 
+  /** Key by key, which is not atomic: so first, and for certain, goes what makes the rest a state. */
+  async #clearBehindReaders(): Promise<void> {
+    try {
+      await this.#db.batch(Object.values(stateKeys).map((key) => ({ type: 'del', key })))
+      await this.#makeDurable()
+      for (const view of this.#views) view.snapshot ??= this.#db.snapshot()
+      await this.#db.clear()
+    } catch (thrown) {
+      this.#failure = writeFailure(this.#file, thrown)
+      throw this.#failure
+    }
+  }
+
   async close(): Promise<void> {
+    if (this.#db.status !== 'open') return
     await this.#db.close()
+    this.#doubts.tablesCleared()
+    await this.#doubts.close()
   }
 }
 
-/**
- * Which keys a state store was given since an index, from what its writes said of themselves. Each names the applied
- * point that it was made on; a gap between two means that nobody knows: null. `written`: in log order, none of them
- * wholly below `index`.
- */
-export function keysWrittenSince(
-  index: number,
-  written: readonly (WrittenKeys | null)[],
-  appliedIndex: number,
-): ReadonlySet<string> | null {
-  const keys = new Set<string>()
-  let at = index
-  for (const each of written) {
-    // The first may begin below `index`: it names a few keys too many.
-    if (each === null || each.from > at || each.to <= at) return null
-    if (at !== index && each.from !== at) return null
-    at = each.to
-    for (const key of each.keys) keys.add(key)
-  }
-  return at === appliedIndex ? keys : null
+function operationOf({ key, value }: StateWrite): BatchOperation {
+  if (value === null) return { type: 'del', key: keyOf(key) }
+  const { buffer, byteOffset, byteLength } = value
+  return { type: 'put', key: keyOf(key), value: Buffer.from(buffer, byteOffset, byteLength) }
 }

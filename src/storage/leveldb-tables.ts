@@ -14,26 +14,45 @@ const magic = 0xdb4775248b80fb57n
 const trailerBytes = 5
 const compressedBySnappy = 1
 
-/** The damaged tables of the store in this folder, of those that belong to it. */
+const tableName = /^(\d+)\.(?:ldb|sst)$/
+
+/**
+ * The damaged tables of the store in this folder, of those that belong to it. The store may be open: a table that is
+ * compacted away meanwhile is not damaged. `rest` is awaited after each.
+ */
 export async function damagedTables(
   directory: string,
   files: Files,
+  rest?: () => Promise<void>,
 ): Promise<readonly { readonly file: string; readonly problem: string }[]> {
   const damaged: { file: string; problem: string }[] = []
   const live = await liveTables(directory, files)
   for (const name of await files.list(directory)) {
-    const number = /^(\d+)\.(?:ldb|sst)$/.exec(name)?.[1]
+    const number = tableName.exec(name)?.[1]
     if (number === undefined || live?.has(Number(number)) === false) continue
     const file = join(directory, name)
-    const opened = await files.open(file, 'read')
-    try {
-      const problem = problemOf(await opened.read(0, await opened.size()))
-      if (problem !== null) damaged.push({ file, problem })
-    } finally {
-      await opened.close()
-    }
+    const table = await readWhole(file, Infinity, files)
+    const problem = table && problemOf(table)
+    if (problem !== null) damaged.push({ file, problem })
+    await rest?.()
   }
   return damaged
+}
+
+/** Whether the tables in this folder are larger than that, together. */
+export async function tablesExceed(
+  directory: string,
+  files: Files,
+  bytesMax: number,
+): Promise<boolean> {
+  let bytes = 0
+  for (const name of await files.list(directory)) {
+    if (!tableName.test(name)) continue
+    const file = await files.open(join(directory, name), 'read')
+    bytes += await file.size().finally(() => file.close())
+    if (bytes > bytesMax) return true
+  }
+  return false
 }
 
 function problemOf(table: Buffer): string | null {

@@ -1,4 +1,4 @@
-/** Opening a node's data directory: everything is checked, and damage comes back as data. */
+/** Opening a node's data directory: it is checked, and damage comes back as data. What grows with history is left to the scrub. */
 import { join } from 'node:path'
 import { CountersignError } from '../base/errors.js'
 import type { LogIndex, Term } from '../raft/index.js'
@@ -23,23 +23,23 @@ import {
   type SurveyedLog,
 } from './check-log.js'
 import { dataFiles } from './keys.js'
-import { openLevelStateStore } from './level-state-store.js'
+import { checkedAtStartBytes, openLevelStateStore } from './level-state-store.js'
 import type { LogStore, RecoveredLog, VerifiableLog } from './log-store.js'
 import { openAuditLog } from './audit-log/stored-audit-log.js'
 import { openSignedTrees, type SignedTreeStore } from './audit-log/signed-tree-file.js'
 import { finishRebuild } from './repair.js'
 import { decodeIdentity, type Identity } from './record.js'
 import type { SnapshotStore } from './snapshots/snapshot-store.js'
-import type { StateStore } from './state-store.js'
+import type { StateStore, VerifiableState } from './state-store.js'
 import { damagedTables } from './leveldb-tables.js'
 
 export interface OpenedStores {
   readonly logStore: LogStore & VerifiableLog
   readonly recovered: RecoveredLog
-  readonly stateStore: StateStore
+  readonly stateStore: StateStore & VerifiableState
   readonly auditLog: AuditLogStore
   readonly signedTrees: SignedTreeStore
-  readonly snapshots: SnapshotStore
+  readonly snapshots: SnapshotStore & Pick<FileSnapshotStore, 'isUnchecked'>
 }
 
 export type ExaminedStores =
@@ -166,6 +166,7 @@ async function examineAll(
       files: disk.files,
       directory: folder,
       clusterId: identity.clusterId,
+      checkedBytesMax: checkedAtStartBytes,
     })
     const file = join(directory, dataFiles.raft)
     const store = await openRaft(file, disk)

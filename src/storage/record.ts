@@ -23,7 +23,7 @@
 import type { Entry, EntryKind, LogIndex, Term } from '../raft/index.js'
 import { sha256 } from '../signing/index.js'
 import { FieldReader, FieldWriter, seal, unseal } from './fields.js'
-import type { AppliedPoint } from './state-store.js'
+import type { AppliedPoint, Step } from './state-store.js'
 
 export const storeFormat = 1
 
@@ -242,29 +242,15 @@ export function decodeSettled(bytes: Uint8Array): number | null {
   return reader.ended() ? index : null
 }
 
-/** Which records changed between two applied points. */
-export interface WrittenKeys {
-  readonly from: number
-  readonly to: number
-  readonly keys: readonly string[]
+export function encodeStep({ from, to }: Step): Buffer {
+  return seal('step', new FieldWriter().u8(storeFormat).u64(from).u64(to).take())
 }
 
-export function encodeWrittenKeys({ from, to, keys }: WrittenKeys): Buffer {
-  const content = new FieldWriter()
-    .u8(storeFormat)
-    .u64(from)
-    .u64(to)
-    .bytes(Buffer.from(JSON.stringify(keys)))
-    .take()
-  return seal('written keys', content)
-}
-
-export function decodeWrittenKeys(bytes: Uint8Array): WrittenKeys | null {
-  const reader = openRecord('written keys', bytes)
+export function decodeStep(bytes: Uint8Array): Step | null {
+  const reader = openRecord('step', bytes)
   if (reader === null) return null
-  const [from, to] = [reader.u64(), reader.u64()]
-  const keys = JSON.parse(reader.rest().toString('utf8')) as readonly string[]
-  return reader.ended() ? { from, to, keys } : null
+  const step = { from: reader.u64(), to: reader.u64() }
+  return reader.ended() ? step : null
 }
 
 export const guardSlotBytes = 512

@@ -95,9 +95,9 @@ export const surroundingMutants: readonly Mutant[] = [
     source: 'dissertation 6.3; etcd#18424',
     file: 'src/state-machine/state/restore.ts',
     level: 'cluster',
-    find: '    digest.add(recordHash(key, value))\n    table.load(id, value)\n',
+    find: '    table.load(key.slice(table.name.length + 1), value, hash)\n',
     replace:
-      "    digest.add(recordHash(key, value))\n    if (table.name !== 'seen') table.load(id, value)\n",
+      "    if (table.name !== 'seen') table.load(key.slice(table.name.length + 1), value, hash)\n",
     ten: true,
   },
   {

@@ -6,6 +6,7 @@ import { refusal } from '../../src/base/errors.js'
 import { remember } from '../../src/state-machine/replay.js'
 import { LogReplay } from '../../src/state-machine/index.js'
 import type { Message } from '../../src/state-machine/admit.js'
+import { seenRowId } from '../../src/state-machine/state/records.js'
 import { stateFrom } from '../../src/state-machine/state/restore.js'
 import { detachedDigest, verifyStrict } from '../../src/signing/index.js'
 import type { AuditedWorld } from './audited-world.js'
@@ -196,6 +197,7 @@ await t.test('however much is refused, only the latest are remembered longer', (
       { kind: 'refused', refusal: refused, index },
     )
   }
+  const idOf = (index: number, notAfter = logTime + minute) => seenRowId(notAfter, `m${index}`)
   const first = state.stored.appliedIndex + 1
   const last = first + limits.keptMessagesMax
   state.journal.begin()
@@ -203,15 +205,18 @@ await t.test('however much is refused, only the latest are remembered longer', (
   refuse(first, logTime + day)
   for (let index = first + 1; index <= last; index++) refuse(index, logTime + minute)
   t.equal(state.seen.size, before + limits.keptMessagesMax + 1, 'what still counts is there')
-  t.ok(state.seenIndex.expired(logTime, logTime + 2 * day).includes(`m${first}`), 'for its time')
+  t.ok(
+    state.seenIndex.expired(logTime, logTime + 2 * day).includes(idOf(first, logTime + day)),
+    'for its time',
+  )
   state.setMeta({ logTime: logTime + hour })
   for (let more = 1; more <= 3; more++) refuse(last + more, logTime + day)
   state.journal.commit()
   t.equal(state.seen.size, before + limits.keptMessagesMax + 1)
-  t.notOk(state.seen.has(`m${first + 3}`))
-  t.ok(state.seen.has(`m${first + 4}`))
+  t.notOk(state.seen.has(idOf(first + 3)))
+  t.ok(state.seen.has(idOf(first + 4)))
   const restarted = stateFrom(state.tables().flatMap((table) => [...table.records()]))
-  t.equal(restarted.seenIndex.oldestKept(0), `m${first + 4}`)
+  t.equal(restarted.seenIndex.oldestKept(0), idOf(first + 4))
   t.end()
 })
 

@@ -1,11 +1,17 @@
-import { readdir, readFile, writeFile } from 'node:fs/promises'
+import { cp, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import t from 'tap'
 import { openLevelStateStore } from '../../src/storage/level-state-store.js'
-import { powerCutStateStore, type StateStore } from '../../src/storage/index.js'
-import { MemoryStateDisk } from '../../src/storage/index.js'
+import {
+  MemoryStateDisk,
+  powerCutDisk,
+  powerCutStateStore,
+  type StateStore,
+} from '../../src/storage/index.js'
 import { caseFails } from './failing-run.js'
 import { stateStoreCases, type StateDisk } from './state-store.js'
+
+const pointAt = (index: number) => ({ index, term: 1, digest: 'ab'.repeat(32) })
 
 function memoryDisk(): StateDisk {
   const disk = new MemoryStateDisk()
@@ -26,10 +32,9 @@ await t.test('LevelDB state store', async (t) => {
 
 await t.test('a state store that had to be thrown away says so, and why', async (t) => {
   const file = join(t.testdir(), 'state')
-  const applied = { index: 1, term: 1, digest: 'ab'.repeat(32) }
   const first = await openLevelStateStore(file)
   t.equal(first.thrownAway, undefined, 'a new one is not')
-  await first.write([{ key: 'a', value: Buffer.from('1') }], applied)
+  await first.write([{ key: 'a', value: Buffer.from('1') }], pointAt(1))
   // Brings it into a table.
   await first.settle(1)
   await first.close()
@@ -46,6 +51,73 @@ await t.test('a state store that had to be thrown away says so, and why', async 
   t.equal(third.thrownAway, undefined)
   await third.close()
 })
+
+await t.test('a write that the power took is missed, unless it was the last', async (t) => {
+  const folder = t.testdir()
+  for (const lost of [2, 3, 4]) {
+    const file = join(folder, String(lost))
+    const disk = powerCutDisk()
+    const store = await openLevelStateStore(file, disk)
+    await store.write([], pointAt(1))
+    await store.settle(1)
+    await store.isWhole()
+    for (const index of [2, 3, 4]) await store.write([], pointAt(index))
+    let index = 1
+    await disk.cut(() => (++index === lost ? 0 : 1))
+    await store.close()
+    const again = await openLevelStateStore(file)
+    t.equal(await again.isWhole(), lost === 4)
+    await again.close()
+  }
+})
+
+/** A closed store with a table that is damaged where opening it does not look. */
+async function withRottenTable(file: string): Promise<void> {
+  const store = await openLevelStateStore(file)
+  await store.write([{ key: 'a', value: Buffer.from('1') }], pointAt(1))
+  await store.settle(1)
+  await store.close()
+  const [table = ''] = (await readdir(file)).filter((name) => name.endsWith('.ldb'))
+  const bytes = await readFile(join(file, table))
+  bytes[8] = (bytes[8] ?? 0) ^ 4
+  await writeFile(join(file, table), bytes)
+}
+
+await t.test(
+  'large tables are left to the scrub, and what it finds to the next start',
+  async (t) => {
+    const file = join(t.testdir(), 'state')
+    await withRottenTable(file)
+    const store = await openLevelStateStore(file, undefined, 0)
+    t.match(store, { isUnchecked: true, thrownAway: undefined })
+    await t.rejects(
+      store.verify(() => Promise.resolve()),
+      { code: 'STORE_DAMAGED' },
+    )
+    await store.close()
+    const again = await openLevelStateStore(file, undefined, 0)
+    t.match(again.thrownAway, /\.ldb: the table/)
+    await again.close()
+  },
+)
+
+await t.test(
+  'a process that keeps dying before its scrub checks the tables at a start',
+  async (t) => {
+    const folder = t.testdir()
+    await withRottenTable(join(folder, '0'))
+    const unchecked = []
+    for (let life = 0; life < 4; life += 1) {
+      const file = join(folder, String(life))
+      const store = await openLevelStateStore(file, undefined, 0)
+      unchecked.push(store.thrownAway === undefined)
+      // What a kill would leave.
+      await cp(file, join(folder, String(life + 1)), { recursive: true })
+      await store.close()
+    }
+    t.same(unchecked, [true, true, true, false])
+  },
+)
 
 await t.test(
   'a state store that is cut off keeps the contract while the power is on',
@@ -85,14 +157,9 @@ const faults: Readonly<Record<string, (store: StateStore) => Partial<StateStore>
       ),
   }),
   'does not clear': () => ({ clear: () => Promise.resolve() }),
-  'tells of no deletion': (store) => ({
-    readSince: async (index) =>
-      (await store.readSince(index))?.filter(({ value }) => value !== null) ?? null,
-  }),
-  'tells nothing for something': (store) => ({
-    readSince: async (index) => (await store.readSince(index)) ?? [],
-  }),
-  'keeps telling': () => ({ forgetChanges: () => Promise.resolve() }),
+  'reads nothing': () => ({ reader: () => ({ get: () => undefined, close: () => undefined }) }),
+  'is always whole': () => ({ isWhole: () => Promise.resolve(true) }),
+  'forgets damage': () => ({ distrust: () => undefined }),
   'moves the applied point without the records': (store) => ({
     write: (_writes, applied) => store.write([], applied),
   }),
@@ -122,9 +189,10 @@ await t.test('the suite notices a store that', async (t) => {
             const whole: StateStore = {
               readApplied: () => store.readApplied(),
               readAll: () => store.readAll(),
-              readSince: (index) => store.readSince(index),
+              reader: () => store.reader(),
+              isWhole: () => store.isWhole(),
               settle: (index) => store.settle(index),
-              forgetChanges: () => store.forgetChanges(),
+              distrust: (error) => store.distrust(error),
               write: (writes, applied) => store.write(writes, applied),
               clear: () => store.clear(),
               close: () => store.close(),

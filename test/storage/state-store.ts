@@ -1,6 +1,7 @@
 /** What every state store must do. */
 import type { Test } from 'tap'
-import type { StateStore } from '../../src/storage/index.js'
+import { CountersignError } from '../../src/base/errors.js'
+import type { StateReader, StateStore } from '../../src/storage/index.js'
 
 export interface StateDisk {
   open(): Promise<StateStore>
@@ -85,76 +86,100 @@ export const stateStoreCases: readonly StateCase[] = [
     },
   ],
   [
-    'what changed since a settled state is told as it stands now, also after reopening',
+    'a reader sees each write; derived data is no record',
+    async (t, disk) => {
+      const store = await disk.open()
+      const reader = store.reader()
+      await fill(store)
+      await store.write(
+        [
+          { key: '~d', value: bytes('2') },
+          { key: 'b', value: null },
+        ],
+        at(4),
+      )
+      t.same(read(reader, ['a', 'b', 'c', '~d']), ['1', undefined, undefined, '2'])
+      t.same(await all(store), [['a', '1']])
+      await store.close()
+    },
+  ],
+  [
+    'a reader keeps what was there when the store is cleared and filled again',
+    async (t, disk) => {
+      const store = await disk.open()
+      const before = store.reader()
+      await fill(store)
+      await store.write([{ key: '~d', value: bytes('1') }], at(4))
+      await store.settle(4)
+      await store.clear()
+      t.equal(await store.readApplied(), null)
+      const after = store.reader()
+      await store.write(
+        [
+          { key: 'a', value: bytes('2') },
+          { key: 'c', value: bytes('2') },
+        ],
+        at(9),
+      )
+      t.same(read(before, ['a', 'b', 'c', '~d']), ['1', '1', undefined, '1'])
+      t.same(read(after, ['a', 'b', 'c', '~d']), ['2', undefined, '2', undefined])
+      t.notOk(await store.isWhole())
+      before.close()
+      await store.close()
+    },
+  ],
+  [
+    'it is whole once it is settled, over later writes and after reopening',
     async (t, disk) => {
       const store = await disk.open()
       await fill(store)
-      t.same(await since(store, 3), null, 'nothing is settled')
+      t.notOk(await store.isWhole(), 'nothing is settled')
       await store.settle(3)
-      t.same(await since(store, 3), [], 'nothing has changed')
-      await store.write([{ key: 'a', value: bytes('2') }], { index: 5, term: 1, digest: digest(5) })
-      await store.write(
-        [
-          { key: 'a', value: bytes('3') },
-          { key: 'b', value: null },
-        ],
-        { index: 9, term: 1, digest: digest(9) },
-      )
-      const changed = [
-        ['a', '3'],
-        ['b', null],
-      ]
-      t.same(await since(store, 3), changed)
+      t.ok(await store.isWhole())
+      await store.write([], at(5))
+      await store.write([], at(9))
       await store.close()
       const again = await disk.open()
-      t.same(await since(again, 3), changed)
-      await again.write([{ key: 'd', value: bytes('4') }], {
-        ...{ index: 10, term: 1, digest: digest(10) },
-      })
-      t.same(await since(again, 3), [...changed, ['d', '4']])
-      await again.settle(8)
-      t.same(await since(again, 8), [...changed, ['d', '4']], 'a write across it is told whole')
+      t.ok(await again.isWhole())
+      await again.write([], at(10))
       await again.settle(9)
-      t.same(await since(again, 9), [['d', '4']])
+      t.ok(await again.isWhole())
+      await again.clear()
+      await fill(again)
+      t.notOk(await again.isWhole(), 'what was settled is thrown away')
       await again.close()
     },
   ],
   [
-    'what changed since another state is not told',
+    'distrust outlives the process, and ends when the store is settled behind a new reader',
     async (t, disk) => {
       const store = await disk.open()
       await fill(store)
+      store.distrust(new CountersignError('STORE_DAMAGED', 'A record is wrong.'))
       await store.settle(3)
-      t.same(await since(store, 2), null, 'one that is no longer covered')
-      t.same(await since(store, 4), null, 'one that was not settled')
-      await store.forgetChanges()
-      t.same(await since(store, 3), null, 'one that shall not be told any more')
-      await store.settle(3)
-      await store.clear()
-      t.same(await since(store, 3), null, 'one that was thrown away')
+      t.notOk(await store.isWhole(), 'a snapshot that was under way proves nothing')
       await store.close()
+      const again = await disk.open()
+      t.notOk(await again.isWhole())
+      again.reader().close()
+      await again.settle(3)
+      t.ok(await again.isWhole())
+      await again.close()
     },
   ],
 ]
+
+const at = (index: number) => ({ index, term: 1, digest: digest(index) })
+
+function read(reader: StateReader, keys: readonly string[]): readonly (string | undefined)[] {
+  return keys.map((key) => reader.get(key)).map((value) => value && Buffer.from(value).toString())
+}
 
 /** In two writes, as a state store is filled: the applied point does not move between them. */
 async function fill(store: StateStore): Promise<void> {
   const applied = { index: 3, term: 1, digest: digest(1) }
   await store.write([{ key: 'a', value: bytes('1') }], applied)
   await store.write([{ key: 'b', value: bytes('1') }], applied)
-}
-
-async function since(
-  store: StateStore,
-  index: number,
-): Promise<readonly (readonly [string, string | null])[] | null> {
-  const changes = await store.readSince(index)
-  if (changes === null) return null
-  return changes
-    .map(
-      ({ key, value }) => [key, value === null ? null : new TextDecoder().decode(value)] as const,
-    )
-    .sort(([a], [b]) => (a < b ? -1 : 1))
 }
 
 async function all(store: StateStore): Promise<readonly (readonly [string, string])[]> {

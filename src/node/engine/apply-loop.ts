@@ -28,13 +28,14 @@ import type {
   TreePoint,
 } from '../../storage/index.js'
 import type { Defer } from '../ports/index.js'
+import { replaceStore, sourceIn } from '../recovery/fill-store.js'
 import { StateWriter, type StateWriterPorts } from './state-writer.js'
 
 /** Of one batch: enough to share a write, few enough not to hold up heartbeats. */
 const batchEntriesMax = 64
 
 /** What the loop needs of the state machine. */
-type ApplyingMachine = Pick<Machine, 'apply' | 'skip' | 'replaceState' | 'audit'>
+type ApplyingMachine = Pick<Machine, 'apply' | 'skip' | 'replaceState' | 'audit' | 'unsaved'>
 
 interface ApplyPorts extends StateWriterPorts {
   readonly machine: ApplyingMachine
@@ -220,55 +221,17 @@ export class ApplyLoop {
         { details: { index } },
       )
     }
-    const records = await readSnapshot(snapshotStore, index)
     const digest = info.stateDigest
-    machine.replaceState(records, { index, digest })
+    // Meanwhile the machine answers from what the store held before.
+    await replaceStore(stateStore, snapshotStore.records(index), { index, term, digest })
+    machine.replaceState(sourceIn(stateStore), { index, digest })
     await auditLog.startAt(treeOf(machine))
     this.#configuration = {
       configuration: snapshot.configuration,
       index: snapshot.configurationIndex,
     }
-    await replaceStore(stateStore, records, { index, term, digest })
     await restored(snapshot)
   }
-}
-
-type StateRecords = readonly (readonly [key: string, value: Uint8Array])[]
-
-/** All records of a snapshot that is kept. */
-export async function readSnapshot(store: SnapshotStore, index: number): Promise<StateRecords> {
-  const records = []
-  for await (const batch of store.records(index)) {
-    for (const record of batch) records.push(record)
-  }
-  return records
-}
-
-const recordsAtOnce = 1024
-
-/** Fits no state: a store with this digest is seen as broken and built again. */
-const digestOfNothing = 'ff'.repeat(32)
-
-/**
- * Puts these records in the place of everything that the state store holds. In batches; the true applied point comes
- * with the last one, so that a crash in between leaves a store that the next start throws away.
- */
-export async function replaceStore(
-  store: StateStore,
-  records: StateRecords,
-  applied: AppliedPoint,
-): Promise<void> {
-  await store.clear()
-  const unfinished = { ...applied, digest: digestOfNothing }
-  for (let start = 0; start < records.length; start += recordsAtOnce) {
-    const batch = records.slice(start, start + recordsAtOnce)
-    const isLast = start + recordsAtOnce >= records.length
-    await store.write(
-      batch.map(([key, value]) => ({ key, value })),
-      isLast ? applied : unfinished,
-    )
-  }
-  await store.settle(applied.index)
 }
 
 /** The tree of the audit log as the state has it, for the store of its leaves; the empty one below the feature level that has the log. */

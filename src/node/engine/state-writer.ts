@@ -3,6 +3,7 @@
  * again, so nothing waits for it: many batches become one write, and a record that each entry changes is written once.
  */
 import type { ConfigurationInForce } from '../../raft/index.js'
+import type { Machine } from '../../state-machine/index.js'
 import type { AppliedPoint, StateStore, StateWrite } from '../../storage/index.js'
 import type { Clock } from '../ports/index.js'
 import type { FaultPoint } from './rare-sites.js'
@@ -31,6 +32,7 @@ export interface AppliedBatch extends Omit<StoredBatch, 'leaves'> {
 }
 
 export interface StateWriterPorts {
+  readonly machine: Pick<Machine, 'unsaved'>
   readonly stateStore: Pick<StateStore, 'write'>
   /** It is in the state store, which is not written again before this resolves. */
   readonly batchStored: (batch: StoredBatch) => Promise<void>
@@ -122,7 +124,8 @@ export class StateWriter {
   async #storeGathered(): Promise<void> {
     if (this.#latest === null) return
     const { point, leaves: leavesWritten, configuration } = this.#latest
-    const writes = [...this.#writes.values()]
+    const derived = this.#ports.machine.unsaved()
+    const writes = [...this.#writes.values(), ...derived.writes]
     const [entries, bytes] = [this.#entries, this.#bytes]
     this.#writes = new Map()
     this.#entries = 0
@@ -130,6 +133,7 @@ export class StateWriter {
     this.#latest = null
     const leaves = await leavesWritten
     await this.#ports.stateStore.write(writes, point)
+    derived.saved()
     this.#lastStored = { entries, bytes, leaves, configuration }
     await this.#ports.batchStored(this.#lastStored)
   }

@@ -14,7 +14,7 @@ import {
   type SnapshotMeta,
 } from '../../raft/index.js'
 import { verifyStrict } from '../../signing/index.js'
-import type { BegunEpoch, Machine } from '../../state-machine/index.js'
+import { restoreMachine, type BegunEpoch, type Machine } from '../../state-machine/index.js'
 import type {
   AuditLogStore,
   EpochStart,
@@ -192,7 +192,11 @@ export async function readSurvivor(parts: SurvivorParts): Promise<Survivor> {
     }
     const last = raft.entries.at(-1) ?? raft.anchor
     const { index, term } = last
-    return { nodeId, dataDirectory, machine, last: { index, term }, term: raft.hardState.term }
+    return {
+      ...{ nodeId, dataDirectory, last: { index, term }, term: raft.hardState.term },
+      // In memory: it outlives the stores.
+      machine: restoreMachine(genesis, clusterId, machine.records()),
+    }
   } finally {
     await logStore.close()
     await stateStore.close()

@@ -1,30 +1,24 @@
 /**
  * The state machine after a restart. In order of preference it comes from:
  *
- * 1. the newest snapshot, plus the records of the state store that changed since;
- * 2. all records of the state store;
+ * 1. the state store as it is, of which only what is in force is read;
+ * 2. all records of the state store, checked against its digest, from which the rest is derived again;
  * 3. the newest snapshot or genesis, and the log applied again.
  *
- * The state store is not synced, so an old or torn one is normal after a power cut. Its digest is computed again to
- * find that out. The newest leaves of the audit log are not synced either. A state without its leaves is useless,
- * because only applying the log again can rebuild them.
+ * The state store is not synced, so an old or torn one is normal after a power cut. It knows that it has a hole. The
+ * newest leaves of the audit log are not synced either. A state without its leaves is useless, because only applying
+ * the log again can rebuild them.
  *
- * The state is always checked before the node serves, also after a clean stop: restarts must be fast after a kill.
- * With 1, a damaged record from before the snapshot is not read, and nothing is answered from it. The next snapshot
- * finds it: the node then exits, and its next start rebuilds the state.
+ * With 1, a record is checked when it is read, or by the scrub: the node then exits, and its next start takes 2.
  */
 import type { Genesis } from '../../approval/index.js'
 import { decodeLeaf } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { toHex } from '../../signing/index.js'
-import {
-  createMachine,
-  restoreMachine,
-  restoreMachineAfter,
-  type Machine,
-} from '../../state-machine/index.js'
+import { createMachine, openMachine, type Machine } from '../../state-machine/index.js'
 import type { AppliedPoint, AuditLogStore, SnapshotStore, StateStore } from '../../storage/index.js'
-import { readSnapshot, replaceStore, treeOf } from '../engine/apply-loop.js'
+import { treeOf } from '../engine/apply-loop.js'
+import { indexStore, replaceStore, sourceIn } from './fill-store.js'
 
 interface RecoveredState {
   readonly machine: Machine
@@ -45,37 +39,39 @@ interface RecoverStateOptions {
   readonly firstIndex: number
   /** End of the durable log: nothing beyond it can have been applied. */
   readonly lastIndex: number
+  /** Of the usual sizes of the state's caches; tests make them small. */
+  readonly cacheShare?: number
 }
 
 /** Throws STORE_DAMAGED when the snapshot that is needed is missing or broken. */
 export async function recoverState(options: RecoverStateOptions): Promise<RecoveredState> {
   const { genesis, clusterId, stateStore, snapshotStore, firstIndex, lastIndex } = options
   const leaves = new PlacedAuditLog(options.auditLog)
-  const read = (await readFromSnapshot(options)) ?? (await readStored(options))
+  const read = await readStored(options)
   const why = read.kind === 'whole' ? await misfit(leaves, read.machine) : null
   const stored: Stored = why === null ? read : { kind: 'broken', why }
   if (stored.kind === 'whole') {
     const { machine, applied } = stored
     return { machine, appliedIndex: applied.index, rebuilt: null, setAside: leaves.setAside }
   }
+  if (read.kind === 'whole') read.close()
   const snapshot = snapshotStore.latest()
   const from = snapshot?.index ?? 0
   const rebuilt =
     stored.kind === 'broken' ? `${stored.why}; ${String(lastIndex - from)} entries` : null
   if (snapshot !== null) {
-    const machine = await fromSnapshot(options, snapshot.index, snapshot)
+    const { index, term, stateDigest: digest } = snapshot
+    await replaceStore(stateStore, snapshotStore.records(index), { index, term, digest })
+    const machine = machineOn(options, digest)
     await leaves.startAt(machine)
     return { machine, appliedIndex: snapshot.index, rebuilt, setAside: leaves.setAside }
   }
   if (firstIndex > 1) throw missingSnapshot(firstIndex)
-  if (stored.kind === 'broken') await stateStore.clear()
-  const machine = createMachine(genesis, clusterId)
-  await leaves.found(machine)
-  await stateStore.write(machine.genesisWrites(), {
-    index: 0,
-    term: 0,
-    digest: machine.recomputeDigest(),
-  })
+  const founded = createMachine(genesis, clusterId)
+  await leaves.found(founded)
+  const digest = founded.recomputeDigest()
+  await replaceStore(stateStore, [[...founded.records()]], { index: 0, term: 0, digest })
+  const machine = machineOn(options, digest)
   return { machine, appliedIndex: 0, rebuilt, setAside: leaves.setAside }
 }
 
@@ -85,23 +81,41 @@ async function misfit(leaves: PlacedAuditLog, machine: Machine): Promise<string 
   return null
 }
 
-async function fromSnapshot(
-  { genesis, clusterId, stateStore, snapshotStore }: RecoverStateOptions,
-  index: number,
-  snapshot: { readonly term: number; readonly stateDigest: string },
-): Promise<Machine> {
-  const records = await readSnapshot(snapshotStore, index)
-  const machine = restoreMachine(genesis, clusterId, records)
-  if (machine.status().stateDigest !== snapshot.stateDigest) {
-    throw new CountersignError(
-      'STORE_DAMAGED',
-      `The records of the snapshot at ${String(index)} do not match its state digest.`,
-      { details: { index } },
-    )
+/** Of a store that was just filled. */
+function machineOn(options: RecoverStateOptions, digest: string): Machine {
+  const opened = openStored(options, digest)
+  if (opened !== null) return opened.machine
+  throw new CountersignError('STORE_DAMAGED', 'The state store does not give what it was given.')
+}
+
+interface Opened {
+  readonly machine: Machine
+  /** When the machine is not used after all. */
+  readonly close: () => void
+}
+
+/** Null when the derived data is missing or of another state, or what is in force is damaged. */
+function openStored(options: RecoverStateOptions, digest: string): Opened | null {
+  const { genesis, clusterId, stateStore, cacheShare = 1 } = options
+  const source = sourceIn(stateStore)
+  const close = (): void => source.close()
+  try {
+    const machine = openMachine(genesis, clusterId, { source, digest, cacheShare })
+    if (machine !== null) {
+      // What every start goes on to ask for.
+      machine.status()
+      machine.audit()
+      machine.membership()
+      return { machine, close }
+    }
+  } catch (thrown) {
+    if (CountersignError.from(thrown).code !== 'STORE_DAMAGED') {
+      close()
+      throw thrown
+    }
   }
-  const { term, stateDigest: digest } = snapshot
-  await replaceStore(stateStore, records, { index, term, digest })
-  return machine
+  close()
+  return null
 }
 
 function missingSnapshot(firstIndex: number): CountersignError {
@@ -113,47 +127,21 @@ function missingSnapshot(firstIndex: number): CountersignError {
 }
 
 type Stored =
-  | { readonly kind: 'whole'; readonly machine: Machine; readonly applied: AppliedPoint }
+  | (Opened & { readonly kind: 'whole'; readonly applied: AppliedPoint })
   | { readonly kind: 'none' }
   | { readonly kind: 'broken'; readonly why: string }
 
-/**
- * Most of the state stands in the newest snapshot, which was verified when it was opened; the state
- * store says what changed since. Null when it cannot, or when that does not come to the digest of
- * the applied point: then everything is read.
- */
-async function readFromSnapshot(options: RecoverStateOptions): Promise<Stored | null> {
-  const { genesis, clusterId, stateStore, snapshotStore, lastIndex } = options
-  try {
-    const snapshot = snapshotStore.latest()
-    const applied = await stateStore.readApplied()
-    if (snapshot === null || applied === null) return null
-    if (applied.index < snapshot.index || applied.index > lastIndex) return null
-    const changes = await stateStore.readSince(snapshot.index)
-    if (changes === null) return null
-    const records = await readSnapshot(snapshotStore, snapshot.index)
-    const known = { records, digest: snapshot.stateDigest }
-    const machine = restoreMachineAfter(genesis, clusterId, known, changes)
-    const { stateDigest, appliedIndex } = machine.status()
-    if (stateDigest !== applied.digest || appliedIndex !== applied.index) return null
-    return { kind: 'whole', machine, applied }
-  } catch {
-    // Whatever it was, reading everything meets it again and names it.
-    return null
-  }
-}
-
 async function readStored(options: RecoverStateOptions): Promise<Stored> {
-  const { genesis, clusterId, stateStore, firstIndex, lastIndex } = options
+  const { stateStore, firstIndex, lastIndex } = options
   try {
     const applied = await stateStore.readApplied()
-    const records: (readonly [string, Uint8Array])[] = []
-    for await (const record of stateStore.readAll()) records.push(record)
     if (applied === null) {
       const { thrownAway } = stateStore
       if (thrownAway !== undefined) return { kind: 'broken', why: thrownAway }
-      if (records.length === 0) return { kind: 'none' }
-      return { kind: 'broken', why: 'it has records but no applied index' }
+      for await (const _record of stateStore.readAll()) {
+        return { kind: 'broken', why: 'it has records but no applied index' }
+      }
+      return { kind: 'none' }
     }
     if (applied.index > lastIndex) {
       return { kind: 'broken', why: 'it is ahead of the durable log' }
@@ -161,17 +149,21 @@ async function readStored(options: RecoverStateOptions): Promise<Stored> {
     if (applied.index + 1 < firstIndex) {
       return { kind: 'broken', why: 'it is older than the first entry of the log' }
     }
-    const machine = restoreMachine(genesis, clusterId, records)
-    if (machine.status().stateDigest !== applied.digest) {
-      return { kind: 'broken', why: 'its digest does not match its records' }
+    let opened = (await stateStore.isWhole()) ? openStored(options, applied.digest) : null
+    if (opened === null && (await indexStore(stateStore, applied))) {
+      opened = openStored(options, applied.digest)
     }
-    if (machine.status().appliedIndex !== applied.index) {
-      return { kind: 'broken', why: 'its records do not match its applied index' }
+    if (opened === null) return { kind: 'broken', why: 'its digest does not match its records' }
+    if (opened.machine.status().appliedIndex === applied.index) {
+      return { kind: 'whole', ...opened, applied }
     }
-    return { kind: 'whole', machine, applied }
+    opened.close()
+    return { kind: 'broken', why: 'its records do not match its applied index' }
   } catch (thrown) {
+    const { code, message } = CountersignError.from(thrown)
+    if (code === 'DISK_FULL' || code === 'STORE_FAILED') throw thrown
     // Rotten records fail in any way; whatever it was, snapshot and log make the state again.
-    return { kind: 'broken', why: CountersignError.from(thrown).message }
+    return { kind: 'broken', why: message }
   }
 }
 

@@ -1,13 +1,21 @@
 /**
- * Reads the newest snapshot, the log and the leaves of the audit log from time to time and verifies them,
+ * Reads the newest snapshot, the state, the log and the leaves of the audit log from time to time and verifies them,
  * so that rot, or somebody's hand, is found while the other nodes can still help, and not on the day when it
  * is needed. What is found ends the node: at its next start it repairs itself. Leaves are different: no
  * vote hangs on them, so they are fetched again while the node goes on.
+ *
+ * Files that were too large to be checked at the start are read soon after it.
  */
 import type { Logger } from 'pino'
 import { CountersignError } from '../../base/errors.js'
 import { logIndex, type LogIndex } from '../../raft/index.js'
-import type { AuditLogStore, SnapshotStore, VerifiableLog } from '../../storage/index.js'
+import type { Machine } from '../../state-machine/index.js'
+import type {
+  AuditLogStore,
+  SnapshotStore,
+  VerifiableLog,
+  VerifiableState,
+} from '../../storage/index.js'
 import { Pause } from '../clock.js'
 import type { Clock } from '../ports/index.js'
 
@@ -16,9 +24,18 @@ const hourMs = 3_600_000
 /** Entries read at once, and the pause after them: the disk belongs to the writer. */
 const entriesAtOnce = 64
 const pauseMs = 50
+const recordsAtOnce = 128
+/** Of a snapshot, 256 KiB each. */
+const partsAtOnce = 4
+/** A node that has just started has to catch up first. */
+const afterStartMs = 30_000
 
 interface ScrubOptions {
   readonly snapshotStore: SnapshotStore
+  readonly stateStore: Pick<VerifiableState, 'verify'>
+  readonly machine: Pick<Machine, 'verifyStored'>
+  /** The start has left the snapshot or the files of the state store unread. */
+  readonly isUnchecked: boolean
   readonly logStore: VerifiableLog
   readonly auditLog: Pick<AuditLogStore, 'verify'>
   /** The audit log has a gap where leaves were damaged. */
@@ -44,6 +61,17 @@ export class Scrub {
   }
 
   start(): void {
+    const { clock, isUnchecked } = this.#options
+    if (!isUnchecked) {
+      this.#plan()
+      return
+    }
+    this.#cancel = clock.after(afterStartMs, () => {
+      this.#run = this.#scrub({ isOfFilesOnly: true })
+    })
+  }
+
+  #plan(): void {
     const { clock, everyHours } = this.#options
     if (everyHours === 0 || this.#stopped) return
     this.#cancel = clock.after(everyHours * hourMs, () => {
@@ -65,19 +93,28 @@ export class Scrub {
     await this.#run
   }
 
-  async #scrub(): Promise<void> {
+  async #scrub({ isOfFilesOnly = false } = {}): Promise<void> {
     this.#isRunning = true
     try {
       await this.#verifySnapshot()
-      await this.#verifyLog()
-      await this.#verifyLeaves()
+      await this.#options.stateStore.verify(() => this.#rest())
+      if (!isOfFilesOnly) {
+        await this.#verifyRecords()
+        await this.#verifyLog()
+        await this.#verifyLeaves()
+      }
     } catch (thrown) {
       if (!this.#stopped) this.#options.failed(thrown)
       return
     } finally {
       this.#isRunning = false
     }
-    this.start()
+    this.#plan()
+  }
+
+  async #rest(): Promise<void> {
+    if (!this.#stopped) await this.#pause.for(pauseMs)
+    if (this.#stopped) throw new CountersignError('NODE_STOPPING', 'The scrub ends here.')
   }
 
   async #verifySnapshot(): Promise<void> {
@@ -87,15 +124,25 @@ export class Scrub {
     const { index } = latest
     try {
       let records = 0
+      let parts = 0
       for await (const portion of snapshotStore.records(index)) {
         records += portion.length
-        if (this.#stopped) return
+        if (++parts % partsAtOnce === 0) await this.#rest()
       }
       log.info({ index, records }, 'snapshot verified')
     } catch (thrown) {
       // One that was removed while it was read is not damaged.
       if (snapshotStore.info(index) !== null) throw thrown
     }
+  }
+
+  async #verifyRecords(): Promise<void> {
+    const { machine, log } = this.#options
+    let steps = 0
+    for (const _step of machine.verifyStored()) {
+      if (++steps % recordsAtOnce === 0) await this.#rest()
+    }
+    log.info('state verified')
   }
 
   async #verifyLog(): Promise<void> {
@@ -112,10 +159,7 @@ export class Scrub {
 
   async #verifyLeaves(): Promise<void> {
     const { auditLog, leavesLost, log } = this.#options
-    const damage = await auditLog.verify(async () => {
-      if (this.#stopped) throw new CountersignError('NODE_STOPPING', 'The scrub ends here.')
-      await this.#pause.for(pauseMs)
-    })
+    const damage = await auditLog.verify(() => this.#rest())
     if (damage === null) {
       log.info('audit log verified')
       return

@@ -13,7 +13,14 @@ import {
 } from '../../approval/index.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
 import type { Round, Sample } from '../../incidents/index.js'
-import { fromBase64, rawPublicKey, verifyEnvelope, type Envelope } from '../../signing/index.js'
+import {
+  canonicalText,
+  fromBase64,
+  rawPublicKey,
+  verifyEnvelope,
+  type Envelope,
+  type Json,
+} from '../../signing/index.js'
 import { decodeMetrics } from '../../wire/index.js'
 import type { Clock, ConfigReads, NodePort, Random, Subscription } from '../ports/index.js'
 import type { ConfiguredSources } from './configured-sources.js'
@@ -150,8 +157,12 @@ export class Signals implements SignalsPort {
     const nowMs = this.#nowMs()
     const watched = entries.slice(0, signalsMax).flatMap(({ content }) => {
       if (content.kind !== 'value') return []
-      const signal = content.value as unknown as Signal
-      return [watchSignal(signal, this.#watched.get(signal.name), nowMs)]
+      const read = content.value as unknown as Signal
+      const before = this.#watched.get(read.name)
+      // What was learnt hangs on the object, and a document that is read from the disk again is a new one.
+      const isAsBefore =
+        before && canonicalText(before.signal as unknown as Json) === canonicalText(content.value)
+      return [watchSignal(isAsBefore ? before.signal : read, before, nowMs)]
     })
     this.#watched = new Map(watched.map((one) => [one.signal.name, one]))
     const apart = watched.flatMap(({ feeds }) =>

@@ -29,6 +29,8 @@ const cheapBytes = 16 * 1024 * 1024
  * distance in proportion to the state its part of a snapshot stays the same.
  */
 const appliedShare = 0.1
+/** It waits for no more than this: the log since the last one is held in memory, and read at a start. */
+const awaitedBytesMax = 64 * 1024 * 1024
 
 export interface SnapshotThresholds {
   /** Applied entries since the last snapshot. */
@@ -119,7 +121,7 @@ export class SnapshotMaker {
 
   #isWorthIt(): boolean {
     const size = this.#ports.snapshotStore.latest()?.size ?? 0
-    return size <= cheapBytes || this.#bytes >= appliedShare * size
+    return size <= cheapBytes || this.#bytes >= Math.min(appliedShare * size, awaitedBytesMax)
   }
 
   /** Another snapshot took the place of what was counted. */
@@ -160,7 +162,6 @@ export class SnapshotMaker {
       const head = { ...meta, clusterId, chain, stateDigest: applied.digest }
       const info = await snapshotStore.save(head, this.#checked(applied, first, view))
       if (rare?.('snapshot-maker: a snapshot is told late') === true) await this.#breathe()
-      // A start from now on begins with this snapshot.
       await stateStore.settle(info.index)
       saved(metaOf(info))
       const fedNow = fed()
@@ -190,14 +191,15 @@ export class SnapshotMaker {
       if (given % recordsAtOnce === 0) await this.#breathe()
     }
     if (digest.hex() === applied.digest) return
-    // The next start must not build on what it did not read: it finds this, and rebuilds.
-    await this.#ports.stateStore.forgetChanges()
-    throw new CountersignError(
+    const error = new CountersignError(
       'STORE_DAMAGED',
       `The state store does not match the state applied at index ${String(applied.index)}. ` +
         'Start the node again: it rebuilds the state from snapshot and log.',
       { details: { index: applied.index } },
     )
+    // The next start must not build on what it did not read: it finds this, and rebuilds.
+    this.#ports.stateStore.distrust(error)
+    throw error
   }
 
   async #breathe(): Promise<void> {

@@ -188,9 +188,10 @@ function documentRecords(
 ): readonly (readonly [string, object])[] {
   const entry = state.entries.get(path)
   if (entry !== undefined && entry.modRevision < index) return [[`entry/${path}`, entry]]
-  const revisions = state.writeIndex.revisions(path)
-  const since = revisions.findIndex((revision) => revision >= index)
-  return revisions.slice(Math.max(0, since - 1), since + 1).flatMap((revision) => {
+  const since = state.writeIndex.revisionAfter(path, index - 1)
+  if (since === undefined) return []
+  const [before] = state.writeIndex.revisionsBefore(path, since)
+  return (before === undefined ? [since] : [before, since]).flatMap((revision) => {
     const id = writeRowId(path, revision)
     const row = state.writes.get(id)
     return row === undefined ? [] : [[`write/${id}`, row] as const]
@@ -200,16 +201,16 @@ function documentRecords(
 /** Activations since genesis that changed the nodes, in log order. */
 export function memberChanges(state: State): readonly ActivationEvidence[] {
   // One entry may activate several of them.
-  const changes = new Set<ChangeRow>()
+  const changes = new Map<string, ChangeRow>()
   for (const [id] of state.nodes.entries()) {
     const path = `/sys/nodes/${id}`
     for (const revision of state.writeIndex.revisions(path)) {
       const { changeId = '' } = state.writes.get(writeRowId(path, revision)) ?? {}
       const change = state.changes.get(changeId)
-      if (change !== undefined) changes.add(change)
+      if (change !== undefined) changes.set(changeId, change)
     }
   }
-  return [...changes]
+  return [...changes.values()]
     .flatMap((change) => activationEvidence(state, change) ?? [])
     .sort((a, b) => a.leaf - b.leaf)
 }

@@ -161,7 +161,7 @@ export function noteIsolatedByPeople(context: ApplyContext, ops: readonly Op[]):
 }
 
 function listBefore({ writeIndex, writes }: State): readonly IsolatedNode[] {
-  const revision = writeIndex.revisions(isolatedPath).at(-2)
+  const [, revision] = writeIndex.revisionsBefore(isolatedPath)
   const row = revision === undefined ? undefined : writes.get(writeRowId(isolatedPath, revision))
   return row?.content.kind === 'value'
     ? (row.content.value as unknown as readonly IsolatedNode[])

@@ -28,13 +28,12 @@ export function listIncidents(
   context: ReadContext,
   { limit, before = Infinity }: { readonly limit: number; readonly before?: Revision },
 ): readonly IncidentSummary[] {
-  const { begun } = context.state.incidentIndex
-  const from = begun.findIndex(({ index }) => index < before)
-  if (from < 0) return []
-  const last = begun[Math.min(from + limit, begun.length) - 1]
   const page: IncidentSummary[] = []
-  for (const { changeId, index } of begun.slice(from)) {
-    if (last === undefined || index < last.index) break
+  let taken = 0
+  let lastIndex: Revision | undefined
+  for (const { changeId, index } of context.state.incidentIndex.begun(before)) {
+    if (++taken > limit && index !== lastIndex) break
+    lastIndex = index
     const found = summaryOf(context, changeId, index)
     if (found !== undefined) page.push(found)
   }

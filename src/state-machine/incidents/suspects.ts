@@ -42,7 +42,7 @@ const latestMax = 100
 /** In the order in which they took effect. */
 export function liveChanges(context: ReadContext): readonly LiveChange[] {
   const { state, reader } = context
-  return state.writeIndex.activationIds.items.slice(-latestMax).flatMap((id) => {
+  return state.writeIndex.latestActivations(latestMax).flatMap((id) => {
     const activation = state.activations.get(id)
     const change = activation && state.changes.get(activation.changeId)
     // A rollback or a freeze is an activation too, of the same change.
@@ -94,23 +94,21 @@ const servicesPrefix = '/sys/services/'
  * By path, in code-unit order; without those that nobody has described for long enough.
  */
 export function settledServices(context: ReadContext): readonly (readonly [Path, Json])[] {
-  const { paths } = context.state.writeIndex
   const found: (readonly [Path, Json])[] = []
-  for (let at = paths.firstAtOrAfter(servicesPrefix); ; at++) {
-    const path = paths.items[at]
-    if (path?.startsWith(servicesPrefix) !== true) return found
+  for (const path of context.state.writeIndex.paths(servicesPrefix)) {
     const content = settledWrite(context, path)?.content
     if (content?.kind === 'value') found.push([path, content.value])
   }
+  return found
 }
 
 function settledWrite(context: ReadContext, path: Path): WriteRow | undefined {
   const { writeIndex, writes } = context.state
-  return writeIndex
-    .revisions(path)
-    .toReversed()
-    .map((revision) => writes.get(writeRowId(path, revision)))
-    .find((row) => row !== undefined && isSettled(context, row))
+  for (const revision of writeIndex.revisionsBefore(path)) {
+    const row = writes.get(writeRowId(path, revision))
+    if (row !== undefined && isSettled(context, row)) return row
+  }
+  return undefined
 }
 
 /** What genesis wrote always is. */
@@ -132,7 +130,7 @@ const countedMax = 1000
 export function blameRecord(context: ReadContext): BlameRecord {
   const { state } = context
   const record = { right: 0, wrong: 0 }
-  for (const id of state.writeIndex.activationIds.items.slice(-countedMax)) {
+  for (const id of state.writeIndex.latestActivations(countedMax)) {
     const change = state.changes.get(state.activations.get(id)?.changeId ?? '')
     if (change?.activation !== id) continue
     // Without a score it was one of several suspects, and nobody blamed it.

@@ -34,7 +34,8 @@ import { incidentOf, listIncidents } from '../incidents/incident.js'
 import { previewOf, proposalIn, type Attempt } from './preview.js'
 import { openSubjectOf, proposalOf } from '../risk/subject.js'
 import { entryFor, leavingPaths, rolloutOfWrite, runningRollouts } from '../stages/view.js'
-import { activationRowId, writeRowId, type WriteRow } from '../state/records.js'
+import { mayTouch } from '../state/change-list.js'
+import { activationRowId, writeRowId, type ChangeRow, type WriteRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import type {
   ChangeSummary,
@@ -176,7 +177,6 @@ function listEntries(
   viewer: Viewer | undefined,
 ): readonly EntryView[] {
   const { state } = context
-  const { paths } = state.writeIndex
   const found: EntryView[] = []
   const take = (path: Path): void => {
     const entry = after === undefined || path > after ? entryView(context, path, viewer) : undefined
@@ -185,9 +185,8 @@ function listEntries(
   const below = prefix.endsWith('/') ? prefix : `${prefix}/`
   if (prefix !== below && limit > 0) take(prefix)
   const from = after !== undefined && after > below ? after : below
-  for (let at = paths.firstAtOrAfter(from); found.length < limit; at++) {
-    const path = paths.items[at]
-    if (path?.startsWith(below) !== true) break
+  for (const path of state.writeIndex.paths(below, from)) {
+    if (found.length >= limit) break
     take(path)
   }
   const leaving = leavingPaths(state).filter((path) => path === prefix || path.startsWith(below))
@@ -201,11 +200,9 @@ function historyOf(
   path: Path,
   { limit, before }: { readonly limit: number; readonly before?: Revision },
 ): readonly HistoryView[] {
-  const revisions = context.state.writeIndex.revisions(path)
   const found: HistoryView[] = []
-  for (let at = revisions.length - 1; at >= 0 && found.length < limit; at--) {
-    const revision = revisions[at] ?? 0
-    if (before !== undefined && revision >= before) continue
+  for (const revision of context.state.writeIndex.revisionsBefore(path, before)) {
+    if (found.length >= limit) break
     const row = context.state.writes.get(writeRowId(path, revision))
     invariant(row !== undefined, 'The history of a path names a write that is not kept.', { path })
     found.push(historyView(context, row))
@@ -246,26 +243,15 @@ function historyView({ state }: ReadContext, row: WriteRow): HistoryView {
   }
 }
 
-function listChanges(
-  context: ReadContext,
-  filter: Parameters<MachineReads['changes']>[0],
-): readonly ChangeSummary[] {
-  const { state } = context
-  const { states, prefix, author, limit, before } = filter
+type ChangeFilter = Parameters<MachineReads['changes']>[0]
+
+function listChanges(context: ReadContext, filter: ChangeFilter): readonly ChangeSummary[] {
+  const { states, prefix, author, limit, before = Infinity } = filter
   const onlyOpen = states?.every((one) => one === 'OPEN' || one === 'APPROVED') === true
-  const { changeIndex, changes } = state
-  const order = onlyOpen
-    ? [...changeIndex.open].map((id) => changes.get(id)?.openedIndex ?? 0).sort((a, b) => a - b)
-    : changeIndex.openedOrder.items
   const found: ChangeSummary[] = []
-  // Whoever pages through many is not made to pass over all the newer ones each time.
-  const end =
-    onlyOpen || before === undefined ? order.length : changeIndex.openedOrder.firstAtOrAfter(before)
-  for (let at = end - 1; at >= 0 && found.length < limit; at--) {
-    const index = order[at] ?? 0
-    if (before !== undefined && index >= before) continue
-    const change = changes.get(changeIndex.openedAtIndex(index))
-    if (change === undefined) continue
+  for (const change of onlyOpen ? openChanges(context.state) : candidates(context.state, filter)) {
+    if (found.length >= limit) break
+    if (change.openedIndex >= before) continue
     if (states?.includes(change.state) === false) continue
     if (author !== undefined && change.author !== author) continue
     if (prefix !== undefined && !change.paths.some((path) => isAtOrBelow(path, prefix))) continue
@@ -274,9 +260,29 @@ function listChanges(
   return found
 }
 
+/** Newest first. */
+function openChanges({ changeIndex, changes }: State): readonly ChangeRow[] {
+  const open = [...changeIndex.open].flatMap((id) => changes.get(id) ?? [])
+  return open.sort((a, b) => b.openedIndex - a.openedIndex)
+}
+
+/** Newest first. Rows that cannot fit are not read. */
+function* candidates(
+  { changeList, changes }: State,
+  { states, prefix, author, before }: ChangeFilter,
+): Generator<ChangeRow> {
+  for (const listed of changeList.newestFirst(before)) {
+    if (states?.includes(listed.state) === false) continue
+    if (author !== undefined && listed.author !== author) continue
+    if (prefix !== undefined && !mayTouch(listed, prefix)) continue
+    const change = changes.get(listed.changeId)
+    if (change !== undefined) yield change
+  }
+}
+
 function statusOf(constants: ClusterConstants, state: State): MachineStatus {
   const { appliedIndex, logTime, refusals, noise } = state.stored
-  const count = (of: ChangeState): number => state.changeIndex.count(of)
+  const count = (of: ChangeState): number => state.changeList.count(of)
   return {
     clusterId: constants.clusterId,
     clusterName: constants.genesis.name,

@@ -66,26 +66,21 @@ export function* writtenSince(
 ): Generator<WrittenBatch, void, undefined> {
   const isDue = (batch: WrittenBatch): boolean => batch.written.length > 0 && isFor(batch, viewer)
   const starts = state.stageIndex.startsSince(revision)
-  let begun = 0
-  const ids = state.writeIndex.activationIds
-  for (let at = ids.firstAtOrAfter(activationRowId(revision + 1, 0)); ; at += 1) {
-    const id = ids.items[at]
-    const activation = id === undefined ? undefined : state.activations.get(id)
-    invariant(
-      (id === undefined) === (activation === undefined),
-      'The list of activations names one that is not kept.',
-    )
-    const upTo = activation?.index ?? Infinity
-    for (let start = starts[begun]; start !== undefined && start.index <= upTo;) {
+  let start = starts.next().value
+  function* stagesUpTo(index: Revision): Generator<WrittenBatch> {
+    for (; start !== undefined && start.index <= index; start = starts.next().value) {
       const batch = batchOfStage(state, start, prefix)
       if (isDue(batch)) yield batch
-      begun += 1
-      start = starts[begun]
     }
-    if (activation === undefined) return
+  }
+  for (const id of state.writeIndex.activationsFrom(activationRowId(revision + 1, 0))) {
+    const activation = state.activations.get(id)
+    invariant(activation !== undefined, 'The list of activations names one that is not kept.')
+    yield* stagesUpTo(activation.index)
     const batch = batchOfActivation(state, activation, prefix)
     if (isDue(batch)) yield batch
   }
+  yield* stagesUpTo(Infinity)
 }
 
 function batchOfActivation(state: State, activation: Activation, prefix: Path): WrittenBatch {

@@ -110,11 +110,9 @@ function valueAt(state: State, path: Path): Json | undefined {
 }
 
 function* under(state: State, top: Path): Iterable<readonly [Path, Json]> {
-  const { paths } = state.writeIndex
-  const from = paths.firstAtOrAfter(top)
-  for (let at = from; at < from + valuesMax; at++) {
-    const path = paths.items[at]
-    if (path?.startsWith(top) !== true) return
+  let looked = 0
+  for (const path of state.writeIndex.paths(top)) {
+    if (++looked > valuesMax) return
     const value = valueAt(state, path)
     if (value !== undefined) yield [path, value]
   }
@@ -152,8 +150,8 @@ const latestMax = 400
 
 /** Those that this change has to wait for, and whatever else is still watched of the latest. */
 function bakingChanges(state: State, ops: readonly Op[]): readonly BakingChange[] {
-  const latest = state.writeIndex.activationIds.items
-    .slice(-latestMax)
+  const latest = state.writeIndex
+    .latestActivations(latestMax)
     .map((id) => state.activations.get(id)?.changeId)
   const ids = new Set([...latest, ...ops.map(({ path }) => lastWriter(state, path))])
   return [...ids].flatMap((id) => {
@@ -183,18 +181,18 @@ interface Remembered {
 const remembered = new WeakMap<Activation, Remembered>()
 
 function pastChanges(state: State): readonly PastChange[] {
-  const latest = state.writeIndex.activationIds.items
-    .slice(-pastMax)
-    .flatMap((id) => state.activations.get(id) ?? [])
-    // A rollback shows as the outcome of the change that it rolled back.
-    .filter(({ mode }) => mode !== 'rollback' && mode !== 'freeze')
-    .map((activation) => recall(state, activation))
+  const found: PastChange[] = []
   let bytesLeft = pastBytesMax
-  const tooMuch = latest.findLastIndex(({ bytes }) => {
+  for (const id of state.writeIndex.latestActivations(pastMax).toReversed()) {
+    const activation = state.activations.get(id)
+    // A rollback shows as the outcome of the change that it rolled back.
+    if (!activation || activation.mode === 'rollback' || activation.mode === 'freeze') continue
+    const { bytes, change } = recall(state, activation)
     bytesLeft -= bytes
-    return bytesLeft < 0
-  })
-  return latest.slice(tooMuch + 1).map(({ change }) => change)
+    if (bytesLeft < 0) break
+    found.push(change)
+  }
+  return found.reverse()
 }
 
 /**
@@ -251,9 +249,7 @@ function outcomeOf(
   edits: readonly Edit[],
 ): Outcome {
   const isRolledBack = written.every(({ path, modRevision }, i) => {
-    // From the end: a path may have been written a hundred thousand times.
-    const revisions = state.writeIndex.revisions(path)
-    const next = revisions[revisions.findLastIndex((revision) => revision <= modRevision) + 1]
+    const next = state.writeIndex.revisionAfter(path, modRevision)
     const row = next === undefined ? undefined : state.writes.get(writeRowId(path, next))
     if (row === undefined || row.at >= at + quietMs) return false
     return isSame(valueOf(row.content), edits[i]?.before)

@@ -248,7 +248,7 @@ function meaning(content: EntryContent): Json {
 export function writtenOver(state: State, change: ChangeRow): readonly Path[] {
   if (!isUnfinished(change)) return []
   const [first] = change.rollout.moves
-  return change.paths.filter((path) => state.writeIndex.revisions(path).at(-1) !== first?.index)
+  return change.paths.filter((path) => state.writeIndex.lastRevision(path) !== first?.index)
 }
 
 /** Whether what stood there before these writes had reached everybody: else nobody gets it by a rollback. */

@@ -123,7 +123,7 @@ function checkUntouched(
   { index }: Activation,
   paths: readonly Path[],
 ): Refusal | null {
-  const since = paths.filter((path) => state.writeIndex.revisions(path).at(-1) !== index)
+  const since = paths.filter((path) => state.writeIndex.lastRevision(path) !== index)
   if (since.length === 0) return null
   return refusal('ROLLBACK_CONFLICT', `Written since: ${since.join(', ')}.`, {
     paths: since.map((path) => ({ path, by: lastWriter(state, path) ?? '' })),

@@ -92,14 +92,15 @@ function buildingOn(
   { state }: ReadContext,
   { changeId, activation = '' }: ChangeRow,
 ): readonly Hex16[] {
-  const { activationIds } = state.writeIndex
   const { index = 0, written = [] } = state.activations.get(activation) ?? {}
-  const isLast = (path: Path): boolean => state.writeIndex.revisions(path).at(-1) === index
+  const isLast = (path: Path): boolean => state.writeIndex.lastRevision(path) === index
   if (written.every(({ path }) => isLast(path))) return []
   const paths = new Set(written.map(({ path }) => path))
   const found = new Set<Hex16>()
-  const from = activationIds.firstAtOrAfter(activation) + 1
-  for (const id of activationIds.items.slice(from, from + laterMax)) {
+  let looked = 0
+  for (const id of state.writeIndex.activationsFrom(activation)) {
+    if (id === activation) continue
+    if (++looked > laterMax) break
     const later = state.activations.get(id)
     if (later?.written.some(({ path }) => paths.has(path)) !== true) continue
     for (const { path } of later.written) paths.add(path)
@@ -111,7 +112,7 @@ function buildingOn(
 
 /** Nine of ten of the latest rollbacks took no longer, from the first who asked to the effect. */
 function expected({ state }: ReadContext): Ms | undefined {
-  const tookMs = state.writeIndex.activationIds.items.slice(-laterMax).flatMap((id) => {
+  const tookMs = state.writeIndex.latestActivations(laterMax).flatMap((id) => {
     const activation = state.activations.get(id)
     if (activation === undefined) return []
     const { changeId, at, mode } = activation

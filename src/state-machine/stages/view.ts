@@ -135,7 +135,7 @@ interface OnItsWay {
 /** The last write of the path, if a change made it that has not reached everybody. */
 function writeOnItsWay(state: State, path: Path): OnItsWay | undefined {
   if (state.stageIndex.goingOut.size === 0) return undefined
-  const last = state.writeIndex.revisions(path).at(-1)
+  const last = state.writeIndex.lastRevision(path)
   const write = last === undefined ? undefined : state.writes.get(writeRowId(path, last))
   const change = write && state.changes.get(write.changeId)
   if (write === undefined || !isGoingOut(change)) return undefined

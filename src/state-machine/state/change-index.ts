@@ -1,11 +1,11 @@
-/** Indexes over the rows about changes: derived, never stored. */
-import type { ChangeState, Hex16, Id, Ms, Path, Revision } from '../../approval/index.js'
-import { invariant } from '../../base/invariant.js'
-import { compareCodeUnits } from '../../signing/index.js'
+/** Indexes over the rows about changes: in memory of those that still move, else in the catalogue. */
+import type { Hex16, Id, Ms, Path, Revision } from '../../approval/index.js'
+import type { Catalogue } from './catalogue.js'
 import {
   changeOfRowId,
   indexOfRowId,
   isAction,
+  padded,
   type ChangeRow,
   type DecisionRow,
   type DetectionRow,
@@ -13,7 +13,6 @@ import {
   type Rollout,
   type Staged,
 } from './records.js'
-import { SortedList } from './sorted-list.js'
 import type { Table } from './table.js'
 
 /** A change that may still become active. */
@@ -28,7 +27,7 @@ export function isUnderReview(
   return change.state === 'ACTIVE' && change.review !== undefined && !change.review.ratified
 }
 
-/** Open changes by author and touched path, what waits for a Tick, and counts. */
+/** Open changes by author and touched path, and what waits for a Tick. */
 export class ChangeIndex {
   /** Open changes; no defined order. */
   readonly open = new Set<Hex16>()
@@ -38,25 +37,15 @@ export class ChangeIndex {
   readonly waiting = new Set<Hex16>()
   /** Emergencies that have to be ratified; no defined order. */
   readonly underReview = new Set<Hex16>()
-  /** All changes in the order of opening. */
-  readonly openedOrder = new SortedList<number>()
-  private readonly byOpenedIndex = new Map<number, Hex16>()
   private readonly openByAuthor = new Map<Id, number>()
   private readonly openByPath = new Map<Path, Set<Hex16>>()
-  private readonly counts = new Map<ChangeState, number>()
 
-  constructor(table: Table<ChangeRow>) {
+  /** `moving`: the rows that are there already and that it is about. */
+  constructor(table: Table<ChangeRow>, moving: readonly ChangeRow[]) {
+    for (const row of moving) this.add(row)
     table.listen((_id, before, after) => {
       if (before !== undefined) this.remove(before)
       if (after !== undefined) this.add(after)
-      if (before === undefined && after !== undefined) {
-        this.openedOrder.add(after.openedIndex)
-        this.byOpenedIndex.set(after.openedIndex, after.changeId)
-      }
-      if (before !== undefined && after === undefined) {
-        this.openedOrder.remove(before.openedIndex)
-        this.byOpenedIndex.delete(before.openedIndex)
-      }
     })
   }
 
@@ -71,18 +60,7 @@ export class ChangeIndex {
     return found
   }
 
-  count(state: ChangeState): number {
-    return this.counts.get(state) ?? 0
-  }
-
-  openedAtIndex(index: number): Hex16 {
-    const changeId = this.byOpenedIndex.get(index)
-    invariant(changeId !== undefined, 'The list of changes names an index without a change.')
-    return changeId
-  }
-
   private add(row: ChangeRow): void {
-    this.counts.set(row.state, this.count(row.state) + 1)
     if (waits(row)) this.waiting.add(row.changeId)
     if (isUnderReview(row)) this.underReview.add(row.changeId)
     if (!isOpen(row)) return
@@ -97,7 +75,6 @@ export class ChangeIndex {
   }
 
   private remove(row: ChangeRow): void {
-    this.counts.set(row.state, this.count(row.state) - 1)
     this.waiting.delete(row.changeId)
     this.underReview.delete(row.changeId)
     if (!isOpen(row)) return
@@ -119,7 +96,8 @@ function watchedPaths(row: ChangeRow): readonly Path[] {
   return row.asserted === undefined ? row.paths : [...row.paths, ...row.asserted]
 }
 
-function waits(row: ChangeRow): boolean {
+/** A start of it is taken from the next Tick. */
+export function waits(row: ChangeRow): boolean {
   if (row.state === 'OPEN') return row.openFrom === undefined
   if (row.state === 'APPROVED') return row.openFrom === undefined || row.useFrom === undefined
   if (isUnderReview(row) && row.review.until === undefined) return true
@@ -152,44 +130,36 @@ export interface StageStart {
 export class StageIndex {
   /** No defined order. */
   readonly goingOut = new Set<Hex16>()
-  private readonly indexes = new SortedList<Revision>()
-  private readonly startsAt = new Map<Revision, StageStart[]>()
+  private readonly catalogue: Catalogue
 
-  constructor(changes: Table<ChangeRow>) {
+  constructor(changes: Table<ChangeRow>, catalogue: Catalogue, moving: readonly ChangeRow[]) {
+    this.catalogue = catalogue
+    for (const row of moving) if (isGoingOut(row)) this.goingOut.add(row.changeId)
     changes.listen((changeId, before, after) => {
       if (isGoingOut(after)) this.goingOut.add(changeId)
       else this.goingOut.delete(changeId)
       const was = startsOf(before)
       const is = startsOf(after)
       // Stages only follow on each other, so one of the two lists begins with the other.
-      for (const start of was.slice(is.length)) this.remove(start)
-      for (const start of is.slice(was.length)) this.add(start)
+      for (const start of was.slice(is.length)) catalogue.delete(keyOfStart(start))
+      for (const start of is.slice(was.length)) {
+        catalogue.set(keyOfStart(start), JSON.stringify(start))
+      }
     })
   }
 
   /** In log order; those of one index as they began. */
-  startsSince(revision: Revision): readonly StageStart[] {
-    const from = this.indexes.firstAtOrAfter(revision + 1)
-    return this.indexes.items.slice(from).flatMap((index) => this.startsAt.get(index) ?? [])
-  }
-
-  private add(start: StageStart): void {
-    this.indexes.add(start.index)
-    const starts = [...(this.startsAt.get(start.index) ?? []), start]
-    starts.sort((a, b) => compareCodeUnits(a.changeId, b.changeId))
-    this.startsAt.set(start.index, starts)
-  }
-
-  private remove({ index, changeId }: StageStart): void {
-    const left = this.startsAt.get(index)?.filter((start) => start.changeId !== changeId) ?? []
-    if (left.length > 0) {
-      this.startsAt.set(index, left)
-      return
+  *startsSince(revision: Revision): Generator<StageStart, undefined, undefined> {
+    for (const { value } of this.catalogue.ascending(stages, stages + padded(revision + 1, 16))) {
+      yield JSON.parse(value) as StageStart
     }
-    this.startsAt.delete(index)
-    this.indexes.remove(index)
   }
 }
+
+const stages = 'stages/'
+
+const keyOfStart = ({ index, changeId, stage }: StageStart): string =>
+  `${stages}${padded(index, 16)} ${changeId} ${padded(stage, 4)}`
 
 /** Without the first stage, which begins with the activation. */
 function startsOf(change: ChangeRow | undefined): readonly StageStart[] {
@@ -206,13 +176,12 @@ interface Begun {
 
 /** Changes that were blamed by a detector or rolled back. */
 export class IncidentIndex {
-  /** Log indexes of what was said or done about each change. */
-  private readonly signs = new Map<Hex16, SortedList<Revision>>()
-  private sorted: readonly Begun[] | null = null
+  private readonly catalogue: Catalogue
 
-  constructor(detections: Table<DetectionRow>, changes: Table<ChangeRow>) {
-    detections.listenToIds((id, isThere) => {
-      this.note({ changeId: changeOfRowId(id), index: indexOfRowId(id) }, isThere)
+  constructor(detections: Table<DetectionRow>, changes: Table<ChangeRow>, catalogue: Catalogue) {
+    this.catalogue = catalogue
+    detections.listen((id, _before, after) => {
+      this.note({ changeId: changeOfRowId(id), index: indexOfRowId(id) }, after !== undefined)
     })
     changes.listen((changeId, before, after) => {
       const [was, is] = [rolledBackAt(before), rolledBackAt(after)]
@@ -222,71 +191,61 @@ export class IncidentIndex {
     })
   }
 
-  /** Of each incident where it began, newest first. */
-  get begun(): readonly Begun[] {
-    this.sorted ??= [...this.signs]
-      .map(([changeId, { items }]) => ({ changeId, index: items[0] ?? 0 }))
-      .sort((a, b) => b.index - a.index || (a.changeId < b.changeId ? -1 : 1))
-    return this.sorted
+  /** Of each incident that began before a log index where it did, newest first. */
+  *begun(before: Revision): Generator<Begun> {
+    const from = keyOfBegun({ index: Math.min(before - 1, Number.MAX_SAFE_INTEGER), changeId: '' })
+    for (const { key, value } of this.catalogue.ascending(incidents, from)) {
+      yield { changeId: key.slice(key.indexOf(' ') + 1), index: Number(value) }
+    }
   }
 
   beganAt(changeId: Hex16): Revision | undefined {
-    return this.signs.get(changeId)?.items[0]
+    const [first] = this.catalogue.first(signsOf(changeId), 1)
+    return first && Number(first.value)
   }
 
   private note({ changeId, index }: Begun, isThere: boolean): void {
-    this.sorted = null
-    const known = this.signs.get(changeId)
-    if (isThere) {
-      if (known === undefined) this.signs.set(changeId, SortedList.of(index))
-      else known.add(index)
-      return
-    }
-    known?.remove(index)
-    if (known?.items.length === 0) this.signs.delete(changeId)
+    const { catalogue } = this
+    const was = this.beganAt(changeId)
+    const key = signsOf(changeId) + padded(index, 16)
+    if (isThere) catalogue.set(key, String(index))
+    else catalogue.delete(key)
+    const is = this.beganAt(changeId)
+    if (was === is) return
+    if (was !== undefined) catalogue.delete(keyOfBegun({ changeId, index: was }))
+    if (is !== undefined) catalogue.set(keyOfBegun({ changeId, index: is }), String(is))
   }
 }
+
+const incidents = 'incidents/'
+
+/** Before the log indexes of what was said or done about a change. */
+const signsOf = (changeId: Hex16): string => `signs/${changeId} `
+
+/** Counted down, so that the newest come first, and those of one index by their ids. */
+const keyOfBegun = ({ index, changeId }: Begun): string =>
+  `${incidents}${padded(Number.MAX_SAFE_INTEGER - index, 16)} ${changeId}`
 
 /** Its values went back at one index: the entry that closed it. */
 function rolledBackAt(change: ChangeRow | undefined): Revision | undefined {
   return change?.takenBack === undefined ? undefined : change.closed?.index
 }
 
-/** The rows about each change, in log order. Holds ids: few of the rows are ever looked at. */
+/** The rows about each change, in log order. */
 export class RowsByChange<Row extends object> {
-  private readonly idsByChange = new Map<Hex16, SortedList<string>>()
   private readonly table: Table<Row>
 
   constructor(table: Table<Row>) {
     this.table = table
-    table.listenToIds((id, isThere) => {
-      if (isThere) this.add(id)
-      else this.remove(id)
-    })
   }
 
   /** `limit`: only so many, the oldest. */
   of(changeId: Hex16, limit?: number): readonly Row[] {
-    const ids = this.idsByChange.get(changeId)?.items ?? []
-    return ids.slice(0, limit).flatMap((id) => this.table.get(id) ?? [])
+    return this.table.firstIds(`${changeId}@`, limit).map((id) => this.table.get(id) as Row)
   }
 
   countOf(changeId: Hex16): number {
-    return this.idsByChange.get(changeId)?.items.length ?? 0
-  }
-
-  private add(id: string): void {
-    const changeId = changeOfRowId(id)
-    const ids = this.idsByChange.get(changeId)
-    if (ids === undefined) this.idsByChange.set(changeId, SortedList.of(id))
-    else ids.add(id)
-  }
-
-  private remove(id: string): void {
-    const changeId = changeOfRowId(id)
-    const ids = this.idsByChange.get(changeId)
-    ids?.remove(id)
-    if (ids?.items.length === 0) this.idsByChange.delete(changeId)
+    return this.table.firstIds(`${changeId}@`).length
   }
 }
 

@@ -61,7 +61,7 @@ export function writeOp(
 
 /** The change that wrote the path last, deletions too; empty for genesis, undefined for nobody. */
 export function lastWriter(state: State, path: string): Hex16 | '' | undefined {
-  const last = state.writeIndex.revisions(path).at(-1)
+  const last = state.writeIndex.lastRevision(path)
   return last === undefined ? undefined : state.writes.get(writeRowId(path, last))?.changeId
 }
 

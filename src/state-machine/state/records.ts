@@ -449,11 +449,17 @@ export const indexOfRowId = (id: string): Revision => Number(id.slice(id.indexOf
 export const writeRowId = (path: Path, modRevision: Revision): string =>
   `${path}@${padded(modRevision, 16)}`
 
-/** The other way; a path may hold an `@` of its own. */
+/** The other way. */
 export function writeOfRowId(id: string): { readonly path: Path; readonly modRevision: Revision } {
   const at = id.lastIndexOf('@')
   return { path: id.slice(0, at), modRevision: Number(id.slice(at + 1)) }
 }
+
+/** The key of its record has the digest alone, which fixes `notAfter`. */
+export const seenRowId = (notAfter: Ms, messageDigest: Hex32): string =>
+  `${padded(notAfter, 16)}@${messageDigest}`
+
+export const digestOfSeenRowId = (id: string): Hex32 => id.slice(id.indexOf('@') + 1)
 
 export const takenRowId = (from: Id, path: Path): string => `${from}${path}`
 
@@ -468,6 +474,6 @@ export const activationRowId = (index: Revision, order: number): string =>
   `${padded(index, 16)}@${padded(order, 4)}`
 
 /** Zeros in front, so that code-unit order is numeric order. */
-function padded(value: number, width: number): string {
+export function padded(value: number, width: number): string {
   return String(value).padStart(width, '0')
 }

@@ -1,84 +1,111 @@
-/** A state from stored records: of the state store at start, or of a snapshot. */
+/** A state from stored records: of the state store at a start, or of a snapshot. */
 import type { Hex32, Revision } from '../../approval/index.js'
-import { frontierOf, rootOf, StateMap, type StatedTree } from '../../audit/index.js'
+import {
+  frontierOf,
+  MapBuilder,
+  recordHashHex,
+  rootOf,
+  type StatedTree,
+} from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { decodeCanonical, fromHex, type Json } from '../../signing/index.js'
+import { MultisetDigest, numberOf } from './digest.js'
+import { bytesOf, writeOfMap } from './guarded-map.js'
+import { decodeHead, encodeHead } from './head.js'
 import { epochRowId, treeRowId, type EpochRow } from './records.js'
+import { derivedKeys, Shelf, type RecordSource, type StateWrite, type Unsaved } from './shelf.js'
 import { isProven, State } from './state.js'
-import { MultisetDigest, recordHash, type StateWrite, type Table } from './table.js'
-
-/** A state whose records are known to come to this digest: those of a verified snapshot. */
-export interface KnownState {
-  /** In any order. */
-  readonly records: Iterable<StoredRecord>
-  readonly digest: Hex32
-}
 
 type StoredRecord = readonly [key: string, value: Uint8Array]
 
-/** In any order; the digest is worked out. Throws STORE_DAMAGED. */
+/** All in memory. Records in any order; the digest is worked out. Throws STORE_DAMAGED. */
 export function stateFrom(records: Iterable<StoredRecord>): State {
   const state = new State()
-  const tables = tablesOf(state)
-  const { digest } = state.journal
-  for (const [key, value] of records) {
-    const { table, id } = placeOf(key, tables)
-    digest.add(recordHash(key, value))
-    table.load(id, value)
-  }
-  return initialised(state)
-}
-
-/**
- * The known state with these records changed, null for those that are gone. Only what changed is
- * hashed, so its digest is right only if that of `known` is. Throws STORE_DAMAGED.
- */
-export function stateAfter(known: KnownState, changes: Iterable<StateWrite>): State {
-  const state = new State()
-  const tables = tablesOf(state)
-  const { digest } = state.journal
-  for (const [key, value] of known.records) {
-    const { table, id } = placeOf(key, tables)
-    table.load(id, value)
-  }
-  digest.startFrom(known.digest)
-  for (const { key, value } of changes) {
-    const { table, id } = placeOf(key, tables)
-    const before = table.record(id)
-    if (before !== undefined) digest.remove(recordHash(key, before))
-    if (value !== null) digest.add(recordHash(key, value))
-    table.load(id, value)
-  }
-  return initialised(state)
-}
-
-type Tables = ReadonlyMap<string, Table<never>>
-
-function tablesOf(state: State): Tables {
-  return new Map(state.tables().map((table) => [table.name, table]))
-}
-
-function placeOf(
-  key: string,
-  tables: Tables,
-): { readonly table: Table<never>; readonly id: string } {
-  const slash = key.indexOf('/')
-  const table = tables.get(key.slice(0, slash))
-  if (table === undefined) throw damaged(`The state record ${key} belongs to no table.`)
-  return { table, id: key.slice(slash + 1) }
-}
-
-function initialised(state: State): State {
-  if (!state.isInitialised()) throw damaged('The state store holds no meta record.')
+  const load = loaderOf(state)
+  for (const [key, value] of records) load(key, value)
+  requireMeta(state)
   if (state.isAudited) state.beginMap()
   return state
 }
 
+/**
+ * The state of this digest as it lies in a store; only what is in force is read. Null when the derived data there is
+ * not of this state ({@link StateIndexer} makes it). Throws STORE_DAMAGED.
+ */
+export function stateIn(source: RecordSource, digest: Hex32, cacheShare?: number): State | null {
+  const bytes = source.get(derivedKeys.head)
+  const head = bytes === undefined ? null : decodeHead(bytes)
+  return head?.digest === digest ? new State(new Shelf(source, cacheShare), head) : null
+}
+
+/** Derives from the records of a state, which it does not keep, what a state store has to hold beside them. */
+export class StateIndexer {
+  /** To be written first: what an earlier state has left is overwritten from then on. */
+  static readonly begin: StateWrite = { key: derivedKeys.head, value: null }
+  readonly #state: State
+  readonly #load: ReturnType<typeof loaderOf>
+  readonly #map = new MapBuilder()
+
+  /** `source`: the store that the writes go to. */
+  constructor(source: RecordSource) {
+    this.#state = new State(new Shelf(source))
+    this.#load = loaderOf(this.#state)
+  }
+
+  get digest(): Hex32 {
+    return this.#state.journal.digest.hex()
+  }
+
+  /** In any order. Throws STORE_DAMAGED. */
+  add(key: string, value: Uint8Array): void {
+    const hash = this.#load(key, value)
+    if (isProven(tableOf(key))) this.#map.add(key, bytesOf(hash))
+  }
+
+  /** To be written from time to time, so that it need not be held. */
+  unsaved(): Unsaved {
+    return this.#state.catalogue.unsaved()
+  }
+
+  /** After the last record: the remaining batches. Throws STORE_DAMAGED. */
+  *rest(): Generator<readonly StateWrite[]> {
+    requireMeta(this.#state)
+    yield this.unsaved().writes
+    if (!this.#state.isAudited) return
+    for (const batch of this.#map.batches(this.digest)) yield batch.map(writeOfMap)
+  }
+
+  /** To be written when all else is durable: with it a start takes what is there. */
+  end(): StateWrite {
+    return encodeHead({ digest: this.digest, catalogue: this.#state.catalogue.top })
+  }
+}
+
+/** It gives the hash of the record. */
+function loaderOf(state: State): (key: string, value: Uint8Array) => Hex32 {
+  const tables = new Map(state.tables().map((table) => [table.name, table]))
+  return (key, value) => {
+    const table = tables.get(tableOf(key))
+    if (table === undefined) throw damaged(`The state record ${key} belongs to no table.`)
+    const hash = recordHashHex(key, value)
+    state.journal.digest.add(numberOf(hash))
+    table.load(key.slice(table.name.length + 1), value, hash)
+    return hash
+  }
+}
+
+const tableOf = (key: string): string => key.slice(0, key.indexOf('/'))
+
+function requireMeta(state: State): void {
+  if (!state.isInitialised()) throw damaged('The state store holds no meta record.')
+}
+
 /** Throws STORE_DAMAGED when the state is not the one of this index and digest. */
 export function checkState(
-  state: State,
+  state: State | null,
   expected: { readonly index: Revision; readonly digest: Hex32 },
-): void {
+): asserts state is State {
+  if (state === null) throw damaged('The state store does not hold the state of the snapshot.')
   const { appliedIndex } = state.stored
   if (appliedIndex !== expected.index) {
     throw damaged(
@@ -95,25 +122,20 @@ function damaged(message: string): CountersignError {
   return new CountersignError('STORE_DAMAGED', message)
 }
 
-const hexDigits = 64
-
 /**
  * What the records of a state come to, read one after the other and not kept: its digest, and where it
  * stands in the audit log. For the state of another node, before anything here gives way to it.
  */
 export class StateSum {
   readonly #digest = new MultisetDigest()
-  readonly #map = new StateMap()
+  readonly #map = new MapBuilder()
   #treeRow: Uint8Array | null = null
   #epochRow: Uint8Array | null = null
 
   add(key: string, value: Uint8Array): void {
-    const hash = recordHash(key, value)
-    this.#digest.add(hash)
-    if (isProven(key.slice(0, key.indexOf('/')))) {
-      const hex = hash.toString(16).padStart(hexDigits, '0')
-      this.#map.set(key, fromHex(hex) ?? new Uint8Array())
-    }
+    const hash = recordHashHex(key, value)
+    this.#digest.add(numberOf(hash))
+    if (isProven(tableOf(key))) this.#map.add(key, bytesOf(hash))
     if (key === `tree/${treeRowId}`) this.#treeRow = value
     if (key === `epoch/${epochRowId}`) this.#epochRow = value
   }
@@ -127,7 +149,7 @@ export class StateSum {
     return this.#epochRow && readEpoch(this.#epochRow)
   }
 
-  /** Null when the state names no tree: below the feature level of the audit log, or in a forged one. */
+  /** To be asked once. Null when the state names no tree: below the feature level of the audit log, or in a forged one. */
   get tree(): StatedTree | null {
     const named = this.#treeRow && readTree(this.#treeRow)
     return named && { ...named, post: this.#map.root() }

@@ -1,17 +1,11 @@
 /**
  * Distinct strings (by code units) or numbers in rising order; appending at the end is cheap. What
- * comes out of order waits until somebody looks, so that filling the list in any order, as a start
- * does, sorts once.
+ * comes out of order waits until somebody looks, so that filling the list in any order
+ * sorts once.
  */
 export class SortedList<Item extends string | number> {
   private sorted: Item[] = []
   private readonly late = new Set<Item>()
-
-  static of<Item extends string | number>(only: Item): SortedList<Item> {
-    const list = new SortedList<Item>()
-    list.sorted.push(only)
-    return list
-  }
 
   get items(): readonly Item[] {
     if (this.late.size > 0) this.settle()

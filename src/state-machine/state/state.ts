@@ -1,11 +1,12 @@
 /**
- * The replicated state: typed tables, and indexes that are derived from them and never stored.
- * Everything a command reads or writes goes through here.
+ * The replicated state: typed tables, and indexes that are derived from them. Everything a command reads or writes
+ * goes through here. On a node most of it lies in the state store (docs/decisions/075-history-lies-on-the-disk.md).
  */
-import { epochPath, type Hex32, type Ms, type Path, type Revision } from '../../approval/index.js'
-import { recordHashHex, StateMap } from '../../audit/index.js'
+import { epochPath, type Path } from '../../approval/index.js'
+import { recordHashHex } from '../../audit/index.js'
 import { invariant } from '../../base/invariant.js'
-import { compareCodeUnits, type Json } from '../../signing/index.js'
+import type { Json } from '../../signing/index.js'
+import { Catalogue } from './catalogue.js'
 import {
   ChangeIndex,
   DecisionIndex,
@@ -13,12 +14,16 @@ import {
   RowsByChange,
   StageIndex,
 } from './change-index.js'
+import { ChangeList } from './change-list.js'
 import type { Activation } from '../events.js'
+import { byChange, byNotAfter, bySubject } from './filing.js'
 import { GovernanceIndex } from './governance-index.js'
+import { GuardedMap } from './guarded-map.js'
+import { encodeHead, type Head } from './head.js'
+import { Journal } from './journal.js'
 import {
   signedRows,
   treeRowId,
-  writeOfRowId,
   type ChangeRow,
   type CheckpointRow,
   type DecisionRow,
@@ -43,50 +48,127 @@ import {
   type TreeRow,
   type WriteRow,
 } from './records.js'
-import { SortedList } from './sorted-list.js'
-import { Journal, Table } from './table.js'
+import { SeenIndex } from './seen-index.js'
+import { Shelf, type Unsaved } from './shelf.js'
+import { Table, type TableOptions } from './table.js'
+import { WriteIndex } from './write-index.js'
 
 const metaId = 'state'
+const mebibyte = 1024 * 1024
+
+function signed<Row extends RevisionRow | DecisionRow | RiskRow | DetectionRow>(
+  tag: string,
+): TableOptions<Row> {
+  return { codec: signedRows(), filing: byChange(tag) }
+}
 
 export class State {
-  readonly journal = new Journal()
+  readonly shelf: Shelf
+  readonly catalogue: Catalogue
+  readonly journal: Journal
 
-  readonly meta = new Table<MetaRow>('meta', this.journal)
-  readonly entries = new Table<EntryRow>('entry', this.journal)
-  readonly writes = new Table<WriteRow>('write', this.journal)
-  readonly activations = new Table<Activation>('activation', this.journal)
-  readonly changes = new Table<ChangeRow>('change', this.journal)
-  readonly revisions = new Table<RevisionRow>('revision', this.journal, signedRows())
-  readonly decisions = new Table<DecisionRow>('decision', this.journal, signedRows())
-  readonly risks = new Table<RiskRow>('risk', this.journal, signedRows())
-  readonly detections = new Table<DetectionRow>('detection', this.journal, signedRows())
-  readonly nodeWords = new Table<NodeWordRow>('word', this.journal)
-  readonly episodes = new Table<EpisodeRow>('episode', this.journal)
-  readonly experience = new Table<ExperienceRow>('experience', this.journal)
-  readonly seen = new Table<SeenRow>('seen', this.journal)
-  readonly keys = new Table<KeyRow>('key', this.journal)
-  readonly people = new Table<PersonRow>('person', this.journal)
-  readonly quotas = new Table<QuotaRow>('quota', this.journal)
-  readonly nodes = new Table<NodeRow>('node', this.journal)
-  readonly trees = new Table<TreeRow>('tree', this.journal)
-  readonly checkpoints = new Table<CheckpointRow>('checkpoint', this.journal)
-  readonly subjects = new Table<SubjectRow>('subject', this.journal)
-  readonly logKeys = new Table<LogKeyRow>('logKey', this.journal)
-  readonly rules = new Table<RulesRow>('rules', this.journal)
-  readonly epochs = new Table<EpochRow>('epoch', this.journal)
-  readonly taken = new Table<TakenRow>('taken', this.journal)
+  readonly meta: Table<MetaRow>
+  readonly entries: Table<EntryRow>
+  readonly writes: Table<WriteRow>
+  readonly activations: Table<Activation>
+  readonly changes: Table<ChangeRow>
+  readonly revisions: Table<RevisionRow>
+  readonly decisions: Table<DecisionRow>
+  readonly risks: Table<RiskRow>
+  readonly detections: Table<DetectionRow>
+  readonly nodeWords: Table<NodeWordRow>
+  readonly episodes: Table<EpisodeRow>
+  readonly experience: Table<ExperienceRow>
+  readonly seen: Table<SeenRow>
+  readonly keys: Table<KeyRow>
+  readonly people: Table<PersonRow>
+  readonly quotas: Table<QuotaRow>
+  readonly nodes: Table<NodeRow>
+  readonly trees: Table<TreeRow>
+  readonly checkpoints: Table<CheckpointRow>
+  readonly subjects: Table<SubjectRow>
+  readonly logKeys: Table<LogKeyRow>
+  readonly rules: Table<RulesRow>
+  readonly epochs: Table<EpochRow>
+  readonly taken: Table<TakenRow>
 
-  readonly governance = new GovernanceIndex(this.entries, this.keys)
-  readonly changeIndex = new ChangeIndex(this.changes)
-  readonly stageIndex = new StageIndex(this.changes)
-  readonly decisionIndex = new DecisionIndex(this.decisions)
-  readonly riskIndex = new RowsByChange(this.risks)
-  readonly detectionIndex = new RowsByChange(this.detections)
-  readonly incidentIndex = new IncidentIndex(this.detections, this.changes)
-  readonly seenIndex = new SeenIndex(this.seen)
-  readonly writeIndex = new WriteIndex(this.entries, this.writes, this.activations)
+  readonly governance: GovernanceIndex
+  readonly changeList: ChangeList
+  readonly changeIndex: ChangeIndex
+  readonly stageIndex: StageIndex
+  readonly decisionIndex: DecisionIndex
+  readonly riskIndex: RowsByChange<RiskRow>
+  readonly detectionIndex: RowsByChange<DetectionRow>
+  readonly incidentIndex: IncidentIndex
+  readonly seenIndex: SeenIndex
+  readonly writeIndex: WriteIndex
 
-  private stateMap: StateMap | null = null
+  private readonly allTables: Table<never>[] = []
+  private stateMap: GuardedMap | null = null
+
+  /** The one that lies on the shelf with this head, of which it reads what is in force; else an empty one. */
+  constructor(shelf = new Shelf(), head: Head | null = null) {
+    const catalogue = new Catalogue(shelf, head?.catalogue)
+    const journal = new Journal(shelf)
+    this.shelf = shelf
+    this.catalogue = catalogue
+    this.journal = journal
+
+    const table = <Row extends object>(
+      name: string,
+      options?: TableOptions<NoInfer<Row>>,
+    ): Table<Row> => {
+      const made = new Table<Row>(name, { journal, catalogue, shelf }, options)
+      this.allTables.push(made as unknown as Table<never>)
+      return made
+    }
+    this.meta = table('meta')
+    this.entries = table('entry', { cacheBytes: 8 * mebibyte })
+    this.writes = table('write')
+    this.activations = table('activation', { cacheBytes: 4 * mebibyte })
+    this.changes = table('change', { filing: byChange('c'), cacheBytes: 2 * mebibyte })
+    this.revisions = table('revision', signed('r'))
+    this.decisions = table('decision', signed('d'))
+    this.risks = table('risk', signed('k'))
+    this.detections = table('detection', signed('t'))
+    this.nodeWords = table('word')
+    this.episodes = table('episode')
+    this.experience = table('experience')
+    this.seen = table('seen', {
+      filing: byNotAfter(),
+      isDeletedUnread: true,
+      cacheBytes: mebibyte / 8,
+    })
+    this.keys = table('key')
+    this.people = table('person')
+    this.quotas = table('quota')
+    this.nodes = table('node')
+    this.trees = table('tree')
+    this.checkpoints = table('checkpoint')
+    this.subjects = table('subject', { filing: bySubject(), cacheBytes: mebibyte / 8 })
+    this.logKeys = table('logKey')
+    this.rules = table('rules')
+    this.epochs = table('epoch')
+    this.taken = table('taken')
+
+    this.governance = new GovernanceIndex(this.entries, this.keys)
+    this.changeList = new ChangeList(this.changes, catalogue)
+    const moving = this.changeList.moving().flatMap((id) => this.changes.get(id) ?? [])
+    this.changeIndex = new ChangeIndex(this.changes, moving)
+    this.stageIndex = new StageIndex(this.changes, catalogue, moving)
+    this.decisionIndex = new DecisionIndex(this.decisions)
+    this.riskIndex = new RowsByChange(this.risks)
+    this.detectionIndex = new RowsByChange(this.detections)
+    this.incidentIndex = new IncidentIndex(this.detections, this.changes, catalogue)
+    this.seenIndex = new SeenIndex(this.seen, catalogue)
+    this.writeIndex = new WriteIndex(this.entries, this.writes, this.activations)
+
+    if (head === null) return
+    journal.digest.startFrom(head.digest)
+    this.entries.announce('/sys/')
+    this.keys.announce('')
+    if (this.isAudited) this.followWith(GuardedMap.open(shelf, head.digest))
+  }
 
   /** The audit log has begun. */
   get isAudited(): boolean {
@@ -112,30 +194,63 @@ export class State {
     return this.stateMap !== null
   }
 
-  get map(): StateMap {
+  get map(): GuardedMap {
     invariant(this.stateMap !== null, 'The state map is asked for before the audit log has begun.')
     return this.stateMap
   }
 
   /** From now on the map follows the records. Outside of a draft. */
   beginMap(): void {
-    const map = new StateMap()
+    const map = GuardedMap.empty(this.shelf)
     for (const table of this.tables()) {
       if (!isProven(table.name)) continue
-      for (const [key, value] of table.records()) map.set(key, bytesOf(recordHashHex(key, value)))
+      for (const [key, value] of table.records()) map.follow(key, recordHashHex(key, value))
     }
+    this.followWith(map)
+  }
+
+  private followWith(map: GuardedMap): void {
     this.stateMap = map
     this.journal.listen((table, key, hash) => {
-      if (!isProven(table)) return
-      if (hash === null) map.delete(key)
-      else map.set(key, bytesOf(hash))
+      if (isProven(table)) map.follow(key, hash)
     })
+  }
+
+  /** What is derived from the records that have changed. Outside of a draft. */
+  unsaved(): Unsaved {
+    if (!this.shelf.isStored) return { writes: [], saved: () => undefined }
+    this.shelf.requireSound()
+    const digest = this.journal.digest.hex()
+    const rows = this.allTables.map((table) => table.listChanged())
+    const pages = this.catalogue.unsaved()
+    const map = this.stateMap?.unsaved(digest)
+    const head = encodeHead({ digest, catalogue: this.catalogue.top })
+    return {
+      writes: [...pages.writes, ...(map?.writes ?? []), head],
+      saved: () => {
+        for (const saved of rows) saved()
+        pages.saved()
+        map?.saved()
+      },
+    }
+  }
+
+  /** Reads all that lies on the shelf, a record a step. Throws STORE_DAMAGED. */
+  *verify(): Generator<void, void, undefined> {
+    if (!this.shelf.isStored) return
+    for (const listed of this.catalogue.ascending('')) {
+      for (const table of this.allTables) {
+        const record = table.verify(listed.key)
+        if (record && isProven(table.name)) this.stateMap?.verify(record.key, record.hash)
+      }
+      yield
+    }
   }
 
   /** Id of the oldest certified checkpoint when more than so many are kept. */
   oldestCheckpoint(kept: number): string | undefined {
-    if (this.checkpoints.size <= kept) return undefined
-    return [...this.checkpoints.entries()].map(([id]) => id).sort(compareCodeUnits)[0]
+    const all = this.catalogue.first(`${this.checkpoints.name}/`, kept + 1)
+    return all.length <= kept ? undefined : this.checkpoints.firstIds('', 1)[0]
   }
 
   get stored(): MetaRow {
@@ -177,148 +292,7 @@ export class State {
   }
 
   tables(): readonly Table<never>[] {
-    return [
-      this.meta,
-      this.entries,
-      this.writes,
-      this.activations,
-      this.changes,
-      this.revisions,
-      this.decisions,
-      this.seen,
-      this.keys,
-      this.people,
-      this.quotas,
-      this.nodes,
-      this.trees,
-      this.checkpoints,
-      this.subjects,
-      this.logKeys,
-      this.rules,
-      this.risks,
-      this.detections,
-      this.nodeWords,
-      this.episodes,
-      this.experience,
-      this.epochs,
-      this.taken,
-    ] as unknown as readonly Table<never>[]
-  }
-}
-
-/** It was made here: no other spelling to refuse. */
-const bytesOf = (hash: Hex32): Uint8Array => Buffer.from(hash, 'hex')
-
-/** Paths in order, the writes of each path, and activations in log order. */
-class WriteIndex {
-  readonly paths = new SortedList<string>()
-  /** Ids of activation rows; their code-unit order is log order. */
-  readonly activationIds = new SortedList<string>()
-  private readonly byPath = new Map<Path, SortedList<Revision>>()
-
-  constructor(entries: Table<EntryRow>, writes: Table<WriteRow>, activations: Table<Activation>) {
-    entries.listenToIds((path, isThere) => {
-      if (isThere) this.paths.add(path)
-      else this.paths.remove(path)
-    })
-    writes.listenToIds((id, isThere) => {
-      const { path, modRevision } = writeOfRowId(id)
-      if (isThere) this.revisionsToExtend(path).add(modRevision)
-      else this.byPath.get(path)?.remove(modRevision)
-    })
-    activations.listenToIds((id, isThere) => {
-      if (isThere) this.activationIds.add(id)
-      else this.activationIds.remove(id)
-    })
-  }
-
-  /** Revisions at which a path was written, deletions too, oldest first. */
-  revisions(path: Path): readonly Revision[] {
-    return this.byPath.get(path)?.items ?? []
-  }
-
-  /** Of the next write of the path; undefined: this one was the last. */
-  revisionAfter(path: Path, revision: Revision): Revision | undefined {
-    const revisions = this.byPath.get(path)
-    return revisions?.items[revisions.firstAtOrAfter(revision + 1)]
-  }
-
-  private revisionsToExtend(path: Path): SortedList<Revision> {
-    let revisions = this.byPath.get(path)
-    if (revisions === undefined) {
-      revisions = new SortedList<Revision>()
-      this.byPath.set(path, revisions)
-    }
-    return revisions
-  }
-}
-
-const bucketMs = 60_000
-
-/**
- * Message digests by the minute of their `notAfter`, so that a Tick forgets without a scan; those that no Tick
- * forgets by log index, of which each has its own.
- */
-class SeenIndex {
-  private readonly buckets = new Map<number, Set<Hex32>>()
-  private readonly kept = new Map<Revision, Hex32>()
-  private readonly keptInOrder = new SortedList<Revision>()
-  private readonly table: Table<SeenRow>
-
-  constructor(table: Table<SeenRow>) {
-    this.table = table
-    table.listen((digest, before, after) => {
-      if (before !== undefined) this.remove(digest, before)
-      if (after !== undefined) this.add(digest, after)
-    })
-  }
-
-  /** Digests whose `notAfter` lies before `now`, given that none did at `previous`. */
-  expired(previous: Ms, now: Ms): readonly Hex32[] {
-    const first = Math.floor(previous / bucketMs)
-    const last = Math.floor(now / bucketMs)
-    const expired: Hex32[] = []
-    const collect = (digests: Iterable<Hex32>): void => {
-      for (const digest of digests) {
-        if ((this.table.get(digest)?.notAfter ?? now) < now) expired.push(digest)
-      }
-    }
-    if (last - first > this.buckets.size) {
-      for (const [bucket, digests] of this.buckets) if (bucket <= last) collect(digests)
-    } else {
-      for (let bucket = first; bucket <= last; bucket++) collect(this.buckets.get(bucket) ?? [])
-    }
-    return expired
-  }
-
-  /** Of those that no Tick forgets, when there are more than so many. */
-  oldestKept(most: number): Hex32 | undefined {
-    if (this.kept.size <= most) return undefined
-    return this.kept.get(this.keptInOrder.items[0] ?? 0)
-  }
-
-  private add(digest: Hex32, { notAfter, result, isKept }: SeenRow): void {
-    if (isKept) {
-      this.kept.set(result.index, digest)
-      this.keptInOrder.add(result.index)
-      return
-    }
-    const bucket = Math.floor(notAfter / bucketMs)
-    const digests = this.buckets.get(bucket)
-    if (digests === undefined) this.buckets.set(bucket, new Set([digest]))
-    else digests.add(digest)
-  }
-
-  private remove(digest: Hex32, { notAfter, result, isKept }: SeenRow): void {
-    if (isKept) {
-      this.kept.delete(result.index)
-      this.keptInOrder.remove(result.index)
-      return
-    }
-    const bucket = Math.floor(notAfter / bucketMs)
-    const digests = this.buckets.get(bucket)
-    digests?.delete(digest)
-    if (digests?.size === 0) this.buckets.delete(bucket)
+    return this.allTables
   }
 }
 

@@ -1,244 +1,298 @@
 /**
- * Typed tables under one journal. A command writes straight into the tables while the journal
- * remembers what stood there before; commit turns the journal into state writes and moves the
- * digest, drop puts everything back. Preview, the leader's check and apply are therefore the same
- * code, and an exception in the middle of a command leaves no trace.
+ * A typed table of the state. The catalogue says which rows there are; a row that is not in memory is read from the
+ * state store when it is asked for, and checked against the catalogue.
  *
- * Rows are immutable: a change of a row is a new row. Nothing may depend on the order of a scan.
+ * Rows are immutable: a change of a row is a new row. One that is read again may be another object. Nothing may depend
+ * on the order of a scan.
  */
 import type { Hex32 } from '../../approval/index.js'
 import { recordHashHex } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { invariant } from '../../base/invariant.js'
 import { encodeCanonical, type Json } from '../../signing/index.js'
+import { Cache } from './cache.js'
+import type { Catalogue, Listed } from './catalogue.js'
+import { numberOf } from './digest.js'
+import { byId, type Filing } from './filing.js'
+import type { Journal } from './journal.js'
+import { checksumDigits, type Shelf, type StateWrite } from './shelf.js'
 
-/** One changed record for the state store; null deletes. */
-export interface StateWrite {
-  readonly key: string
-  readonly value: Uint8Array | null
-}
+export type { StateWrite }
 
 /** Keeps a derived index in step; called for each write, also when a draft is dropped. */
 type RowListener<Row> = (id: string, before: Row | undefined, after: Row | undefined) => void
-
-/**
- * The same for an index of ids alone: called when an id comes or goes. A table that nobody follows
- * by row is read back at a start without decoding its rows.
- */
-type IdListener = (id: string, isThere: boolean) => void
 
 export interface RowCodec<Row> {
   encode(row: Row): Json
   decode(json: Json): Row
 }
 
-interface AnyTable {
+/** What the tables of one state share. */
+export interface TableParts {
+  readonly journal: Journal
+  readonly catalogue: Catalogue
+  readonly shelf: Shelf
+}
+
+export interface TableOptions<Row> {
+  readonly codec?: RowCodec<Row>
+  readonly filing?: Filing<Row>
+  /** Of rows as they are stored; decoded they take about three times as much. */
+  readonly cacheBytes?: number
+  /** Rows are deleted by the thousand: the catalogue has their whole hashes, so that they need not be read for it. */
+  readonly isDeletedUnread?: boolean
+}
+
+interface Held<Row> {
+  /** Undefined until it is read; as it was stored until somebody asks for it. */
+  row: Row | Uint8Array | undefined
+  /** Of the record. Until it is read, as much as the catalogue has; empty within the draft that wrote it. */
+  hash: string
+  bytes: number
+}
+
+const usualCacheBytes = 1024 * 1024
+
+export class Table<Row extends object> {
   readonly name: string
-  restoreRow(id: string, row: unknown): void
-  finishRow(id: string, before: unknown): StateWrite | undefined
-}
-
-/** Called for each record that a draft changed, when it is committed; null: the record is gone. */
-type RecordListener = (table: string, key: string, hash: Hex32 | null) => void
-
-export class Journal {
-  private readonly touched = new Map<AnyTable, Map<string, unknown>>()
-  private open = false
-  private listener: RecordListener = () => undefined
-  readonly digest = new MultisetDigest()
-
-  listen(listener: RecordListener): void {
-    this.listener = listener
-  }
-
-  begin(): void {
-    invariant(!this.open, 'A draft of the state is begun while another one is open.')
-    this.open = true
-  }
-
-  /** Remembers the row that stood at `id` when the draft began. */
-  note(table: AnyTable, id: string, before: unknown): void {
-    invariant(this.open, 'The state is written outside a draft.', { table: table.name, id })
-    let rows = this.touched.get(table)
-    if (rows === undefined) {
-      rows = new Map()
-      this.touched.set(table, rows)
-    }
-    if (!rows.has(id)) rows.set(id, before)
-  }
-
-  /** Whether the draft has written to a table of such a name. */
-  hasTouched(isMeant: (table: string) => boolean): boolean {
-    for (const [table, rows] of this.touched) if (rows.size > 0 && isMeant(table.name)) return true
-    return false
-  }
-
-  /** A record is about to be handed out by {@link commit}. */
-  changed(table: AnyTable, key: string, hash: Hex32 | null): void {
-    this.listener(table.name, key, hash)
-  }
-
-  commit(): readonly StateWrite[] {
-    const writes: StateWrite[] = []
-    for (const [table, rows] of this.touched) {
-      for (const [id, before] of rows) {
-        const write = table.finishRow(id, before)
-        if (write !== undefined) writes.push(write)
-      }
-    }
-    this.touched.clear()
-    this.open = false
-    return writes
-  }
-
-  drop(): void {
-    for (const [table, rows] of this.touched) {
-      for (const [id, before] of rows) table.restoreRow(id, before)
-    }
-    this.touched.clear()
-    this.open = false
-  }
-}
-
-/** For rows that are JSON as they stand. */
-function plainRows<Row>(): RowCodec<Row> {
-  return { encode: (row) => row as unknown as Json, decode: (json) => json as unknown as Row }
-}
-
-export class Table<Row extends object> implements AnyTable {
-  readonly name: string
-  /** A row as it was stored stays so until somebody asks for it: most are never asked for. */
-  private readonly rows = new Map<string, Row | Uint8Array>()
-  /** Of rows written by this process; that of any other is worked out when it is replaced. */
-  private readonly hashes = new Map<string, bigint>()
   private readonly journal: Journal
-  private readonly codec: RowCodec<Row>
+  private readonly catalogue: Catalogue
+  private readonly shelf: Shelf
+  private readonly codec: RowCodec<Row> | undefined
+  private readonly filing: Filing<Row>
+  private readonly isDeletedUnread: boolean
+  private readonly cache: Cache<string, Held<Row>>
   private readonly listeners: RowListener<Row>[] = []
-  private readonly idListeners: IdListener[] = []
 
-  constructor(name: string, journal: Journal, codec: RowCodec<Row> = plainRows<Row>()) {
+  constructor(name: string, parts: TableParts, options: TableOptions<Row> = {}) {
     this.name = name
-    this.journal = journal
-    this.codec = codec
+    this.journal = parts.journal
+    this.catalogue = parts.catalogue
+    this.shelf = parts.shelf
+    this.codec = options.codec
+    this.filing = options.filing ?? byId(name)
+    this.isDeletedUnread = options.isDeletedUnread ?? false
+    this.cache = new Cache(this.shelf.cacheBytes(options.cacheBytes ?? usualCacheBytes))
   }
 
+  /** Where rows are deleted unread, a listener is not told what stood before. */
   listen(listener: RowListener<Row>): void {
     this.listeners.push(listener)
   }
 
-  listenToIds(listener: IdListener): void {
-    this.idListeners.push(listener)
-  }
-
   get(id: string): Row | undefined {
-    const row = this.rows.get(id)
-    if (!(row instanceof Uint8Array)) return row
-    // Kept, so that a row is the same object each time.
-    const decoded = this.decode(id, row)
-    this.rows.set(id, decoded)
-    return decoded
+    return this.rowIn(id, this.held(id))
   }
 
   has(id: string): boolean {
-    return this.rows.has(id)
+    return this.held(id) !== undefined
   }
 
+  /** Counts them: for a table that is small. */
   get size(): number {
-    return this.rows.size
+    return [...this.ids()].length
+  }
+
+  /** In no defined order. */
+  *ids(): Generator<string, void, undefined> {
+    for (const prefix of this.filing.prefixes) {
+      for (const { key } of this.catalogue.ascending(prefix)) {
+        const id = this.filing.idOf(key)
+        if (id !== undefined) yield id
+      }
+    }
   }
 
   /** In no defined order. */
   *entries(): IterableIterator<[string, Row]> {
-    for (const id of this.rows.keys()) {
+    for (const id of this.ids()) {
       const row = this.get(id)
       if (row !== undefined) yield [id, row]
     }
   }
 
+  /** The first so many ids that begin so, in code-unit order. */
+  firstIds(prefix: string, limit?: number): string[] {
+    return this.catalogue.first(this.filing.keyOf(prefix), limit).map(this.idOf)
+  }
+
+  /** The last so many, the very last first. */
+  lastIds(prefix: string, limit: number): string[] {
+    return this.catalogue.last(this.filing.keyOf(prefix), limit).map(this.idOf)
+  }
+
+  /** Ids that begin so, in code-unit order, from one on. */
+  *idsFrom(prefix: string, from = prefix): Generator<string, void, undefined> {
+    const { catalogue, filing } = this
+    for (const listed of catalogue.ascending(filing.keyOf(prefix), filing.keyOf(from))) {
+      yield this.idOf(listed)
+    }
+  }
+
+  /** The same backwards, from below one on. */
+  *idsBelow(prefix: string, below: string): Generator<string, void, undefined> {
+    const { catalogue, filing } = this
+    for (const listed of catalogue.descending(filing.keyOf(prefix), filing.keyOf(below))) {
+      yield this.idOf(listed)
+    }
+  }
+
   put(id: string, row: Row): void {
-    const before = this.get(id)
+    const before = this.held(id)
+    this.rowIn(id, before)
     this.journal.note(this, id, before)
-    this.set(id, before, row)
+    this.set(id, before, { row, hash: '', bytes: 0 })
   }
 
   delete(id: string): void {
-    const before = this.get(id)
+    const before = this.held(id)
     if (before === undefined) return
+    if (!this.isDeletedUnread) this.rowIn(id, before)
     this.journal.note(this, id, before)
     this.set(id, before, undefined)
   }
 
   /**
-   * Takes a stored record at a start, or drops it: no draft, no write. The bytes are kept. The digest
-   * is the caller's business.
+   * Takes in a stored record that is not here yet: no draft, no write. `name` is its key behind that of the table.
+   * Without a store the bytes are kept. The digest is the caller's business.
    */
-  load(id: string, bytes: Uint8Array | null): void {
-    if (this.listeners.length > 0) {
-      this.set(id, this.get(id), bytes === null ? undefined : this.decode(id, bytes))
-      return
-    }
-    const was = this.rows.has(id)
-    if (bytes === null) this.rows.delete(id)
-    else this.rows.set(id, bytes)
-    if (was === (bytes !== null)) return
-    for (const listener of this.idListeners) listener(id, bytes !== null)
+  load(name: string, bytes: Uint8Array, hash: Hex32): void {
+    const { record } = this.filing
+    const isNeeded = this.listeners.length > 0 || record !== undefined
+    const row = isNeeded ? this.decode(`${this.name}/${name}`, bytes) : undefined
+    const id = (row && record?.idOf(name, row)) ?? name
+    this.list(id, hash)
+    if (!this.shelf.isStored) this.cache.add(id, { row: row ?? bytes, hash, bytes: bytes.length })
+    for (const listener of this.listeners) listener(id, undefined, row)
   }
 
-  /** One record as it is stored. */
-  record(id: string): Uint8Array | undefined {
-    const row = this.rows.get(id)
-    return row === undefined ? undefined : this.encode(row)
+  /** Tells the listeners of rows that are there, as a start needs it. */
+  announce(prefix: string): void {
+    for (const id of this.idsFrom(prefix)) {
+      const row = this.get(id)
+      for (const listener of this.listeners) listener(id, undefined, row)
+    }
   }
 
   /** Every record as it is stored, in no defined order. */
   *records(): IterableIterator<readonly [key: string, value: Uint8Array]> {
-    for (const [id, row] of this.rows) yield [this.keyOf(id), this.encode(row)]
-  }
-
-  restoreRow(id: string, row: unknown): void {
-    this.set(id, this.get(id), row as Row | undefined)
-  }
-
-  finishRow(id: string, before: unknown): StateWrite | undefined {
-    const row = this.get(id)
-    if (row === before) return undefined
-    const key = this.keyOf(id)
-    if (before !== undefined) {
-      const known = this.hashes.get(id)
-      this.journal.digest.remove(known ?? recordHash(key, this.encode(before as Row)))
+    for (const id of this.ids()) {
+      const held = this.held(id)
+      if (held === undefined) continue
+      const { row = this.read(id, held) } = held
+      yield [this.keyOf(id), row instanceof Uint8Array ? row : this.encode(row)]
     }
-    if (row === undefined) {
-      this.hashes.delete(id)
+  }
+
+  /**
+   * Reads from the store what the catalogue has at this key, to find damage. Undefined when that is no row of this
+   * table, or the store need not have it yet.
+   */
+  verify(listedAs: string): { readonly key: string; readonly hash: Hex32 } | undefined {
+    const id = this.filing.idOf(listedAs)
+    if (id === undefined || this.cache.unsaved(id) !== undefined) return undefined
+    const held = this.listed(id)
+    if (held === undefined) return undefined
+    this.read(id, held)
+    return { key: this.keyOf(id), hash: held.hash }
+  }
+
+  /** Brings the checksums in the catalogue up to date. What it returns says that the store has the rows. */
+  listChanged(): () => void {
+    const { values, saved } = this.cache.takeChanged()
+    for (const [id, { hash }] of values) this.list(id, hash)
+    return saved
+  }
+
+  restoreRow(id: string, before: unknown): void {
+    this.set(id, this.held(id), before as Held<Row> | undefined)
+  }
+
+  finishRow(id: string, noted: unknown): StateWrite | undefined {
+    const before = noted as Held<Row> | undefined
+    const after = this.cache.unsaved(id)
+    if (after === undefined ? before === undefined : after.row === before?.row) {
+      if (before !== undefined) this.cache.change(id, before)
+      return undefined
+    }
+    const key = this.keyOf(id)
+    if (before !== undefined) this.journal.digest.remove(numberOf(before.hash))
+    if (after === undefined) {
       this.journal.changed(this, key, null)
       return { key, value: null }
     }
-    const value = this.encode(row)
-    const hex = recordHashHex(key, value)
-    const hash = numberOf(hex)
-    this.hashes.set(id, hash)
-    this.journal.digest.add(hash)
-    this.journal.changed(this, key, hex)
+    const value = this.encode(after.row as Row)
+    after.hash = recordHashHex(key, value)
+    after.bytes = value.length
+    this.journal.digest.add(numberOf(after.hash))
+    this.journal.changed(this, key, after.hash)
     return { key, value }
   }
 
+  private readonly idOf = ({ key }: Listed): string => this.filing.idOf(key) as string
+
+  private held(id: string): Held<Row> | undefined {
+    return this.cache.get(id) ?? this.listed(id)
+  }
+
+  private listed(id: string): Held<Row> | undefined {
+    const hash = this.catalogue.get(this.filing.keyOf(id))
+    return hash === undefined ? undefined : { row: undefined, hash, bytes: 0 }
+  }
+
+  private list(id: string, hash: string): void {
+    const listed = this.isDeletedUnread ? hash : hash.slice(0, checksumDigits)
+    this.catalogue.set(this.filing.keyOf(id), listed)
+  }
+
+  private rowIn(id: string, held: Held<Row> | undefined): Row | undefined {
+    if (held === undefined) return undefined
+    if (held.row === undefined) {
+      held.row = this.read(id, held)
+      this.cache.add(id, held)
+    }
+    if (held.row instanceof Uint8Array) held.row = this.decode(this.keyOf(id), held.row)
+    return held.row
+  }
+
+  /** Completes the hash and the size of `held`. */
+  private read(id: string, held: Held<Row>): Uint8Array {
+    const key = this.keyOf(id)
+    const bytes = this.shelf.get(key)
+    if (bytes === undefined) throw this.shelf.damaged(key, 'is missing')
+    const hash = recordHashHex(key, bytes)
+    if (!hash.startsWith(held.hash)) throw this.shelf.damaged(key, 'is not what was written')
+    held.hash = hash
+    held.bytes = bytes.length
+    return bytes
+  }
+
+  private set(id: string, before: Held<Row> | undefined, after: Held<Row> | undefined): void {
+    const isHeard = this.listeners.length > 0
+    const was = isHeard && !this.isDeletedUnread ? this.rowIn(id, before) : undefined
+    if (after === undefined) {
+      this.cache.delete(id)
+      this.catalogue.delete(this.filing.keyOf(id))
+    } else {
+      this.cache.change(id, after)
+      // Its checksum follows when it is saved: some rows change with every entry.
+      if (before === undefined) this.list(id, '')
+    }
+    if (!isHeard) return
+    const is = this.rowIn(id, after)
+    for (const listener of this.listeners) listener(id, was, is)
+  }
+
   private keyOf(id: string): string {
-    return `${this.name}/${id}`
+    return `${this.name}/${this.filing.record?.nameOf(id) ?? id}`
   }
 
-  private encode(row: Row | Uint8Array): Uint8Array {
-    return row instanceof Uint8Array ? row : encodeCanonical(this.codec.encode(row))
+  private encode(row: Row): Uint8Array {
+    return encodeCanonical(this.codec?.encode(row) ?? (row as unknown as Json))
   }
 
-  private decode(id: string, bytes: Uint8Array): Row {
-    return this.codec.decode(parseRecord(this.keyOf(id), bytes))
-  }
-
-  private set(id: string, before: Row | undefined, after: Row | undefined): void {
-    if (after === undefined) this.rows.delete(id)
-    else this.rows.set(id, after)
-    for (const listener of this.listeners) listener(id, before, after)
-    if ((before === undefined) === (after === undefined)) return
-    for (const listener of this.idListeners) listener(id, after !== undefined)
+  private decode(key: string, bytes: Uint8Array): Row {
+    const json = parseRecord(key, bytes)
+    return this.codec?.decode(json) ?? (json as unknown as Row)
   }
 }
 
@@ -252,44 +306,5 @@ function parseRecord(key: string, bytes: Uint8Array): Json {
       cause,
       details: { key },
     })
-  }
-}
-
-const digestBits = 256
-
-/** The hash of a record as a number. */
-export function recordHash(key: string, value: Uint8Array): bigint {
-  return numberOf(recordHashHex(key, value))
-}
-
-function numberOf(hash: Hex32): bigint {
-  return BigInt(`0x${hash}`)
-}
-
-/**
- * The state digest: an additive multiset hash, the sum modulo 2^256 of one SHA-256 for each
- * record. It does not depend on the order of records, and a write costs two additions instead of
- * a walk over the state (Bellare and Micciancio 1997, "AdHASH"). It compares honest nodes; it is
- * no commitment against an attacker who chooses records, for which the audit log has a tree.
- */
-export class MultisetDigest {
-  private sum = 0n
-
-  /** As `hex` gave it. */
-  startFrom(hex: string): void {
-    this.sum = BigInt(`0x${hex}`)
-  }
-
-  add(hash: bigint): void {
-    this.sum = BigInt.asUintN(digestBits, this.sum + hash)
-  }
-
-  remove(hash: bigint): void {
-    this.sum = BigInt.asUintN(digestBits, this.sum - hash)
-  }
-
-  /** 32 bytes in lower-case hex. */
-  hex(): string {
-    return this.sum.toString(16).padStart(64, '0')
   }
 }

@@ -6,7 +6,6 @@ import type { AuditLogStore } from '../audit-log/audit-log-store.js'
 import type { PartStore } from '../audit-log/detached-parts.js'
 import { SignedTreeFile, type SignedTreeStore } from '../audit-log/signed-tree-file.js'
 import { StoredAuditLog } from '../audit-log/stored-audit-log.js'
-import { keysWrittenSince } from '../level-state-store.js'
 import {
   checkPurge,
   endAfterInstall,
@@ -19,10 +18,18 @@ import {
 } from '../log-store.js'
 import { MemoryFiles } from './memory-files.js'
 import { PowerCutFiles } from './power-cut-disk.js'
-import { chainAfter, chainStart, entryDigest, type WrittenKeys } from '../record.js'
+import { chainAfter, chainStart, entryDigest } from '../record.js'
 import { openSnapshotStore } from '../snapshots/file-snapshot-store.js'
 import type { SnapshotInfo, SnapshotStore } from '../snapshots/snapshot-store.js'
-import type { AppliedPoint, StateStore, StateWrite } from '../state-store.js'
+import {
+  isDerivedKey,
+  leadsTo,
+  type AppliedPoint,
+  type StateReader,
+  type StateStore,
+  type StateWrite,
+  type Step,
+} from '../state-store.js'
 
 interface KeptEntry {
   readonly entry: Entry
@@ -158,9 +165,16 @@ class MemoryLogStore implements LogStore {
 /** What survives a crash of a memory state store; `records` may be tampered with by tests. */
 export class MemoryStateDisk {
   readonly records = new Map<string, Uint8Array>()
+  readonly derived = new Map<string, Uint8Array>()
   applied: AppliedPoint | null = null
-  written: readonly WrittenKeys[] = []
+  steps: Step[] = []
   settled: number | null = null
+  isDistrusted = false
+
+  /** Where this key belongs. */
+  placeOf(key: string): Map<string, Uint8Array> {
+    return isDerivedKey(key) ? this.derived : this.records
+  }
 
   open(): StateStore {
     return new MemoryStateStore(this)
@@ -169,6 +183,10 @@ export class MemoryStateDisk {
 
 class MemoryStateStore implements StateStore {
   readonly #disk: MemoryStateDisk
+  /** Of each open reader; with a copy once the store was cleared. */
+  readonly #views = new Set<{ copy?: ReadonlyMap<string, Uint8Array> }>()
+  /** Since the newest reader was made. */
+  #isDistrusted = false
 
   constructor(disk: MemoryStateDisk) {
     this.#disk = disk
@@ -183,48 +201,57 @@ class MemoryStateStore implements StateStore {
     for (const record of records) yield await Promise.resolve(record)
   }
 
-  readSince(index: number): Promise<readonly StateWrite[] | null> {
-    const { applied, records, settled } = this.#disk
-    if (applied === null || settled === null || settled < index) return Promise.resolve(null)
-    const written = this.#disk.written.filter(({ to }) => to > index)
-    const keys = keysWrittenSince(index, written, applied.index)
-    if (keys === null) return Promise.resolve(null)
-    return Promise.resolve([...keys].map((key) => ({ key, value: records.get(key) ?? null })))
+  reader(): StateReader {
+    const view: { copy?: ReadonlyMap<string, Uint8Array> } = {}
+    this.#views.add(view)
+    this.#isDistrusted = false
+    return {
+      get: (key) => (view.copy ?? this.#disk.placeOf(key)).get(key),
+      close: () => {
+        this.#views.delete(view)
+      },
+    }
+  }
+
+  isWhole(): Promise<boolean> {
+    const { applied, settled, steps, isDistrusted } = this.#disk
+    if (applied === null || settled === null || isDistrusted) return Promise.resolve(false)
+    return Promise.resolve(leadsTo(settled, steps, applied.index))
   }
 
   settle(index: number): Promise<void> {
-    this.#disk.written = this.#disk.written.filter(({ to }) => to > index)
+    this.#disk.steps = this.#disk.steps.filter(({ to }) => to > index)
     this.#disk.settled = index
+    this.#disk.isDistrusted = this.#isDistrusted
     return Promise.resolve()
   }
 
-  forgetChanges(): Promise<void> {
-    this.#disk.written = []
-    this.#disk.settled = null
-    return Promise.resolve()
+  distrust(): void {
+    this.#isDistrusted = true
+    this.#disk.isDistrusted = true
   }
 
   write(writes: readonly StateWrite[], applied: AppliedPoint): Promise<void> {
-    const { applied: before, written } = this.#disk
-    if (before !== null && applied.index > before.index) {
-      const keys = writes.map(({ key }) => key)
-      // What a power cut undid is made again.
-      const kept = written.filter(({ to }) => to <= before.index)
-      this.#disk.written = [...kept, { from: before.index, to: applied.index, keys }]
+    const disk = this.#disk
+    if (disk.applied !== null && applied.index > disk.applied.index) {
+      disk.steps.push({ from: disk.applied.index, to: applied.index })
     }
     for (const { key, value } of writes) {
-      if (value === null) this.#disk.records.delete(key)
-      else this.#disk.records.set(key, value)
+      if (value === null) disk.placeOf(key).delete(key)
+      else disk.placeOf(key).set(key, value)
     }
-    this.#disk.applied = applied
+    disk.applied = applied
     return Promise.resolve()
   }
 
   clear(): Promise<void> {
-    this.#disk.records.clear()
-    this.#disk.applied = null
-    this.#disk.written = []
-    this.#disk.settled = null
+    const disk = this.#disk
+    for (const view of this.#views) view.copy ??= new Map([...disk.records, ...disk.derived])
+    disk.records.clear()
+    disk.derived.clear()
+    disk.applied = null
+    disk.steps = []
+    disk.settled = null
     return Promise.resolve()
   }
 

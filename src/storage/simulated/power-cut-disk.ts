@@ -214,6 +214,8 @@ export class PowerCutLevel {
   readonly db: BinaryLevel
   readonly #write: (batch: Batch, options?: { readonly sync?: boolean }) => Promise<void>
   #waiting: Batch[] = []
+  /** They wait no more, and the store may not have them yet. */
+  readonly #passing = new Set<Batch>()
 
   /** Takes the store over: it is used through `db` as before. */
   constructor(db: BinaryLevel) {
@@ -227,6 +229,12 @@ export class PowerCutLevel {
     db.get = ((key: Buffer, options?: object) => {
       const found = this.#find(key)
       return found === undefined ? get(key, options) : Promise.resolve(found.value)
+    }) as never
+    const getSync = db.getSync.bind(db) as (key: Buffer, options?: object) => Buffer | undefined
+    db.getSync = ((key: Buffer, options?: { readonly snapshot?: unknown }) => {
+      // A snapshot is taken when nothing waits.
+      const found = options?.snapshot === undefined ? this.#find(key) : undefined
+      return found === undefined ? getSync(key, options) : found.value
     }) as never
     const compactRange = db.compactRange.bind(db)
     db.compactRange = async (from, to) => {
@@ -266,17 +274,25 @@ export class PowerCutLevel {
   async #pass(count: number): Promise<void> {
     const due = this.#waiting.slice(0, Math.max(0, count))
     this.#waiting = this.#waiting.slice(due.length)
-    for (const batch of due) await this.#write(batch)
+    for (const batch of due) this.#passing.add(batch)
+    for (const batch of due) {
+      await this.#write(batch)
+      this.#passing.delete(batch)
+    }
   }
 
   #find(key: Buffer): { readonly value: Buffer | undefined } | undefined {
-    const operation = this.#waiting
-      .flat()
-      .reverse()
-      .find((each) => each.key.equals(key))
+    const operation = newestIn([...this.#passing, ...this.#waiting], (each) => each.key.equals(key))
     if (operation === undefined) return undefined
     return { value: operation.type === 'put' ? operation.value : undefined }
   }
+}
+
+function newestIn<Item>(
+  batches: readonly (readonly Item[])[],
+  isMeant: (item: Item) => boolean,
+): Item | undefined {
+  return batches.findLast((batch) => batch.some(isMeant))?.findLast(isMeant)
 }
 
 /** Batches held back; when there are more, the oldest go to the store below, in order. */
@@ -292,12 +308,19 @@ interface StateBatch {
  * synced, so a power cut may take any number of the newest ones.
  */
 export function powerCutStateStore(below: StateStore): StateStore {
+  /** Another list after each `clear`: a reader from before does not see it. */
   let waiting: StateBatch[] = []
+  let passed: Promise<void> = Promise.resolve()
 
-  async function pass(count: number): Promise<void> {
-    const due = waiting.slice(0, count)
-    waiting = waiting.slice(due.length)
-    for (const { writes, applied } of due) await below.write(writes, applied)
+  /** One after the other; a batch is read from here until the store below has it. */
+  function passAllBut(kept: number): Promise<void> {
+    passed = passed.then(async () => {
+      for (let [oldest] = waiting; oldest && waiting.length > kept; [oldest] = waiting) {
+        await below.write(oldest.writes, oldest.applied)
+        waiting.shift()
+      }
+    })
+    return passed
   }
 
   return {
@@ -308,28 +331,40 @@ export function powerCutStateStore(below: StateStore): StateStore {
     },
     // Reading it all makes it durable: the system writes back what it likes, when it likes.
     async *readAll() {
-      await pass(waiting.length)
+      await passAllBut(0)
       yield* below.readAll()
     },
-    readSince: async (index) => {
-      await pass(waiting.length)
-      return below.readSince(index)
+    reader: () => {
+      const [reader, seen] = [below.reader(), waiting]
+      return {
+        get: (key) => {
+          const batches = seen.map(({ writes }) => writes)
+          const write = newestIn(batches, (each) => each.key === key)
+          return write === undefined ? reader.get(key) : (write.value ?? undefined)
+        },
+        close: () => reader.close(),
+      }
+    },
+    isWhole: async () => {
+      await passAllBut(0)
+      return below.isWhole()
     },
     settle: async (index) => {
-      await pass(waiting.length)
+      await passAllBut(0)
       await below.settle(index)
     },
-    forgetChanges: () => below.forgetChanges(),
+    distrust: (error) => below.distrust(error),
     write: async (writes, applied) => {
       waiting.push({ writes, applied })
-      await pass(Math.max(0, waiting.length - stateBatchesHeldBack))
+      await passAllBut(stateBatchesHeldBack)
     },
     clear: async () => {
+      await passAllBut(0)
       waiting = []
       await below.clear()
     },
     close: async () => {
-      await pass(waiting.length)
+      await passAllBut(0)
       await below.close()
     },
   }

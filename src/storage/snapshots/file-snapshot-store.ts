@@ -2,16 +2,19 @@
  * Snapshots as files of one folder. A file is written under a name of its own, synced, read back
  * and verified, renamed to `<index>.snapshot`, and the folder synced: what has that name was whole
  * once. What has another name was interrupted, and is removed on opening.
+ *
+ * A large one is not read through on opening, unless a file `damaged` says that an earlier reader has failed.
  */
 import { dirname, join } from 'node:path'
 import { CountersignError } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
 import { damaged, openFailure, writeFailure } from '../failure.js'
-import type { Files } from '../files.js'
+import { replaceFile, type Files } from '../files.js'
 import {
   blocksOf,
   encodeBlock,
   encodeHead,
+  infoAtEnds,
   partsOf,
   recordsOf,
   SnapshotScan,
@@ -28,6 +31,7 @@ import type {
 } from './snapshot-store.js'
 
 const snapshotName = /^(\d{16})\.snapshot$/
+const damagedName = 'damaged'
 /** A peer that fetches reads every few seconds at the least; a slower one starts again. */
 const heldAfterReadMs = 60_000
 
@@ -40,17 +44,20 @@ interface SnapshotFolder {
   readonly files: Files
   readonly directory: string
   readonly clusterId: string
+  /** Of a larger snapshot only the ends are checked on opening. Absent: no limit. */
+  readonly checkedBytesMax?: number
   /** Monotonic. */
   readonly nowMs?: () => number
 }
 
-/** Verifies every snapshot in the folder from the first byte to the last. */
+/** Verifies the snapshots in the folder. */
 export async function openSnapshotStore(
   folder: SnapshotFolder,
 ): Promise<{ snapshots: FileSnapshotStore; damages: readonly SnapshotDamage[] }> {
   const { files, directory } = folder
   const damages: SnapshotDamage[] = []
   const found: SnapshotInfo[] = []
+  let isUnchecked = false
   try {
     const names = await files.list(directory)
     // A directory of before snapshots lacks the folder; its name must outlive what is cut for it.
@@ -58,21 +65,42 @@ export async function openSnapshotStore(
       await files.makeDirectory(directory)
       await files.syncDirectory(dirname(directory))
     }
+    const isSuspect = names.includes(damagedName)
     for (const name of names) {
+      if (name === damagedName) continue
       const file = join(directory, name)
       if (!snapshotName.test(name)) {
         await files.remove(file)
         continue
       }
-      const verified = await verifySnapshot(folder, file)
+      const unchecked = isSuspect ? null : await glanceAtLarge(folder, file)
+      if (unchecked !== null) isUnchecked = true
+      const verified = unchecked ?? (await verifySnapshot(folder, file))
       if (typeof verified === 'string') damages.push({ file, problem: verified })
       else if (name !== nameOf(verified.index)) damages.push({ file, problem: 'has another index' })
       else found.push(verified)
     }
+    if (isSuspect && damages.length === 0) await files.remove(join(directory, damagedName))
   } catch (thrown) {
     throw openFailure(directory, thrown)
   }
-  return { snapshots: new FileSnapshotStore(folder, found), damages }
+  return { snapshots: new FileSnapshotStore(folder, found, isUnchecked), damages }
+}
+
+/** Null when it is to be read through: it is small, or something is wrong with it. */
+async function glanceAtLarge(
+  { files, clusterId, checkedBytesMax }: SnapshotFolder,
+  path: string,
+): Promise<SnapshotInfo | null> {
+  if (checkedBytesMax === undefined) return null
+  const file = await files.open(path, 'read')
+  try {
+    const size = await file.size()
+    const info = size > checkedBytesMax ? await infoAtEnds(file, size).catch(() => null) : null
+    return info?.clusterId === clusterId ? info : null
+  } finally {
+    await file.close()
+  }
 }
 
 /** What the file is, or what is wrong with it. */
@@ -102,6 +130,8 @@ function nameOf(index: number): string {
 }
 
 export class FileSnapshotStore implements SnapshotStore {
+  /** One was too large to be read through on opening. */
+  readonly isUnchecked: boolean
   readonly #folder: SnapshotFolder
   readonly #nowMs: () => number
   readonly #infos = new Map<number, SnapshotInfo>()
@@ -109,7 +139,8 @@ export class FileSnapshotStore implements SnapshotStore {
   #receiver: FileSnapshotReceiver | null = null
   #isSaving = false
 
-  constructor(folder: SnapshotFolder, found: readonly SnapshotInfo[]) {
+  constructor(folder: SnapshotFolder, found: readonly SnapshotInfo[], isUnchecked = false) {
+    this.isUnchecked = isUnchecked
     this.#folder = folder
     this.#nowMs = folder.nowMs ?? (() => performance.now())
     for (const info of found) this.#infos.set(info.index, info)
@@ -200,7 +231,20 @@ export class FileSnapshotStore implements SnapshotStore {
 
   async *records(index: number): AsyncIterable<readonly SnapshotRecord[]> {
     invariant(this.#infos.has(index), 'Only a snapshot that is kept is read.', { index })
-    yield* this.#recordsIn(this.#pathOf(index))
+    try {
+      yield* this.#recordsIn(this.#pathOf(index))
+    } catch (thrown) {
+      if (this.#infos.has(index)) await this.#noteDamage()
+      throw thrown
+    }
+  }
+
+  /** If that fails too, the scrub after the next start finds it again. */
+  async #noteDamage(): Promise<void> {
+    const { files, directory } = this.#folder
+    await replaceFile(join(directory, damagedName), new Uint8Array(), files)
+      .then(() => files.syncDirectory(directory))
+      .catch(() => undefined)
   }
 
   async *#recordsIn(path: string): AsyncIterable<readonly SnapshotRecord[]> {

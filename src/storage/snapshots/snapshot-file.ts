@@ -273,6 +273,21 @@ export class SnapshotScan {
   }
 }
 
+/** What a file says of itself in its first and last block; those between are not read. Null when these are not sound. */
+export async function infoAtEnds(
+  file: { read(position: number, length: number): Promise<Buffer> },
+  size: number,
+): Promise<SnapshotInfo | null> {
+  const first = readBlock(await file.read(0, frameBytes + headBytesMax + digestBytes), 0)
+  if (first.kind !== 'block') return null
+  const endBytes = frameBytes + 2 * digestBytes
+  const parts = Math.ceil((size - first.block.bytes.length - endBytes) / readAheadBytes)
+  const last = readBlock(await file.read(Math.max(0, size - endBytes), endBytes), parts + 1)
+  const head = decodeHead(first.block.content)
+  if (head === null || last.kind !== 'block' || last.block.kind !== 'end') return null
+  return { ...head, size, digest: last.block.digest.toString('hex') }
+}
+
 /** Blocks of an open file, one read each; ends at the end block, at damage, or at a short file. */
 export async function* blocksOf(
   file: { read(position: number, length: number): Promise<Buffer> },

@@ -14,6 +14,7 @@ function scene(snapshotEntries = 1000) {
   const failures: unknown[] = []
   const held: ((failure?: Error) => void)[] = []
   const writer = new StateWriter({
+    machine: { unsaved: () => ({ writes: [], saved: () => undefined }) },
     clock,
     snapshots: { snapshotEntries, snapshotBytes: 1_000_000 },
     stateStore: {

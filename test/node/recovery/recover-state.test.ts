@@ -2,7 +2,7 @@
 import t from 'tap'
 import { createMachine, type Machine } from '../../../src/state-machine/index.js'
 import { recoverState } from '../../../src/node/recovery/recover-state.js'
-import { replaceStore } from '../../../src/node/engine/apply-loop.js'
+import { indexStore, replaceStore } from '../../../src/node/recovery/fill-store.js'
 import { configurationOf, logIndex, term } from '../../../src/raft/index.js'
 import { verifyStrict } from '../../../src/signing/index.js'
 import {
@@ -60,29 +60,34 @@ async function worked(): Promise<{
         for (const record of sorted) yield await Promise.resolve(record)
       })(),
     )
-    await replaceStore(store, sorted, { index, term: term1, digest })
+    await replaceStore(store, [sorted], { index, term: term1, digest })
   }
+  await indexStore(store, disk.applied!)
   return { world, whole, disk, snapshotStore }
 }
 
-function counting(store: StateStore): { readonly store: StateStore; readonly reads: () => number } {
-  let reads = 0
-  return {
-    reads: () => reads,
-    store: {
-      readApplied: () => store.readApplied(),
-      async *readAll() {
-        reads += 1
-        yield* store.readAll()
-      },
-      readSince: (index) => store.readSince(index),
-      settle: (index) => store.settle(index),
-      forgetChanges: () => store.forgetChanges(),
-      write: (writes, applied) => store.write(writes, applied),
-      clear: () => store.clear(),
-      close: () => store.close(),
+/** `scans`: how often all records were read. */
+function watched(store: StateStore) {
+  const seen = { scans: 0, keys: [] as string[] }
+  const watching: StateStore = {
+    readApplied: () => store.readApplied(),
+    async *readAll() {
+      seen.scans += 1
+      yield* store.readAll()
     },
+    reader: () => {
+      const reader = store.reader()
+      const get = (key: string) => (seen.keys.push(key), reader.get(key))
+      return { get, close: () => reader.close() }
+    },
+    isWhole: () => store.isWhole(),
+    settle: (index) => store.settle(index),
+    distrust: (error) => store.distrust(error),
+    write: (writes, applied) => store.write(writes, applied),
+    clear: () => store.clear(),
+    close: () => store.close(),
   }
+  return { store: watching, seen }
 }
 
 function recovered(
@@ -113,63 +118,97 @@ await t.test('a state store that was thrown away when it was opened is told of',
   t.match((await recoverState({ ...options, stateStore })).rebuilt, /a broken table/)
 })
 
-await t.test(
-  'the snapshot and what changed since make the state; the rest is not read',
-  async (t) => {
-    const made = await worked()
-    const { store, reads } = counting(made.disk.open())
-    const { machine, appliedIndex, rebuilt } = await recovered(made, store)
-    t.equal(rebuilt, null)
-    t.equal(reads(), 0)
-    t.equal(appliedIndex, made.world.log.length)
-    t.same(machine.status(), made.whole.status())
-    t.equal(machine.recomputeDigest(), made.whole.status().stateDigest)
-    t.same(machine.reads.changes({ limit: 9 }), made.whole.reads.changes({ limit: 9 }))
-    t.same(machine.reads.history('/prod/a', { limit: 9 }), [
-      ...made.whole.reads.history('/prod/a', { limit: 9 }),
-    ])
-  },
-)
-
-await t.test(
-  'a change that is rotten, or missing, is noticed: the state is built again',
-  async (t) => {
-    for (const damage of ['rotten', 'missing'] as const) {
-      const made = await worked()
-      const { records } = made.disk
-      const key = 'entry//prod/a'
-      const value = records.get(key)
-      if (value === undefined) throw new Error('the store has no such record')
-      if (damage === 'missing') records.delete(key)
-      else records.set(key, Buffer.from(Buffer.from(value).toString().replace('2', '3')))
-      const { store, reads } = counting(made.disk.open())
-      const { appliedIndex, rebuilt } = await recovered(made, store)
-      t.match(rebuilt, /digest/, damage)
-      t.equal(reads(), 1)
-      t.equal(appliedIndex, made.snapshotStore.latest()?.index, 'the log is applied again')
-    }
-  },
-)
-
-await t.test(
-  'changes that cannot be told are no reason to rebuild: everything is read',
-  async (t) => {
-    const made = await worked()
-    await made.disk.open().forgetChanges()
-    const { store, reads } = counting(made.disk.open())
-    const { machine, rebuilt } = await recovered(made, store)
-    t.equal(rebuilt, null)
-    t.equal(reads(), 1)
-    t.same(machine.status(), made.whole.status())
-  },
-)
-
-await t.test('a record that did not change is not missed before a snapshot is made', async (t) => {
+await t.test('a start reads what is in force, and history when it is asked for', async (t) => {
   const made = await worked()
-  const [unchanged] = [...made.disk.records.keys()].filter((key) => key.startsWith('person/'))
-  made.disk.records.delete(unchanged ?? '')
-  const { store } = counting(made.disk.open())
-  const { machine, rebuilt } = await recovered(made, store)
-  t.equal(rebuilt, null)
-  t.equal(machine.recomputeDigest(), made.whole.status().stateDigest, 'it came from the snapshot')
+  const { store, seen } = watched(made.disk.open())
+  const { machine, appliedIndex, rebuilt } = await recovered(made, store)
+  t.same([rebuilt, seen.scans, appliedIndex], [null, 0, made.world.log.length])
+  const history = /^(change|revision|decision|write|activation|seen|subject)\//
+  t.same(
+    seen.keys.filter((key) => history.test(key)),
+    [],
+  )
+  t.same(machine.status(), made.whole.status())
+  t.equal(machine.recomputeDigest(), made.whole.status().stateDigest)
+  t.same(machine.reads.changes({ limit: 9 }), made.whole.reads.changes({ limit: 9 }))
+  const page = { limit: 9 }
+  t.same(machine.reads.history('/prod/a', page), made.whole.reads.history('/prod/a', page))
 })
+
+const hurts: Readonly<Record<string, (records: Map<string, Uint8Array>, key: string) => unknown>> =
+  {
+    missing: (records, key) => records.delete(key),
+    rotten: (records, key) =>
+      records.set(key, Buffer.from(Buffer.from(records.get(key)!).toString().replace('1', '3'))),
+  }
+
+for (const [how, hurt] of Object.entries(hurts)) {
+  await t.test(`a record in force is ${how}: the start builds the state again`, async (t) => {
+    const made = await worked()
+    hurt(made.disk.records, 'meta/state')
+    const { appliedIndex, rebuilt } = await recovered(made, made.disk.open())
+    t.type(rebuilt, 'string')
+    t.equal(appliedIndex, made.snapshotStore.latest()?.index, 'the log is applied again')
+  })
+
+  await t.test(`an old record is ${how}: nothing is applied once it is met`, async (t) => {
+    const made = await worked()
+    const { world, disk } = made
+    const changeId = world.machine.reads.changes({ limit: 9 }).at(-1)!.changeId
+    hurt(disk.records, `change/${changeId}`)
+    const { machine, rebuilt } = await recovered(made, disk.open())
+    t.equal(rebuilt, null)
+    const index = world.index + 1
+    const command = world.proposeCommand({ by: 'alice', changeId })
+    const damage = { code: 'STORE_DAMAGED' }
+    t.throws(() => machine.apply({ index, term: term1, command }, verifyStrict), damage)
+    t.throws(() => machine.skip(index, term1), damage)
+    t.throws(() => machine.unsaved(), damage)
+    const next = await recovered(made, disk.open())
+    t.match(next.rebuilt, /digest/, 'the next start builds the state again')
+    t.equal(next.machine.reads.change(changeId)?.state, 'ACTIVE')
+    t.ok(await disk.open().isWhole())
+  })
+
+  await t.test(`whichever record or page is ${how}, a start or the scrub finds it`, async (t) => {
+    const made = await worked()
+    const { disk } = made
+    const before = { records: new Map(disk.records), derived: new Map(disk.derived) }
+    const { applied, settled } = disk
+    const unnoticed = []
+    for (const [key, value] of [...before.records, ...before.derived]) {
+      if (!value.includes('1'.charCodeAt(0))) continue
+      Object.assign(disk, { records: new Map(before.records), derived: new Map(before.derived) })
+      Object.assign(disk, { applied, settled, isDistrusted: false })
+      hurt(disk.placeOf(key), key)
+      const { store, seen } = watched(disk.open())
+      const { machine } = await recovered(made, store)
+      if (seen.scans > 0) continue
+      try {
+        unnoticed.push([key, [...machine.verifyStored()].length])
+      } catch (thrown) {
+        if (!disk.isDistrusted) throw thrown
+      }
+    }
+    t.same(unnoticed, [])
+  })
+}
+
+const doubts: Readonly<Record<string, (disk: MemoryStateDisk) => unknown>> = {
+  'has no derived data, as that of an earlier version': (disk) => disk.derived.clear(),
+  'was never settled': (disk) => (disk.settled = null),
+  'was distrusted': (disk) => (disk.isDistrusted = true),
+}
+
+for (const [what, cause] of Object.entries(doubts)) {
+  await t.test(`a sound store that ${what} is read whole, once`, async (t) => {
+    const made = await worked()
+    cause(made.disk)
+    for (const scans of [1, 0]) {
+      const { store, seen } = watched(made.disk.open())
+      const { machine, rebuilt } = await recovered(made, store)
+      t.same([rebuilt, seen.scans], [null, scans])
+      t.same(machine.status(), made.whole.status())
+    }
+  })
+}

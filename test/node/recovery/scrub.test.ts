@@ -40,23 +40,30 @@ interface Stage {
   readonly failures: unknown[]
   /** What was logged as an error, and that leaves were lost. */
   readonly said: string[]
+  readonly read: string[]
 }
 
 async function stage(
   t: Test,
   options: {
     readonly everyHours?: number
+    readonly isUnchecked?: boolean
+    readonly records?: () => Iterable<void>
     readonly verify?: (first: LogIndex) => Promise<LogIndex | null>
     readonly leaves?: (rest: () => Promise<void>) => Promise<CountersignError | null>
   },
 ): Promise<Stage> {
   const clock = new HandClock()
   const said: string[] = []
+  const read: string[] = []
   const asked: number[] = []
   const failures: unknown[] = []
   const verify = options.verify ?? (() => Promise.resolve(null))
   const scrub = new Scrub({
     snapshotStore: await new MemorySnapshotDisk('c1'.repeat(32)).open(),
+    stateStore: { verify: () => Promise.resolve(void read.push('tables')) },
+    machine: { verifyStored: options.records ?? (() => []) },
+    isUnchecked: options.isUnchecked ?? false,
     logStore: {
       verify: (first) => {
         asked.push(first)
@@ -72,7 +79,7 @@ async function stage(
   })
   t.teardown(() => scrub.stop())
   scrub.start()
-  return { clock, scrub, asked, failures, said }
+  return { clock, scrub, asked, failures, said, read }
 }
 
 await t.test('the log is read in portions with pauses, and again after the hours', async (t) => {
@@ -89,6 +96,31 @@ await t.test('the log is read in portions with pauses, and again after the hours
   t.equal(clock.waiting[0]?.ms, 2 * hourMs, 'the next time')
   t.strictSame(failures, [])
 })
+
+await t.test('what a start left unread is read soon, also where the scrub is off', async (t) => {
+  const { clock, read, asked } = await stage(t, { everyHours: 0, isUnchecked: true })
+  t.ok(clock.next() <= 60_000)
+  await new Promise((resolve) => setImmediate(resolve))
+  t.strictSame([read, asked, clock.waiting], [['tables'], [], []])
+})
+
+await t.test(
+  'the records of the state are read with pauses, and damage ends the node',
+  async (t) => {
+    const damage = new CountersignError('STORE_DAMAGED', 'a record is not what was written')
+    const { clock, failures } = await stage(t, {
+      *records() {
+        for (let record = 0; record < 200; record += 1) yield
+        throw damage
+      },
+    })
+    clock.next()
+    await clock.untilWaiting()
+    t.ok(clock.next() < 1000, 'a pause')
+    await new Promise((resolve) => setImmediate(resolve))
+    t.strictSame(failures, [damage])
+  },
+)
 
 await t.test('damage is reported once, and ends the scrub', async (t) => {
   const damage = new CountersignError('STORE_DAMAGED', 'entry 7 does not fit its digest')

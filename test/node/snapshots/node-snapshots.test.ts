@@ -92,9 +92,8 @@ await t.test(
     const before = cluster.node(id)
     await until(() => before.status().snapshot.index > 0 && !before.status().snapshot.isSaving)
     const { index } = before.status().snapshot
-    const { records, written } = cluster.disk(id).state
-    const changed = new Set(written.flatMap(({ keys }) => keys))
-    const victim = [...records.keys()].find((key) => key.startsWith('entry') && !changed.has(key))
+    const { records } = cluster.disk(id).state
+    const victim = [...records.keys()].find((key) => key.startsWith('entry'))
     t.ok(victim !== undefined && records.delete(victim))
     await write(cluster, 8, 8).catch(() => undefined)
     await until(() => cluster.failures.has(id))

@@ -49,6 +49,8 @@ const unsyncedBatchesMax = 40
 interface StateBatch {
   readonly writes: readonly StateWrite[]
   readonly applied: AppliedPoint
+  /** It has moved the applied index. */
+  readonly isStep: boolean
 }
 
 /** What this disk does to a node; any other failure of a store is a fault of ours. */
@@ -145,19 +147,21 @@ export class SimDisk {
     return {
       readApplied: () => inner.readApplied(),
       readAll: () => inner.readAll(),
-      readSince: (index) => inner.readSince(index),
+      reader: () => inner.reader(),
+      isWhole: () => inner.isWhole(),
       settle: async (index) => {
         await this.pause(process, this.options.diskMeanMs)
         this.refuseWhenFull()
         while (this.unsynced.length > 0) this.syncOldest()
         await inner.settle(index)
       },
-      forgetChanges: () => inner.forgetChanges(),
+      distrust: (error) => inner.distrust(error),
       write: async (writes, applied) => {
         await this.pause(process, this.options.diskMeanMs / 20)
         this.refuseWhenFull()
+        const isStep = applied.index > (this.state.applied?.index ?? Infinity)
         await inner.write(writes, applied)
-        this.unsynced.push({ writes, applied })
+        this.unsynced.push({ writes, applied, isStep })
         while (this.unsynced.length > unsyncedBatchesMax) this.syncOldest()
       },
       clear: async () => {
@@ -240,10 +244,13 @@ export class SimDisk {
       ? this.unsynced.slice(0, this.random.int(0, this.unsynced.length))
       : this.unsynced.filter(() => !this.random.chance(lostChance))
     for (const batch of survivors) this.sync(batch)
+    const lost = this.unsynced.filter((batch) => batch.isStep && !survivors.includes(batch))
     this.unsynced = []
-    const { records } = this.state
-    records.clear()
-    for (const [key, value] of this.syncedRecords) records.set(key, value)
+    const { state } = this
+    state.records.clear()
+    state.derived.clear()
+    for (const [key, value] of this.syncedRecords) state.placeOf(key).set(key, value)
+    state.steps = state.steps.filter(({ to }) => !lost.some(({ applied }) => applied.index === to))
     this.state.applied = this.syncedApplied
     // Over before anything else happens: files in memory wait for nothing.
     const survives = () => (this.random.chance(lostChance) ? 0 : this.random.pick([0.5, 1]))

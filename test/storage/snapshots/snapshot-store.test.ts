@@ -1,8 +1,10 @@
+import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import t from 'tap'
 import { MemorySnapshotDisk, type SnapshotStore } from '../../../src/storage/index.js'
 import { openSnapshotStore } from '../../../src/storage/snapshots/file-snapshot-store.js'
 import { systemFiles } from '../../../src/storage/files.js'
+import { configurationOf, logIndex, term } from '../../../src/raft/index.js'
 import { caseFails } from '../failing-run.js'
 import { clusterId, snapshotStoreCases, type SnapshotDisk } from './snapshot-store.js'
 
@@ -39,6 +41,32 @@ await t.test('snapshot store of files', async (t) => {
   const folder = t.testdir()
   for (const [at, [name, run]] of snapshotStoreCases.entries()) {
     await t.test(name, (t) => run(t, folderDisk(join(folder, String(at)))))
+  }
+})
+
+await t.test('a large snapshot is read through on opening only after damage was met', async (t) => {
+  const directory = t.testdir()
+  const open = () =>
+    openSnapshotStore({ files: systemFiles, directory, clusterId, checkedBytesMax: 1000 })
+  const head = {
+    ...{ clusterId, index: logIndex(7), term: term(1), configurationIndex: logIndex(0) },
+    ...{ configuration: configurationOf(['1']), chain: clusterId, stateDigest: clusterId },
+  }
+  async function* records(): AsyncGenerator<readonly [string, Uint8Array]> {
+    yield ['a', new Uint8Array(600_000)]
+  }
+  const saved = await (await open()).snapshots.save(head, records())
+  const file = join(directory, (await readdir(directory))[0] ?? '')
+  const bytes = await readFile(file)
+  await writeFile(file, bytes.subarray(0, -1))
+  t.match((await open()).damages, [{ file }], 'a lost end shows at once')
+
+  await writeFile(file, bytes.fill(1, 300_000, 300_001))
+  const { snapshots, damages } = await open()
+  t.same([snapshots.isUnchecked, snapshots.latest(), damages], [true, saved, []])
+  await t.rejects(snapshots.records(7)[Symbol.asyncIterator]().next(), { code: 'STORE_DAMAGED' })
+  for (const start of ['the next start', 'and the one after it']) {
+    t.match((await open()).damages, [{ file, problem: /does not match its digest/ }], start)
   }
 })
 

@@ -1,0 +1,288 @@
+/**
+ * The catalogue of a state: a sorted map of short texts, as a B+ tree whose pages lie in the state store. It names
+ * every record with its checksum and holds the indexes, so it says what there is, and in which order, without a scan
+ * of the store. Each page has the checksums of those below it: what is wrong, old or missing shows when it is read.
+ *
+ * Pages are split when they are full and removed when they are empty. They are not merged: little is ever deleted,
+ * and that in runs.
+ */
+import { sha256Hex } from '../../signing/index.js'
+import { Cache } from './cache.js'
+import { checksumDigits, derivedKeys, type Shelf, type StateWrite, type Unsaved } from './shelf.js'
+
+export interface Listed {
+  readonly key: string
+  readonly value: string
+}
+
+/** What it takes to open a stored catalogue. */
+export interface CatalogueTop {
+  readonly root: number
+  readonly checksum: string
+  /** Numbers that were given to pages. */
+  readonly pages: number
+}
+
+interface Page {
+  readonly number: number
+  /** In a leaf its keys; above, `keys[i]` is the least that may stand below `children[i + 1]`. */
+  readonly keys: string[]
+  /** In a leaf its values; above, the checksums of the children as they were saved last. */
+  readonly values: string[]
+  /** Null in a leaf. */
+  readonly children: number[] | null
+  bytes: number
+}
+
+interface Span {
+  readonly from: string
+  /** Not included. */
+  readonly to: string
+  readonly limit: number
+  readonly isBackwards: boolean
+}
+
+/** A change rewrites a page on each level, so they are small: one or two KiB. */
+const usualWidth = 40
+const cacheBytes = 3 * 1024 * 1024
+const portionMax = 256
+/** Above every character of a key. */
+const last = '\uffff'
+
+export class Catalogue {
+  readonly #shelf: Shelf
+  readonly #cache: Cache<number, Page>
+  readonly #width: number
+  #root: Page
+  #checksum = ''
+  #pages = 0
+  #removed: number[] = []
+
+  /** `top`: null for an empty one. `width`: keys of a page. Throws STORE_DAMAGED, as every method may. */
+  constructor(shelf: Shelf, top: CatalogueTop | null = null, width = usualWidth) {
+    this.#shelf = shelf
+    this.#cache = new Cache(shelf.cacheBytes(cacheBytes))
+    this.#width = width
+    if (top === null) {
+      this.#root = this.#newPage([], [], null)
+      return
+    }
+    this.#pages = top.pages
+    this.#checksum = top.checksum
+    this.#root = this.#read(top.root, top.checksum)
+  }
+
+  /** As of the last {@link unsaved}. */
+  get top(): CatalogueTop {
+    return { root: this.#root.number, checksum: this.#checksum, pages: this.#pages }
+  }
+
+  get(key: string): string | undefined {
+    let page = this.#root
+    while (page.children !== null) page = this.#child(page, countUpTo(page.keys, key))
+    const at = countUpTo(page.keys, key) - 1
+    return at >= 0 && page.keys[at] === key ? page.values[at] : undefined
+  }
+
+  set(key: string, value: string): void {
+    const root = this.#root
+    if (!this.#setBelow(root, key, value) || root.values.length <= this.#width) return
+    this.#root = this.#newPage([], [''], [root.number])
+    this.#split(this.#root, 0, root)
+  }
+
+  delete(key: string): void {
+    this.#deleteBelow(this.#root, key)
+    while (this.#root.children?.length === 1) {
+      const only = this.#child(this.#root, 0)
+      this.#remove(this.#root)
+      // Its checksum has to reach the top.
+      this.#cache.change(only.number, only)
+      this.#root = only
+    }
+  }
+
+  /** The first so many whose keys begin with the prefix. */
+  first(prefix: string, limit = Infinity): readonly Listed[] {
+    return this.#within({ from: prefix, to: prefix + last, limit, isBackwards: false })
+  }
+
+  /** The last so many, the very last first. */
+  last(prefix: string, limit: number): readonly Listed[] {
+    return this.#within({ from: prefix, to: prefix + last, limit, isBackwards: true })
+  }
+
+  /** Those with the prefix, from a key on. The catalogue may be changed between two steps. */
+  *ascending(prefix: string, start = prefix): Generator<Listed, void, undefined> {
+    let from = start > prefix ? start : prefix
+    for (let limit = 2; ; limit = Math.min(4 * limit, portionMax)) {
+      const portion = this.#within({ from, to: prefix + last, limit, isBackwards: false })
+      yield* portion
+      if (portion.length < limit) return
+      from = `${portion[limit - 1]?.key ?? ''}\0`
+    }
+  }
+
+  /** The same backwards, from below a key on. */
+  *descending(prefix: string, below = prefix + last): Generator<Listed, void, undefined> {
+    let to = below < prefix + last ? below : prefix + last
+    for (let limit = 2; ; limit = Math.min(4 * limit, portionMax)) {
+      const portion = this.#within({ from: prefix, to, limit, isBackwards: true })
+      yield* portion
+      if (portion.length < limit) return
+      to = portion[limit - 1]?.key ?? ''
+    }
+  }
+
+  /** The pages that have changed. */
+  unsaved(): Unsaved {
+    const changed = this.#cache.takeChanged()
+    const writes: StateWrite[] = this.#removed.map((number) => ({
+      key: derivedKeys.page(number),
+      value: null,
+    }))
+    this.#removed = []
+    const save = (page: Page): string => {
+      const { number, keys, values, children } = page
+      children?.forEach((child, at) => {
+        const below = changed.values.get(child)
+        if (below !== undefined) values[at] = save(below)
+      })
+      const value = Buffer.from(JSON.stringify([keys, values, children]))
+      writes.push({ key: derivedKeys.page(number), value })
+      page.bytes = value.length
+      return checksumOf(value)
+    }
+    if (changed.values.size > 0) this.#checksum = save(this.#root)
+    return { writes, saved: changed.saved }
+  }
+
+  /** Whether anything has changed. A child that is too wide afterwards is split. */
+  #setBelow(page: Page, key: string, value: string): boolean {
+    const { keys, values } = page
+    const at = countUpTo(keys, key)
+    if (page.children !== null) {
+      const child = this.#child(page, at)
+      if (!this.#setBelow(child, key, value)) return false
+      if (child.values.length > this.#width) this.#split(page, at, child)
+    } else if (at === 0 || keys[at - 1] !== key) {
+      keys.splice(at, 0, key)
+      values.splice(at, 0, value)
+    } else if (values[at - 1] === value) return false
+    else values[at - 1] = value
+    this.#cache.change(page.number, page)
+    return true
+  }
+
+  #split(parent: Page, at: number, page: Page): void {
+    const half = page.values.length >> 1
+    const keys = page.keys.splice(half)
+    const right = this.#newPage(keys, page.values.splice(half), page.children?.splice(half) ?? null)
+    const border =
+      page.children === null ? between(page.keys.at(-1) ?? '', keys[0] ?? '') : page.keys.pop()
+    parent.keys.splice(at, 0, border ?? '')
+    parent.values.splice(at + 1, 0, '')
+    parent.children?.splice(at + 1, 0, right.number)
+  }
+
+  /** Whether it was there. A child that is empty afterwards is removed. */
+  #deleteBelow(page: Page, key: string): boolean {
+    const { keys, values, children } = page
+    const at = countUpTo(keys, key)
+    if (children === null) {
+      if (at === 0 || keys[at - 1] !== key) return false
+      keys.splice(at - 1, 1)
+      values.splice(at - 1, 1)
+    } else {
+      const child = this.#child(page, at)
+      if (!this.#deleteBelow(child, key)) return false
+      if (child.values.length === 0) {
+        keys.splice(Math.max(0, at - 1), 1)
+        values.splice(at, 1)
+        children.splice(at, 1)
+        this.#remove(child)
+      }
+    }
+    this.#cache.change(page.number, page)
+    return true
+  }
+
+  #within(span: Span): readonly Listed[] {
+    const found: Listed[] = []
+    this.#collect(this.#root, span, found)
+    return found
+  }
+
+  #collect(page: Page, span: Span, found: Listed[]): void {
+    const { keys, values, children } = page
+    const low = children === null ? countBelow(keys, span.from) : countUpTo(keys, span.from)
+    const high = countBelow(keys, span.to) - (children === null ? 1 : 0)
+    for (let step = 0; step <= high - low && found.length < span.limit; step++) {
+      const at = span.isBackwards ? high - step : low + step
+      if (children === null) found.push({ key: keys[at] as string, value: values[at] as string })
+      else this.#collect(this.#child(page, at), span, found)
+    }
+  }
+
+  #child({ children, values }: Page, at: number): Page {
+    const number = children?.[at] as number
+    return this.#cache.get(number) ?? this.#read(number, values[at] as string)
+  }
+
+  #read(number: number, checksum: string): Page {
+    const key = derivedKeys.page(number)
+    const bytes = this.#shelf.get(key)
+    if (bytes === undefined) throw this.#shelf.damaged(key, 'is missing')
+    if (checksumOf(bytes) !== checksum) throw this.#shelf.damaged(key, 'is not what was written')
+    const [keys, values, children] = JSON.parse(utf8.decode(bytes)) as StoredPage
+    const page = { number, keys, values, children, bytes: bytes.length }
+    this.#cache.add(number, page)
+    return page
+  }
+
+  #newPage(keys: string[], values: string[], children: number[] | null): Page {
+    this.#pages += 1
+    const page = { number: this.#pages, keys, values, children, bytes: 0 }
+    this.#cache.change(page.number, page)
+    return page
+  }
+
+  #remove({ number }: Page): void {
+    this.#cache.delete(number)
+    if (this.#shelf.isStored) this.#removed.push(number)
+  }
+}
+
+type StoredPage = readonly [Page['keys'], Page['values'], Page['children']]
+
+const utf8 = new TextDecoder()
+
+export const checksumOf = (bytes: Uint8Array): string => sha256Hex(bytes).slice(0, checksumDigits)
+
+function countUpTo(keys: readonly string[], key: string): number {
+  let low = 0
+  let high = keys.length
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if ((keys[middle] as string) <= key) low = middle + 1
+    else high = middle
+  }
+  return low
+}
+
+function countBelow(keys: readonly string[], key: string): number {
+  const count = countUpTo(keys, key)
+  return count > 0 && keys[count - 1] === key ? count - 1 : count
+}
+
+/** The shortest text above `left` that is not above `right`. */
+function between(left: string, right: string): string {
+  return right.slice(0, commonLength(left, right) + 1)
+}
+
+/** Of the beginning that two texts share. */
+export function commonLength(one: string, other: string): number {
+  let length = 0
+  while (length < one.length && one.charCodeAt(length) === other.charCodeAt(length)) length++
+  return length
+}

@@ -1,0 +1,72 @@
+/** The state map of a state, whose pages may lie on its shelf: damage to them counts as any other there. */
+import type { Hex32 } from '../../approval/index.js'
+import { StateMap, type MapProof, type MapWrite } from '../../audit/index.js'
+import { toHex } from '../../signing/index.js'
+import { derivedKeys, type Shelf, type StateWrite, type Unsaved } from './shelf.js'
+
+export class GuardedMap {
+  readonly #map: StateMap
+  readonly #shelf: Shelf
+
+  private constructor(map: StateMap, shelf: Shelf) {
+    this.#map = map
+    this.#shelf = shelf
+  }
+
+  static empty(shelf: Shelf): GuardedMap {
+    return new GuardedMap(new StateMap(shelf.isStored ? pagesOn(shelf) : undefined), shelf)
+  }
+
+  /** The one that was stored with the state of this digest. Throws STORE_DAMAGED, as every method may. */
+  static open(shelf: Shelf, digest: Hex32): GuardedMap {
+    const map = StateMap.open(pagesOn(shelf), digest)
+    if (map === null) throw shelf.damaged(derivedKeys.map(''), 'is not the map of this state')
+    return new GuardedMap(map, shelf)
+  }
+
+  /** Null: the record is gone. */
+  follow(key: string, hash: Hex32 | null): void {
+    this.#guarded((map) => (hash === null ? map.delete(key) : map.set(key, bytesOf(hash))))
+  }
+
+  root(): Uint8Array {
+    return this.#guarded((map) => map.root())
+  }
+
+  prove(key: string): MapProof {
+    return this.#guarded((map) => map.prove(key))
+  }
+
+  extract(keys: Iterable<string>): readonly Uint8Array[] {
+    return this.#guarded((map) => map.extract(keys))
+  }
+
+  /** The root is signed by other nodes, so this finds a record that was altered together with its checksum. */
+  verify(key: string, hash: Hex32): void {
+    const { found } = this.prove(key)
+    if (found !== undefined && toHex(found.recordHash) === hash) return
+    throw this.#shelf.damaged(key, 'is not what the state map has')
+  }
+
+  unsaved(digest: Hex32): Unsaved {
+    const batch = this.#guarded((map) => map.takeWrites(digest))
+    return { writes: batch.writes.map(writeOfMap), saved: () => batch.stored() }
+  }
+
+  #guarded<Result>(use: (map: StateMap) => Result): Result {
+    try {
+      return use(this.#map)
+    } catch (thrown) {
+      throw this.#shelf.failed(thrown)
+    }
+  }
+}
+
+const pagesOn = (shelf: Shelf) => (name: string) => shelf.get(derivedKeys.map(name))
+
+export function writeOfMap({ key, value }: MapWrite): StateWrite {
+  return { key: derivedKeys.map(key), value }
+}
+
+/** It was made here: no other spelling to refuse. */
+export const bytesOf = (hash: Hex32): Uint8Array => Buffer.from(hash, 'hex')

@@ -1,0 +1,83 @@
+/**
+ * One journal over all tables. A command writes straight into the tables while the journal remembers what stood there
+ * before; commit turns the journal into state writes and moves the digest, drop puts everything back. Preview, the
+ * leader's check and apply are therefore the same code, and an exception in the middle of a command leaves no trace.
+ */
+import type { Hex32 } from '../../approval/index.js'
+import { invariant } from '../../base/invariant.js'
+import { MultisetDigest } from './digest.js'
+import type { Shelf, StateWrite } from './shelf.js'
+
+interface AnyTable {
+  readonly name: string
+  restoreRow(id: string, before: unknown): void
+  finishRow(id: string, before: unknown): StateWrite | undefined
+}
+
+/** Called for each record that a draft changed, when it is committed; null: the record is gone. */
+type RecordListener = (table: string, key: string, hash: Hex32 | null) => void
+
+export class Journal {
+  private readonly touched = new Map<AnyTable, Map<string, unknown>>()
+  private open = false
+  private listener: RecordListener = () => undefined
+  private readonly shelf: Shelf
+  readonly digest = new MultisetDigest()
+
+  constructor(shelf: Shelf) {
+    this.shelf = shelf
+  }
+
+  listen(listener: RecordListener): void {
+    this.listener = listener
+  }
+
+  begin(): void {
+    this.shelf.requireSound()
+    invariant(!this.open, 'A draft of the state is begun while another one is open.')
+    this.open = true
+  }
+
+  /** Remembers the row that stood at `id` when the draft began. */
+  note(table: AnyTable, id: string, before: unknown): void {
+    invariant(this.open, 'The state is written outside a draft.', { table: table.name, id })
+    let rows = this.touched.get(table)
+    if (rows === undefined) {
+      rows = new Map()
+      this.touched.set(table, rows)
+    }
+    if (!rows.has(id)) rows.set(id, before)
+  }
+
+  /** Whether the draft has written to a table of such a name. */
+  hasTouched(isMeant: (table: string) => boolean): boolean {
+    for (const [table, rows] of this.touched) if (rows.size > 0 && isMeant(table.name)) return true
+    return false
+  }
+
+  /** A record is about to be handed out by {@link commit}. */
+  changed(table: AnyTable, key: string, hash: Hex32 | null): void {
+    this.listener(table.name, key, hash)
+  }
+
+  commit(): readonly StateWrite[] {
+    const writes: StateWrite[] = []
+    for (const [table, rows] of this.touched) {
+      for (const [id, before] of rows) {
+        const write = table.finishRow(id, before)
+        if (write !== undefined) writes.push(write)
+      }
+    }
+    this.touched.clear()
+    this.open = false
+    return writes
+  }
+
+  drop(): void {
+    for (const [table, rows] of this.touched) {
+      for (const [id, before] of rows) table.restoreRow(id, before)
+    }
+    this.touched.clear()
+    this.open = false
+  }
+}

@@ -1,0 +1,67 @@
+/**
+ * What of the replay set is to be forgotten. Its rows stand in the order of their `notAfter`; those that no Tick
+ * forgets are listed by log index too, of which each has its own.
+ */
+import type { Ms } from '../../approval/index.js'
+import type { Catalogue } from './catalogue.js'
+import { padded, seenRowId, type SeenRow } from './records.js'
+import type { Table } from './table.js'
+
+const keptInOrder = 'kept/'
+const indexOfKept = 'keptAt/'
+const keptCount = 'count/kept'
+
+export class SeenIndex {
+  private readonly table: Table<SeenRow>
+  private readonly catalogue: Catalogue
+  private kept: number
+
+  constructor(table: Table<SeenRow>, catalogue: Catalogue) {
+    this.table = table
+    this.catalogue = catalogue
+    this.kept = Number(catalogue.get(keptCount) ?? 0)
+    table.listen((id, _before, after) => {
+      this.release(id)
+      if (after?.isKept) this.keep(id, padded(after.result.index, 16))
+    })
+  }
+
+  /** Ids of the rows whose `notAfter` lies before `now`, given that none did at `previous`. */
+  expired(previous: Ms, now: Ms): readonly string[] {
+    const end = seenRowId(now, '')
+    const expired: string[] = []
+    for (const id of this.table.idsFrom('', seenRowId(previous, ''))) {
+      if (id >= end) break
+      if (this.indexOf(id) === undefined) expired.push(id)
+    }
+    return expired
+  }
+
+  /** Id of the oldest row that no Tick forgets, when there are more than so many. */
+  oldestKept(most: number): string | undefined {
+    return this.kept <= most ? undefined : this.catalogue.first(keptInOrder, 1)[0]?.value
+  }
+
+  private indexOf(id: string): string | undefined {
+    return this.kept === 0 ? undefined : this.catalogue.get(indexOfKept + id)
+  }
+
+  private keep(id: string, index: string): void {
+    this.catalogue.set(keptInOrder + index, id)
+    this.catalogue.set(indexOfKept + id, index)
+    this.count(1)
+  }
+
+  private release(id: string): void {
+    const index = this.indexOf(id)
+    if (index === undefined) return
+    this.catalogue.delete(keptInOrder + index)
+    this.catalogue.delete(indexOfKept + id)
+    this.count(-1)
+  }
+
+  private count(more: number): void {
+    this.kept += more
+    this.catalogue.set(keptCount, String(this.kept))
+  }
+}

@@ -1,0 +1,204 @@
+/** A machine on a store, with hardly any cache and across restarts, against one that has everything in memory. */
+import assert from 'node:assert/strict'
+import { readdirSync } from 'node:fs'
+import fc from 'fast-check'
+import t from 'tap'
+import { decodeGenesis, type Genesis } from '../../../src/approval/index.js'
+import { indexStore, replaceStore, sourceIn } from '../../../src/node/recovery/fill-store.js'
+import {
+  createMachine,
+  openMachine,
+  type Applied,
+  type Command,
+  type Machine,
+  type StateWrite,
+} from '../../../src/state-machine/index.js'
+import { MemoryStateDisk, type AppliedPoint } from '../../../src/storage/index.js'
+import { decodeCommand } from '../../../src/wire/index.js'
+import { readRepositoryFile } from '../../house/repository.js'
+import { casesOf } from '../../property-seed.js'
+import { AuditedWorld, quorum } from '../../state-machine/audited-world.js'
+import { move, Story } from '../../state-machine/random-story.js'
+
+interface History {
+  readonly genesis: Genesis
+  readonly clusterId: string
+  readonly log: readonly (Command | null)[]
+}
+
+/** What happens to the store after an entry. `late`: a write is under way while the next entries are applied. */
+const turn = fc.constantFrom(
+  'gather',
+  'gather',
+  'write',
+  'write',
+  'late',
+  'restart',
+  'index',
+  'install',
+)
+const turns = fc.array(turn, { minLength: 7, maxLength: 23 })
+
+const believe = (): boolean => true
+
+class StoredMachine {
+  machine: Machine
+  readonly #history: History
+  readonly #store = new MemoryStateDisk().open()
+  #applied: AppliedPoint
+  #gathered: StateWrite[] = []
+  #underWay = (): Promise<void> => Promise.resolve()
+
+  constructor(history: History) {
+    this.#history = history
+    this.machine = createMachine(history.genesis, history.clusterId)
+    this.#applied = { index: 0, term: 1, digest: this.machine.recomputeDigest() }
+  }
+
+  async found(): Promise<void> {
+    await replaceStore(this.#store, [[...this.machine.records()]], this.#applied)
+    this.#open()
+  }
+
+  apply(index: number, command: Command | null): Applied {
+    // A draft that is dropped leaves nothing behind.
+    if (command?.kind === 'submit') this.machine.reads.preview(command)
+    const applied = applyTo(this.machine, index, command)
+    this.#gathered.push(...applied.writes)
+    this.#applied = { index, term: 1, digest: applied.digest }
+    return applied
+  }
+
+  async take(turn: string, whole: Machine): Promise<void> {
+    if (turn === 'gather') return
+    await this.#underWay()
+    const [derived, applied] = [this.machine.unsaved(), this.#applied]
+    const writes = [...this.#gathered.splice(0), ...derived.writes]
+    this.#underWay = async () => {
+      this.#underWay = () => Promise.resolve()
+      await this.#store.write(writes, applied)
+      derived.saved()
+    }
+    if (turn === 'late') return
+    await this.#underWay()
+    if (turn === 'index') assert.ok(await indexStore(this.#store, applied))
+    if (turn === 'install') {
+      await replaceStore(this.#store, [[...whole.records()].reverse()], applied)
+      assert.equal(this.machine.recomputeDigest(), applied.digest, 'the old state still answers')
+      this.machine.replaceState(sourceIn(this.#store), applied)
+    } else if (turn !== 'write') this.#open()
+  }
+
+  #open(): void {
+    const { genesis, clusterId } = this.#history
+    const stored = { source: sourceIn(this.#store), digest: this.#applied.digest, cacheShare: 0 }
+    this.machine = openMachine(genesis, clusterId, stored)!
+  }
+}
+
+function applyTo(machine: Machine, index: number, command: Command | null): Applied {
+  return command ? machine.apply({ index, term: 1, command }, believe) : machine.skip(index, 1)
+}
+
+/** All that can be asked. */
+function answersOf(machine: Machine): unknown {
+  const { reads } = machine
+  const page = { limit: 1000 }
+  const changes = reads.changes(page)
+  const paths = [...new Set(changes.flatMap((change) => change.paths))]
+  const middle = changes[changes.length >> 1]?.openedIndex ?? 0
+  const filters = [
+    { states: ['OPEN'] },
+    { states: ['ACTIVE', 'STALE'] },
+    { author: 'bob' },
+  ] as const
+  return plain([
+    [changes, reads.changes({ limit: 2, before: middle }), reads.incidents(page)],
+    [...filters, { prefix: '/prod/a' }].map((filter) => reads.changes({ ...page, ...filter })),
+    changes.map(({ changeId: id }) => [
+      reads.change(id, 'bob'),
+      reads.incident(id),
+      reads.evidence(id),
+    ]),
+    changes.slice(0, 2).map(({ changeId }) => reads.subject(changeId)),
+    paths.map((path) => [reads.history(path, page), machine.proveRecord(`entry/${path}`)]),
+    [0, middle].map((from) => [...machine.writtenSince(from, '/', { unit: 'shop-1' })]),
+    [reads.list('/', page), reads.live(), reads.settledServices(), reads.blameRecord()],
+    [reads.healing(), machine.status(), machine.timedPending(), machine.membership()],
+    [machine.audit(), machine.retention()],
+  ])
+}
+
+/** Bytes and lists come in several classes. */
+function plain(value: unknown): unknown {
+  if (value instanceof Uint8Array) return Buffer.from(value).toString('base64')
+  if (typeof value === 'function') return value.name
+  if (typeof value !== 'object' || value === null) return value
+  if (Symbol.iterator in value) return [...(value as Iterable<unknown>)].map(plain)
+  const members = Object.entries(value).filter(([, member]) => member !== undefined)
+  return Object.fromEntries(members.map(([name, member]) => [name, plain(member)]))
+}
+
+async function compare(history: History, turns: readonly string[]): Promise<void> {
+  const whole = createMachine(history.genesis, history.clusterId)
+  const stored = new StoredMachine(history)
+  await stored.found()
+  for (const [at, command] of history.log.entries()) {
+    const [own, other] = [stored.apply(at + 1, command), applyTo(whole, at + 1, command)]
+    assert.equal(own.digest, other.digest)
+    assert.deepEqual(plain([own.result, own.events]), plain([other.result, other.events]))
+    await stored.take(turns[at % turns.length] ?? '', whole)
+    if ((history.log.length - 1 - at) % 25 > 0) continue
+    assert.deepEqual(answersOf(stored.machine), answersOf(whole))
+  }
+  assert.ok([...stored.machine.verifyStored()].length > 0)
+}
+
+function recorded(name: string): History {
+  const [first, ...lines] = readRepositoryFile(`test/fixtures/logs/${name}`)
+    .trimEnd()
+    .split('\n')
+    .map((line) => JSON.parse(line) as { genesis: string; entry: string | null })
+  const decoded = decodeGenesis(Buffer.from(first!.genesis, 'base64'))
+  assert.equal(decoded.kind, 'ok')
+  const log = lines
+    .slice(0, -1)
+    .map(({ entry }) => (entry === null ? null : decodeCommand(Buffer.from(entry, 'base64'))))
+  return { ...decoded, log }
+}
+
+function raisedToAudit(): History {
+  const world = new AuditedWorld({}, 2)
+  world.carry({ by: 'alice', set: { '/prod/a': 1 } }, quorum)
+  world.carry({ by: 'alice', set: { '/sys/cluster/featureLevel': 3 } }, quorum)
+  world.carry({ by: 'alice', set: { '/prod/a': 2 } }, quorum)
+  assert.ok(world.machine.audit())
+  return world
+}
+
+const histories = [
+  ...readdirSync('test/fixtures/logs')
+    .filter((name) => name.endsWith('.ndjson'))
+    .map((name) => [name, recorded(name)] as const),
+  ['a log in which the state map begins', raisedToAudit()] as const,
+]
+
+for (const [name, history] of histories) {
+  await t.test(`the same results and answers for ${name}`, () =>
+    fc.assert(
+      fc.asyncProperty(turns, (each) => compare(history, each)),
+      { numRuns: casesOf(3) },
+    ),
+  )
+}
+
+await t.test('the same results and answers in random stories', () =>
+  fc.assert(
+    fc.asyncProperty(fc.array(move, { minLength: 15, maxLength: 30 }), turns, (moves, each) => {
+      const story = new Story()
+      for (const one of moves) story.play(one)
+      return compare(story.world, each)
+    }),
+    { numRuns: casesOf(9) },
+  ),
+)
