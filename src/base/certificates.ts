@@ -1,6 +1,6 @@
 /** Certificates in the text of a PEM file, and what a node reports of one. */
 import { createPrivateKey, X509Certificate } from 'node:crypto'
-import { readFile } from 'node:fs/promises'
+import { readFile, stat } from 'node:fs/promises'
 import { textIn } from './text.js'
 
 export interface CertificateSummary {
@@ -100,7 +100,7 @@ function isKeyOf(certificate: X509Certificate, pem: string): boolean {
   }
 }
 
-/** Files are read again and again, since a watch misses what is mounted or linked. */
+/** Files are looked at again and again, since a watch misses what is mounted or linked. */
 const lookEveryMs = 3000
 
 interface IdentityFiles {
@@ -143,6 +143,8 @@ export class FollowedIdentity implements LiveIdentity {
   /** Of the look before, and of the latest that was said. */
   #seen: string | null = null
   #said: string | null = null
+  /** Of the files, when they last held what is in use. */
+  #stamp: string | null = null
   #timer: NodeJS.Timeout | null = null
   #looking: Promise<unknown> = Promise.resolve()
 
@@ -195,8 +197,12 @@ export class FollowedIdentity implements LiveIdentity {
 
   async #look(isComplete: boolean): Promise<Looked> {
     const { files, name, wallMs, log } = this.#options
+    const stamp = await stampOf(files)
+    if (!isComplete && stamp !== null && stamp === this.#stamp) return { kind: 'unchanged' }
+    this.#stamp = null
     const found = await readIdentity(files)
     if (typeof found !== 'string' && isSame(found, this.#current)) {
+      this.#stamp = stamp
       this.#seen = this.#said = null
       return { kind: 'unchanged' }
     }
@@ -250,6 +256,15 @@ async function readIdentity(files: IdentityFiles): Promise<Identity | string> {
   } catch (thrown) {
     return thrown instanceof Error ? thrown.message : String(thrown)
   }
+}
+
+/** Differs when one of the files was written or replaced, and costs a quarter of reading them. Null: unknown. */
+async function stampOf({ ca, certificate, key }: IdentityFiles): Promise<string | null> {
+  const all = [certificate, key, ...(ca === undefined ? [] : [ca])]
+  const found = await Promise.all(all.map((file) => stat(file))).catch(() => null)
+  return (
+    found?.map(({ ino, size, mtimeMs, ctimeMs }) => [ino, size, mtimeMs, ctimeMs]).join() ?? null
+  )
 }
 
 function isSame(a: Identity, b: Identity): boolean {

@@ -44,6 +44,8 @@ export class ClockWatch {
   readonly #records = new Map<NodeId, ClockRecord>()
   #verdict: ClockVerdict
   #comparedAt: OwnClocks
+  /** A clock was shown since. At rest nobody asks before the next examination. */
+  #isOutdated = false
   /** What the own clock has to be put forward by. */
   #correctionMs = 0
   #problem: string | null = null
@@ -65,6 +67,7 @@ export class ClockWatch {
   }
 
   get facts(): ClockFacts {
+    if (this.#isOutdated) this.#compare()
     const clocks = this.#verdict.clocks.map(({ aheadMs, errorMs, ...rest }) => ({
       ...{ aheadMs: Math.round(aheadMs), errorMs: Math.ceil(errorMs) },
       ...rest,
@@ -79,7 +82,7 @@ export class ClockWatch {
       this.#records.set(peer, record)
     }
     record.heard(word)
-    this.#compare()
+    this.#isOutdated = true
   }
 
   /** About once a second. Nodes that are not in `members` are forgotten. */
@@ -113,6 +116,7 @@ export class ClockWatch {
     }
     this.#verdict = checkClocks(nodeId, voters(), read)
     this.#comparedAt = now
+    this.#isOutdated = false
     const own = this.#verdict.clocks.find(({ node }) => node === nodeId)
     this.#correctionMs = own?.isWrong === true ? -own.aheadMs : 0
   }
@@ -129,6 +133,7 @@ export class ClockWatch {
   }
 
   #wallMs(): number {
+    if (this.#isOutdated) this.#compare()
     const now = this.#now()
     const believedMs = this.#believedMs()
     if (now.wallMs - believedMs > heldBackMs) return believedMs

@@ -127,8 +127,10 @@ export class Responder implements ResponsePort {
     if (person === null || !this.#isAcknowledged(person)) return
     const { clock, machine, signals } = this.#options
     const nowMs = clock.monotonicMs()
-    const changes = this.#liveChanges()
-    const byUnits = this.#canaries.look(changes, signals.list(), clock.wallMs())
+    const known = signals.list()
+    // Without a signal no change can be blamed.
+    const changes = known.length === 0 ? [] : this.#liveChanges()
+    const byUnits = this.#canaries.look(changes, known, clock.wallMs())
     const compared = new Set(byUnits.map(({ facts }) => facts.name))
     const seen = this.#watches.look(clock.wallMs())
     const all = [...byUnits, ...seen.bad.filter(({ facts }) => !compared.has(facts.name))]
