@@ -160,6 +160,7 @@ export function connect(options: ConnectOptions): CountersignClient {
           states: query.states ?? [],
           prefix: query.prefix ?? '',
           author: query.author ?? '',
+          idPrefix: query.idPrefix ?? '',
           limit,
           before,
           local: query.local ?? false,

@@ -153,6 +153,8 @@ export interface ChangesQuery extends ReadOptions {
   /** Only changes that touch this path or something below it. */
   readonly prefix?: string
   readonly author?: string
+  /** Only changes whose id begins with these 4 to 32 hex digits. Older nodes list the others too. */
+  readonly idPrefix?: string
   /** Stop after so many; default: all there are. */
   readonly limit?: number
 }

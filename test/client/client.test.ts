@@ -93,6 +93,13 @@ await t.test('a change goes live through every call of the API', async (t) => {
   t.equal(await codeOf(client.getChange('0'.repeat(32))), 'UNKNOWN_CHANGE')
   const { value: changes } = await client.listChanges({ states: ['ACTIVE'], author: 'alice' })
   t.same(changes, cluster.world.machine.reads.changes({ limit: 10 }))
+  for (const idPrefix of [changeId.slice(0, 4), changeId]) {
+    t.same((await client.listChanges({ idPrefix })).value, changes)
+    const other = idPrefix.replace(/.$/, (digit) => (digit === '0' ? '1' : '0'))
+    t.same((await client.listChanges({ idPrefix: other })).value, [])
+  }
+  const others = await client.listChanges({ idPrefix: changeId, author: 'bob' })
+  t.same(others.value, [], 'it is one filter among the others')
 
   const status = await client.status()
   t.match(status, { nodeId: 'node-1', role: 'leader', appliedIndex: cluster.appliedIndex })

@@ -114,6 +114,7 @@ await t.test('requests survive the wire, and hostile bytes are MALFORMED_REQUEST
       states: fc.array(word),
       prefix: word,
       author: word,
+      idPrefix: word,
       limit,
       before: safe,
       local,

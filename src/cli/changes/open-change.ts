@@ -80,16 +80,22 @@ export async function findChangeId(client: CountersignClient, text: string): Pro
   return found
 }
 
-/** The same for several, with one look at the list of changes. Two texts may name the same change. */
+/** The same for several. Two texts may name the same change. */
 export async function findChangeIds(
   client: CountersignClient,
   texts: readonly string[],
 ): Promise<readonly string[]> {
-  const given = texts.map(parseId)
-  if (given.every(isWhole)) return given
-  const { value: changes } = await client.listChanges()
-  const ids = changes.map(({ changeId }) => changeId)
-  return given.map((id) => (isWhole(id) ? id : onlyOne(id, ids)))
+  const found: string[] = []
+  for (const given of texts.map(parseId)) {
+    found.push(isWhole(given) ? given : onlyOne(given, await idsBeginning(client, given)))
+  }
+  return found
+}
+
+async function idsBeginning(client: CountersignClient, idPrefix: string): Promise<string[]> {
+  const { value: changes } = await client.listChanges({ idPrefix })
+  // Older nodes list all changes.
+  return changes.map(({ changeId }) => changeId).filter((id) => id.startsWith(idPrefix))
 }
 
 const isWhole = (id: string): boolean => id.length === 32
@@ -103,8 +109,7 @@ function parseId(text: string): string {
   return given
 }
 
-function onlyOne(given: string, ids: readonly string[]): string {
-  const found = ids.filter((id) => id.startsWith(given))
+function onlyOne(given: string, found: readonly string[]): string {
   const [only] = found
   if (only !== undefined && found.length === 1) return only
   if (only === undefined) {

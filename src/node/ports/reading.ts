@@ -53,6 +53,7 @@ export interface ChangeFilter {
   /** Only changes that touch this path or something below it. */
   readonly prefix?: string
   readonly author?: string
+  readonly idPrefix?: string
   readonly limit: number
   /** Newest first; continue below this log index of opening. */
   readonly before?: number

@@ -113,6 +113,7 @@ function filterOf(request: ListChangesRequest): ChangeFilter {
     ...(states.length === 0 ? {} : { states }),
     ...(request.prefix === '' ? {} : { prefix: fields.prefix(request.prefix) }),
     ...(author === undefined ? {} : { author }),
+    ...(request.idPrefix === '' ? {} : { idPrefix: fields.idPrefix(request.idPrefix) }),
     limit: fields.limit(request.limit, usualLimit),
     ...(request.before === 0 ? {} : { before: request.before }),
   }

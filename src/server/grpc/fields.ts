@@ -24,6 +24,12 @@ export function changeId(text: string): string {
   throw invalid('change_id', 'is not 16 bytes in lower-case hex')
 }
 
+/** With fewer digits a node would read a good part of its history for one call. */
+export function idPrefix(text: string): string {
+  if (/^[0-9a-f]{4,32}$/.test(text)) return text
+  throw invalid('id_prefix', 'is not 4 to 32 lower-case hex digits')
+}
+
 /** A person's id; empty means nobody. */
 export function optionalId(text: string, field: string): string | undefined {
   if (text === '') return undefined

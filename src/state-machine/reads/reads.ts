@@ -75,6 +75,8 @@ export interface MachineReads {
     readonly states?: readonly ChangeState[]
     readonly prefix?: Path
     readonly author?: string
+    /** Hex digits. */
+    readonly idPrefix?: string
     readonly limit: number
     readonly before?: Revision
   }): readonly ChangeSummary[]
@@ -247,9 +249,8 @@ type ChangeFilter = Parameters<MachineReads['changes']>[0]
 
 function listChanges(context: ReadContext, filter: ChangeFilter): readonly ChangeSummary[] {
   const { states, prefix, author, limit, before = Infinity } = filter
-  const onlyOpen = states?.every((one) => one === 'OPEN' || one === 'APPROVED') === true
   const found: ChangeSummary[] = []
-  for (const change of onlyOpen ? openChanges(context.state) : candidates(context.state, filter)) {
+  for (const change of candidates(context.state, filter)) {
     if (found.length >= limit) break
     if (change.openedIndex >= before) continue
     if (states?.includes(change.state) === false) continue
@@ -260,14 +261,18 @@ function listChanges(context: ReadContext, filter: ChangeFilter): readonly Chang
   return found
 }
 
-/** Newest first. */
-function openChanges({ changeIndex, changes }: State): readonly ChangeRow[] {
-  const open = [...changeIndex.open].flatMap((id) => changes.get(id) ?? [])
-  return open.sort((a, b) => b.openedIndex - a.openedIndex)
+/** Newest first, from the index that leaves the fewest. */
+function candidates(state: State, filter: ChangeFilter): Iterable<ChangeRow> {
+  const { changes, changeIndex } = state
+  const newestFirst = (ids: Iterable<Hex16>): readonly ChangeRow[] =>
+    [...ids].flatMap((id) => changes.get(id) ?? []).sort((a, b) => b.openedIndex - a.openedIndex)
+  if (filter.idPrefix !== undefined) return newestFirst(changes.ids(filter.idPrefix))
+  const onlyOpen = filter.states?.every((one) => one === 'OPEN' || one === 'APPROVED') === true
+  return onlyOpen ? newestFirst(changeIndex.open) : listedChanges(state, filter)
 }
 
 /** Newest first. Rows that cannot fit are not read. */
-function* candidates(
+function* listedChanges(
   { changeList, changes }: State,
   { states, prefix, author, before }: ChangeFilter,
 ): Generator<ChangeRow> {

@@ -92,10 +92,10 @@ export class Table<Row extends object> {
     return [...this.ids()].length
   }
 
-  /** In no defined order. */
-  *ids(): Generator<string, void, undefined> {
+  /** In no defined order. `start`: only ids that begin so, of a table whose keys have one prefix. */
+  *ids(start = ''): Generator<string, void, undefined> {
     for (const prefix of this.filing.prefixes) {
-      for (const { key } of this.catalogue.ascending(prefix)) {
+      for (const { key } of this.catalogue.ascending(prefix + start)) {
         const id = this.filing.idOf(key)
         if (id !== undefined) yield id
       }

@@ -146,6 +146,7 @@ const listRequest = request(() => v1.ListChangesRequest, {
   /** 0: from the newest. */
   before: uint64,
   local: flag,
+  idPrefix: text,
 })
 export type ListChangesRequest = ValueOf<typeof listRequest>
 

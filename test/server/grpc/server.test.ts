@@ -173,6 +173,10 @@ await t.test('fields out of their grammar are named', async (t) => {
     code: 'INPUT_INVALID',
     details: { field: 'author' },
   })
+  for (const idPrefix of ['abc', 'ABCD', 'a'.repeat(33)]) {
+    const refused = { code: 'INPUT_INVALID', details: { field: 'id_prefix' } }
+    await t.rejects(client.listChanges({ idPrefix }), refused)
+  }
   await t.rejects(client.listChanges({ states: ['GONE' as never] }), {
     code: 'INPUT_INVALID',
     details: { field: 'states' },
