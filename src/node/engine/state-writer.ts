@@ -23,7 +23,7 @@ export interface StoredBatch {
   readonly configuration: ConfigurationInForce
 }
 
-export interface AppliedBatch extends Omit<StoredBatch, 'leaves'> {
+interface AppliedBatch extends Omit<StoredBatch, 'leaves'> {
   readonly point: AppliedPoint
   /** Resolves when its leaves are written, with the number of all: a state without them would not make them again. */
   readonly leaves: Promise<number>

@@ -64,7 +64,7 @@ export interface AnyMethod {
 }
 
 /** A unary call, however it has come. */
-export interface UnaryCall {
+interface UnaryCall {
   readonly peer: string
   readonly request: Uint8Array
   readonly arrival: IncomingRequest
