@@ -47,9 +47,10 @@ await t.test('a wrong clock of the leader is no hindrance, and is spoken of', as
     await stage.until('the alarm', problem, (text) => said.test(text ?? ''))
     t.match(await propose(), { ok: true })
   }
+  // The log speaks of it only when it has lasted some rounds.
+  const log = () => readFile(path.join(stage.directory, 'logs', 'node-1.log'), 'utf8')
+  await stage.until('a word in its log', log, (text) => text.includes('clocks of the nodes differ'))
   await set(0)
   await stage.until('the end of the alarm', problem, (text) => text === null)
   t.match(await propose(), { ok: true })
-  const log = await readFile(path.join(stage.directory, 'logs', 'node-1.log'), 'utf8')
-  t.match(log, 'the clocks of the nodes differ')
 })
