@@ -304,7 +304,7 @@ export const settings = {
     minimum: 1,
     maximum: 100_000_000,
     description:
-      'Save a snapshot and compact the log after this many applied entries. Once a snapshot is over 16 MiB, the next also waits until a tenth of that size has been applied, because each one writes the whole state.',
+      'Save a snapshot and compact the log after this many applied entries. Once a snapshot is over 16 MiB, the next also waits until a tenth of that size, at most 64 MiB, has been applied, because each one writes the whole state.',
   },
   'raft.snapshotBytes': {
     type: 'integer',
@@ -342,7 +342,7 @@ export const settings = {
     minimum: 0,
     maximum: 8760,
     description:
-      'Hours between background checks of the newest snapshot, the Raft log and the audit log on disk. 0 turns them off. The first two are also checked at every start.',
+      'Hours between background checks of the newest snapshot, the state, the Raft log and the audit log on disk. 0 turns them off. The Raft log, the snapshot and the files of the state are also checked at every start, or soon after it if they are large.',
   },
   'limits.commandsInFlightMax': {
     type: 'integer',

@@ -39,8 +39,6 @@ interface RecoverStateOptions {
   readonly firstIndex: number
   /** End of the durable log: nothing beyond it can have been applied. */
   readonly lastIndex: number
-  /** Of the usual sizes of the state's caches; tests make them small. */
-  readonly cacheShare?: number
 }
 
 /** Throws STORE_DAMAGED when the snapshot that is needed is missing or broken. */
@@ -96,11 +94,11 @@ interface Opened {
 
 /** Null when the derived data is missing or of another state, or what is in force is damaged. */
 function openStored(options: RecoverStateOptions, digest: string): Opened | null {
-  const { genesis, clusterId, stateStore, cacheShare = 1 } = options
+  const { genesis, clusterId, stateStore } = options
   const source = sourceIn(stateStore)
   const close = (): void => source.close()
   try {
-    const machine = openMachine(genesis, clusterId, { source, digest, cacheShare })
+    const machine = openMachine(genesis, clusterId, { source, digest })
     if (machine !== null) {
       // What every start goes on to ask for.
       machine.status()

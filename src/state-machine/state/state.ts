@@ -123,9 +123,9 @@ export class State {
       return made
     }
     this.meta = table('meta')
-    this.entries = table('entry', { cacheBytes: 8 * mebibyte })
+    this.entries = table('entry', { cacheBytes: 4 * mebibyte })
     this.writes = table('write')
-    this.activations = table('activation', { cacheBytes: 4 * mebibyte })
+    this.activations = table('activation', { cacheBytes: 2 * mebibyte })
     this.changes = table('change', { filing: byChange('c'), cacheBytes: 2 * mebibyte })
     this.revisions = table('revision', signed('r'))
     this.decisions = table('decision', signed('d'))
