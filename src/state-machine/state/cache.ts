@@ -1,6 +1,6 @@
 /**
  * What is in memory of something that lies in the state store: what has changed, until the store has it, and
- * what was used lately. The latter is kept in two generations, so that a hit costs one lookup and no bookkeeping.
+ * what was read recently. The latter is kept in two generations, so that a hit costs one lookup and no bookkeeping.
  */
 
 export interface Weighed {
@@ -76,7 +76,10 @@ export class Cache<Key, Value extends Weighed> {
     this.#onTheirWay = [values, ...this.#onTheirWay]
     const saved = (): void => {
       this.#onTheirWay = this.#onTheirWay.filter((other) => other !== values)
-      for (const [key, value] of values) this.add(key, value)
+      // Most are never read again, and as they were made they hold on to the message that they came with.
+      for (const [key, value] of values) {
+        if (this.#recent.has(key) || this.#older.has(key)) this.add(key, value)
+      }
     }
     return { values, saved }
   }
