@@ -2,7 +2,7 @@
  * The replicated state: typed tables, and indexes that are derived from them. Everything a command reads or writes
  * goes through here. On a node most of it lies in the state store (docs/decisions/075-history-lies-on-the-disk.md).
  */
-import { epochPath, type Path } from '../../approval/index.js'
+import { epochPath, type Hex32, type Path } from '../../approval/index.js'
 import { recordHashHex } from '../../audit/index.js'
 import { invariant } from '../../base/invariant.js'
 import type { Json } from '../../signing/index.js'
@@ -118,7 +118,10 @@ export class State {
       name: string,
       options?: TableOptions<NoInfer<Row>>,
     ): Table<Row> => {
-      const made = new Table<Row>(name, { journal, catalogue, shelf }, options)
+      const confirm = (key: string, hash: Hex32): void => {
+        if (isProven(name)) this.stateMap?.verify(key, hash)
+      }
+      const made = new Table<Row>(name, { journal, catalogue, shelf, confirm }, options)
       this.allTables.push(made as unknown as Table<never>)
       return made
     }
@@ -151,6 +154,9 @@ export class State {
     this.epochs = table('epoch')
     this.taken = table('taken')
 
+    // Before the first row is read, which is held against it.
+    if (head !== null && this.isAudited) this.followWith(GuardedMap.open(shelf, head.digest))
+
     this.governance = new GovernanceIndex(this.entries, this.keys)
     this.changeList = new ChangeList(this.changes, catalogue)
     const moving = this.changeList.moving().flatMap((id) => this.changes.get(id) ?? [])
@@ -167,7 +173,6 @@ export class State {
     journal.digest.startFrom(head.digest)
     this.entries.announce('/sys/')
     this.keys.announce('')
-    if (this.isAudited) this.followWith(GuardedMap.open(shelf, head.digest))
   }
 
   /** The audit log has begun. */
@@ -239,10 +244,7 @@ export class State {
   *verify(): Generator<void, void, undefined> {
     if (!this.shelf.isStored) return
     for (const listed of this.catalogue.ascending('')) {
-      for (const table of this.allTables) {
-        const record = table.verify(listed.key)
-        if (record && isProven(table.name)) this.stateMap?.verify(record.key, record.hash)
-      }
+      for (const table of this.allTables) table.verify(listed.key)
       yield
     }
   }

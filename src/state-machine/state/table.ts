@@ -1,6 +1,6 @@
 /**
  * A typed table of the state. The catalogue says which rows there are; a row that is not in memory is read from the
- * state store when it is asked for, and checked against the catalogue.
+ * state store when it is asked for, and checked against the catalogue and the state map.
  *
  * Rows are immutable: a change of a row is a new row. One that is read again may be another object. Nothing may depend
  * on the order of a scan.
@@ -31,6 +31,8 @@ export interface TableParts {
   readonly journal: Journal
   readonly catalogue: Catalogue
   readonly shelf: Shelf
+  /** Of each record that was read and fits the catalogue. Throws STORE_DAMAGED. */
+  readonly confirm: (key: string, hash: Hex32) => void
 }
 
 export interface TableOptions<Row> {
@@ -57,6 +59,7 @@ export class Table<Row extends object> {
   private readonly journal: Journal
   private readonly catalogue: Catalogue
   private readonly shelf: Shelf
+  private readonly confirm: TableParts['confirm']
   private readonly codec: RowCodec<Row> | undefined
   private readonly filing: Filing<Row>
   private readonly isDeletedUnread: boolean
@@ -68,6 +71,7 @@ export class Table<Row extends object> {
     this.journal = parts.journal
     this.catalogue = parts.catalogue
     this.shelf = parts.shelf
+    this.confirm = parts.confirm
     this.codec = options.codec
     this.filing = options.filing ?? byId(name)
     this.isDeletedUnread = options.isDeletedUnread ?? false
@@ -183,17 +187,12 @@ export class Table<Row extends object> {
     }
   }
 
-  /**
-   * Reads from the store what the catalogue has at this key, to find damage. Undefined when that is no row of this
-   * table, or the store need not have it yet.
-   */
-  verify(listedAs: string): { readonly key: string; readonly hash: Hex32 } | undefined {
+  /** To find damage: reads what the catalogue has at this key, if that is a row of this table and in the store. */
+  verify(listedAs: string): void {
     const id = this.filing.idOf(listedAs)
-    if (id === undefined || this.cache.unsaved(id) !== undefined) return undefined
+    if (id === undefined || this.cache.unsaved(id) !== undefined) return
     const held = this.listed(id)
-    if (held === undefined) return undefined
-    this.read(id, held)
-    return { key: this.keyOf(id), hash: held.hash }
+    if (held !== undefined) this.read(id, held)
   }
 
   /** Brings the checksums in the catalogue up to date. What it returns says that the store has the rows. */
@@ -261,6 +260,7 @@ export class Table<Row extends object> {
     if (bytes === undefined) throw this.shelf.damaged(key, 'is missing')
     const hash = recordHashHex(key, bytes)
     if (!hash.startsWith(held.hash)) throw this.shelf.damaged(key, 'is not what was written')
+    this.confirm(key, hash)
     held.hash = hash
     held.bytes = bytes.length
     return bytes

@@ -1,8 +1,12 @@
 /** Where the state of a restarted node comes from, and what is read for it. */
 import t from 'tap'
-import { createMachine, type Machine } from '../../../src/state-machine/index.js'
+import { recordHashHex } from '../../../src/audit/index.js'
+import { Catalogue } from '../../../src/state-machine/state/catalogue.js'
+import { decodeHead, encodeHead } from '../../../src/state-machine/state/head.js'
+import { derivedKeys, Shelf } from '../../../src/state-machine/state/shelf.js'
+import { createMachine, openMachine, type Machine } from '../../../src/state-machine/index.js'
 import { recoverState } from '../../../src/node/recovery/recover-state.js'
-import { indexStore, replaceStore } from '../../../src/node/recovery/fill-store.js'
+import { indexStore, replaceStore, sourceIn } from '../../../src/node/recovery/fill-store.js'
 import { configurationOf, logIndex, term } from '../../../src/raft/index.js'
 import { verifyStrict } from '../../../src/signing/index.js'
 import {
@@ -12,6 +16,7 @@ import {
   type SnapshotStore,
   type StateStore,
 } from '../../../src/storage/index.js'
+import { AuditedWorld } from '../../state-machine/audited-world.js'
 import { World } from '../../state-machine/world.js'
 
 const term1 = 1
@@ -193,6 +198,29 @@ for (const [how, hurt] of Object.entries(hurts)) {
     t.same(unnoticed, [])
   })
 }
+
+await t.test('a value that was edited together with its checksum is never given out', async (t) => {
+  const world = new AuditedWorld()
+  world.carry({ by: 'alice', set: { '/prod/a': 1975 } }, ['bob', 'carol'])
+  const disk = new MemoryStateDisk()
+  const store = disk.open()
+  const applied = { index: world.index, term: term1, digest: world.machine.status().stateDigest }
+  await replaceStore(store, [[...world.records]], applied)
+
+  const key = 'entry//prod/a'
+  const value = Buffer.from(Buffer.from(disk.records.get(key)!).toString().replace('1975', '1'))
+  const head = decodeHead(disk.derived.get(derivedKeys.head)!)!
+  const catalogue = new Catalogue(new Shelf(sourceIn(store)), head.catalogue)
+  catalogue.set(key, recordHashHex(key, value))
+  const pages = catalogue.unsaved().writes
+  const forgedHead = encodeHead({ ...head, catalogue: catalogue.top })
+  await store.write([{ key, value }, ...pages, forgedHead], applied)
+
+  const stored = { source: sourceIn(store), digest: applied.digest }
+  const machine = openMachine(world.genesis, world.clusterId, stored)!
+  t.throws(() => machine.reads.get('/prod/a'), { code: 'STORE_DAMAGED', message: /state map/ })
+  t.notOk(await store.isWhole())
+})
 
 const doubts: Readonly<Record<string, (disk: MemoryStateDisk) => unknown>> = {
   'has no derived data, as that of an earlier version': (disk) => disk.derived.clear(),
