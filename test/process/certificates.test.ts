@@ -112,6 +112,8 @@ await t.test('a node whose certificate has ended is mended while it runs', async
   }
 
   await until(async () => /node-3 has expired\. Renew it/.test(await linksOfFirst()))
+  // Both start at once, and either may be seen first.
+  await until(async () => (await linksOfFirst()).includes('node-2 expires'))
   t.match(await linksOfFirst(), /node-2 expires in 1[12] days/, 'as a neighbour sees it')
   await t.rejects(
     stage.client.status(third?.client ?? ''),
