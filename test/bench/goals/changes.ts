@@ -9,41 +9,47 @@ import { changeLoad, rulesInForce } from '../load.js'
 import { approval, freshPath, proposal } from '../messages.js'
 import type { Measurements } from './goals.js'
 
-/** Between the steps of a change that people make, and after the last one. */
+/** Between the steps of a change that people make. */
 const stepMs = 1000
-/** For what a load leaves to do: checkpoints, a snapshot, garbage. */
+/** For the checkpoint that follows a change. */
 const settleMs = 3000
+/** More leaders that come back within a minute are taken for pauses of the machines, and waited for. */
+const frozenTrials = 3
 
 export async function measureChanges(sizes: {
   readonly changes: number
+  /** So long the nodes come to rest after the load, and so long they are then watched. */
   readonly idleSeconds: number
   readonly failovers: number
 }): Promise<Measurements> {
   const { changes, idleSeconds, failovers } = sizes
   const cluster = await startBenchCluster()
   const client = cluster.connect()
-  const failover = async (loss: Loss) => {
-    const told = (done: number) => progress(`leader ${loss}: ${done} of ${failovers}`)
-    const times = await failoverTimes(cluster, client, { loss, trials: failovers, progress: told })
+  const failover = async (loss: Loss, trials: number) => {
+    const told = (done: number) => progress(`leader ${loss}: ${done} of ${trials}`)
+    const times = await failoverTimes(cluster, client, { loss, trials, progress: told })
     return { value: median(times) }
   }
   try {
+    progress('log entries of a change')
+    const entries = await entriesOfChange(cluster, client)
+    // Before the load: for a minute or two after it has made heartbeats late, followers are more patient.
+    const frozen = await failover('frozen', frozenTrials)
     progress('whole changes')
     // A node that has run for a while has compiled its code.
     await changeLoad(cluster, client, { clients: 32, changes: 2 * changes })
     const many = await changeLoad(cluster, client, { clients: 32, changes: 5 * changes })
     const single = await changeLoad(cluster, client, { clients: 1, changes })
-    progress('log entries of a change')
-    const entries = await entriesOfChange(cluster, client)
     progress('at rest')
+    await delay(idleSeconds * 1000)
     return {
       changes: { value: many.perSecond },
       change: { value: single.p50Ms },
       changeCpu: { value: single.cpuMsEach },
       changeEntries: { value: entries },
       idle: { value: await idlePercent(cluster, idleSeconds) },
-      killed: await failover('killed'),
-      frozen: await failover('frozen'),
+      killed: await failover('killed', failovers),
+      frozen,
     }
   } finally {
     client.close()

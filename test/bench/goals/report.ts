@@ -20,6 +20,7 @@ const quick: typeof full = {
   ...{ scale: 0.1, pointSecondsMax: 2, entries: 5000, fillSecondsMax: 60 },
 }
 const million = 1_000_000
+const slowBareNode = 'NODE_EXTRA_CA_CERTS is set. That slows bare Node, and flatters `approve`.'
 
 /** Resolves to the exit status: 1 when a measurement failed, 2 for a wrong use. A missed goal is only printed. */
 export async function runGoals(flags: BenchFlags): Promise<number> {
@@ -55,6 +56,7 @@ export async function runGoals(flags: BenchFlags): Promise<number> {
       `\n${met} of ${rows.length} goals met.`,
       '`npm test` (goal: 3 minutes) and `.ci/run` (15) print their own times.',
       ...(flags.entries === undefined ? [`For a million entries, add --entries ${million}.`] : []),
+      ...(process.env['NODE_EXTRA_CA_CERTS'] ? [slowBareNode] : []),
       ...(etcd === null ? ['For the ratios, install etcd-server and etcd-client.'] : []),
       ...failures.map((failure) => `Failed: ${failure}`),
     ]
