@@ -13,8 +13,8 @@ import { renderNote } from '../../signing/index.js'
 import type { AuditFacts, CertifiedCheckpoint, Machine } from '../../state-machine/index.js'
 import type { AuditLogStore, SignedTree } from '../../storage/index.js'
 import type { Clock, SignedRoot } from '../ports/index.js'
-import type { HandOver } from './certifier.js'
 import { CosignRound, logKeysOf, ownRootAt, roundMs, voterKeys } from './cosignatures.js'
+import type { HandOver } from './hand-over.js'
 
 /** Of each voter. Each node has one request open at a time, so few sizes are under way. */
 const heardMax = 16

@@ -29,7 +29,6 @@ import {
 } from '../../signing/index.js'
 import type { CountedApproval, EntryContent } from '../events.js'
 import type { Refused } from '../refused.js'
-import type { RowCodec } from './table.js'
 
 /** `meta/state`: what belongs to the machine as a whole. */
 export interface MetaRow {
@@ -401,6 +400,12 @@ function bytesFromJson(json: Json | undefined): Uint8Array {
   const bytes = typeof json === 'string' ? fromBase64(json) : null
   invariant(bytes !== null, 'A stored record holds bytes that are not base64.')
   return bytes
+}
+
+/** For rows that are not JSON as they stand. */
+export interface RowCodec<Row> {
+  encode(row: Row): Json
+  decode(json: Json): Row
 }
 
 /** Rows with an envelope and detached parts: bytes become base64 in the stored record. */

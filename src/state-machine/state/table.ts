@@ -14,17 +14,13 @@ import type { Catalogue, Listed } from './catalogue.js'
 import { numberOf } from './digest.js'
 import { byId, type Filing } from './filing.js'
 import type { Journal } from './journal.js'
+import type { RowCodec } from './records.js'
 import { checksumDigits, type Shelf, type StateWrite } from './shelf.js'
 
 export type { StateWrite }
 
 /** Keeps a derived index in step; called for each write, also when a draft is dropped. */
 type RowListener<Row> = (id: string, before: Row | undefined, after: Row | undefined) => void
-
-export interface RowCodec<Row> {
-  encode(row: Row): Json
-  decode(json: Json): Row
-}
 
 /** What the tables of one state share. */
 export interface TableParts {

@@ -230,12 +230,12 @@ export class PowerCutLevel {
       const found = this.#find(key)
       return found === undefined ? get(key, options) : Promise.resolve(found.value)
     }) as never
-    const getSync = db.getSync.bind(db) as (key: Buffer, options?: object) => Buffer | undefined
-    db.getSync = ((key: Buffer, options?: { readonly snapshot?: unknown }) => {
+    const getSync: (key: Buffer, options?: object) => Buffer | undefined = db.getSync.bind(db)
+    db.getSync = (key: Buffer, options?: { readonly snapshot?: unknown }) => {
       // A snapshot is taken when nothing waits.
       const found = options?.snapshot === undefined ? this.#find(key) : undefined
       return found === undefined ? getSync(key, options) : found.value
-    }) as never
+    }
     const compactRange = db.compactRange.bind(db)
     db.compactRange = async (from, to) => {
       await this.#pass(Infinity)

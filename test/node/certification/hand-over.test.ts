@@ -1,7 +1,7 @@
 import t from 'tap'
 import { encodeLeaf, type LeafDraft } from '../../../src/audit/index.js'
 import type { Machine } from '../../../src/state-machine/index.js'
-import { HandOver } from '../../../src/node/certification/certifier.js'
+import { HandOver } from '../../../src/node/certification/hand-over.js'
 import { origin } from './facts.js'
 
 type Role = 'voter' | 'learner' | null

@@ -275,9 +275,10 @@ class ClusterSimulation {
       })
     }
     const converged = (): boolean => isLive && this.isOfOneMind(core)
+    const lacksCheckpoint = (): boolean => isLive && !converged() && this.isOfOneMind(core, false)
     await this.runUntil(healedAtMs + 30 * electionMs, converged)
     // The last leaves may be steps of an open change, whose checkpoint takes a minute.
-    if (!converged() && isLive && this.isOfOneMind(core, false)) {
+    if (lacksCheckpoint()) {
       await this.runUntil(this.schedule.nowMs + 61_000, converged)
     }
     if (!converged()) {
