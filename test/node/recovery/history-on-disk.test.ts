@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { readdirSync } from 'node:fs'
 import fc from 'fast-check'
 import t from 'tap'
-import { decodeGenesis, type Genesis } from '../../../src/approval/index.js'
 import { indexStore, replaceStore, sourceIn } from '../../../src/node/recovery/fill-store.js'
 import {
   createMachine,
@@ -14,17 +13,10 @@ import {
   type StateWrite,
 } from '../../../src/state-machine/index.js'
 import { MemoryStateDisk, type AppliedPoint } from '../../../src/storage/index.js'
-import { decodeCommand } from '../../../src/wire/index.js'
-import { readRepositoryFile } from '../../house/repository.js'
 import { casesOf } from '../../property-seed.js'
 import { AuditedWorld, quorum } from '../../state-machine/audited-world.js'
 import { move, Story } from '../../state-machine/random-story.js'
-
-interface History {
-  readonly genesis: Genesis
-  readonly clusterId: string
-  readonly log: readonly (Command | null)[]
-}
+import { applyTo, recorded, type History } from './histories.js'
 
 /** What happens to the store after an entry. `late`: a write is under way while the next entries are applied. */
 const turn = fc.constantFrom(
@@ -38,8 +30,6 @@ const turn = fc.constantFrom(
   'install',
 )
 const turns = fc.array(turn, { minLength: 7, maxLength: 23 })
-
-const believe = (): boolean => true
 
 class StoredMachine {
   machine: Machine
@@ -96,10 +86,6 @@ class StoredMachine {
   }
 }
 
-function applyTo(machine: Machine, index: number, command: Command | null): Applied {
-  return command ? machine.apply({ index, term: 1, command }, believe) : machine.skip(index, 1)
-}
-
 /** All that can be asked. */
 function answersOf(machine: Machine): unknown {
   const { reads } = machine
@@ -152,19 +138,6 @@ async function compare(history: History, turns: readonly string[]): Promise<void
     assert.deepEqual(answersOf(stored.machine), answersOf(whole))
   }
   assert.ok([...stored.machine.verifyStored()].length > 0)
-}
-
-function recorded(name: string): History {
-  const [first, ...lines] = readRepositoryFile(`test/fixtures/logs/${name}`)
-    .trimEnd()
-    .split('\n')
-    .map((line) => JSON.parse(line) as { genesis: string; entry: string | null })
-  const decoded = decodeGenesis(Buffer.from(first!.genesis, 'base64'))
-  assert.equal(decoded.kind, 'ok')
-  const log = lines
-    .slice(0, -1)
-    .map(({ entry }) => (entry === null ? null : decodeCommand(Buffer.from(entry, 'base64'))))
-  return { ...decoded, log }
 }
 
 function raisedToAudit(): History {

@@ -1,0 +1,32 @@
+/** Logs for the tests of the state store, whose signatures are not the subject. */
+import assert from 'node:assert/strict'
+import { decodeGenesis, type Genesis } from '../../../src/approval/index.js'
+import type { Applied, Command, Machine } from '../../../src/state-machine/index.js'
+import { decodeCommand } from '../../../src/wire/index.js'
+import { readRepositoryFile } from '../../house/repository.js'
+
+export interface History {
+  readonly genesis: Genesis
+  readonly clusterId: string
+  readonly log: readonly (Command | null)[]
+}
+
+/** One of test/fixtures/logs/. */
+export function recorded(name: string): History {
+  const [first, ...lines] = readRepositoryFile(`test/fixtures/logs/${name}`)
+    .trimEnd()
+    .split('\n')
+    .map((line) => JSON.parse(line) as { genesis: string; entry: string | null })
+  const decoded = decodeGenesis(Buffer.from(first!.genesis, 'base64'))
+  assert.equal(decoded.kind, 'ok')
+  const log = lines
+    .slice(0, -1)
+    .map(({ entry }) => (entry === null ? null : decodeCommand(Buffer.from(entry, 'base64'))))
+  return { ...decoded, log }
+}
+
+const believe = (): boolean => true
+
+export function applyTo(machine: Machine, index: number, command: Command | null): Applied {
+  return command ? machine.apply({ index, term: 1, command }, believe) : machine.skip(index, 1)
+}

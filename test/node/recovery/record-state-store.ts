@@ -1,0 +1,40 @@
+/**
+ * Records every key and value of a state store in LevelDB, with its derived data, in the middle of a recorded log.
+ * A released recording stays as it is; a new format of the store gets a file of its own:
+ *
+ *   npm run build && node dist/test/node/recovery/record-state-store.js test/fixtures/state-stores/NAME.ndjson
+ */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { recoverState } from '../../../src/node/recovery/recover-state.js'
+import { MemoryAuditLogDisk, MemorySnapshotDisk, systemDisk } from '../../../src/storage/index.js'
+import { openLevelStateStore } from '../../../src/storage/level-state-store.js'
+import { applyTo, recorded } from './histories.js'
+
+const [file] = process.argv.slice(2)
+if (file === undefined) throw new Error('Name the file to write.')
+
+const head = { log: 'level-9.ndjson', index: 20 }
+const { genesis, clusterId, log } = recorded(head.log)
+const folder = await mkdtemp(path.join(tmpdir(), 'countersign-record-'))
+const stateStore = await openLevelStateStore(folder)
+const { machine } = await recoverState({
+  ...{ genesis, clusterId, stateStore, firstIndex: 1, lastIndex: 0 },
+  auditLog: new MemoryAuditLogDisk().open(),
+  snapshotStore: await new MemorySnapshotDisk(clusterId).open(),
+})
+for (let index = 1; index <= head.index; index += 1) {
+  const { writes, digest } = applyTo(machine, index, log[index - 1] ?? null)
+  const derived = machine.unsaved()
+  await stateStore.write([...writes, ...derived.writes], { index, term: 1, digest })
+  derived.saved()
+}
+await stateStore.close()
+
+const db = await systemDisk.openLevel(folder, { createIfMissing: false })
+const lines: unknown[] = [head]
+for await (const pair of db.iterator()) lines.push(pair.map((bytes) => bytes.toString('base64')))
+await db.close()
+await rm(folder, { recursive: true })
+await writeFile(file, lines.map((line) => `${JSON.stringify(line)}\n`).join(''))
