@@ -6,6 +6,7 @@ import type { Refusal } from '../base/errors.js'
 import { refusal } from '../base/errors.js'
 import type { Hex16, Id, Ms, Path } from '../approval/index.js'
 import { isFrozenBy, later, nextOpening } from '../approval/index.js'
+import { compareCodeUnits } from '../signing/index.js'
 import { checkAfterState, isWeakening, setsClock } from './after-state.js'
 import { lastWriter } from './state/config-tree.js'
 import { evaluateApprovals, missingOf, riskTimeoutOf } from './counted-approvals.js'
@@ -88,7 +89,8 @@ export function freezesOver(
       isFrozenBy(freeze, { kind: change.kind, paths: [path] }, state.logTime)
     found.push({ freeze: id, path: change.paths.find(covers) ?? '', until: freeze.until })
   }
-  return found
+  // The index has them as they were written, or after a start as they were read.
+  return found.sort((a, b) => compareCodeUnits(a.freeze, b.freeze))
 }
 
 /** When overlapping bakes are over: a moment, `unknown` for one that waits for its first Tick. */
