@@ -411,10 +411,12 @@ class ClusterSimulation {
 
 /**
  * Who took its state from the only other node alive signs nothing until a third one has told the same
- * (docs/decisions/030-a-snapshot-is-not-taken-on-trust.md), and two are no majority without it.
+ * (docs/decisions/030-a-snapshot-is-not-taken-on-trust.md), and two are no majority without it. A node that lacks
+ * leaves cannot be that third one, and gets them from nobody if all lack some.
  */
 function canCertify(living: readonly Server[]): boolean {
-  return living.length > 2 || !living.some(({ disk }) => disk.reliesOnOne)
+  if (!living.some(({ disk }) => disk.reliesOnOne)) return true
+  return living.length > 2 && !living.every(({ node }) => node?.status().audit?.missing != null)
 }
 
 /** The newest leaves too: only that of the checkpoint itself comes after them. */
