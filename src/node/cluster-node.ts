@@ -169,7 +169,10 @@ export class ClusterNode implements NodePort {
     this.#witnesses.start()
     this.#analyser?.start()
     this.#consumers.start()
-    engine.feed.listen(({ events }) => this.#analyser?.applied(events))
+    engine.feed.listen(({ index, events }) => {
+      this.identities.applied(index)
+      this.#analyser?.applied(events)
+    })
     engine.backfill.start()
     log.info({ ...identity }, 'node started')
   }

@@ -53,6 +53,8 @@ export class IdentityWatch {
   #isWarned = false
   #awaitsVoters = true
   #said = { writes: -1, roundsAgo: 0 }
+  /** An entry above this one is reported at once; infinite when one was, since the last round. */
+  #toldIndex = Number.POSITIVE_INFINITY
 
   constructor(options: IdentityWatchOptions) {
     this.#options = options
@@ -84,7 +86,18 @@ export class IdentityWatch {
     const written = this.#options.written()
     if (written === null) return
     this.#options.peers.sendDiskReport(peer, { ...written, setBack: this.#setBack.all })
+    this.#toldIndex = written.lastIndex
     this.#countVoters()
+  }
+
+  /**
+   * The first entry after a report does not wait for the next round. A disk that was copied while the cluster was
+   * quiet would look current until then, and two of those could elect each other.
+   */
+  applied(index: number): void {
+    if (index <= this.#toldIndex) return
+    this.#tellAll()
+    this.#toldIndex = Number.POSITIVE_INFINITY
   }
 
   standHeard(from: NodeId, stand: DiskReport): void {
@@ -121,13 +134,19 @@ export class IdentityWatch {
   }
 
   #round(): void {
-    const { written, peers } = this.#options
-    const writes = written()?.writes ?? -1
+    const written = this.#options.written()
+    const writes = written?.writes ?? -1
+    this.#toldIndex = written?.lastIndex ?? Number.POSITIVE_INFINITY
     this.#said.roundsAgo += 1
     const isNews = writes !== this.#said.writes || this.#setBack.all.length > 0
     if (!isNews && this.#said.roundsAgo < roundsUnsaidMax) return
     this.#said = { writes, roundsAgo: 0 }
-    for (const { id, connected } of peers.links()) if (connected) this.sendDiskReport(id)
+    this.#tellAll()
+  }
+
+  #tellAll(): void {
+    const links = this.#options.peers.links()
+    for (const { id, connected } of links) if (connected) this.sendDiskReport(id)
   }
 
   #countVoters(): void {

@@ -27,6 +27,11 @@ function started(voters: readonly string[]) {
   watch.start()
   return {
     ...{ clock, disk, seen },
+    apply: (): void => {
+      disk.writes += 1
+      disk.lastIndex += 1
+      watch.applied(disk.lastIndex)
+    },
     connect: (id: string): void => {
       connected.add(id)
       watch.sendDiskReport(id)
@@ -61,5 +66,21 @@ await t.test('a disk is reported each second while it changes, and seldom otherw
   disk.writes += 1
   clock.pass(1_000)
   t.equal(seen.reports, 3)
+  t.end()
+})
+
+await t.test('the first entry after a report is reported at once, the rest by the round', (t) => {
+  const { clock, seen, connect, apply } = started(['a', 'b'])
+  connect('b')
+  for (const when of ['after the connection', 'after a round']) {
+    seen.reports = 0
+    apply()
+    t.equal(seen.reports, 1, when)
+    apply()
+    apply()
+    t.equal(seen.reports, 1)
+    clock.pass(1_000)
+    t.equal(seen.reports, 2)
+  }
   t.end()
 })
