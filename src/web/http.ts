@@ -1,5 +1,5 @@
 /** What the node answers over HTTP. A failure is data: code, sentence, and whether to try again. */
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 
 export interface Failure {
   /** Of docs/errors.md, or `UNREACHABLE`. */
@@ -43,22 +43,36 @@ const againAfterMs = 2000
  */
 export function useAnswer<T>(path: string | null, version: number | string = 0): Answer<T> {
   const [held, hold] = useState<{ readonly path: string; readonly answer: Answer<T> }>()
+  const refresh = useRef<(() => void) | null>(null)
   useEffect(() => {
     if (path === null) return
     const gone = new AbortController()
     let again: number | undefined
+    // A request under way is not given up for a newer one: on a busy cluster none would ever end.
+    const loading = { isUnderWay: false, isOutdated: false }
     const load = async (): Promise<void> => {
+      clearTimeout(again)
+      Object.assign(loading, { isUnderWay: true, isOutdated: false })
       const answer = await ask<T>(path, { signal: gone.signal })
+      loading.isUnderWay = false
       if (gone.signal.aborted) return
       const isSilent = answer.kind === 'failed' && answer.failure === unreachable
       hold((before) => (isSilent && before?.path === path ? before : { path, answer }))
-      if (isSilent) again = window.setTimeout(() => void load(), againAfterMs)
+      if (loading.isOutdated) void load()
+      else if (isSilent) again = window.setTimeout(() => void load(), againAfterMs)
     }
-    void load()
+    refresh.current = () => {
+      if (loading.isUnderWay) loading.isOutdated = true
+      else void load()
+    }
     return () => {
+      refresh.current = null
       gone.abort()
       clearTimeout(again)
     }
+  }, [path])
+  useEffect(() => {
+    refresh.current?.()
   }, [path, version])
   return held?.path === path ? held.answer : { kind: 'waiting' }
 }

@@ -223,3 +223,24 @@ await t.test('each column that the style sheet names by its title exists', async
     t.ok(await page.locator(`td[data-label="${title}"]`).count(), title)
   }
 })
+
+await t.test('news does not cancel a slow answer, and is asked for after it', async (t) => {
+  const { page, complaints } = await scene(t, { view: '/incidents' })
+  const isList = (url: URL) => url.pathname === '/incidents'
+  const held: (() => Promise<void>)[] = []
+  await page.route(isList, (route) => void held.push(() => route.continue()))
+  const asked = () => page.waitForRequest((request) => isList(new URL(request.url())))
+  const first = asked()
+  // The first news comes while the list is on its way.
+  await page.route('**/events', async (route) => {
+    await first
+    complaints.length = 0
+    await route.continue()
+  })
+  await page.reload()
+  await page.locator('[data-connection="live"]').waitFor()
+  // Effects run after the paint.
+  await page.evaluate('new Promise((done) => requestAnimationFrame(() => setTimeout(done)))')
+  await Promise.all([asked(), held.at(-1)?.()])
+  t.strictSame(complaints, [])
+})
