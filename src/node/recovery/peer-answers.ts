@@ -190,7 +190,11 @@ export async function treeAnswer(
   }
   const root = held(await store.rootAt(size))
   const last = await lastLeafOf(store, size)
-  if (checkpoint === null) return { root, last, certified: null }
+  // The nodes that had the leaves of the checkpoint may all be gone. If this one said nothing of its own tree either,
+  // nodes that wait for a second word would never cosign again.
+  if (checkpoint === null || checkpoint.size <= (store.gap?.to.size ?? 0)) {
+    return { root, last, certified: null }
+  }
   const [first, second] = [size, checkpoint.size].sort((a, b) => a - b) as [number, number]
   const certified = {
     note: new TextEncoder().encode(checkpoint.note),
@@ -203,7 +207,8 @@ export async function treeAnswer(
 async function lastLeafOf(store: AuditLogStore, size: number): Promise<ProvedLeaf> {
   const bytes = await store.entry(size - 1)
   if (bytes === null && size <= store.entriesFrom) return { bytes: new Uint8Array(), inclusion: [] }
-  return { bytes: held(bytes), inclusion: held(await store.inclusion(size - 1, size)) }
+  // The path of a last leaf is the frontier before it, which a node has even while it lacks older leaves.
+  return { bytes: held(bytes), inclusion: held(await store.frontierAt(size - 1)).toReversed() }
 }
 
 export const bytesOf = ({ bytes, parts }: FetchedLeaf): number =>

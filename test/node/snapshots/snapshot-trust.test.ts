@@ -1,14 +1,15 @@
 /** A snapshot is taken when the cluster has certified it, or when everybody else knows it too. */
 import { pino } from 'pino'
 import t from 'tap'
-import type { TreeEvidence } from '../../../src/audit/index.js'
+import { checkTree, type TreeEvidence } from '../../../src/audit/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import { MultisetDigest, recordHash, type Machine } from '../../../src/state-machine/index.js'
 import { treeAnswer } from '../../../src/node/recovery/peer-answers.js'
+import { treeOf } from '../../../src/node/engine/apply-loop.js'
 import { systemClock } from '../../../src/node/clock.js'
 import type { Clock, Peers } from '../../../src/node/ports/index.js'
 import { SnapshotTrust } from '../../../src/node/snapshots/snapshot-trust.js'
-import type { SnapshotInfo } from '../../../src/storage/index.js'
+import { MemoryAuditLogDisk, type SnapshotInfo } from '../../../src/storage/index.js'
 import { json, nodeAt, World } from '../../state-machine/world.js'
 import { auditedWorld, holderOf, tell, type ToldLog } from '../certification/audited-log.js'
 import { command, InProcessCluster, until } from '../in-process-cluster.js'
@@ -356,3 +357,20 @@ await t.test(
     t.same([...cluster.failures], [])
   },
 )
+
+await t.test('a node that lacks the leaves of its checkpoint still shows its tree', async (t) => {
+  const world = auditedWorld()
+  world.apply(world.checkpointCommand({ cosigners: ['node-1', 'node-2', 'node-3'] }))
+  const installed = treeOf(tell(world).machine)
+  world.propose({ by: 'bob', set: { '/prod/a': 1 } })
+  const { machine, leaves } = tell(world)
+  const store = new MemoryAuditLogDisk().open()
+  await store.startAt(installed)
+  await store.append(leaves.slice(installed.size))
+  const facts = machine.audit()!
+  const held = { store, certified: () => facts.certified, follows: () => true }
+  const evidence = (await treeAnswer(held, facts.size))!
+  t.equal(evidence.certified, null)
+  t.not(checkTree(facts, evidence, null).kind, 'refused')
+  t.equal(checkTree({ ...facts, post: new Uint8Array(32) }, evidence, null).kind, 'refused')
+})

@@ -411,12 +411,10 @@ class ClusterSimulation {
 
 /**
  * Who took its state from the only other node alive signs nothing until a third one has told the same
- * (docs/decisions/030-a-snapshot-is-not-taken-on-trust.md), and two are no majority without it. A node that lacks
- * leaves cannot be that third one, and gets them from nobody if all lack some.
+ * (docs/decisions/030-a-snapshot-is-not-taken-on-trust.md), and two are no majority without it.
  */
 function canCertify(living: readonly Server[]): boolean {
-  if (!living.some(({ disk }) => disk.reliesOnOne)) return true
-  return living.length > 2 && !living.every(({ node }) => node?.status().audit?.missing != null)
+  return living.length > 2 || !living.some(({ disk }) => disk.reliesOnOne)
 }
 
 /** The newest leaves too: only that of the checkpoint itself comes after them. */
