@@ -175,8 +175,14 @@ const rulesForAll = [
   {
     name: 'nobody-imports-cli',
     comment: 'The command line uses the others, never the reverse.',
-    // The chaos program issues certificates that end at once, which no command does.
-    from: { pathNot: ['^src/cli/', '^test/', '^cluster/chaos/nemeses/certificates\\.ts$'] },
+    // These two issue certificates that no command does: ones that end at once, and ones for Kubernetes.
+    from: {
+      pathNot: [
+        '^src/cli/',
+        '^test/',
+        '^cluster/(chaos/nemeses/certificates|kubernetes-api)\\.ts$',
+      ],
+    },
     to: { path: '^src/cli/' },
   },
   {
@@ -192,7 +198,7 @@ const rulesForAll = [
         // Who runs a node that is in the way.
         '^src/storage/lock-holder\\.ts$',
         '^src/base/',
-        // Only for certificates.ts of the chaos program: see nobody-imports-cli.
+        // Only for the files that nobody-imports-cli names.
         '^src/cli/founding/authority\\.ts$',
       ],
     },
