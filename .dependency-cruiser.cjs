@@ -60,7 +60,7 @@ const layers = {
 /** Folders within a folder that have a front door of their own. */
 const inner = [
   'audit/receipt',
-  ...['client/config', 'client/openfeature', 'client/review'],
+  ...['client/config', 'client/deployments', 'client/openfeature', 'client/review'],
   ...['node/config', 'node/transport', 'node/tracing'],
   ...['server/access', 'server/admin', 'server/grpc', 'server/http'],
 ]
@@ -99,7 +99,11 @@ const packaged = ['^src/client/(config|openfeature)/']
 const generatedLong = '^src/wire/generated/'
 
 const folders = Object.keys(layers)
-const pureFolders = [...folders.filter((folder) => layers[folder].pure), 'client/review']
+const pureFolders = [
+  ...folders.filter((folder) => layers[folder].pure),
+  'client/deployments',
+  'client/review',
+]
 const packagesOf = (names) => names.map((name) => `node_modules/(@types/)?${name}(/|$)`)
 const builtinsOf = (names) => names.map((name) => `^(node:)?${name}(/|$)`)
 

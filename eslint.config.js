@@ -3,7 +3,8 @@ import tseslint from 'typescript-eslint'
 
 /** Folders that any history must replay in: same input, same output, on every node and version. */
 const pureFolders = [
-  ...['raft', 'approval', 'audit', 'risk', 'incidents', 'state-machine', 'client/review'],
+  ...['raft', 'approval', 'audit', 'risk', 'incidents', 'state-machine'],
+  ...['client/deployments', 'client/review'],
 ]
 const pureFiles = [
   ...pureFolders.map((folder) => `src/${folder}/**/*.ts`),

@@ -1,0 +1,84 @@
+/** The value that approves a deployment, and its strict reader. */
+import type { Json, JsonObject } from '../../signing/index.js'
+import { deploymentLimits } from './limits.js'
+import { isDigest, isTarget, type DeploymentKey } from './names.js'
+
+/** Where the artifact was built from, as its proposer says. */
+export interface DeploymentSource {
+  readonly repository?: string
+  readonly commit?: string
+}
+
+/** Nothing in it differs between two runs of one job, so a retry asks for the same value. */
+export interface Deployment extends DeploymentKey {
+  /** For people: the name of the image or file. */
+  readonly artifact: string
+  readonly source?: DeploymentSource
+}
+
+export function deploymentValue({ artifact, digest, target, source = {} }: Deployment): JsonObject {
+  const { repository, commit } = source
+  const from = {
+    ...(repository !== undefined && { repository }),
+    ...(commit !== undefined && { commit }),
+  }
+  return { artifact, digest, target, ...(Object.keys(from).length > 0 && { source: from }) }
+}
+
+type Read =
+  | { readonly kind: 'ok'; readonly deployment: Deployment }
+  | { readonly kind: 'refused'; readonly why: string }
+
+/**
+ * An unknown field is refused. Its author may have meant it as a condition, such as an end date, and ignoring it
+ * would approve more than people signed.
+ */
+export function readDeploymentValue(value: Json): Read {
+  const why = faultOf(value)
+  return why === null
+    ? { kind: 'ok', deployment: value as unknown as Deployment }
+    : { kind: 'refused', why }
+}
+
+function faultOf(value: Json): string | null {
+  if (!isObject(value)) return 'it is not an object'
+  const { artifact, digest, target, source } = value
+  if (!hasOnly(value, ['artifact', 'digest', 'target', 'source'])) {
+    return 'it has a field other than artifact, digest, target and source'
+  }
+  if (typeof digest !== 'string' || !isDigest(digest)) {
+    return 'digest must be sha256: and 64 lower-case hex digits'
+  }
+  if (typeof target !== 'string' || !isTarget(target)) {
+    return 'target must be a name such as prod/payments'
+  }
+  if (!isText(artifact)) return notText('artifact')
+  if (source === undefined) return null
+  if (!isObject(source) || !hasOnly(source, ['repository', 'commit'])) {
+    return 'source must be an object with no field other than repository and commit'
+  }
+  const wrong = Object.keys(source).find((name) => !isText(source[name]))
+  return wrong === undefined ? null : notText(`source.${wrong}`)
+}
+
+function isObject(value: Json): value is JsonObject {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}
+
+function hasOnly(value: JsonObject, names: readonly string[]): boolean {
+  return Object.keys(value).every((name) => names.includes(name))
+}
+
+/** Without control and format characters, which make one name look like another. */
+function isText(value: Json | undefined): boolean {
+  return (
+    typeof value === 'string' &&
+    value !== '' &&
+    new TextEncoder().encode(value).length <= deploymentLimits.textBytesMax &&
+    !/[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/u.test(value)
+  )
+}
+
+function notText(field: string): string {
+  return `${field} must be one line of 1 to ${deploymentLimits.textBytesMax} bytes`
+}

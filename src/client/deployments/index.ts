@@ -1,0 +1,31 @@
+/**
+ * Approved deployments: ordinary values under `/deployments/`, one for each target and digest
+ * (docs/deployments.md). Pure, so the gate, the admission webhook and the page all judge alike.
+ */
+export {
+  deploymentAt,
+  deploymentPath,
+  deploymentsPrefix,
+  isDigest,
+  isTarget,
+  readReference,
+  shortDigest,
+  type DeploymentKey,
+  type Digest,
+  type Reference,
+} from './names.js'
+export {
+  deploymentValue,
+  readDeploymentValue,
+  type Deployment,
+  type DeploymentSource,
+} from './document.js'
+export {
+  judgeEntry,
+  judgeReceipt,
+  type DeploymentApproval,
+  type EntryJudgement,
+  type NotApproved,
+  type ReceiptJudgement,
+} from './judge.js'
+export { deploymentLimits } from './limits.js'

@@ -1,0 +1,112 @@
+/** Whether a value, or the receipt of a change, approves this digest for this target. Signatures are checked before. */
+import type { Hex16, Id, Ms, Path } from '../../approval/index.js'
+import type { FileReport } from '../../audit/receipt/index.js'
+import type { HistoryView } from '../../state-machine/index.js'
+import { readDeploymentValue, type Deployment } from './document.js'
+import { deploymentAt, deploymentPath, shortDigest, type DeploymentKey } from './names.js'
+
+export interface NotApproved {
+  /**
+   * `absent`: nothing is said about this digest and target. `revoked`: the value was deleted or rolled back.
+   * `malformed`: the path holds something that is not its approval. `unverified`: the receipt is not valid.
+   */
+  readonly kind: 'absent' | 'revoked' | 'malformed' | 'unverified'
+  /** A sentence for people. It quotes nothing but the target and the digest. */
+  readonly why: string
+}
+
+export type EntryJudgement =
+  { readonly kind: 'approved'; readonly deployment: Deployment } | NotApproved
+
+interface Entry {
+  readonly path: Path
+  readonly content: HistoryView['content']
+}
+
+/**
+ * Of an entry, a write of a watch, or a row of a history; none if the path is not set. The answer is only as
+ * trustworthy as the entry: read it with `trust`, or from an edge's verified copy.
+ */
+export function judgeEntry(entry: Entry | null | undefined, wanted: DeploymentKey): EntryJudgement {
+  const what = `${shortDigest(wanted.digest)} for ${wanted.target}`
+  const key = entry == null ? null : deploymentAt(entry.path)
+  if (entry == null || key === null || !isSame(key, wanted)) {
+    return { kind: 'absent', why: `There is no approval of ${what}.` }
+  }
+  const { content } = entry
+  if (content.kind === 'deleted') {
+    return { kind: 'revoked', why: `The approval of ${what} was revoked.` }
+  }
+  const malformed = (why: string): NotApproved => ({
+    kind: 'malformed',
+    why: `The value at ${entry.path} is not an approval: ${why}.`,
+  })
+  if (content.kind === 'sealed') return malformed('it is sealed')
+  const read = readDeploymentValue(content.value)
+  if (read.kind === 'refused') return malformed(read.why)
+  // Rules go by the path and reviewers read the value, so both must say the same.
+  if (!isSame(read.deployment, wanted)) return malformed('it names another target or digest')
+  return { kind: 'approved', deployment: read.deployment }
+}
+
+export interface DeploymentApproval {
+  readonly kind: 'approved'
+  readonly deployment: Deployment
+  readonly changeId: Hex16
+  /** Log index from which it holds. */
+  readonly revision: number
+  /** Null for a value from before a restore: the people who signed the restore stand for it. */
+  readonly signed: {
+    readonly author: Id
+    readonly approvers: readonly Id[]
+    /** Log time at which the change took effect. */
+    readonly at: Ms
+    /** Absent unless it was an emergency. */
+    readonly emergency?: { readonly ratifiedBy: readonly Id[] }
+    /** The change had replaced or revoked this approval, and its rollback brought it back at this time. */
+    readonly restoredAt?: Ms
+  } | null
+}
+
+export type ReceiptJudgement = DeploymentApproval | NotApproved
+
+/**
+ * `report`: of `checkReceiptFile`. A receipt knows of a rollback before it was made, but not of anything later,
+ * nor of another change that deleted the value.
+ */
+export function judgeReceipt(
+  report: Pick<FileReport, 'verdict' | 'change'> & Partial<Pick<FileReport, 'stood'>>,
+  wanted: DeploymentKey,
+): ReceiptJudgement {
+  const { verdict, change, stood = [] } = report
+  if (verdict !== 'valid' || (change === null && stood.length === 0)) {
+    return { kind: 'unverified', why: 'The receipt is not verified.' }
+  }
+  const path = deploymentPath(wanted)
+  const at = <T extends Entry>(entries: readonly T[] = []): T | undefined =>
+    entries.find((entry) => entry.path === path)
+  if (change === null) {
+    const entry = at(stood)
+    const judged = judgeEntry(entry, wanted)
+    if (judged.kind !== 'approved') return judged
+    const { changeId, modRevision: revision } = entry as (typeof stood)[number]
+    return { ...judged, changeId, revision, signed: null }
+  }
+  const { changeId, author, approvers, emergency, takenBack } = change
+  const restored = at(takenBack?.written)
+  const judged = judgeEntry(restored ?? at(change.written), wanted)
+  if (judged.kind !== 'approved') return judged
+  const rollback = restored && takenBack
+  return {
+    ...{ ...judged, changeId, revision: rollback?.index ?? change.index },
+    signed: {
+      ...{ author, approvers, at: change.at },
+      ...(emergency && { emergency }),
+      ...(rollback && { restoredAt: rollback.at }),
+    },
+  }
+}
+
+function isSame(one: DeploymentKey, other: DeploymentKey): boolean {
+  return one.target === other.target && one.digest === other.digest
+}

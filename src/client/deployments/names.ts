@@ -1,0 +1,70 @@
+/** How a deployment is named: its target, its digest, and the path that the two give. */
+import { isPath, type Path } from '../../approval/index.js'
+import { deploymentLimits } from './limits.js'
+
+export const deploymentsPrefix = '/deployments/'
+
+/** `sha256:` and 64 lower-case hex digits, as registries write it. */
+export type Digest = string
+
+/** What an approval is for. The artifact's name is not part of it: the same bytes may come from a mirror. */
+export interface DeploymentKey {
+  /** One or more path segments, such as `prod/payments`. It covers nothing under itself. */
+  readonly target: string
+  readonly digest: Digest
+}
+
+const digestForm = /^sha256:[0-9a-f]{64}$/
+const inPath = 'sha256-'
+
+export function isDigest(text: string): boolean {
+  return digestForm.test(text)
+}
+
+/** No segment may look like a digest, so that no deployment lies under another one. */
+export function isTarget(text: string): boolean {
+  if (text.length > deploymentLimits.targetBytesMax || !isPath(`/${text}`)) return false
+  const segments = text.split('/')
+  return (
+    segments.length <= deploymentLimits.targetSegmentsMax &&
+    !segments.some((segment) => segment.startsWith(inPath))
+  )
+}
+
+/** `/deployments/<target>/sha256-<hex>`. Check both parts first, with `isTarget` and `isDigest`. */
+export function deploymentPath({ target, digest }: DeploymentKey): Path {
+  return `${deploymentsPrefix}${target}/${digest.replace(':', '-')}`
+}
+
+/** The inverse of {@link deploymentPath}; null for any other path. */
+export function deploymentAt(path: Path): DeploymentKey | null {
+  if (!path.startsWith(deploymentsPrefix)) return null
+  const rest = path.slice(deploymentsPrefix.length)
+  const cut = rest.lastIndexOf('/')
+  const [target, last] = [rest.slice(0, Math.max(cut, 0)), rest.slice(cut + 1)]
+  if (!last.startsWith(inPath)) return null
+  const digest = last.replace('-', ':')
+  return isTarget(target) && isDigest(digest) ? { target, digest } : null
+}
+
+/** For sentences: 12 digits, as container tools show them. */
+export function shortDigest(digest: Digest): string {
+  return digest.slice(0, 'sha256:'.length + 12)
+}
+
+export type Reference =
+  /** `name`: what precedes the `@`, with its tag if it has one; null for a digest alone. */
+  | { readonly kind: 'digest'; readonly name: string | null; readonly digest: Digest }
+  /** A name or a tag. It can point to other bytes tomorrow, so it cannot be approved. */
+  | { readonly kind: 'tag' }
+  /** Meant as a digest, but cut short, in upper case, or of another algorithm. */
+  | { readonly kind: 'malformed' }
+
+/** Reads `sha256:<hex>` or `NAME[:TAG]@sha256:<hex>`. */
+export function readReference(text: string): Reference {
+  if (isDigest(text)) return { kind: 'digest', name: null, digest: text }
+  const at = text.indexOf('@')
+  if (at < 0) return { kind: /^sha\d+:/i.test(text) ? 'malformed' : 'tag' }
+  const [name, digest] = [text.slice(0, at), text.slice(at + 1)]
+  return name !== '' && isDigest(digest) ? { kind: 'digest', name, digest } : { kind: 'malformed' }
+}
