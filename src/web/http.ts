@@ -1,5 +1,6 @@
 /** What the node answers over HTTP. A failure is data: code, sentence, and whether to try again. */
 import { useEffect, useRef, useState } from 'preact/hooks'
+import { addressOf } from './addresses.js'
 
 export interface Failure {
   /** Of docs/errors.md, or `UNREACHABLE`. */
@@ -24,7 +25,7 @@ const unreachable: Failure = {
 
 export async function ask<T>(path: string, init: RequestInit = {}): Promise<Settled<T>> {
   try {
-    const response = await fetch(path, init)
+    const response = await fetch(addressOf(path), init)
     const body = (await response.json()) as T | { readonly error: Failure }
     if (response.ok) return { kind: 'ready', value: body as T }
     return { kind: 'failed', failure: (body as { readonly error: Failure }).error }

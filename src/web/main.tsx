@@ -54,7 +54,7 @@ function View({ route }: { readonly route: Route }) {
 }
 
 // The address that receipts and documents name.
-if (location.pathname === '/verify') history.replaceState(null, '', '/#/verify')
+if (location.pathname.endsWith('/verify')) history.replaceState(null, '', './#/verify')
 void recallSigner().catch(() => undefined)
 listen()
 watchLog()

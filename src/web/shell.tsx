@@ -1,6 +1,7 @@
 /** The frame around every view: cluster name, navigation, connection and signer. */
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
+import { addressOf } from './addresses.js'
 import { forgetLog, useLog, type Alarm } from './audit-log/watched-log.js'
 import { useSigner } from './keys/signer.js'
 import { Badge } from './parts/badge.js'
@@ -110,9 +111,9 @@ function Footer() {
     <footer>
       <span>Countersign {version}</span>
       <nav aria-label="More links">
-        <a href="/status">status</a>
-        <a href="/changes">changes</a>
-        <a href="/metrics">metrics</a>
+        <a href={addressOf('/status')}>status</a>
+        <a href={addressOf('/changes')}>changes</a>
+        <a href={addressOf('/metrics')}>metrics</a>
         <a href="#/verify">verify a receipt</a>
       </nav>
     </footer>

@@ -5,6 +5,7 @@
  */
 import type { IncidentSummary } from '../state-machine/index.js'
 import type { ChangeRow, OtherNode, StatusView } from '../server/admin/index.js'
+import { addressOf } from './addresses.js'
 import { createState } from './state.js'
 
 export type { ChangeRow, IncidentSummary, OtherNode, StatusView }
@@ -72,7 +73,7 @@ export function updatedIndexOf(changeId: string): number {
 }
 
 export function listen(): void {
-  const source = new EventSource('/events')
+  const source = new EventSource(addressOf('/events'))
   source.addEventListener('snapshot', ({ data }: MessageEvent<string>) => {
     const heard = JSON.parse(data) as Omit<Heard, 'version' | 'snapshotVersion'>
     rows.clear()

@@ -1,7 +1,4 @@
 /** What the status endpoint answers, route by route. Read-only; nothing here changes anything. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import path from 'node:path'
-import { fileURLToPath } from 'node:url'
 import type { FastifyInstance, FastifyReply } from 'fastify'
 import { parsePath, tileWidthMax } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -91,7 +88,6 @@ interface RouteParts {
   readonly metrics: Metrics
   readonly live: Live
   readonly clock: () => ViewClock
-  readonly page: readonly PageFile[]
 }
 
 /** Shown by the answer to an unknown route. */
@@ -172,11 +168,8 @@ interface ChangesQuery {
 }
 
 export function addRoutes(server: FastifyInstance, parts: RouteParts): void {
-  const { node, signals, response, metrics, live, clock, page } = parts
+  const { node, signals, response, metrics, live, clock } = parts
 
-  for (const { route, contentType, content } of page) {
-    server.get(route, (_request, reply) => reply.type(contentType).send(content()))
-  }
   server.get('/healthz', () => ({ status: 'ok' }))
   server.get('/readyz', (_request, reply) => {
     const status = node.status()
@@ -275,46 +268,4 @@ function filterOf(node: NodeReads, query: ChangesQuery): ChangeFilter {
     throw new CountersignError('INPUT_INVALID', message, { details: { states } })
   })
   return { ...rest, states: wanted }
-}
-
-interface PageFile {
-  readonly route: string
-  readonly contentType: string
-  readonly content: () => Buffer
-}
-
-const typeOf: Readonly<Record<string, string>> = {
-  '.html': 'text/html; charset=utf-8',
-  '.js': 'text/javascript; charset=utf-8',
-  '.css': 'text/css; charset=utf-8',
-  '.svg': 'image/svg+xml',
-  '.map': 'application/json; charset=utf-8',
-}
-
-/**
- * The files of the page, as the build makes them; nothing else is reachable. They are read once at start, but for the
- * large source maps of a clone.
- */
-export function readPageFiles(): readonly PageFile[] {
-  const folder = folderOfPage()
-  return readdirSync(folder).flatMap((name) => {
-    const read = (): Buffer => readFileSync(path.join(folder, name))
-    const kept = name.endsWith('.map') ? undefined : read()
-    const file = {
-      contentType: typeOf[path.extname(name)] ?? 'application/octet-stream',
-      content: () => kept ?? read(),
-    }
-    // Receipts and documents name the second address.
-    const routes = name === 'index.html' ? ['/', '/verify'] : [`/page/${name}`]
-    return routes.map((route) => ({ ...file, route }))
-  })
-}
-
-/** Seen from dist/src/, from the bundle, and from the sources, which take that of dist/ too. */
-function folderOfPage(): string {
-  const found = ['../../web/', '../../dist/src/web/', '../../../dist/src/web/']
-    .map((place) => fileURLToPath(new URL(place, import.meta.url)))
-    .find((place) => existsSync(path.join(place, 'main.js')))
-  if (found !== undefined) return found
-  throw new CountersignError('INTERNAL', 'This build has no page. Run `npm run build`.')
 }

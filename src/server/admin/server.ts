@@ -34,7 +34,8 @@ import {
 } from '../http/index.js'
 import { Live, LiveUpdates, Others, touchedBy, type AskNode } from './live.js'
 import { createMetrics } from './metrics.js'
-import { addRoutes, readPageFiles, routes } from './routes.js'
+import { addPageRoutes } from './page-routes.js'
+import { addRoutes, routes } from './routes.js'
 import type { ViewClock } from './status-view.js'
 
 export interface StatusOptions {
@@ -138,7 +139,8 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
   })
   addChangeRoute(server, node, options.config ?? 'loopback')
   if (options.messages !== undefined) addMessageRoute(server, node, options.messages)
-  addRoutes(server, { node, signals, response, metrics, live, clock, page: readPageFiles() })
+  addRoutes(server, { node, signals, response, metrics, live, clock })
+  addPageRoutes(server)
   addFailures(server, routes, (error, request) => {
     const facts = { err: error.cause ?? error, url: request.url, requestId: request.id }
     options.logger?.error(facts, 'status request failed')

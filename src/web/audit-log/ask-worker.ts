@@ -1,5 +1,6 @@
 /** `worker.ts`, started when it is asked for the first time. */
 import type { Failure } from '../http.js'
+import { startWorker } from '../workers.js'
 import type { FoundLeaves, Wanted } from './find-leaves.js'
 import type { Look, SeenCheckpoint } from './look.js'
 
@@ -30,7 +31,7 @@ export async function askWorker<Name extends keyof Calls>(
 }
 
 function start(): Worker {
-  const started = new Worker('/page/worker.js', { type: 'module' })
+  const started = startWorker('worker')
   started.addEventListener('message', ({ data }: MessageEvent<Reply>) => {
     waiting.get(data.number)?.(data)
     waiting.delete(data.number)

@@ -18,6 +18,7 @@ import {
 } from '../../audit/index.js'
 import { CountersignError, isErrorCode } from '../../base/errors.js'
 import { parseNote, type Note } from '../../signing/index.js'
+import { addressOf } from '../addresses.js'
 
 export interface SignedCheckpoint {
   readonly text: string
@@ -122,7 +123,7 @@ async function widest(
 }
 
 async function get(path: string, cache: RequestCache): Promise<Uint8Array> {
-  const response = await fetch(`/tlog/${path}`, { cache }).catch((cause: unknown) => {
+  const response = await fetch(addressOf(`/tlog/${path}`), { cache }).catch((cause: unknown) => {
     const message = 'This node does not answer. Try another node.'
     throw new CountersignError('LOG_UNAVAILABLE', message, { cause })
   })

@@ -1,5 +1,6 @@
 /** Asks the worker, which runs the same code as `countersign audit verify`. */
 import type { PageReport } from '../../audit/receipt/in-browser.js'
+import { startWorker } from '../workers.js'
 import type { Question, Verdict } from './check-worker.js'
 
 const waiting = new Map<number, (report: PageReport) => void>()
@@ -18,7 +19,7 @@ export function checkReceipt(
 }
 
 function started(): Worker {
-  const made = new Worker('/page/judge.js', { type: 'module' })
+  const made = startWorker('judge')
   made.addEventListener('message', ({ data: { number, report } }: MessageEvent<Verdict>) => {
     waiting.get(number)?.(report)
     waiting.delete(number)

@@ -4,6 +4,7 @@ import type { PageReport } from '../../audit/receipt/in-browser.js'
 import { openComment } from '../../client/in-browser.js'
 import { escapeLine, escapeLines, plainWords, whyNotCounted } from '../../client/review/index.js'
 import type { ActionView, ChangeView, DecisionView } from '../../state-machine/index.js'
+import { addressOf } from '../addresses.js'
 import { Badge, Findings, type Tone } from '../parts/badge.js'
 import { Time } from '../parts/time.js'
 import { useLive } from '../store.js'
@@ -113,7 +114,7 @@ async function receiptOf(
   changeId: string,
 ): Promise<{ readonly receipt: Uint8Array } | { readonly why: string; readonly isLater: boolean }> {
   try {
-    const answer = await fetch(`/receipts/${changeId}`)
+    const answer = await fetch(addressOf(`/receipts/${changeId}`))
     if (answer.ok) return { receipt: new Uint8Array(await answer.arrayBuffer()) }
     const { error } = (await answer.json()) as {
       readonly error: { readonly code: string; readonly message: string; retryable: boolean }

@@ -2,8 +2,8 @@ import type { ComponentChildren } from 'preact'
 import type { PageReport } from '../../audit/receipt/in-browser.js'
 import { escapeLine, plainReason } from '../../client/review/index.js'
 
-/** `good`: nothing to do. `wait`: needs attention. `bad`: needs attention now. */
-export type Tone = 'good' | 'wait' | 'bad' | 'plain'
+/** `good`: nothing to do. `open`: under way. `warn`: late or risky. `bad`: needs attention now. */
+export type Tone = 'good' | 'open' | 'warn' | 'wait' | 'bad' | 'plain'
 
 /** A word for a state: never by colour alone. */
 export function Badge({
@@ -24,8 +24,8 @@ export function Badge({
 
 const toneOfState: Readonly<Record<string, Tone>> = {
   ACTIVE: 'good',
-  OPEN: 'wait',
-  APPROVED: 'wait',
+  OPEN: 'open',
+  APPROVED: 'open',
 }
 
 /** The state of a change. */

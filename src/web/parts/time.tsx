@@ -1,23 +1,33 @@
-import { momentText } from './text.js'
+import { createState } from '../state.js'
+import { ageText, clockText, dayText, momentText, secondsText } from './moments.js'
 
-const clock = new Intl.DateTimeFormat([], {
-  hour: '2-digit',
-  minute: '2-digit',
-  second: '2-digit',
-  hourCycle: 'h23',
-})
-const day = new Intl.DateTimeFormat([], { day: 'numeric', month: 'short' })
+const ticks = createState(0)
+if (typeof document !== 'undefined') setInterval(() => ticks.set(ticks.get() + 1), 5000)
 
-/** A moment, short: today by the clock, else by the day. The whole of it is in the title. */
-export function Time({ ms }: { readonly ms: number }) {
+/** What `select` makes of the present time; draws again only when that changes. Select a text or a flag. */
+export function useNow<T>(select: (nowMs: number) => T): T {
+  return ticks.use(() => select(Date.now()))
+}
+
+/** `5 min ago` or `in 3 h`, kept up to date. The exact time is in the title. */
+export function Age({ ms }: { readonly ms: number }) {
+  return <Moment ms={ms} text={useNow((nowMs) => ageText(ms, nowMs))} />
+}
+
+/** Where the clock matters: today `09:39:07`, or `09:39` if `isShort`; else `3 Mar, 09:39`. */
+export function Time({ ms, isShort = false }: { readonly ms: number; readonly isShort?: boolean }) {
+  const text = useNow((nowMs) => {
+    if (dayText(ms) !== dayText(nowMs)) return `${dayText(ms, nowMs)}, ${clockText(ms)}`
+    return isShort ? clockText(ms) : secondsText(ms)
+  })
+  return <Moment ms={ms} text={text} />
+}
+
+function Moment({ ms, text }: { readonly ms: number; readonly text: string }) {
   if (ms === 0) return <span class="quiet">not set yet</span>
-  const moment = new Date(ms)
-  const isToday = moment.toDateString() === new Date().toDateString()
   return (
-    <time dateTime={moment.toISOString()} title={momentText(ms)}>
-      {isToday
-        ? clock.format(moment)
-        : `${day.format(moment)}, ${clock.format(moment).slice(0, 5)}`}
+    <time dateTime={new Date(ms).toISOString()} title={momentText(ms)}>
+      {text}
     </time>
   )
 }

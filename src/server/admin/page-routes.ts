@@ -1,0 +1,54 @@
+/** The files of the web page. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import path from 'node:path'
+import { fileURLToPath } from 'node:url'
+import type { FastifyInstance } from 'fastify'
+import { CountersignError } from '../../base/errors.js'
+
+export function addPageRoutes(server: FastifyInstance): void {
+  for (const { route, contentType, content } of readPageFiles()) {
+    server.get(route, (_request, reply) => reply.type(contentType).send(content()))
+  }
+}
+
+interface PageFile {
+  readonly route: string
+  readonly contentType: string
+  readonly content: () => Buffer
+}
+
+const typeOf: Readonly<Record<string, string>> = {
+  '.html': 'text/html; charset=utf-8',
+  '.js': 'text/javascript; charset=utf-8',
+  '.css': 'text/css; charset=utf-8',
+  '.svg': 'image/svg+xml',
+  '.map': 'application/json; charset=utf-8',
+}
+
+/**
+ * The files of the page, as the build makes them; nothing else is reachable. They are read once at start, but for the
+ * large source maps of a clone.
+ */
+function readPageFiles(): readonly PageFile[] {
+  const folder = folderOfPage()
+  return readdirSync(folder).flatMap((name) => {
+    const read = (): Buffer => readFileSync(path.join(folder, name))
+    const kept = name.endsWith('.map') ? undefined : read()
+    const file = {
+      contentType: typeOf[path.extname(name)] ?? 'application/octet-stream',
+      content: () => kept ?? read(),
+    }
+    // Receipts and documents name the second address.
+    const routes = name === 'index.html' ? ['/', '/verify'] : [`/page/${name}`]
+    return routes.map((route) => ({ ...file, route }))
+  })
+}
+
+/** Seen from dist/src/, from the bundle, and from the sources, which take that of dist/ too. */
+function folderOfPage(): string {
+  const found = ['../../web/', '../../dist/src/web/', '../../../dist/src/web/']
+    .map((place) => fileURLToPath(new URL(place, import.meta.url)))
+    .find((place) => existsSync(path.join(place, 'main.js')))
+  if (found !== undefined) return found
+  throw new CountersignError('INTERNAL', 'This build has no page. Run `npm run build`.')
+}

@@ -1,0 +1,94 @@
+/** The parts that every view is made of. */
+import type { ComponentChildren } from 'preact'
+
+/** `trail`: links to where this belongs. `children`: a line of facts under the title. */
+export function PageHeader({
+  title,
+  trail,
+  actions,
+  children,
+}: {
+  readonly title: ComponentChildren
+  readonly trail?: ComponentChildren
+  readonly actions?: ComponentChildren
+  readonly children?: ComponentChildren
+}) {
+  return (
+    <header class="page-header">
+      {trail !== undefined && <p class="trail">{trail}</p>}
+      <h1>{title}</h1>
+      {actions !== undefined && <div class="buttons">{actions}</div>}
+      {children !== undefined && <div class="byline">{children}</div>}
+    </header>
+  )
+}
+
+/** A sheet of paper with a heading. */
+export function Panel({
+  title,
+  count,
+  actions,
+  class: more = '',
+  children,
+}: {
+  readonly title: string
+  readonly count?: number | undefined
+  readonly actions?: ComponentChildren
+  readonly class?: string
+  readonly children: ComponentChildren
+}) {
+  return (
+    <section class={`panel ${more}`}>
+      <header>
+        <h2>
+          {title} {count !== undefined && <span class="count">{count.toLocaleString('en')}</span>}
+        </h2>
+        {actions}
+      </header>
+      {children}
+    </section>
+  )
+}
+
+/** Without a tone it only informs. `warn` is for what is late or risky; `bad` is read out at once. */
+export function Notice({
+  tone,
+  children,
+}: {
+  readonly tone?: 'good' | 'warn' | 'bad' | undefined
+  readonly children: ComponentChildren
+}) {
+  return (
+    <div class={`notice ${tone ?? ''}`} role={tone === 'bad' ? 'alert' : undefined}>
+      {children}
+    </div>
+  )
+}
+
+/** One input with its label; under it a hint, or what is wrong with the input. */
+export function Field({
+  label,
+  hint,
+  problem,
+  children,
+}: {
+  readonly label: string
+  readonly hint?: ComponentChildren
+  readonly problem?: string | null | undefined
+  readonly children: ComponentChildren
+}) {
+  return (
+    <div class="field">
+      <label>
+        <span>{label}</span>
+        {children}
+      </label>
+      {problem != null && (
+        <p class="problem" role="alert">
+          {problem}
+        </p>
+      )}
+      {problem == null && hint !== undefined && <p>{hint}</p>}
+    </div>
+  )
+}

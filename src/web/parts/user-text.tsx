@@ -1,0 +1,20 @@
+/** What people wrote. It stays text, runs in its own direction, and cannot reorder the words around it. */
+import { readable } from './readable.js'
+
+/** A title or a name, within a line. */
+export function UserText({ of }: { readonly of: string }) {
+  return <bdi dir="auto">{readable(of)}</bdi>
+}
+
+/** A reason or a comment: each line has its own direction. */
+export function UserProse({ of }: { readonly of: string }) {
+  return (
+    <div class="prose">
+      {of.split('\n').map((line, at) => (
+        <p key={at} dir="auto">
+          {readable(line)}
+        </p>
+      ))}
+    </div>
+  )
+}
