@@ -341,8 +341,8 @@ await t.test('the page loads nothing from elsewhere and has no inline code', asy
   const links = [...page.body.matchAll(/(?:src|href)="([^"]+)"/gu)].map((match) => match[1] ?? '')
   t.ok(links.length > 0)
   for (const link of links) {
-    t.match(link, /^\/[a-z]/)
-    t.equal((await server.inject(link)).statusCode, 200, link)
+    t.match(link, /^page\/[\w.-]+$/, 'relative, for a proxy with a path')
+    t.equal((await server.inject(`/${link}`)).statusCode, 200, link)
   }
   t.notMatch(page.body, /<script>|<style|\son[a-z]+=|style="/)
   const script = await server.inject('/page/main.js')
