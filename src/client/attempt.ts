@@ -19,6 +19,8 @@ export interface AttemptOptions {
   readonly signal: AbortSignal
   /** Tells the node what this request is called. */
   readonly traceparent?: string
+  /** Of the reader in whose name this one call is made. */
+  readonly readToken?: string
   /** Is handed the way to give up; returns the end of the wait. */
   readonly whileSilent?: (giveUp: () => void) => () => void
 }
@@ -31,6 +33,7 @@ export function attempt(
 ): Promise<Outcome> {
   const metadata = new Metadata()
   if (options.traceparent !== undefined) metadata.set(traceparentHeader, options.traceparent)
+  if (options.readToken !== undefined) metadata.set('authorization', `Bearer ${options.readToken}`)
   return new Promise((resolve) => {
     const cancel = (): void => {
       call.cancel()

@@ -44,7 +44,8 @@ export class Caller {
   async attempt(path: string, bytes: Buffer, options: AttemptOptions): Promise<Outcome> {
     const sinceMs = performance.now()
     const fits = isStreamed(path) && bytes.length <= streamedBytesMax
-    const stream = fits ? this.#streamAt(sinceMs) : null
+    // All calls of a stream have the same reader.
+    const stream = fits && options.readToken === undefined ? this.#streamAt(sinceMs) : null
     if (stream === null) return attempt(this.#client, path, bytes, options)
     const outcome = await stream.carry(path, bytes, options)
     if (outcome !== null) return outcome

@@ -27,6 +27,7 @@ export interface CallPlan {
   readonly deadlineMs: number
   readonly signal: AbortSignal
   readonly traceparent: string
+  readonly readToken?: string
 }
 
 /** Answers that another node may turn into a result. */
@@ -82,6 +83,7 @@ export async function callUntilAnswered<Request, Response>(
       deadlineMs: isReached ? Math.max(1, Math.min(attemptMs, endAtMs - performance.now())) : 1,
       signal: plan.signal,
       traceparent: plan.traceparent,
+      ...(plan.readToken !== undefined && { readToken: plan.readToken }),
       ...(plan.target === 'leader' && {
         whileSilent: (giveUp) => secondOpinion.whileSilent(address, giveUp),
       }),

@@ -25,6 +25,7 @@ import type {
   ConfigReadOptions,
   ConnectOptions,
   CountersignClient,
+  PreviewOptions,
   Read,
   SignedMessage,
   SubmitResult,
@@ -62,10 +63,10 @@ export function connect(options: ConnectOptions): CountersignClient {
     method: Method<Request, Response>,
     request: Request,
     how: { readonly target: CallPlan['target']; readonly isWrite: boolean },
-    callOptions: CallOptions = {},
+    callOptions: PreviewOptions = {},
     requestId = newRequestId(),
   ): Promise<Response> {
-    const { signal } = callOptions
+    const { signal, readToken } = callOptions
     return named({ name: method.path.slice(1), requestId, tracing }, (traceparent) =>
       callUntilAnswered(attempts, method, request, {
         target: how.target,
@@ -73,6 +74,7 @@ export function connect(options: ConnectOptions): CountersignClient {
         deadlineMs: callOptions.deadlineMs ?? deadlineMs,
         signal: signal === undefined ? closing.signal : AbortSignal.any([closing.signal, signal]),
         traceparent,
+        ...(readToken !== undefined && { readToken }),
       }),
     )
   }
@@ -192,7 +194,8 @@ export function connect(options: ConnectOptions): CountersignClient {
 
     history: (path, query = {}) =>
       allPages(query.limit, async (limit, before) => {
-        const request = { path, local: query.local ?? false, limit, before }
+        const from = before === 0 ? (query.before ?? 0) : before
+        const request = { path, local: query.local ?? false, limit, before: from }
         const { items, revision } = await read(configMethods.history, request, query)
         // A page may be short of `limit` for its size in bytes: only an empty one is the end.
         return { items, revision, next: items.at(-1)?.modRevision ?? 0 }

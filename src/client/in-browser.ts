@@ -7,8 +7,14 @@ export {
   type ActionInput,
   type Composed,
   type DecisionInput,
+  type ProposedOp,
   type StageInput,
 } from './messages.js'
+export { composeProposal, type Proposal, type ProposalSource } from './proposals/compose.js'
+export { requestOfInverse } from './proposals/inverse.js'
+export { requestOf, titleOf, type ProposalRequest } from './proposals/request.js'
+export { composeReadClaim, lifeMs as readTokenLifeMs } from './read-token.js'
+export { recipientsOf, sealValue } from './sealing.js'
 export { clocksDifferMs, notAfterBy } from './signing-time.js'
 export {
   diffOps,

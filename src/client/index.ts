@@ -40,10 +40,14 @@ export {
   type ProposeInput,
   type StageInput,
 } from './messages.js'
+export { composeProposal, type Proposal, type ProposalSource } from './proposals/compose.js'
+export { requestOfInverse } from './proposals/inverse.js'
+export { requestOf, titleOf, type ProposalRequest } from './proposals/request.js'
 export { composeReadToken, type ReadAs } from './read-token.js'
 export {
   generateIdentity,
   openSealed,
+  recipientsOf,
   sealValue,
   type Identity,
   type SealedContent,
@@ -58,6 +62,7 @@ export type {
   CountersignClient,
   HistoryQuery,
   Preview,
+  PreviewOptions,
   ProvenRead,
   Read,
   ReadOptions,

@@ -32,13 +32,22 @@ export interface ReadAs {
 /** A stolen token is valid for this long; servers take none for more than 10 minutes. */
 export const lifeMs = 5 * 60 * 1000
 
+/** What a token says, for whoever signs it elsewhere. */
+export function composeReadClaim(
+  {
+    clusterId,
+    person,
+    keyId,
+    audience = 'countersign',
+  }: Pick<ReadAs, 'clusterId' | 'person' | 'audience'> & { readonly keyId: Hex32 },
+  nowMs: number,
+): JsonObject {
+  return { v: 1, clusterId, person, keyId, notAfter: nowMs + lifeMs, audience }
+}
+
 /** For an `authorization` header: `Bearer <token>`. */
-export function composeReadToken(
-  { clusterId, person, signer, audience = 'countersign' }: ReadAs,
-  nowMs = Date.now(),
-): string {
-  const { keyId } = signer
-  const body: JsonObject = { v: 1, clusterId, person, keyId, notAfter: nowMs + lifeMs, audience }
+export function composeReadToken({ signer, ...reader }: ReadAs, nowMs = Date.now()): string {
+  const body = composeReadClaim({ ...reader, keyId: signer.keyId }, nowMs)
   const envelope = signBody(payloadType('read'), body, signer)
   return Buffer.from(JSON.stringify(envelopeToJson(envelope))).toString('base64url')
 }

@@ -12,9 +12,12 @@ import {
   writeSealedFor,
   type Id,
   type Path,
+  type Service,
 } from '../approval/index.js'
 import { CountersignError } from '../base/errors.js'
 import { fromBase64, toBase64 } from '../signing/index.js'
+import { readCurrent } from './raw.js'
+import type { CountersignClient } from './types.js'
 
 export interface SealedContent {
   /** A file of age, in base64. */
@@ -38,6 +41,27 @@ export async function generateIdentity(): Promise<Identity> {
   const age = await import('age-encryption')
   const secret = await age.generateX25519Identity()
   return { secret, recipient: await age.identityToRecipient(secret) }
+}
+
+/** The current public keys of these services. Throws INPUT_INVALID. */
+export async function recipientsOf(
+  client: Pick<CountersignClient, 'get'>,
+  names: readonly string[],
+): Promise<readonly SealTarget[]> {
+  const paths = names.map((name) => `/sys/services/${name}`)
+  const { entries } = await readCurrent(client, paths)
+  return names.map((name, i) => {
+    const content = entries.get(paths[i] ?? '')?.content
+    const service = content?.kind === 'value' ? (content.value as unknown as Service) : undefined
+    if (service?.recipient !== undefined) return { name, recipient: service.recipient }
+    throw new CountersignError(
+      'INPUT_INVALID',
+      service === undefined
+        ? `There is no service ${name}.`
+        : `The service ${name} has no recipient (public key for sealed values).`,
+      { details: { next: `On the machine of the service, run: countersign sealed key ${name}` } },
+    )
+  })
 }
 
 /** What it is sealed for is sealed with it: a copy at another path is refused there. */

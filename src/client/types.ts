@@ -98,6 +98,11 @@ export interface CallOptions {
   readonly signal?: AbortSignal
 }
 
+export interface PreviewOptions extends CallOptions {
+  /** For a client without `readAs` that asks in the name of somebody else: their token. */
+  readonly readToken?: string
+}
+
 /** A signed message with the detached parts that it names: what every write sends. */
 export interface SignedMessage {
   readonly envelope: Envelope
@@ -160,6 +165,8 @@ export interface ChangesQuery extends ReadOptions {
 }
 
 export interface HistoryQuery extends ReadOptions {
+  /** Only writes before this revision. */
+  readonly before?: number
   /** Stop after so many; default: all there are. */
   readonly limit?: number
 }
@@ -254,7 +261,7 @@ export interface CountersignClient {
    * The same checks and the resulting diff, without a write. Of the events of the state machine
    * only `stateChanged` crosses the wire.
    */
-  preview(message: SignedMessage, options?: CallOptions): Promise<Read<Preview>>
+  preview(message: SignedMessage, options?: PreviewOptions): Promise<Read<Preview>>
 
   /** Rejects with UNKNOWN_CHANGE. `asker`: fill `nextSeq` for this person. */
   getChange(

@@ -1,6 +1,7 @@
 import t from 'tap'
 import { decodeChange, jsonOrString } from '../../src/cli/changes/change-options.js'
-import { mergeRequests, titleOf } from '../../src/cli/changes/change-request.js'
+import { titleOf } from '../../src/client/index.js'
+import { mergeRequests } from '../../src/cli/changes/change-request.js'
 import { parseMoment } from '../../src/cli/parse-moment.js'
 import { parseStage } from '../../src/cli/shared-options.js'
 import { windowsInUtc } from '../../src/cli/documents/policy-windows.js'

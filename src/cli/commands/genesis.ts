@@ -5,7 +5,7 @@ import { shortCode } from '../../signing/index.js'
 import type { OpenSession } from '../command-module.js'
 import { table } from '../columns.js'
 import { escapeLine } from '../terminal-text.js'
-import { needText } from '../present/state.js'
+import { needText } from '../../client/review/index.js'
 import { readJsonBytes } from '../documents/read-text.js'
 
 export function define(command: Command, open: OpenSession): void {

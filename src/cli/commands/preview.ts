@@ -5,15 +5,14 @@ import {
   readRequest,
   type ChangeOptions,
 } from '../changes/change-options.js'
-import { plainWords } from '../../client/review/index.js'
+import { needText, plainWords } from '../../client/review/index.js'
 import type { OpenSession } from '../command-module.js'
-import { titleOf } from '../changes/change-request.js'
+import { titleOf } from '../../client/index.js'
 import { composeChange } from '../changes/compose-change.js'
 import { escapeLine } from '../terminal-text.js'
 import { plainJson } from '../present/plain-json.js'
 import { reviewLines } from '../present/review.js'
 import { previewLines, tierIn } from '../present/risk.js'
-import { needText } from '../present/state.js'
 import { rollbackLines } from '../present/rollout.js'
 import { needPreview } from '../changes/before-signing.js'
 import { maskSecrets, pathsWithSecrets } from '../settings/secrets.js'

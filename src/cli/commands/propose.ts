@@ -1,12 +1,12 @@
 import type { Command } from 'commander'
-import type { CountersignClient } from '../../client/index.js'
+import { requestOf, type CountersignClient } from '../../client/index.js'
 import {
   addChangeOptions,
   emergencyOption,
   readRequest,
   type ChangeOptions,
 } from '../changes/change-options.js'
-import { mergeRequests, requestOf, type ChangeRequest } from '../changes/change-request.js'
+import { mergeRequests, type ChangeRequest } from '../changes/change-request.js'
 import { openChange } from '../changes/open-change.js'
 import { proposeChange } from '../changes/propose-change.js'
 import type { Session } from '../session.js'

@@ -4,7 +4,7 @@ import type { OpenSession } from '../command-module.js'
 import { composeChange } from '../changes/compose-change.js'
 import { decide, type DecideOptions } from '../changes/decide.js'
 import { proposeChange } from '../changes/propose-change.js'
-import { requestOfInverse } from '../changes/change-request.js'
+import { requestOfInverse } from '../../client/index.js'
 import type { Session } from '../session.js'
 
 type Options = DecideOptions & { readonly propose?: true; readonly title?: string }

@@ -1,7 +1,8 @@
 /** JSON as people keep it: with comments and trailing commas. */
 import { parse, type ValueNode } from '@humanwhocodes/momoa'
 import { depthMax } from './read-text.js'
-import { Misread, numberIn, Plain, plainNumber, wholeText, type Written } from './written.js'
+import { numberIn } from '../../base/numbers.js'
+import { Misread, Plain, plainNumber, wholeText, type Written } from './written.js'
 
 export function readJson(text: string): Written {
   try {

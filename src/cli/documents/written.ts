@@ -2,6 +2,7 @@
  * What a file says, before it is decided what an unquoted text is. One rule for options, imports and change
  * files (docs/cli.md#files-and-values): it is a number only where the number is written in just these characters.
  */
+import { numberIn } from '../../base/numbers.js'
 import { isWellFormed, type Json } from '../../signing/index.js'
 import { escapeLine } from '../terminal-text.js'
 
@@ -52,25 +53,6 @@ export function plainWord(text: string): Plain {
 export function plainNumber(text: string): string | number {
   const value = numberIn(text)
   return value !== undefined && String(value) === text ? value : text
-}
-
-/** The number that a text writes in any form of JSON: undefined where a digit of it would be lost. */
-export function numberIn(text: string): number | undefined {
-  if (!/^-?(0|[1-9]\d*)(\.\d+)?([eE][-+]?\d+)?$/.test(text)) return undefined
-  const value = Number(text)
-  const isKept =
-    Math.abs(value) <= Number.MAX_SAFE_INTEGER && digitsOf(text) === digitsOf(String(value))
-  return isKept ? value : undefined
-}
-
-/** Those that count: 0.0250e3 has 25. */
-function digitsOf(text: string): string {
-  const digits = text.replace(/[eE].*$/, '').replace(/[-.]/g, '')
-  const first = digits.search(/[1-9]/)
-  if (first === -1) return ''
-  let end = digits.length
-  while (digits[end - 1] === '0') end--
-  return digits.slice(first, end)
 }
 
 /** For documents whose fields ask for numbers: those of people, policies, schemas, clusters. */

@@ -12,7 +12,9 @@ import {
   composePropose,
   featureLevelMax,
   readCurrent,
+  requestOfInverse,
   sign,
+  titleOf,
   type ProposedOp,
   type ProposeInput,
 } from '../../client/index.js'
@@ -21,7 +23,6 @@ import { carriedOps, checkOrigin, type ProvenOrigin } from '../../state-machine/
 import type { ChangeSummary } from '../../state-machine/index.js'
 import { decodeReceiptFile, excerptOf, renderExcerpt } from '../../audit/receipt/index.js'
 import { decodePublicKey, detachedDigest, type Signer } from '../../signing/index.js'
-import { requestOfInverse, titleOf } from '../changes/change-request.js'
 import type { Followed, Route, Surveyed } from './survey.js'
 
 export interface Author {

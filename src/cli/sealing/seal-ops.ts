@@ -1,14 +1,7 @@
 /** `--seal` and `--for`: operations whose values are sealed on this machine. */
-import type { Service } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { decodeText, withoutLastBreak } from '../../base/text.js'
-import {
-  readCurrent,
-  sealValue,
-  type CountersignClient,
-  type ProposedOp,
-  type SealTarget,
-} from '../../client/index.js'
+import { recipientsOf, sealValue, type ProposedOp } from '../../client/index.js'
 import { readBytes, readTextFile } from '../documents/read-text.js'
 import { badInput, cancelled, usage } from '../failures.js'
 import type { Session } from '../session.js'
@@ -43,25 +36,6 @@ export async function sealOps(
     ops.push({ action: 'put', path, sealed: await sealValue(path, secret, targets) })
   }
   return ops
-}
-
-export async function recipientsOf(
-  client: CountersignClient,
-  names: readonly string[],
-): Promise<readonly SealTarget[]> {
-  const paths = names.map((name) => `/sys/services/${name}`)
-  const { entries } = await readCurrent(client, paths)
-  return names.map((name, i) => {
-    const content = entries.get(paths[i] ?? '')?.content
-    const service = content?.kind === 'value' ? (content.value as unknown as Service) : undefined
-    if (service?.recipient !== undefined) return { name, recipient: service.recipient }
-    throw badInput(
-      service === undefined
-        ? `There is no service ${name}.`
-        : `The service ${name} has no recipient (public key for sealed values).`,
-      `On the machine of the service, run: countersign sealed key ${name}`,
-    )
-  })
 }
 
 /** In base64 and with its header it has to fit a signed body of 40 KiB, beside the rest of the change. */

@@ -1,5 +1,7 @@
 /** Required approvals, grouped by rule and line, and which of them are missing. */
+import { linesAt, type Line, type Rule, type Tier } from '../../approval/index.js'
 import type { SeatView } from '../../state-machine/index.js'
+import { escapeLine } from './escape.js'
 
 export interface SeatGroup {
   readonly first: SeatView
@@ -51,4 +53,27 @@ export function missingApprovals(message: string): string {
   const from = groups.map(({ count, group }) => `${String(count)} from ${group}`)
   if (total > named) from.push(`${String(total - named)} from anybody who may approve`)
   return `${needs}: ${from.join(', ')}.`
+}
+
+/**
+ * `3 of operators (2 at low risk)`; without a tier `2 of operators (3 at high risk)`: the risk of a change may ask
+ * for more than the rule alone.
+ */
+export function needText(rule: Rule, tier: Tier | undefined): string {
+  const shown = linesAt(rule, tier ?? 'low')
+  const [otherTier, other] =
+    tier === undefined || tier === 'low'
+      ? (['high', linesAt(rule, 'high')] as const)
+      : (['low', linesAt(rule, 'low')] as const)
+  const groups = [...new Set([...shown, ...other].map(({ group }) => group))]
+  const parts = groups.map((group) => {
+    const [count, otherwise] = [countOf(shown, group), countOf(other, group)]
+    const beside = count === otherwise ? '' : ` (${String(otherwise)} at ${otherTier} risk)`
+    return `${String(count)} of ${escapeLine(group)}${beside}`
+  })
+  return parts.length === 0 ? 'no approvals' : parts.join(', ')
+}
+
+function countOf(lines: readonly Line[], group: string): number {
+  return lines.find((line) => line.group === group)?.count ?? 0
 }

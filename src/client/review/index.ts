@@ -17,7 +17,7 @@ export {
 export { contentMove, movedSince, questions, type Move, type ShownChange } from './moved-since.js'
 export { plainReason } from './plain-reason.js'
 export { plainWords } from './plain-words.js'
-export { groupSeats, missingApprovals, type SeatGroup } from './approvals.js'
+export { groupSeats, missingApprovals, needText, type SeatGroup } from './approvals.js'
 export { whyNotCounted } from './why-not-counted.js'
 export {
   compareRevisions,

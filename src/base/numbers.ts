@@ -1,0 +1,20 @@
+/** Numbers as people write them: none is taken for another one that is merely near it. */
+
+/** The number that a text writes in any form of JSON: undefined where a digit of it would be lost. */
+export function numberIn(text: string): number | undefined {
+  if (!/^-?(0|[1-9]\d*)(\.\d+)?([eE][-+]?\d+)?$/.test(text)) return undefined
+  const value = Number(text)
+  const isKept =
+    Math.abs(value) <= Number.MAX_SAFE_INTEGER && digitsOf(text) === digitsOf(String(value))
+  return isKept ? value : undefined
+}
+
+/** Those that count: 0.0250e3 has 25. */
+function digitsOf(text: string): string {
+  const digits = text.replace(/[eE].*$/, '').replace(/[-.]/g, '')
+  const first = digits.search(/[1-9]/)
+  if (first === -1) return ''
+  let end = digits.length
+  while (digits[end - 1] === '0') end--
+  return digits.slice(first, end)
+}

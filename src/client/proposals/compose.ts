@@ -1,0 +1,160 @@
+/**
+ * From a request to a message that is ready to be signed, based on the current values. The command line and the page
+ * both propose through it.
+ */
+import { isPath, type ProposeBody } from '../../approval/index.js'
+import { CountersignError, type ErrorCode } from '../../base/errors.js'
+import { decodeDetached, detachedDigest, type Json } from '../../signing/index.js'
+import type { DiffView } from '../../state-machine/index.js'
+import { composePropose, type Composed, type ProposeInput } from '../messages.js'
+import { diffOps, diffWayBack, readCurrent, type CurrentEntries } from '../raw.js'
+import type { CountersignClient } from '../types.js'
+import type { ProposalRequest } from './request.js'
+
+export type ProposalSource = Pick<CountersignClient, 'get' | 'notAfter'>
+
+export interface Proposal {
+  readonly message: Composed<ProposeBody>
+  readonly diff: readonly DiffView[]
+  /** What the change names for its own rollback. */
+  readonly rollbackDiff: readonly DiffView[]
+}
+
+/** With `changeId`: a further revision of a change that exists, or a new one with an id of its own. */
+type Author = Pick<
+  ProposeInput,
+  'clusterId' | 'person' | 'keyId' | 'changeId' | 'revision' | 'previousDigest'
+>
+
+export async function composeProposal(
+  client: ProposalSource,
+  request: ProposalRequest & { readonly title: string },
+  author: Author,
+): Promise<Proposal> {
+  const paths = request.ops.map((op) => op.path)
+  const bad = [...paths, ...request.asserts.map((each) => each.path)].find((text) => !isPath(text))
+  if (bad !== undefined) {
+    throw failure(
+      'INPUT_INVALID',
+      `"${bad}" is not a path.`,
+      'A path looks like /prod/payments/timeout_ms: letters, digits and . _ ~ - in each segment.',
+    )
+  }
+  const [notAfter, current, asserts, accountable] = await Promise.all([
+    client.notAfter(),
+    readCurrent(client, paths),
+    assertsOf(client, request),
+    accountability(client, request, author.person),
+  ])
+  const { title, dependsOn } = request
+  const message = composePropose({
+    ...author,
+    notAfter,
+    title,
+    ops: request.ops,
+    base: current.base,
+    ...(asserts.length === 0 ? {} : { asserts }),
+    ...(dependsOn.length === 0 ? {} : { dependsOn }),
+    ...(request.deployment === undefined ? {} : { deploy: request.deployment.body }),
+    ...(request.notBefore === undefined ? {} : { notBefore: request.notBefore }),
+    ...(request.stages === undefined ? {} : { stages: request.stages }),
+    ...(request.activate === undefined ? {} : { activate: request.activate }),
+    ...(request.open === undefined ? {} : { open: request.open }),
+    ...(request.use === undefined ? {} : { use: request.use }),
+    ...(request.rollback === undefined ? {} : { rollback: request.rollback }),
+    ...(request.emergency === true ? { kind: 'emergency' } : {}),
+    ...(request.target === undefined ? {} : { kind: 'rollback', target: request.target }),
+    ...(request.reason === undefined ? {} : { rationale: request.reason }),
+    ...accountable,
+  })
+  return { message, ...differencesOf(message, current) }
+}
+
+/** What the author reads before signing is taken from the bytes to be signed, not from the input. */
+function differencesOf(
+  { body, detached }: Composed<ProposeBody>,
+  current: CurrentEntries,
+): Omit<Proposal, 'message'> {
+  const values = new Map<string, Json>()
+  for (const bytes of detached) {
+    const part = decodeDetached(bytes)
+    if (part.kind === 'ok') values.set(detachedDigest(bytes), part.value)
+  }
+  return {
+    diff: diffOps({ ops: body.ops, values }, current),
+    rollbackDiff: diffWayBack({ body, values }),
+  }
+}
+
+async function assertsOf(
+  client: ProposalSource,
+  request: ProposalRequest,
+): Promise<{ readonly path: string; readonly modRevision: number }[]> {
+  const written = new Set(request.ops.map((op) => op.path))
+  const twice = request.asserts.find(({ path }) => written.has(path))
+  if (twice !== undefined) {
+    throw failure(
+      'INPUT_INVALID',
+      `${twice.path} is both written and asserted.`,
+      'Remove the assert. Every path that a change writes is checked anyway.',
+    )
+  }
+  const unknown = request.asserts.filter(({ modRevision }) => modRevision === undefined)
+  if (request.asserts.length === 0) return []
+  const { base } = await readCurrent(
+    client,
+    unknown.map(({ path }) => path),
+  )
+  const found = new Map(base.map(({ path, modRevision }) => [path, modRevision]))
+  return request.asserts.map(({ path, modRevision }) => ({
+    path,
+    modRevision: modRevision ?? found.get(path) ?? 0,
+  }))
+}
+
+/** An agent must name who asked and what wrote the change; a human need not. */
+async function accountability(
+  client: ProposalSource,
+  request: ProposalRequest,
+  person: string,
+): Promise<{ sponsor?: string; provenance?: NonNullable<ProposeBody['provenance']> }> {
+  const document = await personDocument(client, person)
+  const agent = document?.['kind'] === 'agent'
+  const registered = document?.['sponsor']
+  const sponsor =
+    request.sponsor ?? (agent && typeof registered === 'string' ? registered : undefined)
+  const { provenance } = request
+  if (!agent && provenance === undefined) return sponsor === undefined ? {} : { sponsor }
+  if (provenance?.model === undefined) {
+    throw failure(
+      'USAGE',
+      `${person} is an agent: say which model wrote the change.`,
+      'Add --model <name>. --tool and --prompt-file are optional.',
+    )
+  }
+  return {
+    ...(sponsor === undefined ? {} : { sponsor }),
+    provenance: {
+      model: provenance.model,
+      promptDigest: provenance.promptDigest ?? 'none',
+      tool: provenance.tool ?? 'countersign-cli',
+    },
+  }
+}
+
+async function personDocument(
+  client: ProposalSource,
+  person: string,
+): Promise<Readonly<Record<string, Json>> | undefined> {
+  const { entries } = await readCurrent(client, [`/sys/people/${person}`])
+  const content = entries.get(`/sys/people/${person}`)?.content
+  if (content?.kind !== 'value') return undefined
+  const { value } = content
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+    ? (value as Readonly<Record<string, Json>>)
+    : undefined
+}
+
+function failure(code: ErrorCode, message: string, next: string): CountersignError {
+  return new CountersignError(code, message, { details: { next } })
+}

@@ -1,0 +1,91 @@
+/** What a person wants to change, before it meets the cluster. */
+import { epochPath, limits, type Hex16, type Ms, type ProposeBody } from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
+import type { Json } from '../../signing/index.js'
+import type { ProposedOp } from '../messages.js'
+import type { OpenedRevision } from '../raw.js'
+
+export interface ProposalRequest {
+  readonly ops: readonly ProposedOp[]
+  readonly title?: string
+  /** The whole reason; its first line is the title when none is given. */
+  readonly reason?: string
+  /** Paths that were read; the revision is looked up when it is not given. */
+  readonly asserts: readonly { readonly path: string; readonly modRevision?: number }[]
+  readonly dependsOn: readonly Hex16[]
+  readonly deployment?: { readonly body: NonNullable<ProposeBody['deploy']> }
+  readonly notBefore?: Ms
+  /** Whom it reaches when; absent: everybody at once. */
+  readonly stages?: NonNullable<ProposeBody['stages']>
+  readonly activate?: 'auto' | 'manual'
+  readonly open?: string
+  readonly use?: string
+  readonly rollback?: ProposeBody['rollback']
+  /** Break glass: checked by the emergency rules, and to be ratified. */
+  readonly emergency?: true
+  /** The change that it rolls back. */
+  readonly target?: ProposeBody['target']
+  readonly sponsor?: string
+  readonly provenance?: Partial<NonNullable<ProposeBody['provenance']>>
+}
+
+/** At most 200 bytes of UTF-8, as a title may have, cut between words where that is possible. */
+export function titleOf(request: Pick<ProposalRequest, 'title' | 'reason'>): string | undefined {
+  if (request.title !== undefined) return request.title
+  const line = request.reason
+    ?.split('\n')
+    .map((each) => each.trim())
+    .find((each) => each !== '')
+  if (line === undefined || Buffer.byteLength(line) <= titleBytesMax) return line
+  let kept = ''
+  for (const character of line) {
+    if (Buffer.byteLength(`${kept}${character}…`) > titleBytesMax) break
+    kept += character
+  }
+  return `${kept.replace(/\s+\S*$/, '')}…`
+}
+
+const { titleBytesMax } = limits
+
+/** A revision that exists as a request: what a next revision, or a new change like it, starts from. */
+export function requestOf(opened: OpenedRevision, opsAreReplaced: boolean): ProposalRequest {
+  const { body, values, rationale } = opened
+  return {
+    ops: opsAreReplaced ? [] : opsOfRevision(body, values),
+    title: body.title,
+    ...(rationale === undefined ? {} : { reason: rationale }),
+    // Looked up again: a revision on the current base relies on the current state.
+    // The epoch of a restored cluster is asserted by every proposal anyway.
+    asserts: (body.asserts ?? []).flatMap(({ path }) => (path === epochPath ? [] : { path })),
+    dependsOn: body.dependsOn ?? [],
+    ...(body.deploy === undefined ? {} : { deployment: { body: body.deploy } }),
+    ...(body.schedule === undefined ? {} : { notBefore: body.schedule.notBefore }),
+    ...(body.stages === undefined ? {} : { stages: body.stages }),
+    ...(body.activate === undefined ? {} : { activate: body.activate }),
+    ...(body.open === undefined ? {} : { open: body.open }),
+    ...(body.use === undefined ? {} : { use: body.use }),
+    ...(body.rollback === undefined ? {} : { rollback: body.rollback }),
+    ...(body.target === undefined ? {} : { target: body.target }),
+    ...(body.sponsor === undefined ? {} : { sponsor: body.sponsor }),
+    ...(body.provenance === undefined ? {} : { provenance: body.provenance }),
+  }
+}
+
+function opsOfRevision(body: ProposeBody, values: ReadonlyMap<string, Json>): ProposedOp[] {
+  return body.ops.map((op): ProposedOp => {
+    if (op.action === 'delete') return { action: 'delete', path: op.path }
+    if ('sealed' in op) return { action: 'put', path: op.path, sealed: op.sealed }
+    if ('value' in op) return { action: 'put', path: op.path, value: op.value }
+    const value = values.get(op.detached.digest)
+    if (value === undefined) {
+      throw new CountersignError(
+        'INPUT_INVALID',
+        `The large value of ${op.path} is no longer stored.`,
+        {
+          details: { next: 'Set it again with --set-file.' },
+        },
+      )
+    }
+    return { action: 'put', path: op.path, value, detach: true }
+  })
+}
