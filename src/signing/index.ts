@@ -64,5 +64,13 @@ export {
   type NoteVerifier,
   type VerifierKey,
 } from './note.js'
-export { readContainer, type SealedKey } from './sealed-container.js'
+export {
+  containerHead,
+  nonceBytes,
+  readContainer,
+  saltBytes,
+  usualCost,
+  writeContainer,
+  type SealedKey,
+} from './sealed-container.js'
 export { fromBase64, fromHex, toBase64, toHex, toLatin1, utf8Of } from './base64.js'

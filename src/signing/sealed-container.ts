@@ -1,4 +1,4 @@
-/** The container of a private key under a passphrase, taken apart; docs/protocol.md#signing has the bytes. */
+/** The container of a private key under a passphrase, put together and taken apart; docs/protocol.md#signing has the bytes. */
 
 export const sealedLabel = 'COUNTERSIGN SEALED KEY'
 
@@ -13,6 +13,9 @@ export interface ScryptCost {
   readonly r: number
   readonly p: number
 }
+
+/** OWASP's first choice; about half a second. */
+export const usualCost: ScryptCost = { log2N: 17, r: 8, p: 1 }
 
 /** A file must not make its reader take all memory, or wait for ever. */
 export const costMin: ScryptCost = { log2N: 14, r: 8, p: 1 }
@@ -31,6 +34,21 @@ export interface SealedKey {
 export type ReadContainer =
   | { readonly kind: 'sealed'; readonly sealed: SealedKey }
   | { readonly kind: 'not sealed' | 'damaged' | 'cost' }
+
+export function containerHead({ log2N, r, p }: ScryptCost, salt: Uint8Array): Uint8Array {
+  return Uint8Array.from([...magic, log2N, r, p, ...salt])
+}
+
+/** PEM around the container. */
+export function writeContainer({
+  head,
+  nonce,
+  ciphertext,
+}: Omit<SealedKey, 'cost' | 'salt'>): string {
+  const container = Buffer.concat([head, nonce, ciphertext])
+  const lines = container.toString('base64').match(/.{1,64}/g) ?? []
+  return [`-----BEGIN ${sealedLabel}-----`, ...lines, `-----END ${sealedLabel}-----`, ''].join('\n')
+}
 
 export function readContainer(pem: string): ReadContainer {
   const [, body] = new RegExp(`-----BEGIN ${sealedLabel}-----([^-]*)-----END`).exec(pem) ?? []

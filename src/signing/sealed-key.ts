@@ -5,17 +5,15 @@
  */
 import { createCipheriv, createDecipheriv, randomBytes, scrypt } from 'node:crypto'
 import {
-  magic,
+  containerHead,
   nonceBytes,
   readContainer,
   saltBytes,
-  sealedLabel,
   tagBytes,
+  usualCost,
+  writeContainer,
   type ScryptCost,
 } from './sealed-container.js'
-
-/** OWASP's first choice; about half a second. */
-export const usualCost: ScryptCost = { log2N: 17, r: 8, p: 1 }
 
 export type OpenedKey =
   | { readonly kind: 'opened'; readonly key: Buffer }
@@ -27,16 +25,13 @@ export async function sealKey(
   passphrase: string,
   cost: ScryptCost = usualCost,
 ): Promise<string> {
-  const head = Buffer.concat([magic, Buffer.from([cost.log2N, cost.r, cost.p])])
   const salt = randomBytes(saltBytes)
   const nonce = randomBytes(nonceBytes)
   const cipher = createCipheriv('aes-256-gcm', await derived(passphrase, salt, cost), nonce)
-  const before = Buffer.concat([head, salt])
-  cipher.setAAD(before)
-  const ciphertext = Buffer.concat([cipher.update(key), cipher.final()])
-  const container = Buffer.concat([before, nonce, ciphertext, cipher.getAuthTag()])
-  const lines = container.toString('base64').match(/.{1,64}/g) ?? []
-  return [`-----BEGIN ${sealedLabel}-----`, ...lines, `-----END ${sealedLabel}-----`, ''].join('\n')
+  const head = containerHead(cost, salt)
+  cipher.setAAD(head)
+  const ciphertext = Buffer.concat([cipher.update(key), cipher.final(), cipher.getAuthTag()])
+  return writeContainer({ head, nonce, ciphertext })
 }
 
 export async function openKey(pem: string, passphrase: string): Promise<OpenedKey> {
