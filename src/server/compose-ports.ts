@@ -59,6 +59,8 @@ export async function startPorts(
       callers: config.http.messages,
       noise: new RateLimit(defaultLimits.noisePerAddress),
       submit: (message) => leader.submit(message),
+      preview: async (message, readToken) =>
+        (await client.preview(message, readToken === undefined ? {} : { readToken })).value,
     },
     logger: partLog(log, 'admin', 'status'),
   })

@@ -52,6 +52,11 @@ export async function sceneOf<W extends World>(
     messages: {
       callers: 'loopback',
       noise: { waitMs: () => 0, charge: () => undefined },
+      preview: (message) =>
+        Promise.resolve({
+          ...world.machine.reads.preview({ kind: 'submit', ...message }),
+          risk: null,
+        }),
       submit: ({ envelope, detached }) => {
         const { result, events } = world.submit(envelope, detached)
         node.applied(events)

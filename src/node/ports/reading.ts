@@ -69,6 +69,11 @@ export interface ConfigReads {
     page: { readonly limit: number; readonly after?: string },
     viewer?: Viewer,
   ): readonly EntryView[]
+  /** The paths under a prefix that ends in "/", in code-unit order. Their values are not read. */
+  paths(
+    prefix: string,
+    page: { readonly limit: number; readonly after?: string },
+  ): readonly string[]
   history(
     path: string,
     page: { readonly limit: number; readonly before?: number },

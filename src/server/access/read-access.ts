@@ -144,6 +144,15 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
   }
   return {
     ...entriesFor(reads, permissions),
+    paths(prefix, { limit, after }) {
+      permissions.admit(rootOf(prefix))
+      return filled(limit, after, {
+        page: (from, many) =>
+          reads.paths(prefix, { limit: many, ...(from !== undefined && { after: from }) }),
+        placeOf: (path) => path,
+        isSeen: permissions.sees,
+      })
+    },
     change(changeId, asker) {
       admitChange(changeId)
       return reads.change(changeId, asker)

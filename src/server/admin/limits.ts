@@ -25,6 +25,20 @@ export const findingsShownMax = 20
 /** Changes in one event of the live view; a decision as it comes over HTTP, with its remark. */
 export const changesToldMax = 100
 export const messageBytesMax = 96 * 1024
+/** The largest command that the nodes take, in base64. */
+export const proposalBytesMax = 1408 * 1024
+
+/** Rows of `/values`, and how far the values of a folder are counted. */
+export const valuesListedMax = 200
+export const folderCountMax = 100
+/** What one request for a search looks through; its answer says where to go on. */
+export const pathsSearchedMax = 200_000
+export const valuesSearchedMax = 10_000
+export const valueBytesSearchedMax = 16 * 1024 * 1024
+export const searchTextMax = 200
+/** Writes of one path in one answer. Above the size of a value, so that there are always two to compare. */
+export const writesListedMax = 100
+export const historyBytesMax = 2 * 1024 * 1024
 
 /** Readers of the live view at one time, and how long one may take nothing. */
 export const liveListenersMax = 64

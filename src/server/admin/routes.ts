@@ -101,7 +101,17 @@ export const routes: readonly RouteRow[] = [
     path: '/changes/<changeId>',
     what: 'one change with its signed bytes, for callers with read access',
   },
-  { path: '/messages', what: 'POST: a signed decision, as the page sends it' },
+  { path: '/messages', what: 'POST: a signed proposal or decision, as the page sends it' },
+  { path: '/previews', what: 'POST: what the cluster would say to a proposal, and its risk' },
+  {
+    path: '/values',
+    what: 'a folder of the configuration, or a search; query: prefix, q, in, after, limit',
+  },
+  { path: '/values/current?path=<valuePath>', what: 'the latest value at a path' },
+  {
+    path: '/values/history?path=<valuePath>',
+    what: 'its writes, and who approved each; query: limit, before',
+  },
   {
     path: '/incidents',
     what: 'changes that were blamed or rolled back, as JSON; query: limit, before',

@@ -19,7 +19,7 @@ import {
   keepAliveTimeoutMs,
   requestTimeoutMs,
 } from './limits.js'
-import { addChangeRoute, addMessageRoute, type MessagesPort } from './signing-routes.js'
+import { addChangeRoute, addMessageRoutes, type MessagesPort } from './signing-routes.js'
 import {
   addConfigRoutes,
   addFailures,
@@ -34,9 +34,11 @@ import {
 } from '../http/index.js'
 import { Live, LiveUpdates, Others, touchedBy, type AskNode } from './live.js'
 import { createMetrics } from './metrics.js'
+import { pageReaders } from './page-reader.js'
 import { addPageRoutes } from './page-routes.js'
 import { addRoutes, routes } from './routes.js'
 import type { ViewClock } from './status-view.js'
+import { addValueRoutes } from './value-routes.js'
 
 export interface StatusOptions {
   readonly node: NodePort
@@ -138,7 +140,9 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
     },
   })
   addChangeRoute(server, node, options.config ?? 'loopback')
-  if (options.messages !== undefined) addMessageRoute(server, node, options.messages)
+  const readers = { callers: options.config ?? 'loopback', of: pageReaders(options.node, callers) }
+  addValueRoutes(server, readers.of, readers.callers)
+  if (options.messages !== undefined) addMessageRoutes(server, node, options.messages, readers)
   addRoutes(server, { node, signals, response, metrics, live, clock })
   addPageRoutes(server)
   addFailures(server, routes, (error, request) => {

@@ -3,8 +3,10 @@
  * computes what it says, and need not believe this node. It holds values, so it is for those who may read
  * the configuration here.
  */
-import type { FastifyInstance, FastifyRequest } from 'fastify'
+import type { FastifyInstance, FastifyRequest, RouteShorthandOptions } from 'fastify'
+import { limits } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import type { Preview } from '../../client/index.js'
 import type { ConfigCallers } from '../../node/config/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import {
@@ -15,14 +17,18 @@ import {
   payloadWord,
   toBase64,
   verifyEnvelope,
+  verifyPreview,
+  verifyStrict,
   type Envelope,
   type Json,
   type PayloadWord,
+  type Verify,
 } from '../../signing/index.js'
 import type { ChangeView, EntryView } from '../../state-machine/index.js'
 import { isNoise, type NodeReads } from '../access/index.js'
-import { admit } from '../http/index.js'
-import { messageBytesMax } from './limits.js'
+import { admit, fromThrown } from '../http/index.js'
+import { messageBytesMax, proposalBytesMax } from './limits.js'
+import type { ReaderOf } from './page-reader.js'
 
 /** `envelope` as DSSE JSON, detached parts in base64. */
 type Shown<T> = Omit<T, 'envelope' | 'detached'> & {
@@ -105,26 +111,36 @@ function entriesBefore(
 }
 
 /**
- * Signed messages over HTTP: how a person decides in a browser. The signature says who speaks, so there is
+ * Signed messages over HTTP: how a person proposes and decides in a browser. The signature says who speaks, so there is
  * no login and no cookie. Here only what a known key has really signed is let through; what it says is
  * judged where every message is judged, by the node that leads.
  */
 export interface MessagesPort {
   readonly callers: ConfigCallers
   /** To the node that leads. Rejects with what it refuses. */
-  readonly submit: (message: {
-    readonly envelope: Envelope
-    readonly detached: readonly Uint8Array[]
-  }) => Promise<object>
+  readonly submit: (message: Message) => Promise<object>
+  /** What the node that leads would say to it, and its risk. `readToken`: of who asks. */
+  readonly preview: (message: Message, readToken?: string) => Promise<Preview>
   /** Bounds what one address may send that nobody is known to have signed. */
   readonly noise: { waitMs(address: string): number; charge(address: string): void }
 }
 
-/** What people say about changes that exist, and that they have a key. */
+/** What people propose, what they say about changes that exist, and that they have a key. */
 const words: readonly PayloadWord[] = [
-  ...(['approve', 'reject', 'revoke', 'ratify', 'withdraw'] as const),
+  ...(['propose', 'approve', 'reject', 'revoke', 'ratify', 'withdraw'] as const),
   ...(['activate', 'rollback', 'stage', 'ack'] as const),
 ]
+
+/** A value for each op, the reason, and the proof of an origin. */
+const partsMax = limits.opsMax + 2
+
+interface Message {
+  readonly envelope: Envelope
+  readonly detached: readonly Uint8Array[]
+}
+
+/** Without a difference: a page computes that from the bytes that it signs. */
+export type PreviewAnswer = Pick<Preview, 'result' | 'rules' | 'explanation' | 'wayBack' | 'risk'>
 
 const messageSchema = {
   body: {
@@ -133,7 +149,7 @@ const messageSchema = {
     required: ['envelope'],
     properties: {
       envelope: { type: 'object' },
-      detached: { type: 'array', maxItems: 1, items: { type: 'string' }, default: [] },
+      detached: { type: 'array', maxItems: partsMax, items: { type: 'string' }, default: [] },
     },
   },
 } as const
@@ -143,33 +159,47 @@ interface Body {
   readonly detached: readonly string[]
 }
 
-export function addMessageRoute(
+/** `readers`: a preview says something about values, so it is for those who may read them. */
+export function addMessageRoutes(
   server: FastifyInstance,
   node: NodeReads,
-  { callers, submit, noise }: MessagesPort,
+  { callers, submit, preview, noise }: MessagesPort,
+  readers: { readonly callers: ConfigCallers; readonly of: ReaderOf },
 ): void {
-  server.post<{ Body: Body }>(
-    '/messages',
-    { schema: messageSchema, bodyLimit: messageBytesMax },
-    async (request) => {
+  const guarded: RouteShorthandOptions = {
+    schema: messageSchema,
+    bodyLimit: proposalBytesMax,
+    // Before the body is read.
+    onRequest: (request, _reply, done) => {
       admit(request, callers, 'http.messages')
       refuseOtherPages(request)
-      const waitMs = noise.waitMs(request.ip)
-      if (waitMs > 0) {
-        const message = `Too many messages without a valid signature. Wait ${String(waitMs)} ms.`
-        throw new CountersignError('RATE_LIMITED', message, { details: { retryAfterMs: waitMs } })
-      }
-      try {
-        const message = messageIn(request.body)
-        await requireSigned(node, message.envelope)
-        return await submit(message)
-      } catch (thrown) {
-        const error = CountersignError.from(thrown)
-        if (isNoise(error.code)) noise.charge(request.ip)
-        throw error
-      }
+      refuseNoisy(noise.waitMs(request.ip))
+      done()
     },
-  )
+    onError: (request, _reply, thrown, done) => {
+      if (isNoise(fromThrown(thrown).code)) noise.charge(request.ip)
+      done()
+    },
+  }
+  server.post<{ Body: Body }>('/messages', guarded, async ({ body }) => {
+    const message = messageIn(body, words)
+    await requireSigned(node, message.envelope, verifyStrict)
+    return submit(message)
+  })
+  server.post<{ Body: Body }>('/previews', guarded, async (request): Promise<PreviewAnswer> => {
+    admit(request, readers.callers)
+    const message = messageIn(request.body, ['propose'])
+    await requireSigned(node, message.envelope, verifyPreview)
+    const seen = await preview(message, readers.of(request).token)
+    const { result, rules, explanation, wayBack, risk } = seen
+    return { result, rules, risk, ...(explanation && { explanation }), ...(wayBack && { wayBack }) }
+  })
+}
+
+function refuseNoisy(waitMs: number): void {
+  if (waitMs === 0) return
+  const message = `Too many messages without a valid signature. Wait ${String(waitMs)} ms.`
+  throw new CountersignError('RATE_LIMITED', message, { details: { retryAfterMs: waitMs } })
 }
 
 /** Another site must not even replay a message that it has picked up. Browsers say which site is asking. */
@@ -182,26 +212,33 @@ function refuseOtherPages({ headers }: FastifyRequest): void {
   )
 }
 
-function messageIn({ envelope: json, detached }: Body): Parameters<MessagesPort['submit']>[0] {
-  const decoded = envelopeFromJson(json)
+function messageIn(body: Body, taken: readonly PayloadWord[]): Message {
+  const decoded = envelopeFromJson(body.envelope)
   if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
   const { envelope } = decoded
   const word = payloadWord(envelope.type)
-  if (word === null || !words.includes(word)) {
-    throw new CountersignError('BAD_TYPE', `This port accepts only ${words.join(', ')}.`)
+  if (word === null || !taken.includes(word)) {
+    throw new CountersignError('BAD_TYPE', `This route accepts only ${taken.join(', ')}.`)
   }
-  return {
-    envelope,
-    detached: detached.map((text) => {
-      const part = fromBase64(text)
-      if (part !== null) return part
-      throw new CountersignError('BODY_INVALID', 'A detached part is not strict base64.')
-    }),
-  }
+  if (word !== 'propose') requireWithin(JSON.stringify(body).length, messageBytesMax)
+  const detached = body.detached.map((text) => {
+    const part = fromBase64(text)
+    if (part !== null) return part
+    throw new CountersignError('BODY_INVALID', 'A detached part is not strict base64.')
+  })
+  const bytes = detached.reduce((sum, part) => sum + part.length, envelope.body.length)
+  requireWithin(bytes, limits.commandBytesMax)
+  return { envelope, detached }
+}
+
+function requireWithin(size: number, limit: number): void {
+  if (size <= limit) return
+  const message = `The message has ${String(size)} bytes, and the limit is ${String(limit)}.`
+  throw new CountersignError('TOO_LARGE', message, { details: { size, limit } })
 }
 
 /** Otherwise anybody who reaches this port could use up the rate limit that the leader applies to this node. */
-async function requireSigned(node: NodeReads, envelope: Envelope): Promise<void> {
+async function requireSigned(node: NodeReads, envelope: Envelope, verify: Verify): Promise<void> {
   const { value: entry } = await node.read('local', (reads) =>
     reads.get(`/sys/keys/${envelope.keyId}`),
   )
@@ -212,7 +249,7 @@ async function requireSigned(node: NodeReads, envelope: Envelope): Promise<void>
     const message = 'The signing key is not registered in this cluster.'
     throw new CountersignError('UNKNOWN_KEY', message, { details: { keyId: envelope.keyId } })
   }
-  if (verifyEnvelope(envelope, key.publicKey)) return
+  if (verifyEnvelope(envelope, key.publicKey, verify)) return
   throw new CountersignError(
     'BAD_SIGNATURE',
     'The signature does not match the key that the message names.',

@@ -61,6 +61,8 @@ export interface MachineReads {
     page: { readonly limit: number; readonly after?: Path },
     viewer?: Viewer,
   ): readonly EntryView[]
+  /** The paths under a prefix that ends in "/", in code-unit order. Their values are not read. */
+  paths(prefix: Path, page: { readonly limit: number; readonly after?: Path }): readonly Path[]
   /** Newest first. */
   history(
     path: Path,
@@ -117,6 +119,7 @@ export function createReads(sight: () => ReadContext, attempt: Attempt): Machine
   return {
     get: (path, viewer) => entryView(sight(), path, viewer),
     list: (prefix, page, viewer) => listEntries(sight(), prefix, page, viewer),
+    paths: (prefix, page) => listPaths(sight().state, prefix, page),
     history: (path, page) => historyOf(sight(), path, page),
     change: (changeId, asker) => {
       const change = sight().state.changes.get(changeId)
@@ -195,6 +198,18 @@ function listEntries(
   if (leaving.length === 0) return found
   for (const path of leaving) take(path)
   return found.sort((a, b) => compareCodeUnits(a.path, b.path)).slice(0, limit)
+}
+
+function listPaths(
+  state: State,
+  prefix: Path,
+  { limit, after = '' }: { readonly limit: number; readonly after?: Path },
+): readonly Path[] {
+  const found: Path[] = []
+  for (const path of state.writeIndex.paths(prefix, after > prefix ? after : prefix)) {
+    if (path !== after && found.push(path) >= limit) break
+  }
+  return found
 }
 
 function historyOf(

@@ -1,10 +1,20 @@
-/** Decisions over HTTP: only what a known person has signed goes on to the cluster. */
+/** Proposals and decisions over HTTP: only what a known person has signed goes on to the cluster. */
 import t, { type Test } from 'tap'
 import type { FastifyInstance } from 'fastify'
 import { RateLimit } from '../../../src/server/access/index.js'
 import type { ConfigCallers } from '../../../src/node/config/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
-import { envelopeToJson, toBase64, type Json } from '../../../src/signing/index.js'
+import { limits } from '../../../src/approval/index.js'
+import { composePropose, sign } from '../../../src/client/index.js'
+import { messageBytesMax, proposalBytesMax } from '../../../src/server/admin/limits.js'
+import {
+  envelopeToJson,
+  pae,
+  payloadType,
+  previewBytes,
+  toBase64,
+  type Json,
+} from '../../../src/signing/index.js'
 import type { MessagesPort } from '../../../src/server/admin/signing-routes.js'
 import { createStatusServer } from '../../../src/server/admin/server.js'
 import { signerOf, World } from '../../state-machine/world.js'
@@ -16,13 +26,20 @@ interface Scene {
   readonly world: World
   readonly server: FastifyInstance
   readonly submitted: Message[]
+  readonly previewed: Message[]
 }
 
-function scene(t: Test, callers: ConfigCallers = 'loopback', burst = 100): Scene {
+function scene(
+  t: Test,
+  callers: ConfigCallers = 'loopback',
+  burst = 100,
+  config: ConfigCallers = 'loopback',
+): Scene {
   const world = new World()
   const node = new FakeNode()
   node.machine = world.machine
   const submitted: Message[] = []
+  const previewed: Message[] = []
   const submit = (message: Message): Promise<object> => {
     submitted.push(message)
     const { result } = world.submit(message.envelope, message.detached)
@@ -30,13 +47,24 @@ function scene(t: Test, callers: ConfigCallers = 'loopback', burst = 100): Scene
       ? Promise.reject(CountersignError.fromRefusal(result.refusal))
       : Promise.resolve(result ?? {})
   }
+  const preview: MessagesPort['preview'] = (message) => {
+    previewed.push(message)
+    const seen = world.machine.reads.preview({ kind: 'submit', ...message })
+    return Promise.resolve({ ...seen, risk: { tier: 'low' } })
+  }
   const server = createStatusServer({
     node,
+    config,
     listen: '127.0.0.1:0',
-    messages: { callers, submit, noise: new RateLimit({ burst, perSecond: 0.001 }, () => 0) },
+    messages: {
+      callers,
+      submit,
+      preview,
+      noise: new RateLimit({ burst, perSecond: 0.001 }, () => 0),
+    },
   })
   t.teardown(() => server.close())
-  return { world, server, submitted }
+  return { world, server, submitted, previewed }
 }
 
 const bodyOf = ({ envelope, detached }: Message): { envelope: Json; detached: string[] } => ({
@@ -48,8 +76,9 @@ async function post(
   { server }: Scene,
   payload: object,
   headers: Record<string, string> = {},
+  url = '/messages',
 ): Promise<{ readonly status: number; readonly json: unknown }> {
-  const answer = await server.inject({ method: 'POST', url: '/messages', payload, headers })
+  const answer = await server.inject({ method: 'POST', url, payload, headers })
   return { status: answer.statusCode, json: answer.json() }
 }
 
@@ -66,6 +95,62 @@ await t.test('a signed decision is judged by the cluster', async (t) => {
   t.match(refused, { status: 403, json: { error: { code: 'SELF_APPROVAL' } } })
 })
 
+/** As alice signs it before she has said yes. */
+function forPreview({ envelope, detached }: Message): Message {
+  const signature = signerOf('alice').sign(previewBytes(pae(envelope.type, envelope.body)))
+  return { envelope: { ...envelope, signature }, detached }
+}
+
+await t.test('a proposal is taken, with large values and a reason', async (t) => {
+  const here = scene(t)
+  const { clusterId, machine } = here.world
+  const alice = signerOf('alice')
+  const paths = ['/prod/a', '/prod/b']
+  const proposal = composePropose({
+    ...{ clusterId, person: 'alice', keyId: alice.keyId, notAfter: machine.logTime + 1000 },
+    ...{ title: 'Large', rationale: 'Why not.' },
+    ops: paths.map((path) => ({ action: 'put', path, value: 'x'.repeat(520_000) })),
+    base: paths.map((path) => ({ path, modRevision: 0 })),
+  })
+  t.match(await post(here, bodyOf(sign(proposal, alice))), {
+    status: 200,
+    json: { state: 'OPEN', changeId: proposal.body.changeId },
+  })
+})
+
+await t.test(
+  'a preview has the guards of a message and of a read, and writes nothing',
+  async (t) => {
+    const here = scene(t)
+    const { world } = here
+    const good = bodyOf(forPreview(world.proposeCommand({ by: 'alice' })))
+    const preview = async (where: Scene, body: object, headers = {}) =>
+      (await post(where, body, headers, '/previews')).json
+    const refused = (code: string) => ({ error: { code } })
+    t.match(
+      await preview(here, good, { 'sec-fetch-site': 'cross-site' }),
+      refused('CALLER_REFUSED'),
+    )
+    t.match(await preview(scene(t, 'off'), good), refused('CALLER_REFUSED'))
+    t.match(await preview(scene(t, 'open', 100, 'off'), good), refused('CALLER_REFUSED'))
+    const ofBob = bodyOf(forPreview(world.proposeCommand({ by: 'bob' })))
+    t.match(await preview(here, ofBob), refused('BAD_SIGNATURE'))
+    const decision = bodyOf(world.decisionCommand('approve', 'carol', 'a'.repeat(32)))
+    t.match(await preview(here, decision), refused('BAD_TYPE'))
+    t.strictSame(here.previewed, [])
+    const tired = scene(t, 'loopback', 1)
+    await preview(tired, ofBob)
+    t.match(await preview(tired, good), refused('RATE_LIMITED'))
+
+    t.match(await preview(here, good), {
+      result: { kind: 'accepted' },
+      explanation: { floor: { need: 2 } },
+      risk: { tier: 'low' },
+    })
+    t.strictSame(world.machine.reads.changes({ limit: 1 }), [])
+  },
+)
+
 await t.test('what nobody has signed does not reach the cluster', async (t) => {
   const here = scene(t)
   const { world } = here
@@ -81,7 +166,35 @@ await t.test('what nobody has signed does not reach the cluster', async (t) => {
       bodyOf(world.decisionCommand('approve', 'carol', changeId, {}, stranger)),
       'UNKNOWN_KEY',
     ],
-    ['a proposal', bodyOf(world.proposeCommand({ by: 'alice' })), 'BAD_TYPE'],
+    [
+      'the word of an analyser',
+      bodyOf({ ...good, envelope: { ...good.envelope, type: payloadType('risk') } }),
+      'BAD_TYPE',
+    ],
+    [
+      'a proposal of a stranger',
+      bodyOf(world.proposeCommand({ by: 'alice', signer: stranger })),
+      'UNKNOWN_KEY',
+    ],
+    [
+      'a proposal signed for a preview',
+      bodyOf(forPreview(world.proposeCommand({ by: 'alice' }))),
+      'BAD_SIGNATURE',
+    ],
+    [
+      'a long decision',
+      bodyOf({ ...good, detached: [new Uint8Array(messageBytesMax)] }),
+      'TOO_LARGE',
+    ],
+    [
+      'a long proposal',
+      bodyOf({
+        ...world.proposeCommand({ by: 'alice' }),
+        detached: [new Uint8Array(limits.commandBytesMax)],
+      }),
+      'TOO_LARGE',
+    ],
+    ['a longer body', { envelope: {}, detached: ['A'.repeat(proposalBytesMax)] }, 'TOO_LARGE'],
     ['no envelope', { envelope: {} }, 'BODY_INVALID'],
     ['a part that is none', { ...bodyOf(good), detached: ['!'] }, 'BODY_INVALID'],
     ['something else', { hello: 1 }, 'INPUT_INVALID'],

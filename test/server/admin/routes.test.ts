@@ -278,8 +278,11 @@ await t.test('every route of the list answers', async (t) => {
   }>()
   for (const { path } of error.details.routes) {
     // One never ends, the others take what is posted.
-    if (['/events', '/v1/metrics', '/messages'].includes(path)) continue
-    const url = path.replace('<changeId>', changeId).replace('<path>', '')
+    if (['/events', '/v1/metrics', '/messages', '/previews'].includes(path)) continue
+    const url = path
+      .replace('<changeId>', changeId)
+      .replace('<path>', '')
+      .replace('<valuePath>', '/prod/a')
     const { statusCode, body } = await server.inject(url)
     // This change was never blamed.
     t.ok(statusCode === 200 || body.includes('UNKNOWN_INCIDENT'), path)

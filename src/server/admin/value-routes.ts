@@ -1,0 +1,137 @@
+/** The configuration for people: what there is, what a path holds now, and who wrote it before. */
+import type { FastifyInstance, FastifyRequest } from 'fastify'
+import { isPath, limits } from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
+import type { ConfigCallers } from '../../node/config/index.js'
+import type { EntryView, HistoryView } from '../../state-machine/index.js'
+import type { NodeReads } from '../access/index.js'
+import { admit } from '../http/index.js'
+import { historyBytesMax, searchTextMax, valuesListedMax, writesListedMax } from './limits.js'
+import type { ReaderOf } from './page-reader.js'
+import { browse, bytesOf, search, type ValuesAnswer } from './values-view.js'
+
+export interface CurrentAnswer {
+  /** The latest write, also where not everybody has it yet. Null: nothing is set. */
+  readonly entry: EntryView | null
+  readonly revision: number
+}
+
+export interface HistoryAnswer {
+  /** Newest first. */
+  readonly writes: readonly HistoryView[]
+  /** `before` of the next page; null: there is no earlier write. */
+  readonly next: number | null
+  readonly revision: number
+}
+
+/** With room for what ends a folder. */
+const place = { type: 'string', minLength: 1, maxLength: limits.pathBytesMax + 1 } as const
+
+const listQuery = {
+  type: 'object',
+  additionalProperties: false,
+  properties: {
+    prefix: { ...place, default: '/' },
+    q: { type: 'string', maxLength: searchTextMax, default: '' },
+    in: { enum: ['paths', 'values'], default: 'paths' },
+    after: place,
+    limit: { type: 'integer', minimum: 1, maximum: valuesListedMax, default: 50 },
+  },
+} as const
+
+interface ListQuery {
+  readonly prefix: string
+  readonly q: string
+  readonly in: 'paths' | 'values'
+  readonly after?: string
+  readonly limit: number
+}
+
+const currentQuery = {
+  type: 'object',
+  additionalProperties: false,
+  required: ['path'],
+  properties: { path: place },
+} as const
+
+const historyQuery = {
+  ...currentQuery,
+  properties: {
+    path: place,
+    before: { type: 'integer', minimum: 1, maximum: Number.MAX_SAFE_INTEGER },
+    limit: { type: 'integer', minimum: 1, maximum: writesListedMax, default: 20 },
+  },
+} as const
+
+interface HistoryQuery {
+  readonly path: string
+  readonly before?: number
+  readonly limit: number
+}
+
+export function addValueRoutes(
+  server: FastifyInstance,
+  readerOf: ReaderOf,
+  callers: ConfigCallers,
+): void {
+  const admitted = (request: FastifyRequest): NodeReads => {
+    admit(request, callers)
+    return readerOf(request).node
+  }
+
+  server.get<{ Querystring: ListQuery }>(
+    '/values',
+    { schema: { querystring: listQuery } },
+    (request, reply): Promise<ValuesAnswer> => {
+      const node = admitted(request)
+      const { q, in: within, prefix: given, ...page } = request.query
+      const prefix = given.endsWith('/') ? given : `${given}/`
+      if (prefix !== '/') requirePath(prefix.slice(0, -1))
+      const words = q.toLowerCase().match(/\S+/g) ?? []
+      if (words.length === 0) return browse(node, { prefix, ...page })
+      return search(node, { prefix, words, within, ...page }, () => reply.raw.destroyed)
+    },
+  )
+
+  server.get<{ Querystring: { readonly path: string } }>(
+    '/values/current',
+    { schema: { querystring: currentQuery } },
+    async (request): Promise<CurrentAnswer> => {
+      const node = admitted(request)
+      const path = requirePath(request.query.path)
+      const { value, revision } = await node.read('local', (reads) => reads.get(path, 'tree'))
+      return { entry: value ?? null, revision }
+    },
+  )
+
+  server.get<{ Querystring: HistoryQuery }>(
+    '/values/history',
+    { schema: { querystring: historyQuery } },
+    async (request): Promise<HistoryAnswer> => {
+      const node = admitted(request)
+      const { limit, before = Number.MAX_SAFE_INTEGER } = request.query
+      const path = requirePath(request.query.path)
+      const { value, revision } = await node.read('local', (reads) => {
+        const writes: HistoryView[] = []
+        const below = (at: number) => reads.history(path, { limit: 1, before: at })[0]
+        // One at a time, since each may be large.
+        let write = below(before)
+        for (let bytes = 0; write && writes.length < limit && bytes < historyBytesMax;) {
+          writes.push(write)
+          bytes += bytesOf(write.content)
+          write = below(write.modRevision)
+        }
+        return { writes, next: write === undefined ? null : (writes.at(-1)?.modRevision ?? null) }
+      })
+      return { ...value, revision }
+    },
+  )
+}
+
+function requirePath(text: string): string {
+  if (isPath(text)) return text
+  throw new CountersignError(
+    'INPUT_INVALID',
+    'This is not a path. A path looks like /prod/payments/timeout_ms: letters, digits and . _ ~ - in each segment.',
+  )
+}
