@@ -123,6 +123,7 @@ export { findApprovalGaps, type ApprovalGap, type WaitingApprover } from './rule
 export {
   grantTermsOf,
   nextOpening,
+  windowEnd,
   termsOf,
   type GrantRule,
   type GrantTerms,

@@ -88,6 +88,19 @@ export function nextOpening(rules: readonly EffectiveRule[], from: Ms): Ms | nul
   return later(week, at)
 }
 
+/** The end of the window that is open at this moment; null when none is, or it never ends. */
+export function windowEnd(rules: readonly EffectiveRule[], at: Ms): Ms | null {
+  const open = openSpans(rules)
+  if (open === 'always') return null
+  const inWeek = at % weekMs
+  const span = open.find(({ from, to }) => from <= inWeek && inWeek < to)
+  const [first] = open
+  if (span === undefined || first === undefined) return null
+  // One that runs over Wednesday midnight is two spans.
+  if (span.to < weekMs || first.from > 0) return later(at - inWeek, span.to)
+  return span === first ? null : later(at - inWeek, weekMs + first.to)
+}
+
 const spansOfRules = new WeakMap<readonly EffectiveRule[], readonly Span[] | 'always'>()
 
 /**

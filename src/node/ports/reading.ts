@@ -11,6 +11,7 @@ import type {
   IncidentSummary,
   IncidentView,
   LiveChange,
+  MachineReads,
   MachineStatus,
   Milestones,
   PreviewView,
@@ -62,7 +63,10 @@ export interface ChangeFilter {
 export type Consistency = 'linearizable' | 'local'
 
 /** Reading happens on the applied state of this node, after a ReadIndex round if asked. */
-export interface ConfigReads {
+export interface ConfigReads extends Pick<
+  MachineReads,
+  'search' | 'waiting' | 'rollbacks' | 'keysOf'
+> {
   get(path: string, viewer?: Viewer): EntryView | undefined
   list(
     prefix: string,

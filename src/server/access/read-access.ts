@@ -167,6 +167,10 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
         isSeen: ({ changeId }) => seesChange(changeId),
       })
     },
+    search: (query) => reads.search({ ...query, sees: permissions.sees }),
+    waiting: (query) => reads.waiting({ ...query, sees: permissions.sees }),
+    rollbacks: (query) => reads.rollbacks({ ...query, sees: permissions.sees }),
+    keysOf: (person) => reads.keysOf(person),
     live: () => reads.live().filter(({ changeId }) => seesChange(changeId)),
     incidents: ({ limit, before }) =>
       filled(limit, before, {

@@ -2,6 +2,7 @@
  * The latest changes for people who watch: what, who, where it stands, who approved, who could.
  * Titles, paths and names only; a value never leaves through the status endpoint.
  */
+import { CountersignError } from '../../base/errors.js'
 import type { ChangeSummary, ChangeView, RolloutSummary } from '../../state-machine/index.js'
 import type { ChangeFilter, ConfigReads } from '../../node/ports/index.js'
 import { readReport } from '../../risk/index.js'
@@ -37,6 +38,8 @@ export interface ChangeRow {
   /** Log index of what happened to it last: of two rows the later one tells more. */
   readonly updatedIndex: number
   readonly activatedIndex: number | null
+  /** Log time at which it was activated, or later closed; null while it is open. */
+  readonly decidedAtMs: number | null
   /** How far it has come; null unless it goes out in stages. */
   readonly rollout: RolloutRow | null
   /** People whose latest decision is an approval that counts. */
@@ -87,6 +90,17 @@ export function changeRowOf(reads: ConfigReads, changeId: string): ChangeRow | u
   return change === undefined ? undefined : changeRow(change, change)
 }
 
+/** What is closed to those who look on is left out, as in every list: nothing says that it is there. */
+export function rowIfOpen(reads: ConfigReads, changeId: string): ChangeRow | undefined {
+  try {
+    return changeRowOf(reads, changeId)
+  } catch (thrown) {
+    const code = thrown instanceof CountersignError ? thrown.code : null
+    if (code === 'TOKEN_NEEDED' || code === 'NOT_A_READER') return undefined
+    throw thrown
+  }
+}
+
 function changeRow(summary: ChangeSummary, change: ChangeView | undefined): ChangeRow {
   const isOpen = summary.state === 'OPEN' || summary.state === 'APPROVED'
   const reason = isOpen ? change?.explanation.blocked[0] : change?.closed?.reason
@@ -106,6 +120,7 @@ function changeRow(summary: ChangeSummary, change: ChangeView | undefined): Chan
     openedIndex: summary.openedIndex,
     updatedIndex: summary.updatedIndex,
     activatedIndex: summary.activatedIndex ?? null,
+    decidedAtMs: (change?.closed ?? change?.activation)?.at ?? null,
     rollout: rolloutRow(summary, change),
     approvedBy: change === undefined ? [] : approvers(change),
     rejectedBy: change === undefined ? [] : latestOf(change, 'reject'),

@@ -22,6 +22,12 @@ export const pathsShownMax = 20
 export const candidatesShownMax = 20
 export const findingsShownMax = 20
 
+/** What somebody searches for. */
+export const searchLengthMax = 200
+/** How long a rollback is announced, and how many are. */
+export const rollbackNoticeMs = 6 * 3_600_000
+export const rollbacksShownMax = 20
+
 /** Changes in one event of the live view; a decision as it comes over HTTP, with its remark. */
 export const changesToldMax = 100
 export const messageBytesMax = 96 * 1024

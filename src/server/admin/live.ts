@@ -6,10 +6,10 @@
  */
 import type { ServerResponse } from 'node:http'
 import { CountersignError } from '../../base/errors.js'
-import type { ConfigReads, ResponsePort, SignalsPort } from '../../node/ports/index.js'
+import type { ResponsePort, SignalsPort } from '../../node/ports/index.js'
 import type { MachineEvent } from '../../state-machine/index.js'
 import type { NodeReads } from '../access/index.js'
-import { changeRowOf, changesView, type ChangeRow } from './changes-view.js'
+import { changesView, rowIfOpen } from './changes-view.js'
 import { changesToldMax, liveListenersMax, liveStuckAfterMs } from './limits.js'
 import { statusView, type ViewClock } from './status-view.js'
 
@@ -219,16 +219,6 @@ export class LiveUpdates {
           : JSON.stringify({ status, incidents, others, changes: latest, revision }),
       news: `{"parts":{${news.join(',')}},"changes":${JSON.stringify(changes)},"revision":${String(revision)}}`,
     }
-  }
-}
-
-/** What is closed to those who look on is left out, as in every list: no event says that it is there. */
-function rowIfOpen(reads: ConfigReads, changeId: string): ChangeRow | undefined {
-  try {
-    return changeRowOf(reads, changeId)
-  } catch (thrown) {
-    if (thrown instanceof CountersignError && thrown.code === 'TOKEN_NEEDED') return undefined
-    throw thrown
   }
 }
 

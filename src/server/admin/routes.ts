@@ -5,12 +5,14 @@ import { CountersignError } from '../../base/errors.js'
 import type { AuditPort, ChangeFilter, ResponsePort, SignalsPort } from '../../node/ports/index.js'
 import type { NodeReads } from '../access/index.js'
 import { answerError, securityHeaders, type RouteRow } from '../http/index.js'
+import { changeFilters, statesIn } from './change-filters.js'
 import { changesView, type ChangesView } from './changes-view.js'
 import { addExportRoute } from './export-route.js'
+import { addFindRoutes, findRoutes } from './find-routes.js'
 import { incidentAnswer, signalsAround } from './incident-view.js'
-import { changesListedMax } from './limits.js'
 import type { Live } from './live.js'
 import type { Metrics } from './metrics.js'
+import type { ReaderOf } from './page-reader.js'
 import { statusView, type ViewClock } from './status-view.js'
 
 const prefix = '/tlog/'
@@ -82,7 +84,9 @@ function lacking(path: string, entriesFrom: number): CountersignError {
 }
 
 interface RouteParts {
+  /** As everybody may see it. */
   readonly node: NodeReads
+  readonly readerOf: ReaderOf
   readonly signals: SignalsPort | undefined
   readonly response: ResponsePort | undefined
   readonly metrics: Metrics
@@ -96,7 +100,11 @@ export const routes: readonly RouteRow[] = [
   { path: '/healthz', what: '200 while the process runs' },
   { path: '/readyz', what: '200 when the node can serve, else 503' },
   { path: '/status', what: "this node's view as JSON" },
-  { path: '/changes', what: 'latest changes as JSON; query: limit, before, state, prefix, author' },
+  {
+    path: '/changes',
+    what: 'latest changes as JSON; query: limit, before, state, prefix, author, id',
+  },
+  ...findRoutes,
   {
     path: '/changes/<changeId>',
     what: 'one change with its signed bytes, for callers with read access',
@@ -150,11 +158,9 @@ const changesQuery = {
   type: 'object',
   additionalProperties: false,
   properties: {
-    limit: { type: 'integer', minimum: 1, maximum: changesListedMax, default: 30 },
+    ...changeFilters,
     before: { type: 'integer', minimum: 1, maximum: Number.MAX_SAFE_INTEGER },
-    state: { type: 'string', maxLength: 100 },
-    prefix: { type: 'string', minLength: 1, maxLength: 1024 },
-    author: { type: 'string', minLength: 1, maxLength: 63 },
+    id: { type: 'string', pattern: '^[0-9a-f]{4,32}$' },
   },
 } as const
 
@@ -175,10 +181,12 @@ interface ChangesQuery {
   readonly state?: string
   readonly prefix?: string
   readonly author?: string
+  /** The beginning of a change id. */
+  readonly id?: string
 }
 
 export function addRoutes(server: FastifyInstance, parts: RouteParts): void {
-  const { node, signals, response, metrics, live, clock } = parts
+  const { node, readerOf, signals, response, metrics, live, clock } = parts
 
   server.get('/healthz', () => ({ status: 'ok' }))
   server.get('/readyz', (_request, reply) => {
@@ -196,17 +204,21 @@ export function addRoutes(server: FastifyInstance, parts: RouteParts): void {
   server.get<{ Querystring: ChangesQuery }>(
     '/changes',
     { schema: { querystring: changesQuery } },
-    (request) => readChanges(node, filterOf(node, request.query)),
+    (request) => readChanges(readerOf(request).node, filterOf(node, request.query)),
   )
   server.get<{ Querystring: Pick<ChangesQuery, 'limit' | 'before'> }>(
     '/incidents',
     { schema: { querystring: incidentsQuery } },
-    async ({ query }) => {
-      const { value, revision } = await node.read('local', (reads) => reads.incidents(query))
+    async (request) => {
+      const { query } = request
+      const { value, revision } = await readerOf(request).node.read('local', (reads) =>
+        reads.incidents(query),
+      )
       const next = value.length < query.limit ? null : (value.at(-1)?.beganIndex ?? null)
       return { incidents: value, revision, next }
     },
   )
+  addFindRoutes(server, readerOf, clock)
   addIncidentRoutes(server, parts)
   server.get('/metrics', async (_request, reply) =>
     reply.type(metrics.contentType).send(await metrics.text()),
@@ -230,7 +242,10 @@ export function addRoutes(server: FastifyInstance, parts: RouteParts): void {
   })
 }
 
-function addIncidentRoutes(server: FastifyInstance, { node, signals, clock }: RouteParts): void {
+function addIncidentRoutes(
+  server: FastifyInstance,
+  { readerOf, signals, clock }: RouteParts,
+): void {
   const schema = { params: changeParams }
   const found = <T>(changeId: string, answer: T | undefined): T => {
     if (answer !== undefined) return answer
@@ -240,7 +255,9 @@ function addIncidentRoutes(server: FastifyInstance, { node, signals, clock }: Ro
   server.get<{ Params: { changeId: string } }>(
     '/incidents/:changeId',
     { schema },
-    async ({ params: { changeId } }) => {
+    async (request) => {
+      const { node } = readerOf(request)
+      const { changeId } = request.params
       const { value, revision } = await node.read('local', (reads) =>
         incidentAnswer(reads, changeId),
       )
@@ -250,7 +267,9 @@ function addIncidentRoutes(server: FastifyInstance, { node, signals, clock }: Ro
   server.get<{ Params: { changeId: string } }>(
     '/incidents/:changeId/signals',
     { schema },
-    async ({ params: { changeId } }) => {
+    async (request) => {
+      const { node } = readerOf(request)
+      const { changeId } = request.params
       const { nowMs } = clock()
       const { value } = await node.read('local', (reads) =>
         signalsAround(reads, signals, { changeId, nowMs }),
@@ -265,17 +284,6 @@ async function readChanges(node: NodeReads, filter: ChangeFilter): Promise<Chang
   return { ...value, revision }
 }
 
-function filterOf(node: NodeReads, query: ChangesQuery): ChangeFilter {
-  const { state, ...rest } = query
-  if (state === undefined) return rest
-  const states = Object.keys(node.status().machine.changesByState) as NonNullable<
-    ChangeFilter['states']
-  >
-  const wanted = state.split(',').map((word) => {
-    const known = states.find((candidate) => candidate === word.toUpperCase())
-    if (known !== undefined) return known
-    const message = `There is no state "${word}"; the states are ${states.join(', ')}.`
-    throw new CountersignError('INPUT_INVALID', message, { details: { states } })
-  })
-  return { ...rest, states: wanted }
+function filterOf(node: NodeReads, { state, id, ...rest }: ChangesQuery): ChangeFilter {
+  return { ...rest, ...statesIn(node, state), ...(id !== undefined && { idPrefix: id }) }
 }

@@ -143,7 +143,7 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
   const readers = { callers: options.config ?? 'loopback', of: pageReaders(options.node, callers) }
   addValueRoutes(server, readers.of, readers.callers)
   if (options.messages !== undefined) addMessageRoutes(server, node, options.messages, readers)
-  addRoutes(server, { node, signals, response, metrics, live, clock })
+  addRoutes(server, { node, readerOf: readers.of, signals, response, metrics, live, clock })
   addPageRoutes(server)
   addFailures(server, routes, (error, request) => {
     const facts = { err: error.cause ?? error, url: request.url, requestId: request.id }

@@ -98,7 +98,11 @@ function explainClosed(context: ReadContext, change: ChangeRow): Explanation {
 }
 
 /** People who may approve now and have not: their keys are old enough and acknowledged. */
-function candidatesOf(context: ReadContext, change: ChangeRow, quorum: Quorum): readonly Id[] {
+export function candidatesOf(
+  context: ReadContext,
+  change: ChangeRow,
+  quorum: Quorum,
+): readonly Id[] {
   const { governance, keys } = context.state
   const hasReadyKey = (person: Id): boolean =>
     [...governance.keysOf(person)].some(

@@ -32,6 +32,9 @@ import {
 import type { IncidentSummary, IncidentView } from '../incidents/incident-view.js'
 import { incidentOf, listIncidents } from '../incidents/incident.js'
 import { previewOf, proposalIn, type Attempt } from './preview.js'
+import { latestRollbacks, type RollbackQuery, type RolledBack } from './rollbacks.js'
+import { searchChanges, type ChangeSearch, type FoundChanges } from './search.js'
+import { waitingChanges, type WaitingPage, type WaitingQuery } from './waiting.js'
 import { openSubjectOf, proposalOf } from '../risk/subject.js'
 import { entryFor, leavingPaths, rolloutOfWrite, runningRollouts } from '../stages/view.js'
 import { mayTouch } from '../state/change-list.js'
@@ -82,6 +85,14 @@ export interface MachineReads {
     readonly limit: number
     readonly before?: Revision
   }): readonly ChangeSummary[]
+  /** Unlike `changes`, it stops after a bounded amount of work and says where to go on. */
+  search(query: ChangeSearch): FoundChanges
+  /** Open changes and emergencies to ratify, the oldest first. */
+  waiting(query: WaitingQuery): WaitingPage
+  /** The latest first. */
+  rollbacks(query: RollbackQuery): readonly RolledBack[]
+  /** Of a person, by id; revoked ones too. */
+  keysOf(person: Id): readonly (KeyStanding & { readonly keyId: Hex32 })[]
   /** Newest first; a page is longer than `limit` when several began with its last entry. */
   incidents(page: {
     readonly limit: number
@@ -134,6 +145,14 @@ export function createReads(sight: () => ReadContext, attempt: Attempt): Machine
       return change === undefined ? {} : milestonesOf(sight(), change)
     },
     changes: (filter) => listChanges(sight(), filter),
+    search: (query) => searchChanges(sight(), query),
+    waiting: (query) => waitingChanges(sight(), query),
+    rollbacks: (query) => latestRollbacks(sight(), query),
+    keysOf: (person) =>
+      [...sight().state.governance.keysOf(person)].sort(compareCodeUnits).flatMap((keyId) => {
+        const standing = keyStanding(sight(), keyId)
+        return standing === undefined ? [] : { keyId, ...standing }
+      }),
     incidents: (page) => listIncidents(sight(), page),
     incident: (changeId) => incidentOf(sight(), changeId),
     preview: (command) => previewOf(sight(), command, attempt),

@@ -38,6 +38,12 @@ export interface EntryView {
 /** Who reads the configuration. `tree`: the latest write, even if it is not fully rolled out. */
 export type Viewer = Reader | 'tree'
 
+/** Of a read that takes its reader's access into account itself, because it counts what it looks at. */
+export interface Restricted {
+  /** Absent: every path is open. A change is left out if any of its revisions has a closed one. */
+  readonly sees?: (path: Path) => boolean
+}
+
 /** A value that goes out in stages. Whoever has it sees its `modRevision` as that of the entry. */
 export interface EntryRollout extends RolloutProgress {
   readonly changeId: Hex16

@@ -9,7 +9,7 @@ export interface Head {
 }
 
 /** To be raised with every change of what is derived, or of how it is stored: a start then derives it again. */
-const format = 1
+const format = 2
 
 export function encodeHead(head: Head): StateWrite {
   const content = JSON.stringify({ format, ...head })

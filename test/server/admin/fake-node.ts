@@ -305,8 +305,31 @@ export class FakeNode implements NodePort {
   }
 
   #reads(): ConfigReads {
-    const reads: Pick<ConfigReads, 'list' | 'changes' | 'change' | 'incidents'> = {
+    const placed = () =>
+      this.changes.map((change, place) => ({ ...change, openedIndex: this.#openedIndexAt(place) }))
+    const reads: Partial<ConfigReads> = {
       list: () => [],
+      keysOf: () => [],
+      rollbacks: () => [],
+      search: ({ order, states, limit, behind: [before = Infinity] = [] }) => {
+        const found = placed()
+          .filter((change) => order !== 'decided' || !isOpen(change))
+          .filter(
+            ({ state, openedIndex }) => openedIndex < before && (states?.includes(state) ?? true),
+          )
+        const page = found.slice(0, limit)
+        const next = found.length > limit ? [page.at(-1)?.openedIndex ?? 0] : null
+        return { changeIds: page.map(({ changeId }) => changeId), next, searched: page.length }
+      },
+      waiting: () => ({
+        changes: placed()
+          .filter(isOpen)
+          .map(({ changeId, openedIndex, seats = [] }) => ({
+            ...({ changeId, openedIndex, isEmergency: false, needs: 'approval' } as const),
+            from: seats.flatMap(({ candidates }) => candidates),
+          })),
+        next: null,
+      }),
       incidents: ({ limit, before = Infinity }) =>
         this.incidents.filter(({ beganIndex }) => beganIndex < before).slice(0, limit),
       changes: (filter) => {
@@ -327,6 +350,8 @@ export class FakeNode implements NodePort {
     return reads as ConfigReads
   }
 }
+
+const isOpen = ({ state }: FakeChange): boolean => state === 'OPEN' || state === 'APPROVED'
 
 function summaryOf(change: FakeChange, openedIndex: number): ChangeSummary {
   return {
@@ -353,7 +378,6 @@ function viewOf(change: FakeChange, openedIndex: number): ChangeView {
     seq: word === 'approve' ? 1 : 2,
     counts,
   })
-  const isOpen = change.state === 'OPEN' || change.state === 'APPROVED'
   const view = {
     ...summaryOf(change, openedIndex),
     reports: change.reports ?? [],
@@ -365,10 +389,12 @@ function viewOf(change: FakeChange, openedIndex: number): ChangeView {
       ]),
     ],
     explanation: {
-      blocked: isOpen && change.reason !== undefined ? [change.reason] : [],
+      blocked: isOpen(change) && change.reason !== undefined ? [change.reason] : [],
       seats: change.seats ?? [],
     },
-    ...(!isOpen && change.reason !== undefined ? { closed: { reason: change.reason } } : {}),
+    ...(!isOpen(change) && change.reason !== undefined
+      ? { closed: { reason: change.reason } }
+      : {}),
   }
   return view as unknown as ChangeView
 }

@@ -1,0 +1,130 @@
+/** What people look for: changes by any word, what waits for them, what was rolled back. No value leaves here. */
+import type { FastifyInstance } from 'fastify'
+import type { ConfigReads } from '../../node/ports/index.js'
+import type { ChangeSearch, RolledBack } from '../../state-machine/index.js'
+import type { NodeReads } from '../access/index.js'
+import type { RouteRow } from '../http/index.js'
+import { behindOf, changeFilters, cursorOf, cursorSchema, statesIn } from './change-filters.js'
+import { changeRowOf, type ChangeRow } from './changes-view.js'
+import { rollbackNoticeMs, rollbacksShownMax, searchLengthMax } from './limits.js'
+import type { ReaderOf } from './page-reader.js'
+import type { ViewClock } from './status-view.js'
+import { WaitingChanges } from './waiting-view.js'
+
+export const findRoutes: readonly RouteRow[] = [
+  {
+    path: '/search',
+    what: 'changes by title, path, person or id; query: q, from, to, state, prefix, author, order, limit, cursor',
+  },
+  { path: '/waiting', what: 'open changes, the most urgent first; query: person, limit' },
+  {
+    path: '/rollbacks',
+    what: 'what was rolled back in the last hours, and why; query: path, change',
+  },
+]
+
+export interface SearchAnswer {
+  /** Fewer than `limit`, or none, do not mean the end: only `next` does. */
+  readonly changes: readonly ChangeRow[]
+  /** Pass as `cursor` to go on; null when every change has been looked at. */
+  readonly next: string | null
+  /** Changes that this request has looked at. */
+  readonly searched: number
+  readonly revision: number
+}
+
+export interface RollbacksAnswer {
+  readonly rollbacks: readonly RolledBack[]
+  readonly revision: number
+}
+
+interface SearchQuery {
+  readonly limit: number
+  readonly q?: string
+  /** Milliseconds since the epoch. */
+  readonly from?: number
+  readonly to?: number
+  /** The time as it was typed: a title that has this text is found too. */
+  readonly dated?: string
+  readonly state?: string
+  readonly prefix?: string
+  readonly author?: string
+  readonly order?: 'opened' | 'decided'
+  readonly cursor?: string
+}
+
+const queryOf = (properties: object) => ({
+  schema: { querystring: { type: 'object', additionalProperties: false, properties } },
+})
+
+const moment = { type: 'integer', minimum: 0, maximum: Number.MAX_SAFE_INTEGER } as const
+
+const searchSchema = queryOf({
+  ...changeFilters,
+  q: { type: 'string', maxLength: searchLengthMax },
+  from: moment,
+  to: moment,
+  dated: { type: 'string', minLength: 1, maxLength: searchLengthMax },
+  order: { type: 'string', enum: ['opened', 'decided'] },
+  cursor: cursorSchema,
+})
+
+export function addFindRoutes(
+  server: FastifyInstance,
+  readerOf: ReaderOf,
+  clock: () => ViewClock,
+): void {
+  server.get<{ Querystring: SearchQuery }>(
+    '/search',
+    searchSchema,
+    async (request): Promise<SearchAnswer> => {
+      const { node } = readerOf(request)
+      const search = searchOf(node, request.query)
+      const { value, revision } = await node.read('local', (reads) => found(reads, search))
+      return { ...value, revision }
+    },
+  )
+  const waiting = new WaitingChanges()
+  server.get<{ Querystring: { person?: string; limit: number } }>(
+    '/waiting',
+    queryOf({ limit: changeFilters.limit, person: changeFilters.author }),
+    (request) => waiting.answer(readerOf(request), request.query, clock().nowMs),
+  )
+  server.get<{ Querystring: { path?: string; change?: string } }>(
+    '/rollbacks',
+    queryOf({ path: changeFilters.prefix, change: { type: 'string', pattern: '^[0-9a-f]{32}$' } }),
+    async (request): Promise<RollbacksAnswer> => {
+      const { node } = readerOf(request)
+      const { change, ...where } = request.query
+      // A change that is asked for by its id stays rolled back, however long ago that was.
+      const which =
+        change === undefined ? { since: clock().nowMs - rollbackNoticeMs } : { changeId: change }
+      const { value, revision } = await node.read('local', (reads) =>
+        reads.rollbacks({ ...which, ...where, limit: rollbacksShownMax }),
+      )
+      return { rollbacks: value, revision }
+    },
+  )
+}
+
+function searchOf(node: NodeReads, query: SearchQuery): ChangeSearch {
+  const { q = '', from, to, dated, state, cursor, ...rest } = query
+  const during = {
+    from: from ?? 0,
+    to: to ?? Infinity,
+    ...(dated !== undefined && { text: dated }),
+  }
+  return {
+    ...rest,
+    ...statesIn(node, state),
+    ...behindOf(cursor),
+    ...((from ?? to) !== undefined && { during }),
+    words: q.split(/\s+/).filter((word) => word !== ''),
+  }
+}
+
+function found(reads: ConfigReads, search: ChangeSearch): Omit<SearchAnswer, 'revision'> {
+  const { changeIds, next, searched } = reads.search(search)
+  const changes = changeIds.flatMap((changeId) => changeRowOf(reads, changeId) ?? [])
+  return { changes, next: cursorOf(next), searched }
+}

@@ -1,0 +1,58 @@
+/** In which order people should attend to what waits. Pure. */
+import type { WaitingChange } from '../../state-machine/index.js'
+
+/** The next moment that matters for a change. */
+export interface Due {
+  /** `reverts`: an emergency is rolled back unless it is ratified. `opens`, `closes`: the time in which it may go live. */
+  readonly what: 'expires' | 'reverts' | 'opens' | 'closes'
+  readonly atMs: number
+}
+
+export interface Ranked {
+  readonly change: WaitingChange
+  readonly due: Due | null
+  /** It is an emergency that waits to go live, or a chance to act ends within the hour. */
+  readonly isUrgent: boolean
+}
+
+const soonMs = 3_600_000
+
+/** The most urgent first; of two that are alike, the one that has waited longer. */
+export function byUrgency(changes: readonly WaitingChange[], nowMs: number): readonly Ranked[] {
+  const ranked = changes.map((change) => {
+    const due = dueOf(change)
+    const rank = rankOf(change, nowMs)
+    return { change, due, isUrgent: rank <= ranks.endsSoon, rank }
+  })
+  const timeOf = ({ due }: Ranked): number => due?.atMs ?? Number.MAX_SAFE_INTEGER
+  return ranked
+    .sort(
+      (a, b) =>
+        a.rank - b.rank || timeOf(a) - timeOf(b) || a.change.openedIndex - b.change.openedIndex,
+    )
+    .map(({ change, due, isUrgent }) => ({ change, due, isUrgent }))
+}
+
+/** A missed ratification rolls production back, while a missed approval only has to be asked for again. */
+const ranks = { emergency: 0, endsSoon: 1, ratification: 2, people: 3, time: 4 } as const
+
+function rankOf(change: WaitingChange, nowMs: number): number {
+  const { needs, isEmergency, deadline = Infinity, closesAt = Infinity } = change
+  if (needs === 'time') return ranks.time
+  if (isEmergency && needs !== 'ratification') return ranks.emergency
+  if (Math.min(deadline, closesAt) - nowMs <= soonMs) return ranks.endsSoon
+  return needs === 'ratification' ? ranks.ratification : ranks.people
+}
+
+function dueOf({ needs, deadline, opensAt, closesAt }: WaitingChange): Due | null {
+  const moments = [
+    [needs === 'ratification' ? 'reverts' : 'expires', deadline],
+    ['opens', opensAt],
+    ['closes', needs === 'time' ? undefined : closesAt],
+  ] as const
+  return moments.reduce<Due | null>(
+    (first, [what, atMs]) =>
+      atMs !== undefined && atMs < (first?.atMs ?? Infinity) ? { what, atMs } : first,
+    null,
+  )
+}

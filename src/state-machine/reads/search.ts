@@ -1,0 +1,147 @@
+/**
+ * Changes by words, people, ids and days. One call does a bounded amount of work and says where it stopped, so a long
+ * history neither blocks a node nor hides an old change.
+ */
+import { isAtOrBelow, type ChangeState, type Hex16, type Id } from '../../approval/index.js'
+import type { Ms, Path } from '../../approval/index.js'
+import type { ReadContext } from '../apply-context.js'
+import {
+  mayTouch,
+  type ListedChange,
+  type ListOrder,
+  type ListPlace,
+} from '../state/change-list.js'
+import type { ChangeRow } from '../state/records.js'
+import { milestonesOf, pathsOfAll } from './change-view.js'
+import type { Restricted } from './views.js'
+
+export interface ChangeSearch extends Restricted {
+  /** The latest first, by the opening (the default) or by the decision. `decided` leaves open changes out. */
+  readonly order?: 'opened' | 'decided'
+  /**
+   * Each is part of the title, of a path or of an author's id; or begins the id of the change; or is the id of
+   * somebody who signed anything about it. Case and accents do not count.
+   */
+  readonly words?: readonly string[]
+  /** It was opened, activated or closed in this time, `to` not included; or `text` is part of its title. */
+  readonly during?: { readonly from: Ms; readonly to: Ms; readonly text?: string }
+  readonly states?: readonly ChangeState[]
+  readonly prefix?: Path
+  readonly author?: Id
+  readonly limit: number
+  /** `next` of the call before. */
+  readonly behind?: ListPlace
+}
+
+export interface FoundChanges {
+  /** Fewer than `limit`, or none, do not mean the end: only `next` does. */
+  readonly changeIds: readonly Hex16[]
+  /** Null: every change has been looked at. */
+  readonly next: ListPlace | null
+  /** How many changes lie between `behind` and `next`. */
+  readonly searched: number
+}
+
+/** For one call. A line of the list takes microseconds; a row is a read of the disk. */
+const linesMax = 5000
+const rowsInVainMax = 100
+const idDigitsMin = 4
+
+export function searchChanges(context: ReadContext, query: ChangeSearch): FoundChanges {
+  const { changeList, changes } = context.state
+  const { limit, behind, sees } = query
+  const wanted = wantedBy(context, query)
+  const changeIds: Hex16[] = []
+  let [searched, rowsInVain] = [0, 0]
+  let next: ListPlace | null = null
+  for (const [place, line] of changeList.inOrder(listFor(query), behind)) {
+    if (searched >= linesMax || rowsInVain >= rowsInVainMax) return { changeIds, next, searched }
+    // Access comes first: where a call stops must not tell what a closed change says.
+    const isRead =
+      sees === undefined
+        ? mayFit(line, wanted)
+        : line.paths === null || (line.paths.every(sees) && mayFit(line, wanted))
+    const change = isRead ? changes.get(line.changeId) : undefined
+    if (change !== undefined) {
+      const isSeen = sees === undefined || pathsOfAll(context, change).every(sees)
+      if (!isSeen || !mayFit(line, wanted) || !fits(context, change, wanted)) rowsInVain++
+      else if (changeIds.length >= limit) return { changeIds, next, searched }
+      else changeIds.push(change.changeId)
+    }
+    searched++
+    next = place
+  }
+  return { changeIds, next: null, searched }
+}
+
+/** The shortest one that has every change in these states. */
+function listFor({ order = 'opened', states }: ChangeSearch): ListOrder {
+  const isOnly = (...some: readonly ChangeState[]): boolean =>
+    states?.every((state) => some.includes(state)) === true
+  if (order === 'opened') return isOnly('OPEN', 'APPROVED') ? 'moving' : order
+  return isOnly('ROLLED_BACK') ? 'rolledBack' : order
+}
+
+interface Word {
+  readonly text: string
+  readonly isPerson: boolean
+}
+
+interface Wanted extends Pick<ChangeSearch, 'states' | 'prefix' | 'author' | 'during'> {
+  readonly words: readonly Word[]
+}
+
+function wantedBy({ state }: ReadContext, { words = [], ...rest }: ChangeSearch): Wanted {
+  const wordOf = (text: string): Word => ({
+    text,
+    isPerson: state.governance.person(text) !== undefined,
+  })
+  return { ...rest, words: words.map(folded).map(wordOf) }
+}
+
+/** False only if the change does not fit. */
+function mayFit(line: ListedChange, { states, prefix, author, during, words }: Wanted): boolean {
+  if (states?.includes(line.state) === false) return false
+  if (author !== undefined && line.author !== author) return false
+  if (prefix !== undefined && !mayTouch(line, prefix)) return false
+  const isOutside = during && (line.openedAt >= during.to || line.settledBy < during.from)
+  if (isOutside === true && !names(line.title, during?.text)) return false
+  if (words.length === 0 || line.paths === null) return true
+  const has = finderIn({ ...line, paths: line.paths })
+  return words.every(({ text, isPerson }) => isPerson || has(text))
+}
+
+/** What the line leaves open. */
+function fits(context: ReadContext, change: ChangeRow, { prefix, during, words }: Wanted): boolean {
+  if (prefix !== undefined && !change.paths.some((path) => isAtOrBelow(path, prefix))) return false
+  if (during !== undefined && !names(change.title, during.text)) {
+    const { activatedAt, closedAt } = milestonesOf(context, change)
+    const isWithin = (at?: Ms): boolean => at !== undefined && during.from <= at && at < during.to
+    if (![change.openedAt, activatedAt, closedAt].some(isWithin)) return false
+  }
+  const has = finderIn(change)
+  const hasSigned = (person: Id): boolean =>
+    context.state.decisionIndex.lastSeq(change.changeId, person) !== undefined
+  return words.every(({ text, isPerson }) => has(text) || (isPerson && hasSigned(text)))
+}
+
+function finderIn({
+  changeId,
+  title,
+  paths,
+  authorSet,
+}: Pick<ChangeRow, 'changeId' | 'title' | 'paths' | 'authorSet'>): (word: string) => boolean {
+  const text = folded(`${title} ${paths.join(' ')} ${authorSet.join(' ')}`)
+  return (word) => text.includes(word) || (word.length >= idDigitsMin && changeId.startsWith(word))
+}
+
+const names = (title: string, text: string | undefined): boolean =>
+  text !== undefined && folded(title).includes(folded(text))
+
+/** `zurich` finds `Zürich`. */
+function folded(text: string): string {
+  const plain = /^[ -~]*$/.test(text)
+    ? text
+    : text.normalize('NFKD').replace(/[\u0300-\u036f]/g, '')
+  return plain.toLowerCase()
+}

@@ -1,0 +1,124 @@
+/** What each unfinished change waits for, from whom, and until when. */
+import { nextOpening, windowEnd } from '../../approval/index.js'
+import type { Hex16, Id, Ms, Revision } from '../../approval/index.js'
+import type { ReadContext } from '../apply-context.js'
+import { evaluateApprovals, type Approvals } from '../counted-approvals.js'
+import { evaluateRatifications, mayRatify, ratifyingBinding } from '../emergency.js'
+import { deadlineOf, frozenUntil } from '../guard.js'
+import { mayActivateAt } from '../log-time.js'
+import { isOpen, isUnderReview } from '../state/change-index.js'
+import type { ChangeRow, Review } from '../state/records.js'
+import { pathsOfAll } from './change-view.js'
+import { candidatesOf, seatViews } from './explain.js'
+import type { Restricted, SeatView } from './views.js'
+
+export interface WaitingChange {
+  readonly changeId: Hex16
+  readonly openedIndex: Revision
+  readonly isEmergency: boolean
+  /** `time`: it is approved, and a window, a delay, a freeze or another change holds it back. */
+  readonly needs: 'approval' | 'activation' | 'ratification' | 'time'
+  /** Everybody whose signature would move it on. Anybody may activate; its authors and approvers are asked to. */
+  readonly from: readonly Id[]
+  /** It expires then, or an emergency is rolled back. Absent until its first Tick. */
+  readonly deadline?: Ms
+  /** It cannot become active before; absent when it could now. */
+  readonly opensAt?: Ms
+  /** The end of the window that is open now. */
+  readonly closesAt?: Ms
+}
+
+export interface WaitingQuery extends Restricted {
+  /** Changes to look at. */
+  readonly limit: number
+  /** `next` of the call before. */
+  readonly after?: Revision
+}
+
+export interface WaitingPage {
+  readonly changes: readonly WaitingChange[]
+  /** Null: there are no more. */
+  readonly next: Revision | null
+}
+
+export function waitingChanges(
+  context: ReadContext,
+  { limit, after = 0, sees }: WaitingQuery,
+): WaitingPage {
+  const changes: WaitingChange[] = []
+  let looked = 0
+  for (const [openedIndex, changeId] of context.state.changeList.movingAfter(after)) {
+    const change = context.state.changes.get(changeId)
+    if (change !== undefined && (sees === undefined || pathsOfAll(context, change).every(sees))) {
+      const wait = waitOf(context, change)
+      const isEmergency = change.kind === 'emergency'
+      if (wait !== undefined) changes.push({ changeId, openedIndex, isEmergency, ...wait })
+    }
+    if (++looked >= limit) return { changes, next: openedIndex }
+  }
+  return { changes, next: null }
+}
+
+type Wait = Omit<WaitingChange, 'changeId' | 'openedIndex' | 'isEmergency'>
+
+function waitOf(context: ReadContext, change: ChangeRow): Wait | undefined {
+  if (!isOpen(change)) {
+    return isUnderReview(change) ? ratificationOf(context, change, change.review) : undefined
+  }
+  const approvals = evaluateApprovals(context, change)
+  const times = timesOf(context, change)
+  if (change.state === 'OPEN') {
+    return { needs: 'approval', from: approversOf(context, change, approvals), ...times }
+  }
+  const isManual = context.reader.body(change).activate === 'manual'
+  return isManual && times.opensAt === undefined
+    ? { needs: 'activation', from: [...change.authorSet, ...approvals.floor.by], ...times }
+    : { needs: 'time', from: [], ...times }
+}
+
+function ratificationOf(context: ReadContext, change: ChangeRow, { until }: Review): Wait {
+  const found = evaluateRatifications(context, change)
+  const candidates = mayRatify(context, change, found)
+  const seats = seatViews(context, ratifyingBinding(context, change), found, candidates)
+  const from = helping(candidates, seats, found)
+  return { needs: 'ratification', from, ...(until !== undefined && { deadline: until }) }
+}
+
+/** A person who has rejected it is asked again by the next revision. */
+function approversOf(context: ReadContext, change: ChangeRow, found: Approvals): readonly Id[] {
+  const latest = context.state.decisionIndex.latest(change.changeId)
+  const candidates = candidatesOf(context, change, found).filter((person) => {
+    const said = latest.get(person)
+    return said?.word !== 'reject' || said.revision !== change.revision
+  })
+  const seats = seatViews(context, context.reader.binding(change), found, candidates)
+  return helping(candidates, seats, found)
+}
+
+/** Where the floor asks for more people than the empty seats do, every candidate helps. */
+function helping(
+  candidates: readonly Id[],
+  seats: readonly SeatView[],
+  { floor }: Approvals,
+): readonly Id[] {
+  const empty = seats.filter(({ filledBy }) => filledBy === undefined)
+  if (floor.need - floor.have > empty.length) return candidates
+  return [...new Set(empty.flatMap((seat) => seat.candidates))]
+}
+
+function timesOf(context: ReadContext, change: ChangeRow): Omit<Wait, 'needs' | 'from'> {
+  const { logTime } = context.state
+  const { rules } = context.reader.binding(change)
+  const notBefore = context.reader.body(change).schedule?.notBefore ?? 0
+  const from = Math.max(logTime, notBefore, frozenUntil(context, change) ?? 0)
+  const opensAt = mayActivateAt(context, change) ?? nextOpening(rules, from) ?? logTime
+  const closesAt = opensAt > logTime ? null : windowEnd(rules, logTime)
+  // Until the first Tick after a revision only the end of its whole life is known, which is much later.
+  const own = change.state === 'APPROVED' ? change.useDeadline : change.openDeadline
+  const deadline = own === undefined ? undefined : deadlineOf(change)
+  return {
+    ...(deadline !== undefined && { deadline }),
+    ...(opensAt > logTime && { opensAt }),
+    ...(closesAt !== null && { closesAt }),
+  }
+}

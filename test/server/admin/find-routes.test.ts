@@ -1,0 +1,206 @@
+/** Search, what waits and rollbacks over HTTP, of a real state machine. */
+import t, { type Test } from 'tap'
+import { windowEnd, type EffectiveRule, type Window } from '../../../src/approval/index.js'
+import { composeReadToken } from '../../../src/client/index.js'
+import type { ChangesView, RollbacksAnswer } from '../../../src/server/admin/index.js'
+import type { SearchAnswer, WaitingAnswer } from '../../../src/server/admin/index.js'
+import { rollbackNoticeMs, searchLengthMax } from '../../../src/server/admin/limits.js'
+import { createStatusServer } from '../../../src/server/admin/server.js'
+import { AuditedWorld } from '../../state-machine/audited-world.js'
+import { broken, emergency, worldOf } from '../../state-machine/emergency-world.js'
+import { badChange, quorum, watchedWorld } from '../../state-machine/watched-world.js'
+import { day, hour, json, minute, monday, rule, signerOf } from '../../state-machine/world.js'
+import { World } from '../../state-machine/world.js'
+import { FakeNode } from './fake-node.js'
+
+function portOf(t: Test, world: World) {
+  const node = Object.assign(new FakeNode(), { machine: world.machine })
+  const present = { clusterId: () => world.clusterId, ...world.machine.reads }
+  Object.defineProperty(node, 'present', { value: present })
+  const wallMs = () => world.machine.logTime
+  const server = createStatusServer({ node, listen: '127.0.0.1:0', wallMs })
+  t.teardown(() => server.close())
+  const get = async <T>(url: string, headers = {}): Promise<T> =>
+    (await server.inject({ url, headers })).json<T>()
+  const own = async (person: string) =>
+    (await get<WaitingAnswer>(`/waiting?person=${person}`)).own.changes.map(
+      ({ title, needs, due }) => [title, needs, due?.what],
+    )
+  return { node, get, own }
+}
+
+const titlesOf = ({ changes }: { changes: readonly { title: string }[] }) =>
+  changes.map(({ title }) => title)
+
+await t.test('each person is asked for what only they can move on', async (t) => {
+  const world = worldOf({ prod: { windows: [{ days: ['mon'], from: '0h', to: '5h' }] } })
+  const { own, get } = portOf(t, world)
+  const propose = (title: string, more = {}) =>
+    world.propose({ by: 'alice', title, set: { [`/prod/${title}`]: 1 }, ...more }).changeId
+  const manual = propose('manual', { activate: 'manual' })
+  for (const person of quorum) world.approve(person, manual)
+  const rejected = propose('rejected')
+  world.reject('carol', rejected)
+  propose('short', { open: '30m' })
+  propose('planned', { schedule: { notBefore: monday + 2 * hour } })
+  const ratified = broken(world)
+  world.propose({ ...emergency({ '/prod/fire': 1 }), title: 'fire' })
+  world.tick()
+  const toRatify = [world.change(ratified).title, 'ratification', 'reverts']
+  const [short, planned, toActivate] = [
+    ['short', 'approval', 'expires'],
+    ['planned', 'approval', 'opens'],
+    ['manual', 'activation', 'closes'],
+  ]
+  t.strictSame(await own('bob'), [
+    ...[['fire', 'approval', 'expires'], short, planned],
+    ...[toActivate, ['rejected', 'approval', 'closes']],
+  ])
+  t.strictSame(await own('carol'), [short, toRatify, planned, toActivate])
+  t.strictSame(await own('alice'), [toActivate], 'an author approves nothing')
+  t.match(await get('/waiting'), { own: { count: 0 }, others: { count: 6 } })
+
+  world.revise(rejected, { by: 'alice', title: 'again', set: { '/prod/rejected': 2 } })
+  world.decide('ratify', 'carol', ratified)
+  t.strictSame(
+    (await own('carol')).map(([title]) => title),
+    ['short', 'planned', 'manual', 'again'],
+  )
+})
+
+await t.test(
+  'the most urgent is found among many, also by the last of a large group',
+  async (t) => {
+    const humans = Array.from({ length: 30 }, (_, n) => `person-${String(n + 10)}`)
+    const world = new World({ humans: ['alice', ...humans] })
+    for (let n = 0; n < 350; n++) {
+      const soon = n === 7 || n === 333 ? { open: `${String(1000 - n)}s` } : {}
+      world.propose({ by: humans[n % 10] ?? '', title: String(n), ...soon })
+    }
+    world.tick()
+    const { get } = portOf(t, world)
+    const answers = await Promise.all(
+      ['person-39', 'person-10'].map((who) => get<WaitingAnswer>(`/waiting?person=${who}&limit=3`)),
+    )
+    t.strictSame(
+      answers.map(({ own, others }) => [own.count, titlesOf(own), others.count]),
+      [
+        [350, ['333', '7', '0'], 0],
+        [315, ['333', '7', '1'], 35],
+      ],
+    )
+  },
+)
+
+await t.test('a new key waits for its owner until it is acknowledged', async (t) => {
+  const world = new World()
+  const { get } = portOf(t, world)
+  const signer = signerOf('the second of alice')
+  const set = { [`/sys/keys/${signer.keyId}`]: json(world.newKey('alice', signer)) }
+  world.carry({ by: 'alice', set }, quorum)
+  world.tick()
+  const keysOf = async (who: string) => (await get<WaitingAnswer>(`/waiting?person=${who}`)).keys
+  t.match(await keysOf('alice'), { length: 1, 0: { keyId: signer.keyId, state: 'pending' } })
+  t.strictSame(await keysOf('bob'), [])
+  world.acknowledge('alice', signer)
+  t.strictSame(await keysOf('alice'), [])
+})
+
+await t.test('a node that could not be read is asked again', async (t) => {
+  const { node, get } = portOf(t, new World())
+  node.failure = new Error('no')
+  t.match(await get('/waiting'), { error: { code: 'INTERNAL' } })
+  node.failure = null
+  t.match(await get('/waiting'), { others: { count: 0 } })
+})
+
+await t.test('a window ends where no other one goes on', (t) => {
+  const all = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'] as const
+  const rows: readonly [Window['days'], string, number, number | null][] = [
+    [['mon'], '9h', hour, 9 * hour],
+    [['mon'], '9h', 9 * hour, null],
+    [['wed', 'thu'], '24h', 2 * day, 4 * day],
+    [['wed'], '24h', 2 * day, 3 * day],
+    [all, '24h', hour, null],
+  ]
+  for (const [days, to, at, end] of rows) {
+    const rules: EffectiveRule[] = [
+      { policy: 'p', rule: rule('r', ['/a'], { windows: [{ days, from: '0h', to }] }) },
+    ]
+    t.equal(windowEnd(rules, monday + at), end && monday + end, days.join())
+  }
+  t.end()
+})
+
+await t.test('a rollback is announced for some hours, and on its change for ever', async (t) => {
+  const world = watchedWorld()
+  const { get } = portOf(t, world)
+  const asked = async (query = '') => (await get<RollbacksAnswer>(`/rollbacks${query}`)).rollbacks
+  const changeId = badChange(world)
+  t.strictSame(await asked(`?change=${changeId}`), [])
+  for (const by of ['detector-1', 'detector-2']) world.detect(by, changeId, { from: world.now })
+  const told = [{ changeId, at: world.now, trigger: 'errors', by: ['detector-1', 'detector-2'] }]
+  for (const query of ['', '?path=/prod/a', '?path=/prod/']) t.match(await asked(query), told)
+  t.strictSame(await asked('?path=/prod/b'), [])
+  world.tick(rollbackNoticeMs + minute)
+  t.strictSame(await asked(), [])
+  t.match(await asked(`?change=${changeId}`), told)
+  const next = badChange(world, 3)
+  world.askBack('dave', next)
+  t.match(await asked(), { length: 1, 0: { changeId: next, trigger: null, by: ['dave'] } })
+})
+
+await t.test('a search goes on by its cursor, and a short id finds its change', async (t) => {
+  const world = new World()
+  const { get } = portOf(t, world)
+  for (const title of ['Pool one', 'Other', 'Pool two']) world.propose({ by: 'alice', title })
+  world.propose({ by: 'bob', title: 'Short', changeId: 'b634'.padEnd(32, '0') })
+  const first = await get<SearchAnswer>('/search?q=+pool++alice&limit=1')
+  t.strictSame(titlesOf(first), ['Pool two'])
+  const second = await get<SearchAnswer>(`/search?q=pool&limit=1&cursor=${first.next ?? ''}`)
+  t.strictSame([titlesOf(second), second.next], [['Pool one'], null])
+  t.strictSame(titlesOf(await get(`/search?from=${String(monday + 1)}&dated=two`)), ['Pool two'])
+  t.strictSame(titlesOf(await get<ChangesView>('/changes?id=b634')), ['Short'])
+  for (const url of [
+    ...[`/search?q=${'q'.repeat(searchLengthMax + 1)}`, '/search?cursor=x', '/search?order=best'],
+    ...['/search?state=gone', '/changes?id=b63', '/waiting?limit=0', '/rollbacks?change=b634'],
+  ]) {
+    t.match(await get(url), { error: { code: 'INPUT_INVALID' } }, url.slice(0, 30))
+  }
+})
+
+await t.test('nothing is told of a change that is closed to those who look on', async (t) => {
+  const prod = {
+    bake: { for: '15m' },
+    rollback: { plan: 'inverse', by: [{ count: 1, group: 'operators' }] },
+  } as const
+  const world = new AuditedWorld({ prod }, 8)
+  const closed = { paths: ['/prod/secret/**'], people: ['alice'], groups: [] }
+  world.carry({ by: 'alice', set: { '/sys/readers/secret': json(closed) }, kind: 'policy' }, quorum)
+  const title = 'Hush'
+  const undone = world.carry({ by: 'alice', title, set: { '/prod/secret/a': 1 } }, quorum).changeId
+  world.tick()
+  world.askBack('bob', undone)
+  t.equal(world.state(undone), 'ROLLED_BACK')
+  const { changeId } = world.propose({ by: 'alice', title, set: { '/prod/secret/b': 1 } })
+  world.revise(changeId, { by: 'alice', title, set: { '/prod/open': 1 } })
+  const { get } = portOf(t, world)
+  for (const url of [
+    '/search',
+    '/search?order=decided',
+    '/rollbacks',
+    `/rollbacks?change=${undone}`,
+  ]) {
+    const answer = await get<object>(url)
+    t.ok('revision' in answer && !JSON.stringify(answer).includes(title), url)
+  }
+  t.match(await get('/waiting?person=bob'), { own: { count: 0 }, others: { count: 0 } })
+
+  const reader = { clusterId: world.clusterId, person: 'alice', signer: signerOf('alice') }
+  const asAlice = { 'countersign-token': composeReadToken(reader, Date.now()) }
+  for (const url of ['/search?q=hush', '/rollbacks', '/waiting', '/changes', '/incidents']) {
+    const answers = await Promise.all([get(url, asAlice), get(url)])
+    const isTold = answers.map((answer) => JSON.stringify(answer).includes(title))
+    t.strictSame(isTold, [true, false], `${url}: only to a named reader`)
+  }
+})
