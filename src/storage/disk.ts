@@ -12,6 +12,9 @@ export type BatchOperation =
   | { readonly type: 'put'; readonly key: Buffer; readonly value: Buffer }
   | { readonly type: 'del'; readonly key: Buffer }
 
+/** LevelDB maps each open table into memory, where what was read of it counts as resident. This is its least. */
+export const maxOpenFiles = 74
+
 export interface Disk {
   readonly files: Files
   openLevel(
@@ -29,6 +32,26 @@ export const systemDisk: Disk = {
       ...options,
     }) as BinaryLevel
     await db.open()
+    iterateWithoutSnapshots(db)
     return db
   },
+}
+
+/**
+ * No LevelDB snapshot may be held while a store is written. Under one, a compaction keeps several values of a key and
+ * may split them between two tables; version 1.20, which `level` brings, then moves only the newer one down, and `get`
+ * finds the older (google/leveldb#320). Each iterator of `level` holds a snapshot until it is closed. LevelDB's own
+ * iterator needs it only to be made: it notes the position and pins the tables. So it is released at once.
+ */
+function iterateWithoutSnapshots(db: BinaryLevel): void {
+  const iterator = db.iterator.bind(db)
+  db.iterator = ((options: object) => {
+    // An iterator counts itself as a user at each step, which a closed snapshot refuses.
+    const snapshot = Object.assign(db.snapshot(), { ref: () => undefined, unref: () => undefined })
+    try {
+      return iterator({ ...options, snapshot })
+    } finally {
+      void snapshot.close()
+    }
+  }) as never
 }

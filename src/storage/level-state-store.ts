@@ -8,7 +8,13 @@
  */
 import { CountersignError } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
-import { systemDisk, type BatchOperation, type BinaryLevel, type Disk } from './disk.js'
+import {
+  maxOpenFiles,
+  systemDisk,
+  type BatchOperation,
+  type BinaryLevel,
+  type Disk,
+} from './disk.js'
 import { DoubtsFile } from './doubts-file.js'
 import { damaged, openFailure, writeFailure } from './failure.js'
 import {
@@ -22,6 +28,7 @@ import {
   stepsUpTo,
 } from './keys.js'
 import { damagedTables, tablesExceed } from './leveldb-tables.js'
+import { OutgoingState } from './outgoing-state.js'
 import {
   decodeApplied,
   decodeSettled,
@@ -43,9 +50,6 @@ import {
 /** What a start checks itself of a store or a snapshot that grows with history; more is left to the scrub. */
 export const checkedAtStartBytes = 4 * 1024 * 1024
 
-/** LevelDB maps each open table into memory, where what was read of it counts as resident. This is its least. */
-const maxOpenFiles = 74
-
 interface Opened {
   readonly db: BinaryLevel
   readonly doubts: DoubtsFile
@@ -56,6 +60,17 @@ export async function openLevelStateStore(
   disk = systemDisk,
   checkedBytesMax = checkedAtStartBytes,
 ): Promise<StateStore & VerifiableState> {
+  const store = await openOrRecreate(file, disk, checkedBytesMax)
+  // Only now is it certain that no other process reads them.
+  await OutgoingState.removeLeftovers(disk, file)
+  return store
+}
+
+async function openOrRecreate(
+  file: string,
+  disk: Disk,
+  checkedBytesMax: number,
+): Promise<LevelStateStore> {
   try {
     const { ofTables } = await DoubtsFile.read(file, disk.files)
     const isUnchecked = !ofTables && (await tablesExceed(file, disk.files, checkedBytesMax))
@@ -96,7 +111,14 @@ async function recreate(file: string, disk: Disk): Promise<Opened> {
   }
 }
 
-type Snapshot = ReturnType<BinaryLevel['snapshot']>
+/** Of an open reader. */
+interface View {
+  /** What it reads once the store was cleared. */
+  copy?: OutgoingState
+}
+
+/** The state machine has its own cache. */
+const uncached: object = { fillCache: false }
 
 const keyOf = (key: string): Buffer => (isDerivedKey(key) ? derivedKey(key) : recordKey(key))
 
@@ -110,8 +132,10 @@ class LevelStateStore implements StateStore, VerifiableState {
   #failure: Error | null = null
   /** Undefined until it was read, null for none. */
   #appliedIndex: number | null | undefined
-  /** Of each open reader; with a snapshot once the store was cleared. */
-  readonly #views = new Set<{ snapshot?: Snapshot }>()
+  readonly #views = new Set<View>()
+  readonly #copies: OutgoingState[] = []
+  /** Counts when a clearing begins, and when it ends. */
+  #clearings = 0
   /** Since the newest reader was made. */
   #isDistrusted = false
   #onDistrusted: (error: CountersignError) => void = () => undefined
@@ -153,24 +177,26 @@ class LevelStateStore implements StateStore, VerifiableState {
   }
 
   reader(): StateReader {
-    // The state machine has its own cache.
-    const view: { snapshot?: Snapshot; readonly fillCache: false } = { fillCache: false }
+    const view: View = {}
     this.#views.add(view)
     this.#isDistrusted = false
     return {
       get: (key) => {
-        if (this.#db.status !== 'open' || !this.#views.has(view)) {
+        const db = view.copy?.db ?? this.#db
+        if (db.status !== 'open' || !this.#views.has(view)) {
           throw new CountersignError('NODE_STOPPING', 'The state store is closed.')
         }
         try {
-          return this.#db.getSync(keyOf(key), view)
+          return db.getSync(keyOf(key), uncached)
         } catch (thrown) {
           throw openFailure(this.#file, thrown)
         }
       },
       close: () => {
         this.#views.delete(view)
-        void view.snapshot?.close().catch(() => undefined)
+        const { copy } = view
+        const isRead = [...this.#views].some((other) => other.copy === copy)
+        if (copy !== undefined && !isRead) void copy.remove()
       },
     }
   }
@@ -226,9 +252,12 @@ class LevelStateStore implements StateStore, VerifiableState {
   }
 
   async verify(rest: () => Promise<void>): Promise<void> {
+    const clearings = this.#clearings
     try {
       await checkTables(this.#file, this.#disk, rest)
     } catch (thrown) {
+      // The files were those of two stores.
+      if (clearings % 2 === 1 || clearings !== this.#clearings) return
       const failure = openFailure(this.#file, thrown)
       if (failure.code === 'STORE_DAMAGED') this.#doubts.recordsDamaged()
       throw failure
@@ -260,28 +289,36 @@ class LevelStateStore implements StateStore, VerifiableState {
 
   async clear(): Promise<void> {
     invariant(this.#failure === null, 'A store that failed is not written again.')
-    if (this.#views.size > 0) await this.#clearBehindReaders()
-    else {
-      await this.close()
+    this.#clearings += 1
+    try {
+      await this.#moveReadersToCopy()
+      await this.#closeCurrent()
       ;({ db: this.#db, doubts: this.#doubts } = await recreate(this.#file, this.#disk))
+    } catch (thrown) {
+      this.#failure = writeFailure(this.#file, thrown)
+      throw this.#failure
+    } finally {
+      this.#clearings += 1
     }
     this.#appliedIndex = null
   }
 
-  /** Key by key, which is not atomic: so first, and for certain, goes what makes the rest a state. */
-  async #clearBehindReaders(): Promise<void> {
-    try {
-      await this.#db.batch(Object.values(stateKeys).map((key) => ({ type: 'del', key })))
-      await this.#makeDurable()
-      for (const view of this.#views) view.snapshot ??= this.#db.snapshot()
-      await this.#db.clear()
-    } catch (thrown) {
-      this.#failure = writeFailure(this.#file, thrown)
-      throw this.#failure
-    }
+  async #moveReadersToCopy(): Promise<void> {
+    const staying = (): View[] => [...this.#views].filter((view) => view.copy === undefined)
+    if (staying().length === 0) return
+    const copy = await OutgoingState.copyOf(this.#db, this.#disk, this.#file, this.#copies.length)
+    this.#copies.push(copy)
+    const readers = staying()
+    for (const view of readers) view.copy = copy
+    if (readers.length === 0) await copy.remove()
   }
 
   async close(): Promise<void> {
+    await Promise.all(this.#copies.map((copy) => copy.remove()))
+    await this.#closeCurrent()
+  }
+
+  async #closeCurrent(): Promise<void> {
     if (this.#db.status !== 'open') return
     await this.#db.close()
     this.#doubts.tablesCleared()

@@ -231,9 +231,8 @@ export class PowerCutLevel {
       return found === undefined ? get(key, options) : Promise.resolve(found.value)
     }) as never
     const getSync: (key: Buffer, options?: object) => Buffer | undefined = db.getSync.bind(db)
-    db.getSync = (key: Buffer, options?: { readonly snapshot?: unknown }) => {
-      // A snapshot is taken when nothing waits.
-      const found = options?.snapshot === undefined ? this.#find(key) : undefined
+    db.getSync = (key: Buffer, options?: object) => {
+      const found = this.#find(key)
       return found === undefined ? getSync(key, options) : found.value
     }
     const compactRange = db.compactRange.bind(db)

@@ -1,0 +1,71 @@
+/**
+ * A copy of the state store, from which a node answers while another state is installed. A LevelDB snapshot would be
+ * cheaper, but none may be held (disk.ts). The copy is scratch: it is never synced, and never opened again.
+ */
+import { basename, dirname, join } from 'node:path'
+import { maxOpenFiles, type BatchOperation, type BinaryLevel, type Disk } from './disk.js'
+
+const portionBytes = 1024 * 1024
+const infix = '.outgoing-'
+
+export class OutgoingState {
+  readonly db: BinaryLevel
+  readonly #remove: () => Promise<void>
+  #removal: Promise<void> | undefined
+
+  private constructor(db: BinaryLevel, remove: () => Promise<void>) {
+    this.db = db
+    this.#remove = remove
+  }
+
+  /** It lies beside `file`, the folder of `source`. Nobody may write there meanwhile. */
+  static async copyOf(
+    source: BinaryLevel,
+    disk: Disk,
+    file: string,
+    number: number,
+  ): Promise<OutgoingState> {
+    const folder = `${file}${infix}${String(number)}`
+    await disk.files.remove(folder)
+    const db = await disk.openLevel(folder, { createIfMissing: true, maxOpenFiles })
+    const copy = new OutgoingState(db, () => disk.files.remove(folder))
+    try {
+      await copyAll(source, db)
+      return copy
+    } catch (thrown) {
+      await copy.remove()
+      throw thrown
+    }
+  }
+
+  /** Of a process that ended while it installed a state. */
+  static async removeLeftovers({ files }: Disk, file: string): Promise<void> {
+    const names = await files.list(dirname(file)).catch(() => [])
+    for (const name of names.filter((each) => each.startsWith(basename(file) + infix))) {
+      await files.remove(join(dirname(file), name)).catch(() => undefined)
+    }
+  }
+
+  /** Never rejects: what stays is removed at the next start. */
+  remove(): Promise<void> {
+    return (this.#removal ??= this.db
+      .close()
+      .then(this.#remove)
+      .catch(() => undefined))
+  }
+}
+
+async function copyAll(source: BinaryLevel, target: BinaryLevel): Promise<void> {
+  let portion: BatchOperation[] = []
+  let bytes = 0
+  const options = { fillCache: false, highWaterMarkBytes: portionBytes }
+  for await (const [key, value] of source.iterator(options)) {
+    portion.push({ type: 'put', key, value })
+    bytes += key.length + value.length
+    if (bytes < portionBytes) continue
+    await target.batch(portion)
+    portion = []
+    bytes = 0
+  }
+  await target.batch(portion)
+}
