@@ -10,8 +10,8 @@ const layers = {
   base: { node: ['crypto', 'diagnostics_channel', 'fs', 'timers'] },
   raft: { pure: true },
   signing: {
-    npm: ['sodium-native', '@noble/curves', '@noble/hashes'],
-    node: ['crypto', 'fs', 'path', 'worker_threads'],
+    npm: ['sodium-native', '@noble/curves', '@noble/hashes', 'bcrypt-pbkdf'],
+    node: ['crypto', 'fs', 'net', 'path', 'worker_threads'],
   },
   approval: { pure: true, npm: ['ajv'] },
   audit: { pure: true },
@@ -59,6 +59,7 @@ const layers = {
 
 /** Folders within a folder that have a front door of their own. */
 const inner = [
+  'signing/ssh',
   'audit/receipt',
   ...['client/config', 'client/deployments', 'client/openfeature', 'client/review'],
   ...['node/config', 'node/transport', 'node/tracing'],

@@ -12,7 +12,7 @@ const pureFiles = [
   'src/signing/**/*.ts',
 ]
 const signingDoors = [
-  ...['src/signing/key-file.ts', 'src/signing/sealed-key.ts'],
+  ...['src/signing/key-file.ts', 'src/signing/sealed-key.ts', 'src/signing/ssh/*.ts'],
   // In a browser it stands for a module of Node that gives randomness too.
   'src/signing/in-browser/crypto.ts',
 ]

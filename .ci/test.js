@@ -77,6 +77,8 @@ function run({ name, files }, priority) {
       ...all,
       // With it Node reads all root certificates at its start, in each of hundreds of processes. Only npm needs it.
       ...(name.startsWith('install') ? {} : { NODE_EXTRA_CA_CERTS: undefined }),
+      // No test may sign with the keys of the person who runs it.
+      SSH_AUTH_SOCK: undefined,
       TAP_TIMEOUT: String(fileSecondsMax),
       TEST_FILES: JSON.stringify(scripts),
     },

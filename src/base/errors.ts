@@ -1129,6 +1129,14 @@ export const errorTable = {
     sentence: 'The key file cannot be used. Check its path, mode (0600) and passphrase.',
     runbook: 'a-node-does-not-start',
   },
+  SSH_AGENT: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 500,
+    exit: 4,
+    retryable: false,
+    sentence:
+      'The ssh-agent is missing, lacks the key, or did not sign. Check it with `ssh-add -l`.',
+  },
   INPUT_INVALID: {
     grpc: 'INVALID_ARGUMENT',
     http: 400,

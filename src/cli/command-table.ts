@@ -582,7 +582,11 @@ const governing: CommandRows = {
     commands: {
       new: {
         summary: 'create a key pair and a request to register it',
-        examples: ['key new dave', 'key new bob --out bob-laptop.key.pem'],
+        examples: [
+          'key new dave',
+          'key new dave --from-ssh',
+          'key new bob --out bob-laptop.key.pem',
+        ],
         load: () => import('./commands/key-new.js'),
       },
       request: {

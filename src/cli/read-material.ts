@@ -1,11 +1,16 @@
 /** The cluster's folder, and where it may be when the command is run in the wrong directory. */
 import { existsSync, readdirSync } from 'node:fs'
-import { access, readFile } from 'node:fs/promises'
+import { access, readFile, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { CountersignError } from '../base/errors.js'
 import { decodeText, textIn } from '../base/text.js'
 import type { Signer } from '../signing/index.js'
-import { needsPassphrase, readKeyFile, type Passphrase } from '../signing/key-file.js'
+import {
+  keyFileBytesMax,
+  needsPassphrase,
+  readKeyFile,
+  type Passphrase,
+} from '../signing/key-file.js'
 import { readClusterDirectory, readFailure, type ClusterDirectory } from '../client/index.js'
 import { readBytes, readTextFile } from './documents/read-text.js'
 import type { CliEnvironment } from './environment.js'
@@ -60,7 +65,7 @@ function nextWithoutKey(environment: CliEnvironment, person: string, file: strin
     return putInPlace(environment, made, file)
   }
   const known = peopleWithKeys(path.dirname(file)).join(', ')
-  const make = `Create a key with \`countersign key new --as ${person}\`, or give its file with --key.`
+  const make = `Create a key with \`countersign key new --as ${person}\`, or give its file with --key. For an ssh key, load it with \`ssh-add\`.`
   return known === '' ? make : `There are keys for ${escapeLine(known)}. ${make}`
 }
 
@@ -89,6 +94,13 @@ const keyEnding = '.key.pem'
 export function peopleWithKeys(folder: string): readonly string[] {
   const files = existsSync(folder) ? readdirSync(folder) : []
   return files.flatMap((name) => (name.endsWith(keyEnding) ? name.slice(0, -keyEnding.length) : []))
+}
+
+/** To tell which kind of key a file holds. Empty where it cannot be one; opening it then says why. */
+export async function peekKeyFile(file: string): Promise<string> {
+  const found = await stat(file).catch(() => undefined)
+  if (found?.isFile() !== true || found.size > keyFileBytesMax) return ''
+  return readFile(file).then(textIn, () => '')
 }
 
 /** Opens any key file; `next` says what to do when there is none. */

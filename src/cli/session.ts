@@ -2,11 +2,17 @@
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import type { Command } from 'commander'
-import type { ClusterDirectory, CountersignClient, ReadAs } from '../client/index.js'
-import type { Signer } from '../signing/index.js'
-import { escapeLine, shellWord, shortPath } from './terminal-text.js'
-import { badInput, cancelled, usage } from './failures.js'
+import type {
+  ClusterDirectory,
+  ConnectOptions,
+  CountersignClient,
+  ReadAs,
+} from '../client/index.js'
+import type { AsyncSigner } from '../signing/index.js'
+import { escapeLine, shellWord } from './terminal-text.js'
+import { cancelled, usage } from './failures.js'
 import { createOutput, type Output } from './output.js'
+import type { OwnKey } from './people/own-key.js'
 import { lengthText, parseTime } from './time.js'
 import type { SharedOptions } from './shared-options.js'
 import type { CliEnvironment } from './environment.js'
@@ -27,14 +33,14 @@ export interface Session {
   /** Who acts: `--as`, else $COUNTERSIGN_AS. Undefined when nobody is named. */
   readonly person: () => string | undefined
   /** The person and the key that sign; refuses readably when there is none. */
-  readonly signer: () => Promise<{ readonly person: string; readonly signer: Signer }>
+  readonly signer: () => Promise<{ readonly person: string; readonly signer: AsyncSigner }>
   /** The same person and key as every signed message names them. */
   readonly author: () => Promise<Author>
   /**
    * Proves who reads, for a program that must not run on less when its key is revoked. Nothing when nobody is
    * named, or has no key here.
    */
-  readonly readAs: () => Promise<{ readonly readAs?: ReadAs }>
+  readonly readAs: () => Promise<{ readonly readAs?: ReadAs<AsyncSigner> }>
   /** For one node of several that are asked at once: a silent one must not hold the others' answers up. */
   readonly eachNodeMs: number
   /** Waits for a yes at the terminal; `--yes` is one. Without a terminal `--yes` is needed. */
@@ -82,8 +88,7 @@ export function createSession(
   )
   let cluster: Promise<ClusterDirectory> | undefined
   let client: Promise<CountersignClient> | undefined
-  let signing: Promise<Signer> | undefined
-  let only: Promise<string | undefined> | undefined
+  let key: Promise<OwnKey> | undefined
   let isWarned = false
   let isWarnedAhead = false
   let closed = false
@@ -103,13 +108,7 @@ export function createSession(
     async signer() {
       // Without a cluster there is nothing to sign for: say that first.
       await session.cluster()
-      const person = session.person() ?? (await (only ??= onlyPerson()))
-      if (person === undefined) {
-        const { nextWithoutPerson } = await import('./read-material.js')
-        throw usage('It is not clear who signs.', nextWithoutPerson(environment, directory))
-      }
-      const signer = await signerOf(person)
-      return { person, signer }
+      return (await ownKey()).signatory()
     },
     async author() {
       const { person, signer } = await session.signer()
@@ -155,52 +154,22 @@ export function createSession(
     return readMaterial(environment, directory)
   }
 
-  /** Opened once: a passphrase is asked for once. */
-  function signerOf(person: string): Promise<Signer> {
-    return (signing ??= openSigner(person))
-  }
-
-  async function openSigner(person: string): Promise<Signer> {
-    const { readSigner } = await import('./read-material.js')
-    return readSigner(environment, {
-      person,
-      file: keyFileOf(person),
-      ...(options.passphraseFile === undefined
-        ? {}
-        : { passphraseFile: resolve(options.passphraseFile) }),
-    })
-  }
-
-  /** A personal folder has one key. With several keys, the person must be named. */
-  async function onlyPerson(): Promise<string | undefined> {
-    if (options.key !== undefined) return undefined
-    const { peopleWithKeys } = await import('./read-material.js')
-    const folder = path.join(directory, 'people')
-    const [person, ...others] = peopleWithKeys(folder)
-    if (person === undefined || others.length > 0) return undefined
-    output.note(
-      `Signing as ${escapeLine(person)}, who has the only key in ${escapeLine(shortPath(environment, folder))}`,
-    )
-    return person
-  }
-
-  function keyFileOf(person: string): string {
-    return options.key === undefined
-      ? path.join(directory, 'people', `${checkedId(person)}.key.pem`)
-      : resolve(options.key)
-  }
-
-  /** A person without a key here reads anonymously. */
   async function readAs(
     clusterId: string,
     how: Pick<ReadAs, 'isRequired' | 'notCounted'>,
-  ): Promise<{ readonly readAs?: ReadAs }> {
+  ): Promise<{ readonly readAs?: ReadAs<AsyncSigner> }> {
     const person = session.person()
-    if (person === undefined || !existsSync(keyFileOf(person))) return {}
+    if (person === undefined) return {}
     const { audience } = options
-    const signer = await signerOf(person)
-    const readAs = { clusterId, person, signer, clockWrong, ...how }
-    return { readAs: { ...readAs, ...(audience !== undefined && { audience }) } }
+    const reader = { clusterId, person, clockWrong, ...how }
+    const readAs = await (
+      await ownKey()
+    ).readAs({ ...reader, ...(audience !== undefined && { audience }) })
+    return readAs === undefined ? {} : { readAs }
+  }
+
+  function ownKey(): Promise<OwnKey> {
+    return (key ??= import('./people/own-key.js').then(({ OwnKey }) => new OwnKey(session, dial)))
   }
 
   function clockWrong(problem: string): void {
@@ -228,26 +197,22 @@ export function createSession(
     const reader = asNobody
       ? {}
       : await readAs(known.clusterId, asItself ? { isRequired: true } : { notCounted })
+    return dial({ local, ...reader, ...(proven && { trust: { genesis: known.genesisBytes } }) })
+  }
+
+  async function dial(how: Partial<ConnectOptions>): Promise<CountersignClient> {
+    const known = await session.cluster()
     return environment.connect({
       addresses: options.address ?? known.nodes.map((node) => node.client),
       ca: known.caNow,
       deadlineMs: parseTime(options.timeout ?? '10s'),
-      local,
       clusterAhead: warnAhead,
-      ...reader,
-      ...(proven && { trust: { genesis: known.genesisBytes } }),
+      ...how,
     })
   }
 }
 
 const withYes = 'Review the change with `preview` or `show`, then add `--yes`.'
-
-function checkedId(person: string): string {
-  if (!/^[a-z0-9][a-z0-9-]{0,62}$/.test(person)) {
-    throw badInput(`"${person}" is not a valid id. Use lower-case letters, digits and "-".`)
-  }
-  return person
-}
 
 function nonEmpty(text: string | undefined): string | undefined {
   return text === '' ? undefined : text

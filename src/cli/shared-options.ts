@@ -28,7 +28,12 @@ export function addSharedOptions(program: Command): void {
         'who signs (default: $COUNTERSIGN_AS, or the owner of the only key)',
       ),
     )
-    .addOption(new Option('--key <file>', 'key file (default: <dir>/people/<person>.key.pem)'))
+    .addOption(
+      new Option(
+        '--key <file>',
+        'key file, or ssh:NAME for a key in the ssh-agent (default: <dir>/people/<person>.key.pem, else your key in the agent)',
+      ),
+    )
     .addOption(
       new Option(
         '--passphrase-file <file>',

@@ -6,6 +6,7 @@ import {
   connectivityState,
   credentials,
   InterceptingCall,
+  Metadata,
   status,
   type ChannelCredentials,
   type ClientOptions,
@@ -13,10 +14,10 @@ import {
 } from '@grpc/grpc-js'
 import { isLoopback, splitAddress } from '../base/address.js'
 import { CountersignError } from '../base/errors.js'
-import { readerHeader, readNotCounted } from '../wire/index.js'
+import { encodeRefusal, readerHeader, readNotCounted, refusalTrailer } from '../wire/index.js'
 import { refusalIn } from './attempt.js'
 import { Caller } from './call-stream.js'
-import { composeReadToken, isClockSkew, lifeMs, TokenClocks, type ReadAs } from './read-token.js'
+import { isClockSkew, ReadTokens, TokenClocks } from './read-token.js'
 import type { ConnectOptions } from './types.js'
 
 /** Up to 16 revisions with 1 MiB of detached parts each, and as much again for decisions. */
@@ -45,6 +46,7 @@ const channelOptions: ClientOptions = {
 export class Connections {
   readonly #options: Pick<ConnectOptions, 'ca' | 'plaintext' | 'readAs'>
   readonly #tokenClocks: TokenClocks
+  readonly #tokens: ReadTokens | undefined
   readonly #clients = new Map<string, Client>()
   readonly #callers = new WeakMap<Client, Caller>()
   #isClosed = false
@@ -53,6 +55,7 @@ export class Connections {
   constructor(options: Pick<ConnectOptions, 'ca' | 'plaintext' | 'readAs'>) {
     this.#options = options
     this.#tokenClocks = new TokenClocks(options.readAs?.clockWrong ?? warn)
+    this.#tokens = options.readAs && new ReadTokens(options.readAs)
     if (options.plaintext !== true && options.ca === undefined) {
       throw new CountersignError('INPUT_INVALID', 'TLS needs the CA of the cluster (ca.pem).')
     }
@@ -137,9 +140,8 @@ export class Connections {
 
   #open(address: string): Client {
     const { host } = splitAddress(address)
-    const { readAs } = this.#options
-    const options: ClientOptions = readAs
-      ? { ...channelOptions, interceptors: [authorizing(readAs, address, this.#tokenClocks)] }
+    const options: ClientOptions = this.#tokens
+      ? { ...channelOptions, interceptors: [authorizing(this.#tokens, address, this.#tokenClocks)] }
       : channelOptions
     if (this.#options.plaintext === true) {
       if (!isLoopback(host)) {
@@ -179,18 +181,28 @@ function warn(problem: string): void {
   process.emitWarning(problem, 'CountersignWarning')
 }
 
-/** Puts a token on every call to this server, a new one in good time. */
-function authorizing(readAs: ReadAs, address: string, clocks: TokenClocks): Interceptor {
-  let made = { token: '', atMs: -Infinity, byMs: 0 }
-  return (options, nextCall) =>
-    new InterceptingCall(nextCall(options), {
+/** Puts a token on every call to this server. */
+function authorizing(tokens: ReadTokens, address: string, clocks: TokenClocks): Interceptor {
+  const { readAs } = tokens
+  return (options, nextCall) => {
+    const byMs = clocks.aheadMs(address)
+    let unsigned: CountersignError | undefined
+    // As credentials, and not in `start`: only so do deadline and cancellation hold while the key is waited for.
+    const bearer = credentials.createFromMetadataGenerator((_call, done) => {
+      tokens.current(byMs).then(
+        (token) => {
+          const metadata = new Metadata()
+          metadata.set('authorization', `Bearer ${token}`)
+          done(null, metadata)
+        },
+        (thrown: unknown) => {
+          unsigned = CountersignError.from(thrown)
+          done(unsigned)
+        },
+      )
+    })
+    return new InterceptingCall(nextCall({ ...options, credentials: bearer }), {
       start(metadata, _listener, next) {
-        const nowMs = Date.now()
-        const byMs = clocks.aheadMs(address)
-        if (Math.abs(nowMs - made.atMs) > lifeMs / 2 || byMs !== made.byMs) {
-          made = { token: composeReadToken(readAs, nowMs + byMs), atMs: nowMs, byMs }
-        }
-        metadata.set('authorization', `Bearer ${made.token}`)
         if (readAs.isRequired === true) metadata.set(readerHeader, 'required')
         next(metadata, {
           onReceiveMetadata(answered, pass) {
@@ -204,6 +216,16 @@ function authorizing(readAs: ReadAs, address: string, clocks: TokenClocks): Inte
             pass(message)
           },
           onReceiveStatus(ended, pass) {
+            if (unsigned !== undefined) {
+              // So it is not tried at node after node, with a question to the key's owner each time.
+              const { code, message, details } = unsigned
+              ended.metadata.set(
+                refusalTrailer,
+                Buffer.from(encodeRefusal({ code, message, details })),
+              )
+              pass(ended)
+              return
+            }
             const refused = refusalIn(ended.metadata)
             if (refused !== undefined && isClockSkew(refused))
               clocks.refused(address, byMs, refused)
@@ -213,4 +235,5 @@ function authorizing(readAs: ReadAs, address: string, clocks: TokenClocks): Inte
         })
       },
     })
+  }
 }

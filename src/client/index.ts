@@ -31,6 +31,7 @@ export {
   composeSamples,
   composeStage,
   sign,
+  signAsync,
   signForPreview,
   type AckInput,
   type ActionInput,
@@ -43,7 +44,7 @@ export {
 export { composeProposal, type Proposal, type ProposalSource } from './proposals/compose.js'
 export { requestOfInverse } from './proposals/inverse.js'
 export { requestOf, titleOf, type ProposalRequest } from './proposals/request.js'
-export { composeReadToken, type ReadAs } from './read-token.js'
+export { composeReadToken, composeReadTokenAsync, type ReadAs } from './read-token.js'
 export {
   generateIdentity,
   openSealed,

@@ -38,6 +38,7 @@ import {
   payloadType,
   previewBytes,
   sha256Hex,
+  type AsyncSigner,
   type Json,
   type Signer,
 } from '../signing/index.js'
@@ -266,7 +267,7 @@ export function sign<Body extends { readonly keyId: Hex32 }>(
   message: Composed<Body>,
   signer: Signer,
 ): SignedMessage {
-  return signed(message, signer, (covered) => covered)
+  return withSignature(message, signer.sign(bytesToSign(message, signer)))
 }
 
 /**
@@ -277,26 +278,31 @@ export function signForPreview<Body extends { readonly keyId: Hex32 }>(
   message: Composed<Body>,
   signer: Signer,
 ): SignedMessage {
-  return signed(message, signer, previewBytes)
+  return withSignature(message, signer.sign(previewBytes(bytesToSign(message, signer))))
 }
 
-function signed<Body extends { readonly keyId: Hex32 }>(
+/** {@link sign} with a key that has to be waited for, such as one in an ssh-agent or a key service. */
+export async function signAsync<Body extends { readonly keyId: Hex32 }>(
   message: Composed<Body>,
-  signer: Signer,
-  coveredBy: (message: Uint8Array) => Uint8Array,
-): SignedMessage {
-  if (signer.keyId !== message.body.keyId) {
-    throw new CountersignError(
-      'KEY_USE',
-      'The `keyId` in the body is not that of the signing key.',
-      {
-        details: { bodyKeyId: message.body.keyId, signerKeyId: signer.keyId },
-      },
-    )
-  }
-  const { type, bytes, detached } = message
-  const signature = signer.sign(coveredBy(pae(type, bytes)))
-  return { envelope: { type, body: bytes, signature, keyId: signer.keyId }, detached }
+  signer: AsyncSigner,
+  { forPreview = false }: { readonly forPreview?: boolean } = {},
+): Promise<SignedMessage> {
+  const covered = bytesToSign(message, signer)
+  return withSignature(message, await signer.sign(forPreview ? previewBytes(covered) : covered))
+}
+
+type OfKey = Composed<{ readonly keyId: Hex32 }>
+
+function bytesToSign({ type, body, bytes }: OfKey, { keyId }: AsyncSigner): Uint8Array {
+  if (keyId === body.keyId) return pae(type, bytes)
+  throw new CountersignError('KEY_USE', 'The `keyId` in the body is not that of the signing key.', {
+    details: { bodyKeyId: body.keyId, signerKeyId: keyId },
+  })
+}
+
+function withSignature(message: OfKey, signature: Uint8Array): SignedMessage {
+  const { type, body, bytes, detached } = message
+  return { envelope: { type, body: bytes, signature, keyId: body.keyId }, detached }
 }
 
 function composed<Body extends object>(

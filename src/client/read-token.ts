@@ -2,17 +2,21 @@
 import { lengthInWords, type Hex32, type Id } from '../approval/index.js'
 import { CountersignError } from '../base/errors.js'
 import {
+  encodeCanonical,
   envelopeToJson,
+  pae,
   payloadType,
-  signBody,
+  type AsyncSigner,
   type JsonObject,
   type Signer,
 } from '../signing/index.js'
 
-export interface ReadAs {
+export interface ReadAs<Key extends AsyncSigner = Signer> {
   readonly clusterId: Hex32
   readonly person: Id
-  readonly signer: Signer
+  readonly signer: Key
+  /** A token that was made just now, so that waiting for the key does not use up the first call's deadline. */
+  readonly firstToken?: string
   /** The name that the servers go by; as they have it by default, when it is left out. */
   readonly audience?: string
   /**
@@ -46,10 +50,55 @@ export function composeReadClaim(
 }
 
 /** For an `authorization` header: `Bearer <token>`. */
-export function composeReadToken({ signer, ...reader }: ReadAs, nowMs = Date.now()): string {
-  const body = composeReadClaim({ ...reader, keyId: signer.keyId }, nowMs)
-  const envelope = signBody(payloadType('read'), body, signer)
-  return Buffer.from(JSON.stringify(envelopeToJson(envelope))).toString('base64url')
+export function composeReadToken(readAs: ReadAs, nowMs = Date.now()): string {
+  const body = tokenBody(readAs, nowMs)
+  return tokenOf(readAs, body, readAs.signer.sign(pae(tokenType, body)))
+}
+
+/** The same with a key that has to be waited for. */
+export async function composeReadTokenAsync(
+  readAs: ReadAs<AsyncSigner>,
+  nowMs = Date.now(),
+): Promise<string> {
+  const body = tokenBody(readAs, nowMs)
+  return tokenOf(readAs, body, await readAs.signer.sign(pae(tokenType, body)))
+}
+
+const tokenType = payloadType('read')
+
+function tokenBody({ signer, ...reader }: ReadAs<AsyncSigner>, nowMs: number): Uint8Array {
+  return encodeCanonical(composeReadClaim({ ...reader, keyId: signer.keyId }, nowMs))
+}
+
+function tokenOf({ signer }: ReadAs<AsyncSigner>, body: Uint8Array, signature: Uint8Array): string {
+  const envelope = envelopeToJson({ type: tokenType, body, signature, keyId: signer.keyId })
+  return Buffer.from(JSON.stringify(envelope)).toString('base64url')
+}
+
+/** A reader's tokens, renewed in good time. Servers whose clocks agree share one, since each may cost a touch. */
+export class ReadTokens {
+  readonly readAs: ReadAs<AsyncSigner>
+  /** By how far they are put forward. */
+  readonly #made = new Map<number, { readonly token: Promise<string>; readonly atMs: number }>()
+
+  constructor(readAs: ReadAs<AsyncSigner>) {
+    this.readAs = readAs
+    if (readAs.firstToken === undefined) return
+    this.#made.set(0, { token: Promise.resolve(readAs.firstToken), atMs: Date.now() })
+  }
+
+  current(byMs: number): Promise<string> {
+    const nowMs = Date.now()
+    for (const [each, { atMs }] of this.#made) {
+      if (Math.abs(nowMs - atMs) > lifeMs / 2) this.#made.delete(each)
+    }
+    const made = this.#made.get(byMs)
+    if (made !== undefined) return made.token
+    const token = composeReadTokenAsync(this.readAs, nowMs + byMs)
+    this.#made.set(byMs, { token, atMs: nowMs })
+    token.catch(() => this.#made.delete(byMs))
+    return token
+  }
 }
 
 /**

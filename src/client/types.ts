@@ -7,6 +7,7 @@
  */
 import type { ChangeState, Hex16, Ms, Path, Reader, Revision } from '../approval/index.js'
 import type { CountersignError } from '../base/errors.js'
+import type { AsyncSigner } from '../signing/index.js'
 import type {
   ChangeSummary,
   ChangeView,
@@ -62,7 +63,7 @@ export interface ConnectOptions {
    */
   readonly reader?: Reader
   /** Proves who reads, for paths that are closed to others (docs/security.md#read-access). */
-  readonly readAs?: ReadAs
+  readonly readAs?: ReadAs<AsyncSigner>
   /** Is notified of each call; without it a call only has an id. */
   readonly tracing?: ClientTracing
   /**

@@ -14,6 +14,7 @@ import type { ConfigCallers } from '../node/config/index.js'
 import { CountersignError } from '../base/errors.js'
 import { listenOn } from '../server/http/index.js'
 import type { ProvenLevel, Trust } from '../audit/receipt/index.js'
+import type { AsyncSigner } from '../signing/index.js'
 import { EdgeStore } from '../storage/index.js'
 import { Alarms, Follower, type Alarm } from './follower.js'
 import { EdgePort } from './edge-port.js'
@@ -41,7 +42,7 @@ export interface EdgeOptions {
     readonly tls: ServerIdentity | 'plaintext'
   } | null
   /** The edge's identity towards its upstreams: it copies what it may read. */
-  readonly readAs?: ReadAs
+  readonly readAs?: ReadAs<AsyncSigner>
   /** Tokens of readers are taken that were made for this name. */
   readonly audience?: string
   readonly wallMs: () => number

@@ -31,6 +31,13 @@ export interface Signer {
   sign(message: Uint8Array): Uint8Array
 }
 
+/** A {@link Signer}, or a key in another process, whose signature has to be waited for. */
+export interface AsyncSigner extends Omit<Signer, 'sign'> {
+  /** Each signature may cost its owner a touch or a click, so none is asked for that is not needed. */
+  readonly mayAskOwner?: boolean
+  sign(message: Uint8Array): Uint8Array | Promise<Uint8Array>
+}
+
 /** The signature alone; whether the key may sign this is for the caller to check. */
 export function verifyEnvelope(
   envelope: Envelope,

@@ -19,6 +19,7 @@ export {
   verifyEnvelope,
   verifyPreview,
   withSignatures,
+  type AsyncSigner,
   type Detached,
   type Envelope,
   type JointEnvelope,

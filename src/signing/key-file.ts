@@ -1,7 +1,7 @@
 /**
  * Private keys in files: PKCS#8 PEM, mode 0600, or the container of sealed-key.ts where there is a
- * passphrase; encrypted PKCS#8, which earlier builds wrote, is read. A side door, because it reads
- * and writes. The key itself never becomes a field of anything that could be printed.
+ * passphrase; encrypted PKCS#8, which earlier builds wrote, and OpenSSH's files are read. A side door,
+ * because it reads and writes. The key itself never becomes a field of anything that could be printed.
  */
 import {
   createPrivateKey,
@@ -18,9 +18,10 @@ import type { Signer } from './envelope.js'
 import { keyIdOf } from './verify.js'
 import { sealedLabel, type ScryptCost } from './sealed-container.js'
 import { openKey, sealKey } from './sealed-key.js'
+import { openOpenSshKey, openSshHeader, readOpenSshKey } from './ssh/private-key.js'
 
 /** An encrypted PKCS#8 Ed25519 key has about 400 bytes; anything much larger is another file. */
-const fileBytesMax = 16 * 1024
+export const keyFileBytesMax = 16 * 1024
 /** Read, write or execute for group or others. */
 const othersMask = 0o077
 /** PKCS#8 DER of an Ed25519 key up to its 32-byte seed (RFC 8410, section 7). */
@@ -84,6 +85,7 @@ export async function readKeyFile(
 ): Promise<Signer> {
   const pem = await readPrivate(path)
   const passphrases = passphrase === undefined ? [] : [passphrase, ...otherwise]
+  if (pem.includes(openSshHeader)) return openSshSigner(path, pem, passphrase)
   const privateKey = await parsePem(path, pem, passphrases)
   if (privateKey.asymmetricKeyType !== 'ed25519') {
     throw keyFile(path, `it holds a key of type ${privateKey.asymmetricKeyType}, not Ed25519`)
@@ -106,7 +108,7 @@ async function readPrivate(path: string): Promise<string> {
       const found = (mode & 0o777).toString(8).padStart(4, '0')
       throw keyFile(path, `other users can access it (mode ${found}); run \`chmod 600 ${path}\``)
     }
-    if (size > fileBytesMax) throw keyFile(path, 'it is too large for a key')
+    if (size > keyFileBytesMax) throw keyFile(path, 'it is too large for a key')
     return textIn(await file.readFile())
   } catch (cause) {
     if (cause instanceof CountersignError) throw cause
@@ -119,10 +121,21 @@ async function readPrivate(path: string): Promise<string> {
 
 /** Whether the text of a key file is one that a passphrase opens. */
 export function needsPassphrase(pem: string): boolean {
+  if (pem.includes(openSshHeader)) return readOpenSshKey(pem)?.needsPassphrase ?? false
   return isSealed(pem) || pem.includes('-----BEGIN ENCRYPTED PRIVATE KEY-----')
 }
 
 const isSealed = (pem: string): boolean => pem.includes(`-----BEGIN ${sealedLabel}-----`)
+
+async function openSshSigner(path: string, pem: string, passphrase?: string): Promise<Signer> {
+  const key = readOpenSshKey(pem)
+  if (key === null) throw keyFile(path, 'the OpenSSH key is damaged')
+  const opened = await openOpenSshKey(key, passphrase)
+  if (opened.kind === 'opened') return signerFromSeed(opened.seed)
+  if (opened.kind === 'unusable') throw keyFile(path, opened.why)
+  const why = passphrase === undefined ? 'it needs its passphrase' : 'the passphrase is wrong'
+  throw keyFile(path, why)
+}
 
 async function parsePem(
   path: string,

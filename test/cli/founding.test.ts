@@ -16,7 +16,7 @@ async function handIn(folder: string, ...people: readonly string[]): Promise<Map
   for (const person of people) {
     const signer = generateSigner()
     const holder = { clusterId: '0'.repeat(64), person, nowMs: Date.now() }
-    const request = makeKeyRequest(holder, signer, ['approve', 'propose'])
+    const request = await makeKeyRequest(holder, signer, ['approve', 'propose'])
     await writeKeyFile(path.join(folder, `${person}.key.pem`), signer)
     await writeFile(path.join(folder, `${person}.key-request.json`), JSON.stringify(request))
     codes.set(person, shortCode(signer.keyId))

@@ -5,10 +5,10 @@ import * as client from '../../src/client/index.js'
 import * as openfeature from '../../src/client/openfeature/index.js'
 
 const clientNames = `composeAck composeAction composeDecision composePropose composeReadToken
-  composeSamples composeStage connect currentCa diffOps diffWayBack
+  composeReadTokenAsync   composeSamples composeStage connect currentCa diffOps diffWayBack
   featureLevelMax generateIdentity kindOfPaths messageLifeMs nextRevisionOf
   openComment openEvidence openReport openRevision openRisk openSealed
-  outcomeOfRejection readClusterDirectory readCurrent readFailure sealValue sign
+  outcomeOfRejection readClusterDirectory readCurrent readFailure sealValue sign signAsync
   signForPreview valueOf`.split(/\s+/)
 
 await t.test('the entries of the package export what they have exported', (t) => {

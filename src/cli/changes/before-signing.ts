@@ -1,12 +1,12 @@
 import { CountersignError } from '../../base/errors.js'
 import {
-  signForPreview,
+  signAsync,
   type Composed,
   type CountersignClient,
   type Preview,
   type Read,
 } from '../../client/index.js'
-import type { Signer } from '../../signing/index.js'
+import type { AsyncSigner } from '../../signing/index.js'
 import type { DiffView } from '../../state-machine/index.js'
 import { badInput } from '../failures.js'
 import { unchangedPaths } from '../present/diff.js'
@@ -42,9 +42,9 @@ export function refuseUnchanged(diff: readonly DiffView[]): void {
 export async function previewMessage(
   client: CountersignClient,
   message: Composed<{ readonly keyId: string }>,
-  signer: Signer,
+  signer: AsyncSigner,
 ): Promise<Preview | undefined> {
-  const { value } = await client.preview(signForPreview(message, signer))
+  const { value } = await client.preview(await signAsync(message, signer, { forPreview: true }))
   return isOfOlderNode(value) ? undefined : value
 }
 
@@ -52,9 +52,9 @@ export async function previewMessage(
 export async function needPreview(
   client: CountersignClient,
   message: Composed<{ readonly keyId: string }>,
-  signer: Signer,
+  signer: AsyncSigner,
 ): Promise<Read<Preview>> {
-  const read = await client.preview(signForPreview(message, signer))
+  const read = await client.preview(await signAsync(message, signer, { forPreview: true }))
   if (!isOfOlderNode(read.value)) return read
   throw new CountersignError(
     'BAD_SIGNATURE',

@@ -9,7 +9,7 @@ import {
   composeAction,
   composeDecision,
   composeStage,
-  sign,
+  signAsync,
   type Composed,
   type CountersignClient,
   type DecisionInput,
@@ -17,7 +17,7 @@ import {
   type SubmitResult,
 } from '../../client/index.js'
 import { movedSince, plainWords } from '../../client/review/index.js'
-import type { Signer } from '../../signing/index.js'
+import type { AsyncSigner } from '../../signing/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import {
   checkCodes,
@@ -76,7 +76,7 @@ interface Decider {
   readonly client: CountersignClient
   readonly word: DecisionWord
   readonly author: Author
-  readonly signer: Signer
+  readonly signer: AsyncSigner
 }
 
 export async function decide(
@@ -132,7 +132,7 @@ async function signOne(
   const notAfter = await client.notAfter()
   const input = { ...author, notAfter, change, contentDigest }
   const message = compose({ ...input, ...(comment !== undefined && { comment }) })
-  return send(client, sign(message, signer)).catch((thrown: unknown) =>
+  return send(client, await signAsync(message, signer)).catch((thrown: unknown) =>
     explainRefused(word, thrown, found, () => readOne(decider, change.changeId)),
   )
 }
@@ -273,6 +273,8 @@ async function checkOne(
   { client, word, author, signer }: Decider,
   found: OpenChange,
 ): Promise<CountersignError | null> {
+  // It would be a second touch for each decision, and the nodes refuse the real one just as well.
+  if (signer.mayAskOwner === true) return null
   const notAfter = await client.notAfter()
   const input = { ...author, notAfter, change: found.change }
   // Of a rejection the nodes check that there is a reason, not which one.

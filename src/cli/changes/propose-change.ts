@@ -6,13 +6,13 @@
 import type { PathRevision, ProposeBody } from '../../approval/index.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
 import {
-  sign,
+  signAsync,
   type CountersignClient,
   type OpenedRevision,
   type Preview,
 } from '../../client/index.js'
 import { compareRevisions, differenceText } from '../../client/review/index.js'
-import type { Signer } from '../../signing/index.js'
+import type { AsyncSigner } from '../../signing/index.js'
 import type { ComposedChange } from './compose-change.js'
 import { contentLine, type Content } from '../present/content.js'
 import { proposalQuestion } from '../present/review.js'
@@ -34,7 +34,7 @@ export async function proposeChange(
   const agreed = await agree(session, client, signer, compose)
   const { message, reviewed } = agreed
   const result = await client
-    .propose(sign(message, signer))
+    .propose(await signAsync(message, signer))
     .catch((thrown: unknown) => throwMoved(client, thrown, agreed, compose))
   await reportSubmitted(session, client, result, reviewed.contentDigest, more)
 }
@@ -42,7 +42,7 @@ export async function proposeChange(
 async function agree(
   session: Session,
   client: CountersignClient,
-  signer: Signer,
+  signer: AsyncSigner,
   compose: () => Promise<ComposedChange>,
 ): Promise<ComposedChange> {
   const { output } = session
@@ -79,7 +79,7 @@ async function agree(
 async function previewIfAnswered(
   client: CountersignClient,
   { message }: ComposedChange,
-  signer: Signer,
+  signer: AsyncSigner,
 ): Promise<Preview | undefined> {
   return previewMessage(client, message, signer).catch(() => undefined)
 }

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import { limits } from '../../approval/index.js'
-import { recipientsOf, sign, type CountersignClient } from '../../client/index.js'
+import { recipientsOf, signAsync, type CountersignClient } from '../../client/index.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
 import { shortCode } from '../../signing/index.js'
 import type { OpenSession } from '../command-module.js'
@@ -248,7 +248,7 @@ async function proposeAll(
   for (const { message, paths } of prepared) {
     output.progress(`proposed ${String(changes.length - before)} of ${String(prepared.length)}`)
     const { changeId = '', state = 'OPEN' } = await client
-      .propose(sign(message, signer))
+      .propose(await signAsync(message, signer))
       .catch(stopped)
     const { digest } = message
     changes.push({ changeId, state, paths, contentDigest: digest, shortCode: shortCode(digest) })

@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import { composeAck, sign, type CountersignClient } from '../../client/index.js'
+import { composeAck, signAsync, type CountersignClient } from '../../client/index.js'
 import type { OpenSession } from '../command-module.js'
 import { readGovernance } from '../documents/governed-documents.js'
 import type { Session } from '../session.js'
@@ -18,7 +18,7 @@ export function define(command: Command, open: OpenSession): void {
       // The key cannot prove who reads before it is acknowledged.
       const client = await session.client({ proven: false, asNobody: true })
       const notAfter = await client.notAfter()
-      const message = sign(composeAck({ ...author, notAfter }), signer)
+      const message = await signAsync(composeAck({ ...author, notAfter }), signer)
       const result = await client.acknowledge(message)
       const abilities = session.output.json ? [] : await abilityLines(session, client, signer.keyId)
       session.output.result(

@@ -6,7 +6,16 @@ import { generateSigner, writeKeyFile } from '../../signing/key-file.js'
 import type { OpenSession } from '../command-module.js'
 import { cancelled, usage } from '../failures.js'
 import { exists } from '../founding/draft.js'
-import { clusterFor, defaultUses, writeKeyRequest, ownerOf, usesOf } from '../people/key-request.js'
+import {
+  clusterFor,
+  defaultUses,
+  keyFolder,
+  writeKeyRequest,
+  ownerOf,
+  usesOf,
+} from '../people/key-request.js'
+import { openNamedKey } from '../people/own-key.js'
+import { agentPrefix } from '../people/ssh-keys.js'
 import { readPassphrase } from '../read-material.js'
 import type { Session } from '../session.js'
 
@@ -14,6 +23,7 @@ interface Options {
   readonly uses: string
   readonly out?: string
   readonly encrypt?: true
+  readonly fromSsh?: string | true
   readonly clusterId?: string
 }
 
@@ -31,6 +41,10 @@ export function define(command: Command, open: OpenSession): void {
     )
     .option('--encrypt', 'require a passphrase (type it, or use --passphrase-file)')
     .option(
+      '--from-ssh [key]',
+      'use an ssh key that you have: its file, or its comment or fingerprint in the ssh-agent',
+    )
+    .option(
       '--cluster-id <id>',
       'the cluster that the key is for (default: the one in --dir, if any)',
     )
@@ -40,11 +54,14 @@ export function define(command: Command, open: OpenSession): void {
       const person = ownerOf(session, argument)
       const uses = usesOf(options.uses)
       const cluster = await clusterFor(session, options.clusterId)
-      const folder =
-        cluster?.material === undefined
-          ? session.resolve('.')
-          : path.join(session.directory, 'people')
       const named = options.out ?? session.options.key
+      const ssh = sshKeyNamed(options, named)
+      if (ssh !== undefined) {
+        const key = await openNamedKey(session, ssh, { person, option: '--from-ssh ' })
+        await writeKeyRequest(session, { ...key, person, uses, isSsh: true }, cluster)
+        return
+      }
+      const folder = keyFolder(session, cluster)
       const keyFile =
         named === undefined ? path.join(folder, `${person}.key.pem`) : session.resolve(named)
       // Before anybody thinks of a passphrase.
@@ -59,9 +76,20 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-Works offline and without a cluster. It writes a private key and a key request.
+Works offline and without a cluster. It writes a private key and a key request;
+with --from-ssh, only the request.
 The request contains no secret: send it to the person who adds you.
 See docs/operating.md#people-and-keys.`
+
+/** As `--key` would name it. Undefined: a new key is wanted. */
+function sshKeyNamed({ fromSsh, encrypt }: Options, out: string | undefined): string | undefined {
+  if (fromSsh === undefined) return out?.startsWith(agentPrefix) ? out : undefined
+  if (out !== undefined || encrypt) {
+    throw usage('--from-ssh writes no key file.', 'Leave out --out, --key and --encrypt.')
+  }
+  if (fromSsh === true) return agentPrefix
+  return fromSsh.startsWith(agentPrefix) ? fromSsh : `${agentPrefix}${fromSsh}`
+}
 
 function alreadyThere(file: string, person: string): CountersignError {
   return new CountersignError('KEY_FILE', `${file} already exists. It was not changed.`, {

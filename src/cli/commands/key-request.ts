@@ -1,10 +1,7 @@
-import path from 'node:path'
 import type { Command } from 'commander'
-import { needsPassphrase } from '../../signing/key-file.js'
 import type { OpenSession } from '../command-module.js'
 import { clusterFor, defaultUses, writeKeyRequest, ownerOf, usesOf } from '../people/key-request.js'
-import { readTextFile } from '../documents/read-text.js'
-import { readSigner } from '../read-material.js'
+import { openNamedKey, usualKeyFile } from '../people/own-key.js'
 
 interface Options {
   readonly uses: string
@@ -32,17 +29,8 @@ export function define(command: Command, open: OpenSession): void {
       const person = ownerOf(session, argument)
       const uses = usesOf(options.uses)
       const cluster = await clusterFor(session, options.clusterId)
-      const { key, passphraseFile } = session.options
-      const keyFile =
-        key === undefined
-          ? path.join(session.directory, 'people', `${person}.key.pem`)
-          : session.resolve(key)
-      const signer = await readSigner(session.environment, {
-        person,
-        file: keyFile,
-        ...(passphraseFile !== undefined && { passphraseFile: session.resolve(passphraseFile) }),
-      })
-      const isProtected = needsPassphrase(await readTextFile(keyFile))
-      await writeKeyRequest(session, { person, signer, keyFile, uses, isProtected }, cluster)
+      const named = session.options.key ?? usualKeyFile(session, person)
+      const key = await openNamedKey(session, named, { person })
+      await writeKeyRequest(session, { ...key, person, uses }, cluster)
     })
 }

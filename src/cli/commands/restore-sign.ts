@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import { planEpoch } from '../../state-machine/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { messageDigest, shortCode, signJointly } from '../../signing/index.js'
+import { messageDigest, pae, shortCode, withSignatures } from '../../signing/index.js'
 import { codeOption, isCodeOf } from '../changes/open-change.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput } from '../failures.js'
@@ -57,6 +57,7 @@ export function define(command: Command, open: OpenSession): void {
       }
       output.note(...restoreLines(body, signed), '')
       await session.confirm(`Sign this restore as ${person}?`)
+      const signature = await signer.sign(pae(signed.type, signed.body))
       const now = await readRestoreFile(path)
       if (Buffer.compare(now.signed.body, signed.body) !== 0) {
         const message = `${file} was replaced by another document while you were reading.`
@@ -65,7 +66,7 @@ export function define(command: Command, open: OpenSession): void {
         })
       }
       // With the signatures that have come meanwhile.
-      const next = signJointly(now.signed, signer)
+      const next = withSignatures(now.signed, [{ keyId: signer.keyId, signature }])
       await writeRestoreFile(file, next)
       const count = next.signatures.length
       output.result({ file, person, ...restoreJson(body, next) }, () => [

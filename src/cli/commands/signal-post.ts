@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import type { Signal } from '../../approval/index.js'
-import { composeSamples, sign, type CountersignClient } from '../../client/index.js'
+import { composeSamples, signAsync, type CountersignClient } from '../../client/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
@@ -32,7 +32,7 @@ export function define(command: Command, open: OpenSession): void {
         }),
       )
       const body = { ...author, samples }
-      const message = sign(composeSamples(body), signer)
+      const message = await signAsync(composeSamples(body), signer)
       const answers = await Promise.all(
         client.addresses.map(async (address) => {
           try {

@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import { composeReadToken } from '../../client/index.js'
+import { composeReadTokenAsync } from '../../client/index.js'
 import type { OpenSession } from '../command-module.js'
 
 export function define(command: Command, open: OpenSession): void {
@@ -9,7 +9,7 @@ export function define(command: Command, open: OpenSession): void {
     const { clusterId } = await session.cluster()
     const { audience } = session.options
     const readAs = { clusterId, person, signer, ...(audience !== undefined && { audience }) }
-    const token = composeReadToken(readAs, session.environment.wallMs())
+    const token = await composeReadTokenAsync(readAs, session.environment.wallMs())
     session.output.result({ person, token }, () => [token])
   })
 }

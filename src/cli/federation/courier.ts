@@ -13,7 +13,7 @@ import {
   featureLevelMax,
   readCurrent,
   requestOfInverse,
-  sign,
+  signAsync,
   titleOf,
   type ProposedOp,
   type ProposeInput,
@@ -22,12 +22,12 @@ import { CountersignError } from '../../base/errors.js'
 import { carriedOps, checkOrigin, type ProvenOrigin } from '../../state-machine/federation/index.js'
 import type { ChangeSummary } from '../../state-machine/index.js'
 import { decodeReceiptFile, excerptOf, renderExcerpt } from '../../audit/receipt/index.js'
-import { decodePublicKey, detachedDigest, type Signer } from '../../signing/index.js'
+import { decodePublicKey, detachedDigest, type AsyncSigner } from '../../signing/index.js'
 import type { Followed, Route, Surveyed } from './survey.js'
 
 export interface Author {
   readonly person: string
-  readonly signer: Signer
+  readonly signer: AsyncSigner
   readonly nowMs: number
 }
 
@@ -57,7 +57,7 @@ export async function takeStep(
     const { value: change } = await here.getChange(changeId, { asker: person })
     const comment = `Rolled back in ${name}`
     const about = { ...own, change, contentDigest, comment }
-    await here.withdraw(sign(composeAction({ ...about, action: 'withdraw' }), signer))
+    await here.withdraw(await signAsync(composeAction({ ...about, action: 'withdraw' }), signer))
     return (await here.getChange(changeId)).value
   }
   const shown = await showOrigin(route, followed.cluster, there, author.nowMs)
@@ -72,7 +72,7 @@ export async function takeStep(
     ...{ ...own, ...change, changeId, asserts, origin: shown.origin },
     title: titleOf({ reason: change.title ?? `${name}: ${there.title}` }) ?? name,
   })
-  const signed = sign(message, signer)
+  const signed = await signAsync(message, signer)
   // What the nodes refuse would be recorded in the log at every attempt.
   const { result } = (await here.preview(signed)).value
   if (result.kind === 'refused') throw CountersignError.fromRefusal(result.refusal)

@@ -64,11 +64,15 @@ export async function addedNode(request: AddedNodeRequest): Promise<GenesisNode>
     for (const [file, keyRequest] of [
       [
         analyserRequestFile,
-        makeKeyRequest({ clusterId, person: analyserOf(place.id), nowMs }, analyser, ['analyse']),
+        await makeKeyRequest({ clusterId, person: analyserOf(place.id), nowMs }, analyser, [
+          'analyse',
+        ]),
       ],
       [
         detectorRequestFile,
-        makeKeyRequest({ clusterId, person: detectorOf(place.id), nowMs }, detector, ['detect']),
+        await makeKeyRequest({ clusterId, person: detectorOf(place.id), nowMs }, detector, [
+          'detect',
+        ]),
       ],
     ] as const) {
       await writeFileSynced(path.join(draft.at, file), jsonText(keyRequest))

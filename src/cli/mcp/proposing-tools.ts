@@ -7,11 +7,11 @@ import { CountersignError } from '../../base/errors.js'
 import {
   composeAction,
   nextRevisionOf,
-  sign,
+  signAsync,
   type CountersignClient,
   type ProposedOp,
 } from '../../client/index.js'
-import { sha256Hex, type Json, type JsonObject, type Signer } from '../../signing/index.js'
+import { sha256Hex, type Json, type JsonObject, type AsyncSigner } from '../../signing/index.js'
 import { needPreview, refuseUnchanged } from '../changes/before-signing.js'
 import type { ChangeRequest } from '../changes/change-request.js'
 import { composeChange } from '../changes/compose-change.js'
@@ -137,7 +137,7 @@ export function proposingTools(
         const signatory = { clusterId, person, keyId: signer.keyId, notAfter, change: found.change }
         const action = composeAction({ ...signatory, ...remark, action: 'withdraw' })
         signal.throwIfAborted()
-        const { state = 'WITHDRAWN' } = await client.withdraw(sign(action, signer))
+        const { state = 'WITHDRAWN' } = await client.withdraw(await signAsync(action, signer))
         return { change: found.change.changeId, state }
       },
     }),
@@ -182,7 +182,9 @@ export function proposingTools(
     refuseUnchanged(reviewed.diff)
     // Nothing is signed after the user has pressed "stop".
     caller.signal.throwIfAborted()
-    const { changeId = message.body.changeId } = await client.propose(sign(message, signer))
+    const { changeId = message.body.changeId } = await client.propose(
+      await signAsync(message, signer),
+    )
     shown.forget(message.body)
     return changeOf(await openChange(session, client, changeId), session.environment.wallMs())
   }
@@ -218,7 +220,7 @@ const callerMax = 40
 /** The agent person in whose name a model proposes. */
 export interface Agent {
   readonly person: string
-  readonly signer: Signer
+  readonly signer: AsyncSigner
   /** What its operator says that the model is; else each call says it. */
   readonly model?: string
 }

@@ -2,6 +2,8 @@
  * A key request: the public half of a key and its own signature over an `ack`, which proves that
  * its holder has the private half. It holds no secret; the proposer of the identity change needs it.
  */
+import { existsSync } from 'node:fs'
+import { mkdir } from 'node:fs/promises'
 import path from 'node:path'
 import {
   decodeBody,
@@ -11,7 +13,7 @@ import {
   type PersonKey,
 } from '../../approval/index.js'
 import { listIn } from '../../base/text.js'
-import { composeAck, sign, type ClusterDirectory } from '../../client/index.js'
+import { composeAck, signAsync, type ClusterDirectory } from '../../client/index.js'
 import {
   decodePublicKey,
   envelopeFromJson,
@@ -20,13 +22,14 @@ import {
   toBase64,
   verifyEnvelope,
   type Json,
-  type Signer,
+  type AsyncSigner,
 } from '../../signing/index.js'
 import { Fields } from '../documents/fields.js'
 import { badInput, usage } from '../failures.js'
 import { replaceFile } from '../replace-file.js'
 import type { Session } from '../session.js'
 import { shellWord, shortPath } from '../terminal-text.js'
+import { agentPrefix } from './ssh-keys.js'
 
 export interface KeyRequest {
   readonly format: 1
@@ -39,11 +42,11 @@ export interface KeyRequest {
   readonly proof: Json
 }
 
-export function makeKeyRequest(
+export async function makeKeyRequest(
   holder: { readonly clusterId: string; readonly person: string; readonly nowMs: number },
-  signer: Signer,
+  signer: AsyncSigner,
   uses: readonly KeyUse[],
-): KeyRequest {
+): Promise<KeyRequest> {
   const { clusterId, person, nowMs } = holder
   const ack = composeAck({
     clusterId,
@@ -57,7 +60,7 @@ export function makeKeyRequest(
     keyId: signer.keyId,
     publicKey: toBase64(signer.publicKeySpki),
     uses: [...uses].sort(),
-    proof: envelopeToJson(sign(ack, signer).envelope),
+    proof: envelopeToJson((await signAsync(ack, signer)).envelope),
   }
 }
 
@@ -125,8 +128,11 @@ export const defaultUses = 'approve,propose'
 
 export interface HeldKey {
   readonly person: string
-  readonly signer: Signer
+  readonly signer: AsyncSigner
+  /** Its file, or what `--key` calls it in the ssh-agent. */
   readonly keyFile: string
+  /** It is one of the person's ssh keys: nothing is written beside it. */
+  readonly isSsh?: boolean
   readonly uses: readonly KeyUse[]
   readonly isProtected: boolean
 }
@@ -180,7 +186,17 @@ export async function clusterFor(
   return { clusterId }
 }
 
-/** Writes the request beside the key, shows both, and says what each situation asks for next. */
+/** Where new keys and their requests go. */
+export function keyFolder(
+  session: Session,
+  cluster: Awaited<ReturnType<typeof clusterFor>>,
+): string {
+  return cluster?.material === undefined
+    ? session.resolve('.')
+    : path.join(session.directory, 'people')
+}
+
+/** Writes the request, shows it and the key, and says what each situation asks for next. */
 export async function writeKeyRequest(
   session: Session,
   key: HeldKey,
@@ -192,8 +208,10 @@ export async function writeKeyRequest(
     person,
     nowMs: session.environment.wallMs(),
   }
-  const request = makeKeyRequest(holder, signer, uses)
-  const requestFile = `${keyFile.replace(/\.key\.pem$|\.pem$/, '')}.key-request.json`
+  const request = await makeKeyRequest(holder, signer, uses)
+  const beside = key.isSsh ? path.join(keyFolder(session, cluster), person) : keyFile
+  const requestFile = `${beside.replace(/\.key\.pem$|\.pem$/, '')}.key-request.json`
+  await mkdir(path.dirname(requestFile), { recursive: true, mode: 0o700 })
   await replaceFile(requestFile, `${JSON.stringify(request, null, 2)}\n`)
   const { output } = session
   output.result(
@@ -215,7 +233,9 @@ export async function writeKeyRequest(
     ],
   )
   output.note(
-    'Keep the private key secret. The request contains no secret.',
+    key.isSsh
+      ? 'The private key stays where it is. Do not forward its agent to a machine whose administrators should not sign as you.'
+      : 'Keep the private key secret. The request contains no secret.',
     ...(await nextSteps(session, { ...key, requestFile }, cluster)),
   )
 }
@@ -225,7 +245,8 @@ async function nextSteps(
   { person, uses, requestFile, keyFile }: HeldKey & { readonly requestFile: string },
   cluster: Awaited<ReturnType<typeof clusterFor>>,
 ): Promise<string[]> {
-  const key = shellWord(shortPath(session.environment, keyFile))
+  const isInAgent = keyFile.startsWith(agentPrefix)
+  const key = shellWord(isInAgent ? keyFile : shortPath(session.environment, keyFile))
   if (cluster === undefined) {
     return [
       'To found a cluster: send the request to the person who runs `countersign init`.',
@@ -236,7 +257,8 @@ async function nextSteps(
   }
   const { material } = cluster
   const usualFile = path.join(session.directory, 'people', `${person}.key.pem`)
-  const withKey = keyFile === usualFile ? '' : ` --key ${key}`
+  const withKey =
+    keyFile === usualFile || (isInAgent && !existsSync(usualFile)) ? '' : ` --key ${key}`
   const isKnown = material === undefined ? undefined : await isPerson(session, material, person)
   // A colleague has the file under its name; the owner may propose a further key from here.
   const sent = shellWord(path.basename(requestFile))

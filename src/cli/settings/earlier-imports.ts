@@ -10,7 +10,7 @@ import {
   composeAction,
   diffOps,
   openRevision,
-  sign,
+  signAsync,
   type CountersignClient,
   type OpenedRevision,
 } from '../../client/index.js'
@@ -121,7 +121,7 @@ export async function withdrawOvertaken(
     ...{ action: 'withdraw', change, contentDigest: opened.contentDigest },
     comment: 'The imported files have changed since.',
   })
-  await client.withdraw(sign(message, signer))
+  await client.withdraw(await signAsync(message, signer))
 }
 
 /* An id of 32 hex digits: half of it says what is written, half of it which import wrote it. */

@@ -77,7 +77,7 @@ await t.test('a key that is registered later is taken up by the node that holds 
   if (key === undefined) throw new Error('the leader has no key for reports')
   const person = 'analyser-late'
   const { clusterId } = cluster
-  const request = makeKeyRequest({ clusterId, person, nowMs: Date.now() }, key, ['analyse'])
+  const request = await makeKeyRequest({ clusterId, person, nowMs: Date.now() }, key, ['analyse'])
   await cluster.govern({
     [`/sys/people/${person}`]: {
       ...{ id: person, kind: 'service', displayName: person, status: 'active' },

@@ -1,0 +1,218 @@
+/** Who signs, and with which key: the one that `--key` names, else a file in the cluster's folder, else one in the ssh-agent. */
+import { existsSync, statSync } from 'node:fs'
+import path from 'node:path'
+import { isId, type PersonKey } from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
+import {
+  composeReadTokenAsync,
+  valueOf,
+  type ConnectOptions,
+  type CountersignClient,
+  type ReadAs,
+} from '../../client/index.js'
+import type { AsyncSigner } from '../../signing/index.js'
+import { needsPassphrase } from '../../signing/key-file.js'
+import { fingerprintOf, readOpenSshKey, readPublicKeyLine } from '../../signing/ssh/index.js'
+import { badInput, usage } from '../failures.js'
+import { nextWithoutPerson, peekKeyFile, peopleWithKeys, readSigner } from '../read-material.js'
+import type { Session } from '../session.js'
+import { escapeLine, shortPath } from '../terminal-text.js'
+import {
+  agentPrefix,
+  isSameKey,
+  keysInAgent,
+  keysInAgentIfAny,
+  onlyKey,
+  registered,
+  sshKeyText,
+  type AgentKey,
+} from './ssh-keys.js'
+
+interface Signatory {
+  readonly person: string
+  readonly signer: AsyncSigner
+}
+
+/** Opened once, so that a passphrase is asked for once. */
+export class OwnKey {
+  readonly #session: Session
+  readonly #dial: (how: Partial<ConnectOptions>) => Promise<CountersignClient>
+  #signatory: Promise<Signatory> | undefined
+  #foundInAgent: Promise<Signatory | undefined> | undefined
+
+  constructor(
+    session: Session,
+    dial: (how: Partial<ConnectOptions>) => Promise<CountersignClient>,
+  ) {
+    this.#session = session
+    this.#dial = dial
+  }
+
+  signatory(): Promise<Signatory> {
+    return (this.#signatory ??= this.#find())
+  }
+
+  /** Undefined: the person has no key here and reads as everybody, or a touch would prove nothing that is asked for. */
+  async readAs(reader: Omit<ReadAs, 'signer'>): Promise<ReadAs<AsyncSigner> | undefined> {
+    const session = this.#session
+    const named = session.options.key ?? usualKeyFile(session, reader.person)
+    if (!named.startsWith(agentPrefix) && !existsSync(session.resolve(named))) {
+      if (session.options.key !== undefined) return undefined
+      // Reading must work without it, as for a person who has no key at all.
+      const found = await this.#inAgent(reader.person).catch(() => undefined)
+      if (found === undefined) return undefined
+    }
+    const { signer } = await this.signatory()
+    const readAs = { ...reader, signer }
+    if (signer.mayAskOwner !== true) return readAs
+    // A program that goes on for long must not miss a restriction that comes later.
+    if (reader.isRequired !== true && !(await this.#isReadingRestricted())) return undefined
+    return { ...readAs, firstToken: await composeReadTokenAsync(readAs) }
+  }
+
+  async #find(): Promise<Signatory> {
+    const session = this.#session
+    const { key } = session.options
+    const person = session.person() ?? this.#onlyPerson()
+    const hasFile = person !== undefined && existsSync(usualKeyFile(session, person))
+    const mayBeInAgent = key === undefined ? !hasFile : key === agentPrefix || person === undefined
+    const found = mayBeInAgent ? await this.#inAgent(person) : undefined
+    if (found !== undefined) return found
+    if (person === undefined) {
+      const { environment, directory } = session
+      throw usage('It is not clear who signs.', nextWithoutPerson(environment, directory))
+    }
+    const { signer } = await openNamedKey(session, key ?? usualKeyFile(session, person), { person })
+    return { person, signer }
+  }
+
+  /** A personal folder has one key. With several keys, the person must be named. */
+  #onlyPerson(): string | undefined {
+    const { options, directory, environment, output } = this.#session
+    if (options.key !== undefined) return undefined
+    const folder = path.join(directory, 'people')
+    const [person, ...others] = peopleWithKeys(folder)
+    if (person === undefined || others.length > 0) return undefined
+    output.note(
+      `Signing as ${escapeLine(person)}, who has the only key in ${escapeLine(shortPath(environment, folder))}`,
+    )
+    return person
+  }
+
+  #inAgent(person: string | undefined): Promise<Signatory | undefined> {
+    return (this.#foundInAgent ??= this.#lookInAgent(person))
+  }
+
+  async #lookInAgent(person: string | undefined): Promise<Signatory | undefined> {
+    const session = this.#session
+    const { key } = session.options
+    const keys =
+      key === undefined ? await keysInAgentIfAny(session) : await agentKeysNamed(session, key)
+    if (keys === undefined || keys.length === 0) return undefined
+    const known = await this.#asEverybody((client) =>
+      registered(keys, (keyId) => this.#keyDocument(client, keyId)),
+    )
+    const own = known.filter((each) => person === undefined || each.person === person)
+    const [first] = own
+    if (first === undefined) return undefined
+    onlyKey(own, `--key ${agentPrefix}`)
+    if (person === undefined) {
+      const name = escapeLine(first.person)
+      session.output.note(`Signing as ${name}, with ${sshKeyText(first.key)} of the ssh-agent`)
+    }
+    return first
+  }
+
+  async #keyDocument(client: CountersignClient, keyId: string): Promise<PersonKey | undefined> {
+    try {
+      const { value } = await client.get(`/sys/keys/${keyId}`)
+      return valueOf(value.content) as PersonKey | undefined
+    } catch (thrown) {
+      const error = CountersignError.from(thrown)
+      if (error.code === 'UNKNOWN_PATH') return undefined
+      const next = `To sign without asking the cluster whose key it is, add --as PERSON --key ${agentPrefix}COMMENT.`
+      throw new CountersignError(error.code, error.message, { details: { ...error.details, next } })
+    }
+  }
+
+  #isReadingRestricted(): Promise<boolean> {
+    return this.#asEverybody(
+      async (client) => (await client.list('/sys/readers/')).value.length > 0,
+    )
+  }
+
+  /** Everybody may read `/sys/`. The session's own client is not there yet: it needs the key. */
+  async #asEverybody<T>(read: (client: CountersignClient) => Promise<T>): Promise<T> {
+    const client = await this.#dial({ local: true })
+    try {
+      return await read(client)
+    } finally {
+      client.close()
+    }
+  }
+}
+
+export function usualKeyFile({ directory }: Session, person: string): string {
+  if (!isId(person)) {
+    throw badInput(`"${person}" is not a valid id. Use lower-case letters, digits and "-".`)
+  }
+  return path.join(directory, 'people', `${person}.key.pem`)
+}
+
+interface NamedKey {
+  readonly signer: AsyncSigner
+  /** Its file, or what `--key` calls it in the agent. */
+  readonly keyFile: string
+  readonly isSsh: boolean
+  readonly isProtected: boolean
+}
+
+/** `named` is what `--key` takes. `option` is how another key of the agent would be named on this command line. */
+export async function openNamedKey(
+  session: Session,
+  named: string,
+  {
+    person,
+    option = `--key ${agentPrefix}`,
+  }: { readonly person: string; readonly option?: string },
+): Promise<NamedKey> {
+  const inAgent = await agentKeysNamed(session, named)
+  if (inAgent !== undefined) {
+    const { key, signer } = onlyKey(inAgent, option)
+    return { signer, keyFile: agentPrefix + fingerprintOf(key), isSsh: true, isProtected: false }
+  }
+  const file = fileNamed(session, named)
+  const { passphraseFile } = session.options
+  const signer = await readSigner(session.environment, {
+    ...{ person, file },
+    ...(passphraseFile !== undefined && { passphraseFile: session.resolve(passphraseFile) }),
+  })
+  const text = await peekKeyFile(file)
+  const isSsh = readOpenSshKey(text) !== null
+  return { signer, keyFile: file, isSsh, isProtected: needsPassphrase(text) }
+}
+
+/** Undefined for a file that has to be opened. As with `ssh -i`, a file may stand for its key in the agent. */
+async function agentKeysNamed(
+  session: Session,
+  named: string,
+): Promise<readonly AgentKey[] | undefined> {
+  const file = fileNamed(session, named)
+  if (named.startsWith(agentPrefix) && !statSync(file, { throwIfNoEntry: false })?.isFile()) {
+    return keysInAgent(session, named.slice(agentPrefix.length))
+  }
+  const text = await peekKeyFile(file)
+  const publicKey = readPublicKeyLine(text)
+  if (publicKey !== null) return keysInAgent(session, publicKey)
+  const sshKey = readOpenSshKey(text)?.publicKey
+  if (sshKey === undefined) return undefined
+  const loaded = (await keysInAgentIfAny(session)).filter(({ key }) => isSameKey(key, sshKey))
+  return loaded.length > 0 ? loaded : undefined
+}
+
+function fileNamed({ resolve, environment }: Session, named: string): string {
+  if (!named.startsWith(agentPrefix)) return resolve(named)
+  // The shell expands `~` only at the start of a word.
+  const home = environment.variables['HOME'] ?? '~'
+  return resolve(named.slice(agentPrefix.length).replace(/^~(?=\/)/, () => home))
+}

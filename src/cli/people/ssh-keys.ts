@@ -1,0 +1,118 @@
+/** Which key of the ssh-agent is meant: one that is named, or one that the cluster knows as somebody's. */
+import { CountersignError } from '../../base/errors.js'
+import type { PersonKey } from '../../approval/index.js'
+import { toHex, type AsyncSigner } from '../../signing/index.js'
+import {
+  agentSigner,
+  fingerprintOf,
+  listAgentKeys,
+  type AgentOptions,
+  type SshKey,
+} from '../../signing/ssh/index.js'
+import type { Output } from '../output.js'
+import type { CliEnvironment } from '../environment.js'
+import { escapeLine } from '../terminal-text.js'
+
+export interface AgentKey {
+  readonly key: SshKey
+  readonly signer: AsyncSigner
+}
+
+export interface Terminal {
+  readonly environment: CliEnvironment
+  readonly output: Pick<Output, 'note'>
+}
+
+/** Of `--key`, for a key in the agent. */
+export const agentPrefix = 'ssh:'
+
+const create = 'Create one with `ssh-keygen -t ed25519`, and load it with `ssh-add`.'
+
+function agentOf({ environment, output }: Terminal): AgentOptions | undefined {
+  const socket = environment.variables['SSH_AUTH_SOCK'] ?? ''
+  const onSlow = (): void => {
+    output.note('Waiting for your ssh-agent. Touch your key, or confirm in its window.')
+  }
+  return socket === '' ? undefined : { socket, onSlow }
+}
+
+function usable(agent: AgentOptions, keys: readonly SshKey[]): readonly AgentKey[] {
+  return keys.flatMap((key) => {
+    const signer = agentSigner(agent, key)
+    return signer === null ? [] : [{ key, signer }]
+  })
+}
+
+/** For a guess: an agent that is not there has no keys. */
+export async function keysInAgentIfAny(terminal: Terminal): Promise<readonly AgentKey[]> {
+  const agent = agentOf(terminal)
+  return agent === undefined ? [] : usable(agent, await listAgentKeys(agent).catch(() => []))
+}
+
+export const isSameKey = (a: SshKey, b: SshKey): boolean => toHex(a.blob) === toHex(b.blob)
+
+/**
+ * At least one. `wanted` is a public key, a comment, the start of a fingerprint, or empty for all. Throws SSH_AGENT with
+ * what the agent has instead.
+ */
+export async function keysInAgent(
+  terminal: Terminal,
+  wanted: SshKey | string,
+): Promise<readonly AgentKey[]> {
+  const agent = agentOf(terminal)
+  if (agent === undefined) {
+    const next = 'Start one with `eval "$(ssh-agent)"`, and load your key with `ssh-add`.'
+    throw failure('There is no ssh-agent: SSH_AUTH_SOCK is not set.', next)
+  }
+  const all = await listAgentKeys(agent)
+  if (all.length === 0) {
+    throw failure('The ssh-agent has no keys.', 'Load one with `ssh-add`, or unlock the agent.')
+  }
+  const matching = all.filter((key) => matches(key, wanted))
+  if (matching.length === 0) {
+    const name = typeof wanted === 'string' ? `"${escapeLine(wanted)}"` : fingerprintOf(wanted)
+    throw failure(`The ssh-agent has no key ${name}.`, `It has ${all.map(sshKeyText).join(', ')}.`)
+  }
+  const found = usable(agent, matching)
+  if (found.length > 0) return found
+  const types = [...new Set(matching.map(({ type }) => escapeLine(type)))].join(' or ')
+  throw failure(`A key of type ${types} cannot sign here. It must be Ed25519.`, create)
+}
+
+function matches(key: SshKey, wanted: SshKey | string): boolean {
+  if (typeof wanted !== 'string') return isSameKey(key, wanted)
+  if (wanted.startsWith('SHA256:')) return fingerprintOf(key).startsWith(wanted)
+  return wanted === '' || key.comment === wanted
+}
+
+/** `option` is how one of them is named on this command line. */
+export function onlyKey(keys: readonly AgentKey[], option: string): AgentKey {
+  const [only] = keys
+  if (only !== undefined && keys.length === 1) return only
+  const choices = keys.map(({ key }) => sshKeyText(key)).join(', ')
+  throw failure(
+    `The ssh-agent has ${String(keys.length)} keys that fit: ${choices}.`,
+    `Name one by its comment or fingerprint: ${option}SHA256:...`,
+  )
+}
+
+export function sshKeyText(key: SshKey): string {
+  const comment = key.comment === '' ? '' : ` (${escapeLine(key.comment)})`
+  return `${fingerprintOf(key)}${comment}`
+}
+
+/** Those of the keys that are registered and not revoked, each with its owner. */
+export async function registered(
+  keys: readonly AgentKey[],
+  documentOf: (keyId: string) => Promise<PersonKey | undefined>,
+): Promise<readonly (AgentKey & { readonly person: string })[]> {
+  const documents = await Promise.all(keys.map(({ signer }) => documentOf(signer.keyId)))
+  return keys.flatMap((key, at) => {
+    const document = documents[at]
+    return document?.status === 'active' ? [{ ...key, person: document.person }] : []
+  })
+}
+
+function failure(message: string, next: string): CountersignError {
+  return new CountersignError('SSH_AGENT', message, { details: { next } })
+}

@@ -1,0 +1,126 @@
+/**
+ * Signing through an ssh-agent (draft-ietf-sshm-ssh-agent). For an Ed25519 key the agent signs exactly the bytes that
+ * it is given, so its signature is an ordinary one. It is of no use for a login: what SSH signs begins with a length,
+ * and what we sign with `DSSEv1`, which as a length is a gigabyte.
+ */
+import { connect } from 'node:net'
+import { CountersignError } from '../../base/errors.js'
+import type { AsyncSigner } from '../envelope.js'
+import { keyIdOf, rawPublicKey, verifyStrict } from '../verify.js'
+import { decodeSsh, sshString, uint32, type SshReader } from './encoding.js'
+import { fingerprintOf, spkiOfSshKey, sshKeyOf, type SshKey } from './public-key.js'
+
+const numbers = { requestIdentities: 11, identities: 12, requestSignature: 13, signature: 14 }
+
+/** OpenSSH's own limit. */
+const messageBytesMax = 256 * 1024
+/** An agent that asks nobody answers within milliseconds, a forwarded one within a round trip. */
+const slowAfterMs = 700
+/** Time to find a key and touch it, or to unlock a password manager. */
+const answerMsMax = 120_000
+
+export interface AgentOptions {
+  /** As in `SSH_AUTH_SOCK`. */
+  readonly socket: string
+  /** The agent takes so long that it probably waits for its owner. */
+  readonly onSlow?: () => void
+  readonly timeoutMs?: number
+}
+
+/** All its keys, also of kinds that cannot sign here. Throws SSH_AGENT. */
+export async function listAgentKeys(agent: AgentOptions): Promise<readonly SshKey[]> {
+  const answer = await exchange(agent, Buffer.from([numbers.requestIdentities]))
+  const keys = decodeAnswer(answer, numbers.identities, (reader) => {
+    const found: SshKey[] = []
+    for (let left = reader.uint32(); left > 0; left--) {
+      found.push(sshKeyOf(reader.string(), reader.text()))
+    }
+    return found
+  })
+  if (keys !== null) return keys
+  throw failure('The ssh-agent did not list its keys.', 'Check it with `ssh-add -l`.')
+}
+
+/** Null for a kind of key that cannot sign here. `sign` rejects with SSH_AGENT. */
+export function agentSigner(agent: AgentOptions, key: SshKey): AsyncSigner | null {
+  const publicKeySpki = spkiOfSshKey(key)
+  const publicKey = publicKeySpki && rawPublicKey(publicKeySpki)
+  if (publicKeySpki === null || publicKey === null) return null
+  return {
+    keyId: keyIdOf(publicKeySpki),
+    publicKeySpki,
+    mayAskOwner: true,
+    async sign(message) {
+      const blob = await signatureBlob(agent, key, message)
+      const signature = decodeSsh(blob, (reader) =>
+        reader.text() === key.type ? new Uint8Array(reader.string()) : null,
+      )
+      // Otherwise the nodes would refuse it, and nobody would suspect the agent.
+      if (signature !== null && verifyStrict(publicKey, message, signature)) return signature
+      throw failure(
+        `The ssh-agent made an invalid signature with ${fingerprintOf(key)}.`,
+        'Test the agent with `ssh-add -T FILE.pub`. It may sign logins only.',
+      )
+    },
+  }
+}
+
+async function signatureBlob(
+  agent: AgentOptions,
+  key: SshKey,
+  message: Uint8Array,
+): Promise<Uint8Array> {
+  const parts = [sshString(key.blob), sshString(message), uint32(0)]
+  const request = Buffer.concat([Buffer.from([numbers.requestSignature]), ...parts])
+  const answer = await exchange(agent, request)
+  const blob = decodeAnswer(answer, numbers.signature, (reader) => reader.string())
+  if (blob !== null) return blob
+  // The protocol has one refusal for every cause.
+  throw failure(
+    `The ssh-agent refused to sign with ${fingerprintOf(key)}.`,
+    'Run the command again, and confirm or touch when asked. If nothing asks, the agent is locked, cannot show its question, or keeps this key for logins only.',
+  )
+}
+
+function decodeAnswer<T>(answer: Buffer, number: number, read: (reader: SshReader) => T): T | null {
+  return answer[0] === number ? decodeSsh(answer.subarray(1), read) : null
+}
+
+/** One connection for each request: nothing stays open while a person reads. */
+function exchange(agent: AgentOptions, request: Buffer): Promise<Buffer> {
+  const { socket: path, onSlow, timeoutMs = answerMsMax } = agent
+  const socket = connect({ path })
+  const slow = setTimeout(() => onSlow?.(), slowAfterMs)
+  const answered = new Promise<Buffer>((resolve, reject) => {
+    const fail = (what: string, next: string): void => {
+      reject(failure(`The ssh-agent at ${path} ${what}.`, next))
+    }
+    const check = 'Check SSH_AUTH_SOCK with `ssh-add -l`.'
+    let received = Buffer.alloc(0)
+    socket.on('data', (chunk: Buffer) => {
+      received = Buffer.concat([received, chunk])
+      if (received.length < 4) return
+      const length = received.readUInt32BE()
+      if (length > messageBytesMax) fail('does not speak the agent protocol', check)
+      else if (received.length >= 4 + length) resolve(received.subarray(4, 4 + length))
+    })
+    socket.on('error', ({ code = 'no cause given' }: NodeJS.ErrnoException) => {
+      fail(`cannot be reached (${code})`, check)
+    })
+    socket.on('close', () => {
+      fail('hung up without an answer', check)
+    })
+    socket.setTimeout(timeoutMs, () => {
+      fail('did not answer in time', 'Run the command again, and confirm or touch when asked.')
+    })
+    socket.write(sshString(request))
+  })
+  return answered.finally(() => {
+    clearTimeout(slow)
+    socket.destroy()
+  })
+}
+
+function failure(message: string, next: string): CountersignError {
+  return new CountersignError('SSH_AGENT', message, { details: { next } })
+}

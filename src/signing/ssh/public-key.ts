@@ -1,0 +1,43 @@
+/** The public half of an SSH key, as agents list it and `.pub` files hold it. */
+import { fromBase64, toBase64 } from '../base64.js'
+import { sha256 } from '../hash.js'
+import { publicKeyBytes, spkiOf } from '../verify.js'
+import { decodeSsh } from './encoding.js'
+
+export const ed25519Type = 'ssh-ed25519'
+
+export interface SshKey {
+  /** Such as `ssh-ed25519` or `ssh-rsa`. */
+  readonly type: string
+  /** The wire form, by which an agent knows the key. */
+  readonly blob: Uint8Array
+  /** Anybody's text. */
+  readonly comment: string
+}
+
+export function sshKeyOf(blob: Uint8Array, comment: string): SshKey {
+  return { type: decodeSsh(blob, (reader) => reader.text()) ?? '', blob, comment }
+}
+
+/** Of `TYPE BASE64 COMMENT`; null for any other text. */
+export function readPublicKeyLine(text: string): SshKey | null {
+  const [type, base64 = '', ...comment] = text.trim().split(/\s+/)
+  const blob = fromBase64(base64)
+  if (blob === null) return null
+  const key = sshKeyOf(blob, comment.join(' '))
+  return key.type !== '' && key.type === type ? key : null
+}
+
+/** As `ssh-add -l` shows it. */
+export function fingerprintOf({ blob }: SshKey): string {
+  return `SHA256:${toBase64(sha256(blob)).replace(/=+$/, '')}`
+}
+
+/** The key as a cluster registers it; null for a kind that cannot sign here. */
+export function spkiOfSshKey({ blob }: SshKey): Uint8Array | null {
+  return decodeSsh(blob, (reader) => {
+    if (reader.text() !== ed25519Type) return null
+    const raw = reader.string()
+    return raw.length === publicKeyBytes && reader.rest().length === 0 ? spkiOf(raw) : null
+  })
+}
