@@ -70,6 +70,7 @@ const ofPage = await build({
   ],
   outdir: path.join(out, 'web'),
   tsconfig: path.join(page, 'tsconfig.json'),
+  loader: { '.woff2': 'file' },
   splitting: true,
   minify: true,
   sourcemap: true,
@@ -91,7 +92,7 @@ const ofProgram = await bundleProgram(dist)
 copyOpenedFiles(ofProgram, path.join(dist, 'bundle', 'packages'))
 writeFileSync(
   path.join(dist, 'bundle', 'third-party-licences.txt'),
-  licencesOf([...ofProgram, ...filesOf(ofPage)]),
+  licencesOf([...ofProgram, ...filesOf(ofPage)], [path.join(root, page, 'fonts', 'LICENSE')]),
 )
 
 /** The files of which something is left in what was written. */

@@ -52,8 +52,8 @@ export function copyOpenedFiles(files, out) {
   }
 }
 
-/** One text with the licence of every package that these files belong to. */
-export function licencesOf(files) {
+/** One text with the licence of every package that these files belong to, and those in the files `others`. */
+export function licencesOf(files, others = []) {
   const sections = [...packagesOf(files).keys()].map((folder) => {
     const manifest = JSON.parse(readFileSync(path.join(folder, 'package.json'), 'utf8'))
     const { name, version, license } = manifest
@@ -63,7 +63,8 @@ export function licencesOf(files) {
   })
   const title = 'Countersign contains these packages, each under its own licence.'
   const line = `\n\n${'-'.repeat(80)}\n\n`
-  return `${[title, ...new Set(sections.sort())].join(line)}\n`
+  const more = others.map((file) => readFileSync(file, 'utf8').trim())
+  return `${[title, ...new Set(sections.sort()), ...more].join(line)}\n`
 }
 
 function licencesIn(folder) {

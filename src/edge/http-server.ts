@@ -61,7 +61,8 @@ export function createEdgeServer(options: {
     done()
   })
   const limits = { ...nodeConfigLimits, readersMax: readersWithin(connectionsMax) }
-  const config = addConfigRoutes(server, { source, access, callers, limits })
+  const remedy = 'start it with --open'
+  const config = addConfigRoutes(server, { source, access, callers, limits, remedy })
   server.addHook('preClose', (done) => {
     config.close()
     done()

@@ -1,7 +1,7 @@
 /** What a node reads before it opens its stores: its configuration, its files, its place in the cluster. */
 import type { Logger } from 'pino'
 import { featureLevelMax, type Genesis } from '../approval/index.js'
-import type { NodeConfig } from '../node/config/index.js'
+import { pageUrlOf, type NodeConfig } from '../node/config/index.js'
 import {
   findSelf,
   knownMembers,
@@ -80,6 +80,7 @@ export function peersOf(parts: NodeParts): Peers {
     ...identityOf(parts),
     featureLevelMax,
     clientAddress: config.advertise.client,
+    pageUrl: pageUrlOf(config),
     listen: config.listen.peer,
     peers: known.filter(({ id }) => id !== self.id),
     tls: certificates.identity,

@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import { addressOf } from './addresses.js'
 
 export interface Failure {
-  /** Of docs/errors.md, or `UNREACHABLE`. */
+  /** Of docs/errors.md, or `UNREACHABLE`, or `HTTP_401` and the like from a proxy. */
   readonly code: string
   readonly message: string
   readonly retryable: boolean
@@ -26,13 +26,30 @@ const unreachable: Failure = {
 export async function ask<T>(path: string, init: RequestInit = {}): Promise<Settled<T>> {
   try {
     const response = await fetch(addressOf(path), init)
-    const body = (await response.json()) as T | { readonly error: Failure }
-    if (response.ok) return { kind: 'ready', value: body as T }
-    return { kind: 'failed', failure: (body as { readonly error: Failure }).error }
+    if (response.ok) return { kind: 'ready', value: (await response.json()) as T }
+    return { kind: 'failed', failure: await failureIn(response) }
   } catch {
     return { kind: 'failed', failure: unreachable }
   }
 }
+
+/** Not every refusal is the node's: a proxy in front of it has its own. */
+async function failureIn(response: Response): Promise<Failure> {
+  const body = (await response.json().catch(() => null)) as { readonly error?: Failure } | null
+  if (typeof body?.error?.code === 'string') {
+    const { error } = body
+    return error.code === 'TOKEN_REFUSED' ? { ...error, message: foreignToken } : error
+  }
+  const { status } = response
+  if (status >= 500) return unreachable
+  const next = status === 401 || status === 403 ? ' Reload the page to sign in again.' : ''
+  const message = `A proxy in front of this node refused the request with status ${status}.${next}`
+  return { code: `HTTP_${status}`, message, retryable: false }
+}
+
+/** The page sends no token, so it is that of a proxy's login. */
+const foreignToken =
+  'A proxy passes its own Authorization header on to this node. Have the proxy remove it. In nginx: proxy_set_header Authorization "";'
 
 /** Until a node that does not answer is asked again. */
 const againAfterMs = 2000

@@ -4,6 +4,7 @@
  */
 import { render } from 'preact'
 import { watchLog } from './audit-log/watched-log.js'
+import { rememberPlaces } from './keep-place.js'
 import { recallSigner } from './keys/signer.js'
 import { Empty } from './parts/answered.js'
 import { useRoute, type Route } from './routes.js'
@@ -16,6 +17,7 @@ import { Incident } from './views/incident.js'
 import { Incidents } from './views/incidents.js'
 import { Key } from './views/key.js'
 import { Node } from './views/node.js'
+import { Nodes } from './views/nodes.js'
 import { Overview } from './views/overview.js'
 import { Verify } from './views/verify.js'
 
@@ -36,6 +38,8 @@ function View({ route }: { readonly route: Route }) {
       return <Changes query={route.query} />
     case 'change':
       return <Change key={route.id} id={route.id} />
+    case 'nodes':
+      return <Nodes />
     case 'node':
       return <Node key={route.id} id={route.id} />
     case 'incidents':
@@ -56,6 +60,7 @@ function View({ route }: { readonly route: Route }) {
 // The address that receipts and documents name.
 if (location.pathname.endsWith('/verify')) history.replaceState(null, '', './#/verify')
 void recallSigner().catch(() => undefined)
+rememberPlaces()
 listen()
 watchLog()
 render(<Page />, document.body)
@@ -65,7 +70,7 @@ function Unknown({ path }: { readonly path: string }) {
     <>
       <h1>Page not found</h1>
       <Empty>
-        There is nothing at “{path}”. <a href="#/">Back to the cluster</a>
+        There is nothing at “{path}”. <a href="#/">Back to the overview</a>
       </Empty>
     </>
   )

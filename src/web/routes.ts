@@ -6,12 +6,13 @@ export type Route =
   | { readonly view: 'change' | 'node' | 'incident'; readonly id: string; readonly query: Query }
   | { readonly view: 'unknown'; readonly path: string }
 
-type ListView = 'overview' | 'changes' | 'incidents' | 'audit' | 'key' | 'verify'
+type ListView = 'overview' | 'nodes' | 'changes' | 'incidents' | 'audit' | 'key' | 'verify'
 
 export type Query = Readonly<Record<string, string>>
 
 const lists = new Map<string, ListView>([
   ['', 'overview'],
+  ['nodes', 'nodes'],
   ['changes', 'changes'],
   ['incidents', 'incidents'],
   ['audit', 'audit'],

@@ -1,16 +1,17 @@
-/** The frame around every view: cluster name, navigation, connection and signer. */
-import type { ComponentChildren } from 'preact'
+/** The frame around every view: cluster name, health, navigation and signer. */
+import type { ComponentChildren, RefObject } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { addressOf } from './addresses.js'
 import { forgetLog, useLog, type Alarm } from './audit-log/watched-log.js'
+import { useKeptPlace } from './keep-place.js'
 import { useSigner } from './keys/signer.js'
-import { Badge } from './parts/badge.js'
+import { HealthLine, Silence } from './nodes/connection.js'
 import { Time } from './parts/time.js'
 import type { Route } from './routes.js'
 import { useLive } from './store.js'
 
 const places = [
-  { href: '#/', name: 'Cluster', views: ['overview', 'node'] },
+  { href: '#/', name: 'Overview', views: ['overview', 'nodes', 'node'] },
   { href: '#/changes', name: 'Changes', views: ['changes', 'change'] },
   { href: '#/incidents', name: 'Incidents', views: ['incidents', 'incident'] },
   { href: '#/audit', name: 'Audit', views: ['audit', 'verify'] },
@@ -27,21 +28,14 @@ export function Shell({
   const node = useLive(({ heard }) => heard?.status.node.id)
   const signer = useSigner()
   const main = useRef<HTMLElement>(null)
-  const place = 'id' in route ? `${route.view} ${route.id}` : route.view
-  const first = useRef(place)
-  useEffect(() => {
-    // After following a link, keyboard users continue in the new view and not in the header.
-    if (first.current !== place) main.current?.focus({ preventScroll: true })
-    first.current = ''
-    scrollTo(0, 0)
-  }, [place])
-  useEffect(() => {
-    if (cluster !== undefined) document.title = `${cluster} – ${node ?? ''}`
-  }, [cluster, node])
+  const isOld = useLive(({ lostSince, trouble }) => lostSince !== null || trouble !== null)
+  useKeptPlace(main, 'id' in route ? `${route.view} ${route.id}` : route.view)
+  useTitle(main, [cluster, node])
   return (
     <>
       <header class="top">
         <a class="name" href="#/">
+          <img src={addressOf('/page/icon.svg')} alt="" />
           {cluster ?? 'Countersign'}
         </a>
         <nav aria-label="Views">
@@ -55,14 +49,18 @@ export function Shell({
             </a>
           ))}
         </nav>
-        <Connection />
-        <a class="signer" href="#/key" aria-current={route.view === 'key' ? 'page' : undefined}>
+        <HealthLine />
+        <a
+          class={signer === null ? 'signer' : 'signer known'}
+          href="#/key"
+          aria-current={route.view === 'key' ? 'page' : undefined}
+        >
           {signer === null ? 'Open your key' : signer.person}
         </a>
       </header>
       <LogAlarm />
       <Silence />
-      <main ref={main} tabIndex={-1}>
+      <main ref={main} tabIndex={-1} class={isOld && route.view !== 'verify' ? 'old' : undefined}>
         {children}
       </main>
       <Footer />
@@ -70,39 +68,21 @@ export function Shell({
   )
 }
 
-function Connection() {
-  const connection = useLive((live) => live.connection)
-  const isReady = useLive(({ heard }) => heard?.status.node.ready) ?? true
-  const node = useLive(({ heard }) => heard?.status.node.id) ?? 'this node'
-  return (
-    <p class="connection" role="status" data-connection={connection}>
-      {connection === 'waiting' && <Badge>connecting</Badge>}
-      {connection === 'live' && (
-        <Badge tone={isReady ? 'good' : 'wait'}>{isReady ? node : `${node}, not ready`}</Badge>
-      )}
-      {connection === 'lost' && <Badge tone="bad">{node} does not answer</Badge>}
-    </p>
-  )
-}
-
-/** What is shown may be old: that must not be overlooked. */
-function Silence() {
-  const lostSince = useLive((live) => live.lostSince)
-  const trouble = useLive((live) => live.trouble)
-  if (lostSince !== null) {
-    return (
-      <p class="silence" role="alert">
-        This node has not answered since <Time ms={lostSince} />. What you see may be out of date.
-        The page keeps trying. You can also open the page of another node.
-      </p>
-    )
-  }
-  if (trouble === null) return null
-  return (
-    <p class="silence" role="alert">
-      The node answers, but cannot show its state: {trouble}
-    </p>
-  )
+/** Tabs and the browser's history are told apart by the heading of the view, which may come late. */
+function useTitle(main: RefObject<HTMLElement>, names: readonly (string | undefined)[]): void {
+  useEffect(() => {
+    const view = main.current
+    if (view === null) return
+    const write = (): void => {
+      const heading = view.querySelector('h1:not(.unseen)')?.textContent
+      const title = [...new Set([heading, ...names])].filter(Boolean).join(' – ')
+      if (title !== '' && title !== document.title) document.title = title
+    }
+    const changing = new MutationObserver(write)
+    changing.observe(view, { childList: true, characterData: true, subtree: true })
+    write()
+    return () => changing.disconnect()
+  }, names)
 }
 
 function Footer() {

@@ -56,7 +56,7 @@ const live = createState<Live>({
 })
 /** The latest row of each change, for lists that asked for it earlier. */
 const rows = new Map<string, ChangeRow>()
-let lastHeardMs = 0
+let lastHeardMs = performance.now()
 
 /** Draws again when what is selected is another object or value than before. */
 export const useLive = live.use
@@ -97,7 +97,7 @@ export function listen(): void {
 }
 
 setInterval(() => {
-  if (lastHeardMs > 0 && performance.now() - lastHeardMs > silentAfterMs) lose()
+  if (performance.now() - lastHeardMs > silentAfterMs) lose()
 }, 1000)
 
 function afterNews(heard: Heard, { parts, changes, revision }: News): Heard {

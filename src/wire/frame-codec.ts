@@ -104,6 +104,8 @@ export interface Hello {
   readonly clientAddress: string
   /** host:port where other nodes find the node; empty when it does not say so. */
   readonly peerAddress: string
+  /** Where people find its web page; absent from older builds. */
+  readonly pageUrl?: string
   /** Absent from older builds, and where nothing depends on it. */
   readonly run?: Run
 }
@@ -240,6 +242,7 @@ export function helloFromWire(wire: countersign.peer.v1.Hello.$Properties): Hell
     featureLevelMax: wire.featureLevelMax ?? 0,
     clientAddress: word(wire.clientAddress, 'hello.clientAddress'),
     peerAddress: word(wire.peerAddress, 'hello.peerAddress'),
+    ...(Boolean(wire.pageUrl) && { pageUrl: word(wire.pageUrl, 'hello.pageUrl') }),
     ...(wire.run && { run: runFromWire(wire.run) }),
   }
 }

@@ -99,7 +99,7 @@ await t.test('a new leader, or none, is shown', async (t) => {
   node.connected = false
   await page.getByText('No leader is known.').waitFor()
   t.match(await row(page, 'node-2'), /unknown\s+no connection/)
-  await page.getByText('node-1, not ready').waitFor()
+  await page.getByText('1 of 3 nodes; no change can be made here.').waitFor()
   await picture(page, 'no-leader')
   node.raft = { ...node.raft, leader: 'node-3' }
   node.connected = true

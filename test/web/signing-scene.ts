@@ -5,6 +5,7 @@ import path from 'node:path'
 import type { Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { CountersignError } from '../../src/base/errors.js'
+import type { ConfigCallers } from '../../src/node/config/index.js'
 import { writeKeyFile } from '../../src/signing/key-file.js'
 import { costMin } from '../../src/signing/sealed-container.js'
 import { signerOf, World } from '../state-machine/world.js'
@@ -29,12 +30,16 @@ export interface Signing<W extends World = World> extends Scene {
 }
 
 /** One approval of two is there; whoever opens the key of carol can give the other. */
-export async function signing(t: Test, view: (changeId: string) => string): Promise<Signing> {
+export async function signing(
+  t: Test,
+  view: (changeId: string) => string,
+  callers?: ConfigCallers,
+): Promise<Signing> {
   // The browser signs by its own clock.
   const world = new World({ genesis: { createdAt: Date.now() } })
   const { changeId } = world.propose({ by: 'alice', title: 'Raise it', set: { '/prod/limit': 25 } })
   world.approve('bob', changeId)
-  return { ...(await sceneOf(t, world, view(changeId))), changeId }
+  return { ...(await sceneOf(t, world, view(changeId), callers)), changeId }
 }
 
 /** What is signed in the page reaches this world. */
@@ -42,6 +47,7 @@ export async function sceneOf<W extends World>(
   t: Test,
   world: W,
   view: string,
+  callers: ConfigCallers = 'loopback',
 ): Promise<Omit<Signing<W>, 'changeId'>> {
   const node = new FakeNode()
   node.machine = world.machine
@@ -49,8 +55,9 @@ export async function sceneOf<W extends World>(
   const here = await scene(t, {
     node,
     view,
+    status: { config: callers },
     messages: {
-      callers: 'loopback',
+      callers,
       noise: { waitMs: () => 0, charge: () => undefined },
       preview: (message) =>
         Promise.resolve({

@@ -33,12 +33,14 @@ const address = '^(\\[[0-9A-Fa-f:.]+\\]|[A-Za-z0-9._-]+):[0-9]{1,5}$'
 const nodeName = '^[a-z0-9][a-z0-9-]{0,62}$'
 const incarnation = '^[0-9a-f]{32}$'
 const audience = '^[!-~]{1,100}$'
+const pageUrl = '^https?://[^\\s?#@]{1,200}$'
 const mebibyte = 1024 * 1024
 
 /** What a pattern asks for, in words that go on after `must be`. */
 export const patternWords: ReadonlyMap<unknown, string> = new Map([
   [address, 'host:port, such as 127.0.0.1:7100'],
   [nodeName, 'lower-case letters, digits and "-", at most 63'],
+  [pageUrl, 'a URL without a query, such as https://ops.example/countersign/node-1/'],
   [incarnation, '32 hex digits'],
   [audience, '1 to 100 printable characters without spaces'],
 ])
@@ -135,6 +137,13 @@ export const settings = {
     defaultsTo: 'listen.client',
     description: 'Address that other nodes give to clients while this node is the leader.',
   },
+  'advertise.page': {
+    type: 'string',
+    isOptional: true,
+    pattern: pageUrl,
+    description:
+      'URL at which people open the [web page](web.md#behind-a-reverse-proxy) of this node. The pages of the other nodes link to it. Without it: the address of `listen.status`, with the host of `advertise.client` in place of `0.0.0.0`.',
+  },
   peers: {
     type: 'addresses',
     description:
@@ -192,7 +201,7 @@ export const settings = {
     choices: configCallers,
     default: 'loopback',
     description:
-      'Who can submit signed decisions over HTTP at `listen.status`, as the [web page](security.md) does. Same values as `http.config`.',
+      'Who can submit signed decisions over HTTP at `listen.status`, as the [web page](web.md) does. Same values as `http.config`.',
   },
   'access.audience': {
     type: 'string',

@@ -18,8 +18,8 @@ export interface NodeConfig {
   readonly detectorKeyFile?: string
   /** host:port each. */
   readonly listen: { readonly peer: string; readonly client: string; readonly status: string }
-  /** host:port where clients reach this node. */
-  readonly advertise: { readonly client: string }
+  /** `client`: host:port where clients reach this node. `page`: the URL where people do. */
+  readonly advertise: { readonly client: string; readonly page?: string }
   /** Node id to host:port, where it differs from genesis. */
   readonly peers: Readonly<Record<string, string>>
   /** Not in genesis: waits until the cluster takes it in. */

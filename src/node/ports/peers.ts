@@ -167,6 +167,8 @@ export interface PeerHello {
   readonly clientAddress: string
   /** host:port where other nodes find this one; empty when it does not say so. */
   readonly peerAddress: string
+  /** Where people find its web page; absent from older builds. */
+  readonly pageUrl?: string
   /** The process that speaks; absent from older builds. */
   readonly run?: Run
 }

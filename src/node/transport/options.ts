@@ -10,6 +10,8 @@ export interface PeersOptions {
   readonly featureLevelMax: number
   /** host:port where this node serves clients; the others hand it on as a hint. */
   readonly clientAddress: string
+  /** Where people find its web page; the pages of the others link to it. */
+  readonly pageUrl?: string | undefined
   /** host:port to listen on. Port 0 takes a free one: {@link GrpcPeers.listeningPort} says which. */
   readonly listen: string
   /** All other nodes at the start, with the incarnations that genesis (or the log) knows. */
@@ -41,7 +43,7 @@ export interface PeerIdentity {
 /** What is said of oneself, and how it is proved. */
 export type Speaker = Pick<
   PeersOptions,
-  'clusterId' | 'nodeId' | 'incarnation' | 'featureLevelMax' | 'clientAddress' | 'tls'
+  'clusterId' | 'nodeId' | 'incarnation' | 'featureLevelMax' | 'clientAddress' | 'pageUrl' | 'tls'
 >
 
 /** The part of a pino logger that the transport uses. */

@@ -21,6 +21,7 @@ export function ownHello(options: Omit<Speaker, 'tls'>, peerAddress = ''): Hello
     featureLevelMax: options.featureLevelMax,
     clientAddress: options.clientAddress,
     peerAddress,
+    ...(options.pageUrl !== undefined && { pageUrl: options.pageUrl }),
   }
 }
 

@@ -5,7 +5,8 @@ export const connectionsMax = 256
 
 /** Requests here have no body and short addresses; a slow sender is disconnected. */
 export const bodyBytesMax = 1024
-export const headerBytesMax = 8192
+/** The cookies and tokens of a proxy's login are often larger than 8 KiB. */
+export const headerBytesMax = 32 * 1024
 export const requestTimeoutMs = 10_000
 export const keepAliveTimeoutMs = 30_000
 

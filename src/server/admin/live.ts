@@ -87,7 +87,12 @@ export class Live {
     response.once('close', () => {
       this.#remove(listener)
     })
-    response.writeHead(200, { ...headers, 'content-type': 'text/event-stream; charset=utf-8' })
+    response.writeHead(200, {
+      ...headers,
+      'content-type': 'text/event-stream; charset=utf-8',
+      // Otherwise nginx holds events back until its buffer is full.
+      'x-accel-buffering': 'no',
+    })
     // Browsers come back by themselves after this time.
     response.write('retry: 1000\n\n')
     this.#listeners.add(listener)

@@ -5,9 +5,14 @@ import { fileURLToPath } from 'node:url'
 import type { FastifyInstance } from 'fastify'
 import { CountersignError } from '../../base/errors.js'
 
+/** Fonts and parts of the script: the build puts a hash of the content into their names. */
+const isNamedByContent = /-[A-Z0-9]{8}\.(js|woff2)$/
+const forever = 'private, max-age=31536000, immutable'
+
 export function addPageRoutes(server: FastifyInstance): void {
   for (const { route, contentType, content } of readPageFiles()) {
-    server.get(route, (_request, reply) => reply.type(contentType).send(content()))
+    const headers = isNamedByContent.test(route) ? { 'cache-control': forever } : {}
+    server.get(route, (_request, reply) => reply.type(contentType).headers(headers).send(content()))
   }
 }
 
@@ -22,6 +27,7 @@ const typeOf: Readonly<Record<string, string>> = {
   '.js': 'text/javascript; charset=utf-8',
   '.css': 'text/css; charset=utf-8',
   '.svg': 'image/svg+xml',
+  '.woff2': 'font/woff2',
   '.map': 'application/json; charset=utf-8',
 }
 

@@ -125,6 +125,8 @@ export interface PeerView {
   /** Our stream to it stands. */
   readonly connected: boolean
   readonly clientAddress: string | null
+  /** Of its web page, as it said when it last connected. */
+  readonly pageUrl: string | null
   readonly lastError: string | null
   /** What only a leader knows of its followers; null on every other node. */
   readonly replication: {
@@ -244,6 +246,7 @@ function peerView(status: NodeStatus, id: string, clock: ViewClock): PeerView {
     address: link?.address ?? '',
     connected: link?.connected ?? false,
     clientAddress: link?.hello?.clientAddress ?? null,
+    pageUrl: link?.hello?.pageUrl ?? null,
     lastError: link?.lastError ?? null,
     replication:
       progress === undefined

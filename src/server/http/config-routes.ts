@@ -90,6 +90,8 @@ export function addConfigRoutes(
   options: {
     readonly source: ConfigPort
     readonly callers: ConfigCallers
+    /** What the operator does to let other callers in; absent: what a node needs. */
+    readonly remedy?: string
     /** Who reads, and how much; shared by all ports of this process. */
     readonly access: Callers
     readonly limits: ConfigHttpLimits
@@ -123,7 +125,7 @@ export function addConfigRoutes(
   )
 
   function admitted(request: Request, reply: FastifyReply): Wanted {
-    admit(request, callers)
+    admit(request, callers, 'http.config', options.remedy)
     refuse()
     const isRequired = isIdentityRequired(request.headers[readerHeader])
     const reader = access.reader(request.headers.authorization, isRequired)

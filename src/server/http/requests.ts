@@ -11,24 +11,33 @@ import {
   traceparentHeader,
 } from '../../wire/index.js'
 
-/** `setting`: where the operator has said so. Throws CALLER_REFUSED. */
+/** `setting`: where the operator has said so. `remedy`: for a program that has no such setting. Throws CALLER_REFUSED. */
 export function admit(
   request: FastifyRequest,
   callers: ConfigCallers,
   setting: 'http.config' | 'http.messages' = 'http.config',
+  remedy = `set ${setting} to "open" in the configuration of this node`,
 ): void {
   if (callers === 'open') return
-  const { ip, headers } = request
-  // The address is not enough: a local proxy forwards for others, and a foreign page can use DNS rebinding.
-  const isForSomebody = ['forwarded', 'x-forwarded-for', 'via'].some((name) => name in headers)
-  const isHere = isLoopback(ip) && isLoopback(hostIn(headers.host ?? '')) && !isForSomebody
-  if (callers === 'loopback' && isHere) return
+  const foreign = whyNotLocal(request)
+  if (callers === 'loopback' && foreign === null) return
   const state =
-    callers === 'off' ? 'turned off' : 'allowed only from the same machine, without a proxy'
+    callers === 'off'
+      ? 'turned off.'
+      : `allowed only from the same machine, without a proxy. This request ${foreign ?? ''}.`
   const what = setting === 'http.config' ? 'Reading configuration' : 'Sending signed messages'
-  throw new CountersignError('CALLER_REFUSED', `${what} over HTTP is ${state}.`, {
-    details: { setting, callers },
-  })
+  const message = `${what} over HTTP is ${state} To allow it for everybody who reaches this port, ${remedy}.`
+  throw new CountersignError('CALLER_REFUSED', message, { details: { setting, callers } })
+}
+
+/** The address is not enough: a local proxy forwards for others, and a foreign page can use DNS rebinding. */
+function whyNotLocal({ ip, headers }: FastifyRequest): string | null {
+  const added = ['Forwarded', 'X-Forwarded-For', 'Via'].find(
+    (name) => name.toLowerCase() in headers,
+  )
+  if (added !== undefined) return `came through a proxy (header ${added})`
+  if (!isLoopback(ip)) return 'came from another machine'
+  return isLoopback(hostIn(headers.host ?? '')) ? null : 'names a host other than localhost'
 }
 
 function hostIn(header: string): string {

@@ -99,7 +99,7 @@ const roundTripText = (ms: number): string => (ms < 1 ? '< 1 ms' : duration(ms))
 
 function Node({ at, leads, ...member }: Member & { readonly at: Place; readonly leads: boolean }) {
   const { id, isConnected, trouble } = member
-  const tone = !isConnected ? 'bad' : trouble === null ? 'good' : 'wait'
+  const tone = !isConnected ? 'bad' : trouble === null ? 'good' : 'warn'
   const name = id.length > nameMax ? `${id.slice(0, nameMax - 1)}…` : id
   // Above the upper nodes and below the others, where no link runs.
   const y = at.y < middle.y ? at.y - 27 : at.y + 25
@@ -179,7 +179,7 @@ function Health({ isConnected, trouble, silentMs }: Member) {
     )
   if (trouble !== null) {
     return (
-      <Badge tone="wait" hint={trouble}>
+      <Badge tone="warn" hint={trouble}>
         {escapeLine(trouble)}
       </Badge>
     )

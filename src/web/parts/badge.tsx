@@ -38,7 +38,7 @@ export function StateBadge({ state }: { readonly state: string }) {
 const words: Readonly<Record<string, readonly [word: string, tone: Tone]>> = {
   valid: ['ok', 'good'],
   invalid: ['failed', 'bad'],
-  undecided: ['missing', 'wait'],
+  undecided: ['missing', 'warn'],
 }
 
 /** What a receipt was found to be, step by step. */

@@ -131,7 +131,7 @@ const verdicts: Readonly<Record<'valid' | 'undecided' | 'invalid', readonly [Ton
 function Signed({ look, pinned }: { readonly look: Look; readonly pinned: string | null }) {
   const { signed } = look
   const [tone, words] =
-    signed === null ? (['wait', 'signatures not verified'] as const) : verdicts[signed.verdict]
+    signed === null ? (['plain', 'signatures not verified'] as const) : verdicts[signed.verdict]
   return (
     <>
       <dt>
@@ -162,9 +162,9 @@ const growths: Readonly<Record<Look['growth'], readonly [Tone, string]>> = {
   first: ['plain', 'seen for the first time'],
   same: ['good', 'history unchanged'],
   grown: ['good', 'history unchanged'],
-  smaller: ['wait', 'shorter than before'],
+  smaller: ['warn', 'shorter than before'],
   unproven: ['bad', 'hashes do not match'],
-  'other-log': ['wait', 'different log'],
+  'other-log': ['warn', 'different log'],
   'other-root': ['bad', 'history rewritten'],
   'other-history': ['bad', 'history rewritten'],
   'set-back': ['bad', 'history truncated'],

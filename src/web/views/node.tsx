@@ -1,10 +1,14 @@
 /** One node: all details of this node, or what this node knows about another one. */
-import { membersOf } from '../nodes/members.js'
-import { Empty } from '../parts/answered.js'
-import { Facts } from '../parts/table.js'
-import { duration, Time } from '../parts/time.js'
-import { useLive, type StatusView } from '../store.js'
 import { escapeLine } from '../../client/review/index.js'
+import { LogPanel } from '../nodes/log-panel.js'
+import { membersOf } from '../nodes/members.js'
+import { pageOf } from '../nodes/other-pages.js'
+import { Empty } from '../parts/answered.js'
+import { Notice, PageHeader, Panel } from '../parts/layout.js'
+import { Facts } from '../parts/table.js'
+import { Age, duration } from '../parts/time.js'
+import { linkTo } from '../routes.js'
+import { useLive, type StatusView } from '../store.js'
 
 export function Node({ id }: { readonly id: string }) {
   const status = useLive(({ heard }) => heard?.status)
@@ -20,13 +24,28 @@ export function Node({ id }: { readonly id: string }) {
     )
   }
   const { role, trouble, isSelf, lag, holds } = member
+  const peer = status.peers.find((candidate) => candidate.id === id)
+  const page = peer === undefined ? null : pageOf(peer, new URL(location.href))
   return (
     <>
-      <h1>{id}</h1>
-      {trouble !== null && <p class="notice">{escapeLine(trouble)}</p>}
-      <div class="columns">
-        <section>
-          <h2>Membership</h2>
+      <PageHeader
+        title={id}
+        trail={<a href={linkTo(['nodes'])}>Cluster</a>}
+        actions={
+          page === null ? undefined : (
+            <a class="button" href={page}>
+              Open the page of {id}
+            </a>
+          )
+        }
+      >
+        {isSelf
+          ? 'This node serves the page.'
+          : `Term, state hash and storage are on its own page.`}
+      </PageHeader>
+      {trouble !== null && <Notice tone="warn">{escapeLine(trouble)}</Notice>}
+      <div class="panels">
+        <Panel title="Membership">
           <Facts
             label="Membership"
             rows={[
@@ -36,7 +55,7 @@ export function Node({ id }: { readonly id: string }) {
               ['Entries behind', lag ?? 'unknown'],
             ]}
           />
-        </section>
+        </Panel>
         {isSelf ? <Own status={status} /> : <Link status={status} id={id} />}
       </div>
     </>
@@ -48,8 +67,7 @@ function Link({ status, id }: { readonly status: StatusView; readonly id: string
   if (peer === undefined) return null
   const { connected, clientAddress, replication } = peer
   return (
-    <section>
-      <h2>Seen from {status.node.id}</h2>
+    <Panel title={`Seen from ${status.node.id}`}>
       <Facts
         label={`Seen from ${status.node.id}`}
         rows={[
@@ -59,7 +77,7 @@ function Link({ status, id }: { readonly status: StatusView; readonly id: string
           replication === null ? null : ['Data in flight', bytes(replication.inflightBytes)],
         ]}
       />
-    </section>
+    </Panel>
   )
 }
 
@@ -68,15 +86,15 @@ function Own({ status }: { readonly status: StatusView }) {
   const own = certificates.find(({ name }) => name === node.id)
   return (
     <>
-      <section>
-        <h2>Process</h2>
+      <LogPanel status={status} />
+      <Panel title="Process">
         <Facts
           label="Process"
           rows={[
             ['Version', node.version],
-            ['Running since', <Time ms={node.startedAtMs} />],
+            ['Started', <Age ms={node.startedAtMs} />],
             ['Client address', node.clientAddress],
-            own === undefined ? null : ['Certificate expires', <Time ms={own.endsAtMs} />],
+            own === undefined ? null : ['Certificate expires', <Age ms={own.endsAtMs} />],
             ['Watchers', watchers],
             [
               'Election timeout',
@@ -85,9 +103,8 @@ function Own({ status }: { readonly status: StatusView }) {
             ['Leadership transfers', handovers],
           ]}
         />
-      </section>
-      <section>
-        <h2>Storage</h2>
+      </Panel>
+      <Panel title="Storage">
         <Facts
           label="Storage"
           rows={[
@@ -96,10 +113,9 @@ function Own({ status }: { readonly status: StatusView }) {
             ['Audit log', audit === null ? 'none yet' : `${String(audit.size)} leaves`],
           ]}
         />
-      </section>
+      </Panel>
       {witnesses.length > 0 && (
-        <section>
-          <h2>Witnesses</h2>
+        <Panel title="Witnesses">
           <Facts
             label="Witnesses"
             rows={witnesses.map(({ name, cosigned, problem, alarm }) => [
@@ -111,7 +127,7 @@ function Own({ status }: { readonly status: StatusView }) {
                   : `cosigned ${String(cosigned.size)} leaves`),
             ])}
           />
-        </section>
+        </Panel>
       )}
     </>
   )

@@ -16,7 +16,7 @@ const titles: Readonly<Record<PageReport['verdict'], readonly [title: string, to
   valid: ['valid', 'good'],
   invalid: ['not valid', 'bad'],
   malformed: ['not a receipt', 'bad'],
-  undecided: ['not verified', 'wait'],
+  undecided: ['not verified', 'warn'],
 }
 
 export function Verify() {

@@ -76,6 +76,7 @@ export async function group(count: number): Promise<PeersOptions[]> {
       incarnation: place.incarnation,
       featureLevelMax: 3,
       clientAddress: `${place.id}.example:7200`,
+      pageUrl: `https://ops.example/${place.id}/`,
       listen: place.address,
       peers: places.filter((other) => other !== place),
       tls: await tlsOf(authority, place.id),

@@ -120,6 +120,8 @@ export class FakeNode implements NodePort {
   raft: RaftStatus = leaderRaft
   ready = true
   connected = true
+  /** By node: the address of its page, as it has said. */
+  pageUrls: Readonly<Record<string, string>> = {}
   changes: FakeChange[] = []
   incidents: IncidentSummary[] = []
   auditFacts: AuditLogFacts | null = null
@@ -291,11 +293,20 @@ export class FakeNode implements NodePort {
         id,
         address: `${id}.example:7100`,
         connected: this.connected,
-        hello: null,
+        hello: this.#helloOf(id),
         lastError: this.connected ? null : `${id}.example:7100 refuses connections.`,
       })),
       watchers: 2,
       configuration: { node: { id: 'node-1' }, raft: { tickMs: 10 } },
+    }
+  }
+
+  #helloOf(nodeId: string): NodeStatus['links'][number]['hello'] {
+    const pageUrl = this.pageUrls[nodeId]
+    if (pageUrl === undefined) return null
+    return {
+      ...{ clusterId: this.clusterId, nodeId, incarnation: '2'.repeat(32), pageUrl },
+      ...{ protocolMin: 1, protocolMax: 3, featureLevelMax: 1, clientAddress: '', peerAddress: '' },
     }
   }
 

@@ -352,7 +352,12 @@ await t.test('the page loads nothing from elsewhere and has no inline code', asy
   t.match(script.headers['content-type'], /^text\/javascript/)
   t.notMatch(script.body, /insertAdjacentHTML|document\.write|eval\(|new Function|https:/)
   const css = await server.inject('/page/main.css')
-  t.notMatch(css.body, /url\(|@import/)
+  const font = /url\("\.\/([\w-]+\.woff2)"\)/g
+  t.notMatch(css.body.replaceAll(font, ''), /url\(|@import/)
+  for (const [, name = ''] of css.body.matchAll(font)) {
+    const { headers } = await server.inject(`/page/${name}`)
+    t.match(headers, { 'content-type': 'font/woff2', 'cache-control': /immutable/ }, name)
+  }
 })
 
 await t.test('an address that cannot be decoded is refused like any other input', async (t) => {

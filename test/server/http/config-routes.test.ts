@@ -171,7 +171,9 @@ await t.test('only whom the operator lets in', async (t) => {
     on.write({ '/prod/x/a': 1 })
     const answer = await on.server.inject({ url: '/config/prod/x/a', headers, remoteAddress })
     t.equal(answer.statusCode, status, `${callers} ${remoteAddress} ${JSON.stringify(headers)}`)
-    if (status === 403) t.equal(answer.json<ErrorAnswer>().error.code, 'CALLER_REFUSED')
+    if (status !== 403) continue
+    const refused = { code: 'CALLER_REFUSED', message: /set http\.config to "open"/ }
+    t.match(answer.json<ErrorAnswer>().error, refused)
   }
 })
 

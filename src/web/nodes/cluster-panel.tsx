@@ -1,0 +1,20 @@
+import { Panel } from '../parts/layout.js'
+import { useLive } from '../store.js'
+import { ClusterMap, NodeTable } from './cluster-map.js'
+import { membersOf } from './members.js'
+
+/** The map of the cluster, and the same in words. */
+export function ClusterPanel({ title = 'Nodes' }: { readonly title?: string }) {
+  const status = useLive(({ heard }) => heard?.status)
+  const others = useLive(({ heard }) => heard?.others) ?? []
+  if (status === undefined) return null
+  const members = membersOf(status, others)
+  return (
+    <Panel title={title} class="cluster-panel">
+      <div class="cluster">
+        <ClusterMap status={status} members={members} />
+        <NodeTable members={members} />
+      </div>
+    </Panel>
+  )
+}

@@ -1,0 +1,81 @@
+/** What every view says about the cluster and about the node that serves the page. */
+import { Badge } from '../parts/badge.js'
+import { Time } from '../parts/time.js'
+import { linkTo } from '../routes.js'
+import { useLive } from '../store.js'
+import { healthOf } from './health.js'
+import { pageOf } from './other-pages.js'
+
+export function HealthLine() {
+  const connection = useLive((live) => live.connection)
+  const node = useLive(({ heard }) => heard?.status.node.id) ?? 'This node'
+  // Texts are selected: the status is another object every second.
+  const tone = useLive(({ heard }) => heard && healthOf(heard.status).tone)
+  const sentence = useLive(({ heard }) => heard && healthOf(heard.status).sentence)
+  const isTroubled = useLive(({ trouble }) => trouble !== null)
+  return (
+    <p class="connection" role="status" data-connection={connection}>
+      {connection === 'waiting' && <Badge>Connecting …</Badge>}
+      {connection === 'lost' && <Badge tone="bad">{node} does not answer.</Badge>}
+      {connection === 'live' && isTroubled && <Badge tone="bad">Health unknown.</Badge>}
+      {connection === 'live' && !isTroubled && tone !== null && (
+        <a href={linkTo(['nodes'])}>
+          <Badge tone={tone}>{sentence}</Badge>
+        </a>
+      )}
+    </p>
+  )
+}
+
+/** What is shown may be old: that must not be overlooked. */
+export function Silence() {
+  const lostSince = useLive((live) => live.lostSince)
+  const trouble = useLive((live) => live.trouble)
+  const hasSpoken = useLive(({ heard }) => heard !== null)
+  if (lostSince === null && trouble === null) return null
+  return (
+    <div class="silence" role="alert">
+      {lostSince === null && <p>The node answers, but cannot show its state: {trouble}</p>}
+      {lostSince !== null && hasSpoken && (
+        <p>
+          <strong>What you see may be out of date.</strong> No answer since <Time ms={lostSince} />.
+          The page keeps trying.
+        </p>
+      )}
+      {lostSince !== null && !hasSpoken && (
+        <p>
+          <strong>No live data arrive.</strong> The page keeps trying. If a proxy stands in front of
+          this node, it must pass <code>/events</code> on without buffering.
+        </p>
+      )}
+      <OtherPages />
+    </div>
+  )
+}
+
+function OtherPages() {
+  const peers = useLive(({ heard }) => heard?.status.peers) ?? []
+  if (peers.length === 0) return null
+  const here = new URL(location.href)
+  const pages = peers.flatMap((peer) => {
+    const href = pageOf(peer, here)
+    return href === null ? [] : [{ id: peer.id, href }]
+  })
+  if (pages.length === 0) {
+    return (
+      <p>
+        Open the page of {peers.map(({ id }) => id).join(' or ')}. To get links here, set{' '}
+        <code>advertise.page</code> on each node.
+      </p>
+    )
+  }
+  return (
+    <p class="buttons">
+      {pages.map(({ id, href }) => (
+        <a key={id} class="button" href={href}>
+          Open on {id}
+        </a>
+      ))}
+    </p>
+  )
+}

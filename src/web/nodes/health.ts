@@ -1,0 +1,63 @@
+/** The health of the cluster in one sentence, as the node that serves the page sees it. */
+import type { StatusView } from '../store.js'
+import { linksOf } from './members.js'
+
+export interface Health {
+  readonly tone: 'good' | 'warn' | 'bad'
+  readonly sentence: string
+}
+
+export function healthOf(status: StatusView): Health {
+  const { node, leader, cluster } = status
+  if (node.removed) return { tone: 'bad', sentence: `${node.id} was removed from the cluster.` }
+  const away = awayFrom(status)
+  const voters = cluster.voters.length
+  const up = cluster.voters.filter((id) => !away.includes(id)).length
+  const spare = up - (Math.floor(voters / 2) + 1)
+  const count = `${up} of ${voters} ${voters === 1 ? 'node' : 'nodes'}`
+  const missing = away.length === 0 ? '' : ` No contact with ${away.join(', ')}.`
+  // The others may be a majority without this node: it can only speak for itself.
+  if (spare < 0) {
+    return { tone: 'bad', sentence: `${count}; no change can be made here.${missing}` }
+  }
+  if (leader === null) {
+    return { tone: 'bad', sentence: `No leader; changes wait for an election. ${count}.${missing}` }
+  }
+  if (up < voters && spare === 0) {
+    return { tone: 'warn', sentence: `${count}; one more failure stops all changes.${missing}` }
+  }
+  const leads = `${leader.id} leads, ${count}.`
+  const trouble = troubleIn(status, away)
+  if (trouble === null && away.length === 0) return { tone: 'good', sentence: `Healthy. ${leads}` }
+  return { tone: 'warn', sentence: `${trouble === null ? '' : `${trouble} `}${leads}${missing}` }
+}
+
+/** A frozen node keeps its connections open, so silence counts too. */
+function awayFrom({ node, cluster, peers, measuredLinks }: StatusView): readonly string[] {
+  const silent = linksOf(measuredLinks.filter(({ from }) => from === node.id))
+    .filter(({ silentMs }) => silentMs !== null)
+    .flatMap(({ ends }) => ends)
+  const isHeard = (id: string): boolean =>
+    peers.some((peer) => peer.id === id && peer.connected) && !silent.includes(id)
+  return cluster.members.map(({ id }) => id).filter((id) => id !== node.id && !isHeard(id))
+}
+
+/** The gravest one; the overview lists them all. */
+function troubleIn(status: StatusView, away: readonly string[]): string | null {
+  const { node, health, audit, setBack, copies, certificates } = status
+  const troubles = [
+    ...(audit?.differing ?? []).map((other) => `The audit log of ${other.node} differs.`),
+    ...setBack.map((other) => `${other.node} runs on an old disk.`),
+    ...copies.map((other) => `${other.node} runs twice.`),
+    status.diskStalled && `The disk of ${node.id} has stalled.`,
+    node.isolated && `${node.id} is isolated.`,
+    !node.ready && `${node.id} is not ready.`,
+    status.timeHeldBack !== null && 'Log time stands still.',
+    ...health
+      .filter((other) => other.symptoms.length > 0 && !away.includes(other.node))
+      .map((other) => `${other.node} is unhealthy.`),
+    status.clockProblem !== null && 'A clock is wrong.',
+    certificates.some(({ problem }) => problem != null) && 'A certificate needs attention.',
+  ]
+  return troubles.find((trouble) => trouble !== false) ?? null
+}
