@@ -8,7 +8,7 @@ import {
 } from '../node/membership/leadership-transfer.js'
 import { readSurvivor, type Survivor } from '../node/recovery/recover-node.js'
 import { askForTransfer } from '../node/transport/index.js'
-import { openStores } from '../storage/index.js'
+import { openStores, type Successor } from '../storage/index.js'
 import { identityOf } from './compose-parts.js'
 
 /** As a person who holds the files of the node of this configuration. */
@@ -23,10 +23,13 @@ export async function composeTransfer(
 }
 
 /** Of the stopped node of this configuration. Throws STORE_LOCKED while it runs, STORE_DAMAGED. */
-export async function composeSurvivor(config: NodeConfig): Promise<Survivor> {
+export async function composeSurvivor(
+  config: NodeConfig,
+  successor?: Successor,
+): Promise<Survivor> {
   const { dataDirectory } = config
   const { genesis, clusterId } = await readGenesis(config.genesisFile)
   const identity = identityOf({ clusterId, self: findSelf(genesis, config) })
-  const stores = await openStores({ directory: dataDirectory, identity })
+  const stores = await openStores({ directory: dataDirectory, identity, successor })
   return readSurvivor({ ...{ genesis, clusterId, dataDirectory, stores }, nodeId: identity.nodeId })
 }

@@ -5,6 +5,7 @@ import { CountersignError, errorTable, type ErrorCode, type ErrorRow } from '../
 import { InvariantViolation } from '../base/invariant.js'
 import { workDone } from '../base/work-done.js'
 import { createLogger } from './log-output.js'
+import type { Successor } from '../storage/index.js'
 import { composeSurvivor, composeTransfer } from './compose-offline.js'
 import { composeNode } from './compose.js'
 import { reloadOnHangUp, stopAsked } from './process-signals.js'
@@ -77,8 +78,11 @@ export async function transferLeadership(
 }
 
 /** Of the stopped node that this configuration belongs to. */
-export async function surviving(configFile: string): Promise<Survivor> {
-  return composeSurvivor(await loadNodeConfig({ file: configFile, environment: process.env }))
+export async function surviving(configFile: string, successor?: Successor): Promise<Survivor> {
+  return composeSurvivor(
+    await loadNodeConfig({ file: configFile, environment: process.env }),
+    successor,
+  )
 }
 
 export type { Survivor }

@@ -159,7 +159,7 @@ export async function endDataDirectory(
   nodes: readonly string[],
 ): Promise<void> {
   const file = join(directory, dataFiles.ended)
-  const text = [`epoch ${String(epoch)}`, ...nodes].map((line) => `${line}\n`).join('')
+  const text = markOf({ epoch, nodes })
   try {
     await replaceFile(file, new TextEncoder().encode(text), systemFiles)
     await systemFiles.syncDirectory(directory)
@@ -168,12 +168,27 @@ export async function endDataDirectory(
   }
 }
 
-/** Throws EPOCH_ENDED. `names`: what is in the directory. */
-export async function refuseEnded(directory: string, names: readonly string[]): Promise<void> {
+/** The restore that ends a data directory. */
+export interface Successor {
+  readonly epoch: number
+  readonly nodes: readonly string[]
+}
+
+const markOf = ({ epoch, nodes }: Successor): string =>
+  [`epoch ${String(epoch)}`, ...nodes].map((line) => `${line}\n`).join('')
+
+/** Throws EPOCH_ENDED, unless `reader` has ended it. `names`: what is in the directory. */
+export async function refuseEnded(
+  directory: string,
+  names: readonly string[],
+  reader?: Successor,
+): Promise<void> {
   if (!names.includes(dataFiles.ended)) return
   const file = join(directory, dataFiles.ended)
+  const mark = await readFile(file, 'utf8').catch(() => '')
+  if (reader !== undefined && mark === markOf(reader)) return
   // An earlier build wrote no nodes.
-  const [, ...nodes] = (await readFile(file, 'utf8').catch(() => '')).trim().split('\n')
+  const [, ...nodes] = mark.trim().split('\n')
   const where = nodes.length === 0 ? 'without this node' : `on ${nodes.join(', ')}`
   throw new CountersignError(
     'EPOCH_ENDED',

@@ -35,6 +35,7 @@ export {
   writeClockAnchor,
   type ClockAnchor,
   type EpochStart,
+  type Successor,
 } from './data-directory.js'
 export {
   examineStores,

@@ -10,6 +10,7 @@ import {
   refuseEnded,
   reserveBytesDefault,
   restoreReserve,
+  type Successor,
 } from './data-directory.js'
 import { damaged, openFailure } from './failure.js'
 import { type Files } from './files.js'
@@ -53,6 +54,8 @@ export interface OpenOptions {
   readonly identity: Identity
   readonly reserveBytes?: number
   readonly disk?: Disk
+  /** A restore that is run again may read what it has ended itself. */
+  readonly successor?: Successor | undefined
 }
 
 /**
@@ -63,7 +66,7 @@ export interface OpenOptions {
 export async function examineStores(options: OpenOptions): Promise<ExaminedStores> {
   const { directory, identity, disk = systemDisk } = options
   const reserve = join(directory, dataFiles.reserve)
-  await checkIdentity(directory, identity, disk.files)
+  await checkIdentity(options, disk.files)
   let examined: ExaminedStores
   try {
     examined = await examineAll(directory, identity, disk)
@@ -107,7 +110,8 @@ async function closeExamined(examined: ExaminedStores): Promise<void> {
   await snapshots.close()
 }
 
-async function checkIdentity(directory: string, expected: Identity, files: Files): Promise<void> {
+async function checkIdentity(options: OpenOptions, files: Files): Promise<void> {
+  const { directory, identity: expected, successor } = options
   const names = await files.list(directory).catch((thrown: unknown) => {
     throw openFailure(directory, thrown)
   })
@@ -120,7 +124,7 @@ async function checkIdentity(directory: string, expected: Identity, files: Files
       { details: { directory } },
     )
   }
-  await refuseEnded(directory, names)
+  await refuseEnded(directory, names, successor)
   const path = join(directory, dataFiles.identity)
   if (!names.includes(dataFiles.identity)) throw damaged(path, 'the identity', 'is missing')
   const found = decodeIdentity(await readIdentity(path, files))

@@ -32,7 +32,12 @@ async function restored(t: Test, stage: Stage, source: readonly string[]) {
     await ended
   }
   const finished = await say('restore', 'finish', ...source)
-  t.match(finished, { ok: true, result: { epoch: 1, signers: ['alice', 'bob'] } })
+  t.match(
+    finished,
+    { ok: true, result: { epoch: 1, signers: ['alice', 'bob'] } },
+    JSON.stringify(finished),
+  )
+  t.same(await say('restore', 'finish', ...source), finished, 'also when it had done its work')
   const cluster = await launch({ directory })
   t.teardown(() => cluster.stop())
   return cluster
@@ -100,6 +105,9 @@ await t.test('from a backup: everything up to it, and nothing of the time after'
   const ends = await Promise.all(majority.map((node) => node.exited()))
   t.match(ends, [{ code: 4 }, { code: 4 }], 'an old majority that comes back ends by itself')
   const config = stage.cluster.file.nodes[0]?.config ?? ''
+  const other = ['--survivor', config, '--node', 'other-1=127.0.0.1', '--reason', 'Again']
+  const second = await stage.countersign('restore', 'prepare', ...other)
+  t.match(second, { error: { code: 'EPOCH_ENDED' } }, 'no other cluster is made of it')
   const again = await runProgram(['node', '--config', config])
   t.match(again.stderr, /EPOCH_ENDED.*now runs on new-1 at /, 'and says where the cluster is')
 })
@@ -110,9 +118,9 @@ await t.test('from the one node that survives: all that it had', onlyThorough, a
   await stage.carry('Before', { '/prod/a': 1 })
   await stage.settled()
   await Promise.all(stage.cluster.nodes.map((node) => node.kill()))
-  const [first, second, survivor] = stage.cluster.file.nodes
-  for (const lost of [first, second]) {
-    await rm(path.join(path.dirname(lost?.config ?? ''), 'data'), { recursive: true })
+  const [survivor, ...others] = stage.cluster.file.nodes.toReversed()
+  for (const lost of others) {
+    await rm(path.join(path.dirname(lost.config ?? ''), 'data'), { recursive: true })
   }
   const config = survivor?.config ?? ''
   const cluster = await restored(t, stage, ['--survivor', config])

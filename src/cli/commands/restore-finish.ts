@@ -42,7 +42,8 @@ export function define(command: Command, open: OpenSession): void {
         signed = withSignatures(signed, other.signed.signatures)
       }
       await writeRestoreFile(file, signed)
-      const ended = await endedCluster(session, options)
+      const places = body.nodes.map(({ id, address }) => `${id} at ${address}`)
+      const ended = await endedCluster(session, options, { epoch: body.epoch, nodes: places })
       const begun = beginEpoch(ended, signed, verifyStrict)
       const living = await livingNodes(ended, await session.cluster())
       const { old } = readOldCluster(body.reason)
@@ -63,7 +64,6 @@ export function define(command: Command, open: OpenSession): void {
       await foundNodes(directory, ended.clusterId, begun, (id) => {
         output.progress(`creating ${id}`)
       })
-      const places = body.nodes.map(({ id, address }) => `${id} at ${address}`)
       // After a drill they go on with their cluster.
       for (const { dataDirectory } of old === 'lives' ? [] : ended.survivors) {
         await endDataDirectory(dataDirectory, body.epoch, places)

@@ -13,7 +13,12 @@ import {
   type LogReplay,
   type Machine,
 } from '../../state-machine/index.js'
-import { checkTiles, initialiseDataDirectory, type SignedCheckpoint } from '../../storage/index.js'
+import {
+  checkTiles,
+  initialiseDataDirectory,
+  type SignedCheckpoint,
+  type Successor,
+} from '../../storage/index.js'
 import { mirroredLog, progressLine } from '../audit/log-source.js'
 import { openMirror } from '../audit/mirror.js'
 import { replayLog } from '../audit/replay-log.js'
@@ -59,6 +64,7 @@ export function addSourceOptions(command: Command): Command {
 export async function endedCluster(
   session: Session,
   { backup, survivor: files = [] }: SourceOptions,
+  successor?: Successor,
 ): Promise<EndedCluster> {
   if ((backup === undefined) === (files.length === 0)) {
     throw usage('Use either --backup or --survivor to say what to restore from.')
@@ -73,7 +79,7 @@ export async function endedCluster(
   // Only this needs what a node is made of.
   const { surviving } = await import('../../server/index.js')
   const survivors: Survivor[] = []
-  for (const file of files) survivors.push(await surviving(session.resolve(file)))
+  for (const file of files) survivors.push(await surviving(session.resolve(file), successor))
   const [newest] = survivors.toSorted(
     (a, b) => b.last.term - a.last.term || b.last.index - a.last.index,
   )
