@@ -18,6 +18,7 @@ export { recipientsOf, sealValue } from './sealing.js'
 export { clocksDifferMs, notAfterBy } from './signing-time.js'
 export {
   diffOps,
+  diffWayBack,
   openComment,
   openReport,
   openRevision,

@@ -164,8 +164,14 @@ await t.test('approvers of a new key see the code that `key new` showed', async 
   const { stdout } = await cs('key', 'new', 'erin')
   const [, code = 'none'] = / code +(\w{4}-\S+)/.exec(stdout) ?? []
   const id = await idOf('person', 'add', 'erin', '--group', 'operators')
+  const { stderr } = await cs('approve', id, '--as', 'bob', '--yes')
   t.match(
-    (await cs('approve', id, '--as', 'bob', '--yes')).stderr,
+    stderr,
+    `    + key of      erin\n    + key code    ${code}\n    + can         approve, propose\n`,
+  )
+  t.notMatch(stderr, /publicKey|payload/, 'and no JSON of the key')
+  t.match(
+    stderr,
     `New key of erin: its short code is ${code}. Ask erin whether \`key new\` showed the same.\n`,
   )
 })

@@ -91,7 +91,7 @@ export function seatGroups(rules: readonly EffectiveRule[], tier: Tier): readonl
 /** Any filled veto line of any rule ends the revision. `rejecters`: persons whose reject counts. */
 export function isVetoed(
   rules: readonly EffectiveRule[],
-  governed: Governed,
+  governed: Pick<Governed, 'group'>,
   rejecters: Iterable<Id>,
 ): boolean {
   const persons = [...new Set(rejecters)]

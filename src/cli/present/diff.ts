@@ -3,6 +3,8 @@ import stringWidth from 'string-width'
 import type { ChangeState } from '../../approval/index.js'
 import {
   compareContents,
+  compareLines,
+  keyFacts,
   type DiffLine,
   type RevisionDifference,
   type Written,
@@ -32,7 +34,7 @@ export function writtenLines(diff: readonly DiffView[], style: Style): string[] 
   return diff.flatMap(({ path, after }) =>
     after === undefined
       ? [`${style.red(escapeLine(path))} (deletes it)`]
-      : [style.green(escapeLine(path)), ...linesOf(after).map((line) => `    ${line}`)],
+      : [style.green(escapeLine(path)), ...linesAt(path, after).map((line) => `    ${line}`)],
   )
 }
 
@@ -59,7 +61,7 @@ function itemLines(item: DiffView, style: Style): string[] {
   if (before === undefined && after === undefined)
     return [`${style.yellow(`- ${path}`)}  (deletes it, but it does not exist)`]
   if (before === undefined) {
-    return [style.green(`+ ${path}`), ...marked(linesOf(after), '+', style.green)]
+    return [style.green(`+ ${path}`), ...marked(linesAt(item.path, after), '+', style.green)]
   }
   const revision = style.dim(`  (revision ${String(item.modRevision)})`)
   if (after === undefined) {
@@ -73,7 +75,11 @@ function itemLines(item: DiffView, style: Style): string[] {
       ...marked([`${line}, sealed again`], '~', style.yellow),
     ]
   }
-  const { form, rows, isExact } = compareContents(before, after)
+  const [oldKey, newKey] = [keyLines(item.path, before), keyLines(item.path, after)]
+  const { form, rows, isExact } =
+    oldKey === undefined || newKey === undefined
+      ? compareContents(before, after)
+      : { form: 'value', ...compareLines(oldKey, newKey) }
   const isFormat = form === 'json' && rows.every((row) => 'leftOut' in row || row.mark === ' ')
   const remarks = [
     ...(form === 'value' ? [] : [form === 'text' ? 'text' : 'JSON text']),
@@ -106,6 +112,14 @@ function textOf(content: Content): string {
 
 function linesOf(content: Content | undefined): string[] {
   return content === undefined ? [] : contentLines(content)
+}
+
+function linesAt(path: string, content: Content | undefined): string[] {
+  return keyLines(path, content) ?? linesOf(content)
+}
+
+function keyLines(path: string, content: Content | undefined): string[] | undefined {
+  return keyFacts(path, content)?.map(({ name, text }) => `${name.padEnd(11)} ${text}`)
 }
 
 function marked(

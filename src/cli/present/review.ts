@@ -1,9 +1,9 @@
 /** The sheet that a person reads before signing: everything that the signature will cover. */
 import { clockPath, type ChangeState, type ProposeBody } from '../../approval/index.js'
-import type { questions } from '../../client/review/index.js'
+import { newKeyCheck, stageText, type questions } from '../../client/review/index.js'
 import type { Finding } from '../../risk/index.js'
 import type { Reason } from '../../risk/models/index.js'
-import { decodePublicKey, shortCode } from '../../signing/index.js'
+import { shortCode } from '../../signing/index.js'
 import type { DiffView } from '../../state-machine/index.js'
 import type { Deployment } from '../deployment.js'
 import { momentText } from '../parse-moment.js'
@@ -11,7 +11,6 @@ import { escapeLine, escapeLines, type Style } from '../terminal-text.js'
 import { timeText } from '../time.js'
 import { changeLines, writtenLines } from './diff.js'
 import { shortHashes } from './risk.js'
-import { stageText } from './rollout.js'
 import { isOpenState } from './state.js'
 
 export interface Reviewed {
@@ -72,21 +71,10 @@ export function fact(name: string, value: string): string[] {
   return [`  ${name.padEnd(11)} ${value}`]
 }
 
-/** The code comes from the public key itself: a key request that was swapped on its way has another code. */
 function newKeyLines({ path, before, after }: DiffView): string[] {
-  if (!path.startsWith('/sys/keys/') || before !== undefined) return []
-  if (after?.kind !== 'value' && after?.kind !== 'detached') return []
-  const { person, publicKey, uses } = (after.value ?? {}) as Readonly<Record<string, unknown>>
-  if (typeof person !== 'string' || typeof publicKey !== 'string') return []
-  const decoded = decodePublicKey(publicKey)
-  if (decoded.kind === 'refused') return []
-  const owner = escapeLine(person)
-  // A node creates the key of its own service, and nobody runs `key new` for it.
-  const mayBeOfNode = Array.isArray(uses) && !uses.includes('approve') && !uses.includes('propose')
-  const check = mayBeOfNode
-    ? 'If `key new` created it, check that it showed the same.'
-    : `Ask ${owner} whether \`key new\` showed the same.`
-  return [`New key of ${owner}: its short code is ${shortCode(decoded.keyId)}. ${check}`]
+  const key = before === undefined ? newKeyCheck(path, after) : undefined
+  if (key === undefined) return []
+  return [`New key of ${key.owner}: its short code is ${key.code}. ${key.check}`]
 }
 
 function authorText(body: ProposeBody): string {

@@ -1,6 +1,5 @@
 /** The progress of a staged rollout, and the rollback that is approved with a change. */
-import type { Stage } from '../../approval/index.js'
-import { plainWords } from '../../client/review/index.js'
+import { plainWords, stageText, whyNoRollback } from '../../client/review/index.js'
 import type {
   ChangeView,
   EntryRollout,
@@ -68,15 +67,6 @@ export function rolloutLines(
   ]
 }
 
-/** Whom a stage adds. */
-export function stageText(stage: Stage): string {
-  if ('share' in stage) {
-    return stage.share === 100 ? 'all units' : `${String(stage.share)} % of the units`
-  }
-  const labels = stage.labels.map(({ name, value }) => `${name}=${value}`)
-  return `units with ${escapeLine(labels.join(' and '))}`
-}
-
 function placeText({ stage, stages }: Pick<RolloutSummary, 'stage' | 'stages'>): string {
   return `stage ${String(stage + 1)} of ${String(stages)}`
 }
@@ -134,7 +124,7 @@ export function rollbackLines(
   const { state, steps, stays, until, forMs, asked, first, expectedMs } = rollback
   if (state === 'none') {
     // A cluster below feature level 5 has nothing to say about it.
-    return rollback.why === 'level' ? [] : [`${byAnotherChange}${whyNone(rollback.why)}`]
+    return rollback.why === 'level' ? [] : [`${byAnotherChange}${whyNoRollback(rollback.why)}`]
   }
   const before = firstLines(first)
   if (state === 'closed') {
@@ -183,19 +173,6 @@ const doing = {
   deletes: 'deletes',
   writes: 'writes the planned value to',
 } as const
-
-const reasons: Readonly<Record<string, string>> = {
-  author: 'The author turned the rollback off.',
-  delay: 'Its rollback plan weakens a rule, and that needs a delay.',
-  'one-way': 'All of its paths are one-way.',
-}
-
-/** Most changes have no rollback, since their rules or their kind give none: that needs no reason here. */
-const usual: ReadonlySet<string> = new Set(['rules', 'bake', 'node'])
-
-function whyNone(why: string): string {
-  return usual.has(why) ? '' : ` ${reasons[why] ?? `(${escapeLine(why)})`}`
-}
 
 function firstLines(first: readonly string[]): string[] {
   if (first.length === 0) return []

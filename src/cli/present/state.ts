@@ -1,6 +1,6 @@
 import type { ChangeState } from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
-import { groupSeats, plainWords } from '../../client/review/index.js'
+import { groupSeats, lacksApprovals, plainWords, rejectersOf } from '../../client/review/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { ChangeView, Explanation, ReviewSummary } from '../../state-machine/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
@@ -85,12 +85,6 @@ const worthAnotherTry: ReadonlySet<ChangeState> = new Set([
   'REJECTED',
 ] as const)
 
-function rejectersOf({ decisions }: ChangeView): string[] {
-  return decisions
-    .filter(({ decision, counts }) => decision === 'reject' && counts)
-    .map(({ person }) => person)
-}
-
 export function proposeAgainText(change: ChangeView): string {
   return `Propose it again: ${likeCommand(change)}`
 }
@@ -102,11 +96,6 @@ function likeCommand({ changeId, kind }: ChangeView): string {
 
 function reasonText({ code, message }: Refusal, style: Style, text?: string): string {
   return `${text ?? escapeLine(plainWords(message))} ${style.dim(`(${escapeLine(code)})`)}`
-}
-
-/** A missing risk report has the same code, but says nothing of the minimum number of approvals. */
-function lacksApprovals({ code, details }: Refusal): boolean {
-  return code === 'NOT_APPROVED' && details?.['floor'] !== undefined
 }
 
 function approverLine({ changeId, explanation }: ChangeView, { details }: Refusal): string {

@@ -1,5 +1,5 @@
 /** Required approvals, grouped by rule and line, and which of them are missing. */
-import { linesAt, type Line, type Rule, type Tier } from '../../approval/index.js'
+import { linesAt, type Line, type Quorum, type Rule, type Tier } from '../../approval/index.js'
 import type { SeatView } from '../../state-machine/index.js'
 import { escapeLine } from './escape.js'
 
@@ -76,4 +76,21 @@ export function needText(rule: Rule, tier: Tier | undefined): string {
 
 function countOf(lines: readonly Line[], group: string): number {
   return lines.find((line) => line.group === group)?.count ?? 0
+}
+
+/** What a quorum lacks: `1 more approval from sre`, `more approvals: 1 from sre, 2 from security`. */
+export function lackingText({ seats, floor }: Omit<Quorum, 'reached'>, noun = 'approval'): string {
+  // One approval counts for every rule that asks for its group.
+  const byGroup = new Map<string, number>()
+  for (const { first, empty } of groupSeats(seats.map((seat) => ({ ...seat, candidates: [] })))) {
+    if (empty > (byGroup.get(first.group) ?? 0)) byGroup.set(first.group, empty)
+  }
+  const parts = [...byGroup].map(([group, count]) => [count, escapeLine(group)] as const)
+  const others = floor.need - floor.have - parts.reduce((sum, [count]) => sum + count, 0)
+  if (others > 0) parts.push([others, 'anybody who may approve'])
+  const [only] = parts
+  if (only === undefined || parts.length > 1) {
+    return `more ${noun}s: ${parts.map(([count, whom]) => `${count} from ${whom}`).join(', ')}`
+  }
+  return `${only[0]} more ${noun}${only[0] === 1 ? '' : 's'} from ${only[1]}`
 }

@@ -62,9 +62,10 @@ export interface DiffPart {
 /** Equal lines that are left out. */
 export interface LeftOut {
   readonly leftOut: number
+  readonly lines: readonly DiffLine[]
 }
 
-interface LineDifference {
+export interface LineDifference {
   readonly rows: readonly (DiffLine | LeftOut)[]
   /** False: the texts are too far apart, and lines that were only moved stand as removed and added. */
   readonly isExact: boolean
@@ -74,7 +75,7 @@ interface LineDifference {
 const contextLines = 3
 
 /** The lines have to be safe to print already. */
-function compareLines(before: readonly string[], after: readonly string[]): LineDifference {
+export function compareLines(before: readonly string[], after: readonly string[]): LineDifference {
   const common = commonItems(before, after)
   const lines: DiffLine[] = []
   let [i, j] = [0, 0]
@@ -161,7 +162,7 @@ function folded(lines: readonly DiffLine[]): readonly (DiffLine | LeftOut)[] {
     const from = at
     while (at < lines.length && isShown[at] === 0) at += 1
     // One line left out would only be replaced by a line that says so.
-    if (at - from > 1) rows.push({ leftOut: at - from })
+    if (at - from > 1) rows.push({ leftOut: at - from, lines: lines.slice(from, at) })
     else at = from
     const line = lines[at]
     if (line !== undefined) rows.push(line)

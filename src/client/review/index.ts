@@ -4,20 +4,34 @@ export {
   contentLine,
   sealedReaders,
   valueLines,
+  writtenAt,
+  isSameWritten,
   type SignedRevision,
   type Written,
 } from './content.js'
 export {
   compareContents,
+  compareLines,
   type ContentDifference,
   type DiffLine,
   type DiffPart,
   type LeftOut,
 } from './compare-contents.js'
 export { contentMove, movedSince, questions, type Move, type ShownChange } from './moved-since.js'
+export { consequenceOf, type Consequence } from './consequence.js'
+export { stageText, whyNoRollback } from './rollout-texts.js'
+export {
+  lacksApprovals,
+  rejectersOf,
+  wordsFor,
+  type Standing,
+  type Word,
+} from './possible-words.js'
+export { deploymentFacts, keyFacts, newKeyCheck, type Fact } from './document-facts.js'
+export { placeFindings, type AnnotatedLine, type PlacedFindings } from './place-findings.js'
 export { plainReason } from './plain-reason.js'
 export { plainWords } from './plain-words.js'
-export { groupSeats, missingApprovals, needText, type SeatGroup } from './approvals.js'
+export { groupSeats, missingApprovals, needText, lackingText, type SeatGroup } from './approvals.js'
 export { whyNotCounted } from './why-not-counted.js'
 export {
   compareRevisions,

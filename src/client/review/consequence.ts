@@ -1,0 +1,296 @@
+/**
+ * What a signature will do, said before it is given. It runs the quorum and veto code of the nodes over the rules of
+ * the change, with one more signature.
+ */
+import {
+  clockPath,
+  durationMs,
+  evaluateQuorum,
+  isSystemPath,
+  isVetoed,
+  lengthInWords,
+  ratifyingRules,
+  ratifyWithinMs,
+  type EffectiveRule,
+  type Group,
+  type Id,
+  type Line,
+  type Quorum,
+} from '../../approval/index.js'
+import type { Refusal } from '../../base/errors.js'
+import type { TimeText } from './compare-revisions.js'
+import { lackingText } from './approvals.js'
+import { escapeLine } from './escape.js'
+import { plainWords } from './plain-words.js'
+import { lacksApprovals, rejectersOf, type Standing, type Word } from './possible-words.js'
+import { stageText } from './rollout-texts.js'
+
+export interface Consequence {
+  /**
+   * `recorded`: the change stays in its state. `approves`: it gets its last approval, and waits. `may-activate`: the
+   * same, but it waits only if it weakens a rule. `reopens`: it loses its quorum. `ratifies`, `rolls-back`, `pauses`,
+   * `resumes`: this is the last signature needed for that.
+   */
+  readonly effect:
+    | 'recorded'
+    | 'approves'
+    | 'may-activate'
+    | 'activates'
+    | 'reopens'
+    | 'closes'
+    | 'ratifies'
+    | 'rolls-back'
+    | 'pauses'
+    | 'resumes'
+  /** Sentences, the most important first. Safe to print. */
+  readonly text: string
+}
+
+interface Asked extends Standing {
+  readonly person: Id
+  readonly timeText: TimeText
+}
+
+/** Of a word that `wordsFor` offers to this person. */
+export function consequenceOf(
+  word: Word,
+  standing: Standing,
+  person: Id,
+  timeText: TimeText,
+): Consequence {
+  const asked = { ...standing, person, timeText }
+  switch (word) {
+    case 'approve':
+      return ofApproval(asked)
+    case 'reject':
+      return ofRejection(asked)
+    case 'revoke':
+      return withoutApproval(asked, 'Your approval no longer counts.')
+    case 'withdraw':
+      return ofWithdrawal(asked)
+    case 'activate':
+      return said('activates', ...activation(asked))
+    case 'ratify':
+      return ofRatification(asked)
+    case 'rollback':
+      return ofRollback(asked)
+    case 'pause':
+    case 'resume':
+      return ofSteering(asked, word)
+  }
+}
+
+function ofApproval(asked: Asked): Consequence {
+  const { change, opened, person } = asked
+  const { floor, blocked } = change.explanation
+  if (change.state === 'APPROVED') {
+    return said('recorded', 'The change has all its approvals already. Yours is only recorded.')
+  }
+  const quorum = quorumOf(asked, change.rules, [...floor.by, person], floor.need)
+  const lacksReport = change.tier !== 'none' && change.riskDigest === 'none'
+  const again =
+    lacksReport && blocked.some((one) => one.code === 'NOT_APPROVED' && !lacksApprovals(one))
+      ? ['If a risk report arrives, you have to approve again.']
+      : []
+  if (!quorum.reached) {
+    return said(
+      'recorded',
+      `Nothing takes effect yet. After yours, the change ${needs(quorum)}.`,
+      ...again,
+    )
+  }
+  const last = 'Yours is the last approval needed.'
+  const obstacles = blocked.filter((one) => !lacksApprovals(one))
+  const why = [...obstacles.map((one) => obstacleText(one, asked)), ...again]
+  if (opened.body.activate === 'manual') {
+    return said(
+      'approves',
+      last,
+      'The change takes effect only when somebody activates it.',
+      ...why,
+    )
+  }
+  if (obstacles.length > 0) {
+    return said(
+      'approves',
+      last,
+      'The change takes effect by itself as soon as nothing blocks it.',
+      ...why,
+    )
+  }
+  const delayMs = weakeningDelayMs(asked)
+  if (delayMs === 0) return said('activates', last, ...activation(asked))
+  const delayed = `If it weakens a rule, it takes effect by itself after ${lengthInWords(delayMs)}.`
+  return said(
+    'may-activate',
+    last,
+    'The change takes effect at once, unless it is delayed.',
+    delayed,
+  )
+}
+
+/** Whether it does weaken one is known only to a node, which has all documents. */
+function weakeningDelayMs({ change: { rules, paths } }: Asked): number {
+  if (!paths.some(isSystemPath) || paths.includes(clockPath)) return 0
+  return Math.max(0, ...rules.map(({ rule }) => durationMs(rule.weakeningDelay ?? '0s')))
+}
+
+function obstacleText({ message, details }: Refusal, { timeText }: Asked): string {
+  const until = details?.['next']
+  const text = escapeLine(plainWords(message))
+  return typeof until === 'number' ? `${text.replace(/\.$/, '')} (until ${timeText(until)}).` : text
+}
+
+function activation({ change, opened: { body } }: Asked): readonly string[] {
+  const [first] = body.stages ?? []
+  const whom = first === undefined ? '' : `, first for ${stageText(first)}`
+  const now = `The change takes effect at once${whom}.`
+  if (body.kind !== 'emergency') return [now]
+  const within = lengthInWords(ratifyWithinMs(change.rules))
+  return [now, `It is rolled back unless it is ratified within ${within}.`]
+}
+
+function ofRejection(asked: Asked): Consequence {
+  const { change, person } = asked
+  const { rules, explanation } = change
+  const rejecters = [...rejectersOf(change), person]
+  if (isVetoed(rules, governedOf(asked), rejecters)) {
+    return said('closes', 'Your rejection is a veto. It closes the change for everybody.')
+  }
+  const vetoes = rules.flatMap(({ rule }) => rule.veto ?? [])
+  const why =
+    vetoes.length === 0
+      ? 'Its policy has no veto.'
+      : `A veto needs ${lacking(asked, vetoes, rejecters, 'rejection')}.`
+  const instead = explanation.mayWithdraw.includes(person) ? ['To stop it, withdraw it.'] : []
+  const stays = 'This does not stop the change.'
+  if (explanation.floor.by.includes(person)) {
+    const { effect, text } = withoutApproval(asked, 'It replaces your approval.')
+    return said(effect, stays, why, text, ...instead)
+  }
+  const goesOn =
+    change.state === 'APPROVED'
+      ? 'It has all its approvals and can still take effect.'
+      : 'Others can still approve it.'
+  return said('recorded', stays, why, goesOn, ...instead)
+}
+
+function withoutApproval(asked: Asked, first: string): Consequence {
+  const { rules, state, explanation } = asked.change
+  const others = explanation.floor.by.filter((other) => other !== asked.person)
+  const quorum = quorumOf(asked, rules, others, explanation.floor.need)
+  if (quorum.reached) {
+    return said('recorded', first, 'The change still has enough approvals and can take effect.')
+  }
+  return said(
+    state === 'APPROVED' ? 'reopens' : 'recorded',
+    first,
+    `The change then ${needs(quorum)}.`,
+  )
+}
+
+function ofWithdrawal({ change, person }: Asked): Consequence {
+  const { author, explanation } = change
+  const { have } = explanation.floor
+  return said(
+    'closes',
+    author === person
+      ? 'This closes your change.'
+      : `This closes somebody else's change: ${escapeLine(author)} proposed it.`,
+    ...(have === 0
+      ? []
+      : [have === 1 ? 'Its approval is lost.' : `Its ${have} approvals are lost.`]),
+    'It cannot be reopened, only proposed again.',
+  )
+}
+
+function ofRatification(asked: Asked): Consequence {
+  const { change, person, timeText } = asked
+  const { floor = { by: [], need: 0 }, state, until } = change.review ?? {}
+  const quorum = quorumOf(asked, ratifyingRules(change.rules), [...floor.by, person], floor.need)
+  if (quorum.reached) {
+    return said('ratifies', 'Yours is the last ratification needed. The change stays in effect.')
+  }
+  const deadline =
+    state === 'open' && until !== undefined
+      ? [`Otherwise it is rolled back at ${timeText(until)}.`]
+      : []
+  return said('recorded', `After yours, the change ${needs(quorum, 'ratification')}.`, ...deadline)
+}
+
+function ofRollback(asked: Asked): Consequence {
+  const { steps = [], stays = [], asked: others = [] } = asked.change.wayBack ?? {}
+  const missing = lackingForGrant(asked, others)
+  if (missing !== null)
+    return said('recorded', `Nothing changes yet. The rollback needs ${missing}.`)
+  return said(
+    'rolls-back',
+    `This rolls back ${counted(steps.length, 'value')} at once, without further approvals.`,
+    ...(stays.length === 0 ? [] : [`It does not restore ${stays.map(escapeLine).join(', ')}.`]),
+  )
+}
+
+function ofSteering(asked: Asked, word: 'pause' | 'resume'): Consequence {
+  const missing = lackingForGrant(asked, asked.change.rollout?.asked ?? [])
+  if (missing !== null)
+    return said('recorded', `Nothing changes yet. To ${word} it takes ${missing}.`)
+  return word === 'pause'
+    ? said('pauses', 'No further stage begins. Units that have the change keep it.')
+    : said('resumes', 'The rollout goes on by itself, stage by stage.')
+}
+
+/** A line of each rule has to be filled. Null: this person's request is the last one needed. */
+function lackingForGrant(asked: Asked, others: readonly Id[]): string | null {
+  const askers = [...others, asked.person]
+  const open = (asked.change.wayBack?.by ?? []).filter(({ lines }) =>
+    lines.every((line) => shortOf(asked, line, askers) > 0),
+  )
+  if (open.length === 0) return null
+  return open.map(({ lines }) => lacking(asked, lines, askers, 'request')).join(', and ')
+}
+
+/** `1 more request from oncall or 2 from leads`: any one of these lines is enough. */
+function lacking(
+  asked: Asked,
+  lines: readonly Line[],
+  people: readonly Id[],
+  noun: string,
+): string {
+  const texts = lines.map((line) => {
+    const count = shortOf(asked, line, people)
+    return `${counted(count, count < line.count ? `more ${noun}` : noun)} from ${escapeLine(line.group)}`
+  })
+  return [...new Set(texts)].join(' or ')
+}
+
+function shortOf(asked: Asked, { count, group }: Line, people: readonly Id[]): number {
+  const { members } = governedOf(asked).group(group)
+  return count - members.filter((member) => people.includes(member)).length
+}
+
+function quorumOf(
+  asked: Asked,
+  rules: readonly EffectiveRule[],
+  approvers: readonly Id[],
+  floorNeed: number,
+): Quorum {
+  const tier = asked.change.tier === 'none' ? 'low' : asked.change.tier
+  return evaluateQuorum({ rules, tier, governed: governedOf(asked), approvers, floorNeed })
+}
+
+function governedOf({ groups }: Standing): { group(name: Id): Group } {
+  const members = new Map(Object.entries(groups))
+  return { group: (name) => ({ name, purpose: '', members: members.get(name) ?? [] }) }
+}
+
+function needs(quorum: Quorum, noun?: string): string {
+  return `needs ${lackingText(quorum, noun)}`
+}
+
+function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? '' : 's'}`
+}
+
+function said(effect: Consequence['effect'], ...sentences: readonly string[]): Consequence {
+  return { effect, text: sentences.join(' ') }
+}

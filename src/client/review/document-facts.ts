@@ -1,0 +1,96 @@
+/**
+ * Documents that nobody can review as JSON, as names and values: keys, and approved deployments. What is not exactly
+ * such a document gets no facts, and is shown as it is.
+ */
+import { membersOf } from '../../base/unknown-json.js'
+import { canonicalText, decodePublicKey, shortCode, type Json } from '../../signing/index.js'
+import { deploymentAt, judgeEntry } from '../deployments/index.js'
+import type { Written } from './content.js'
+import { escapeLine } from './escape.js'
+
+export interface Fact {
+  readonly name: string
+  /** One line, safe to print. */
+  readonly text: string
+}
+
+const keysPrefix = '/sys/keys/'
+
+interface ShownKey {
+  readonly owner: string
+  /** Computed from the public key: a key request that was swapped on its way has another one. */
+  readonly code: string
+  readonly uses: readonly string[]
+  readonly others: Readonly<Record<string, Json>>
+}
+
+function keyIn(path: string, content: Written | undefined): ShownKey | undefined {
+  if (!path.startsWith(keysPrefix) || content === undefined || !('value' in content))
+    return undefined
+  const document = membersOf(content.value) as Readonly<Record<string, Json>>
+  // The code stands for the public key and its id. The proof is a signature, which the nodes check.
+  const { person, publicKey, keyId, uses, proof: _proof, ...others } = document
+  if (typeof person !== 'string' || typeof publicKey !== 'string' || !isTexts(uses))
+    return undefined
+  const decoded = decodePublicKey(publicKey)
+  if (decoded.kind === 'refused') return undefined
+  if (decoded.keyId !== keyId || path !== keysPrefix + decoded.keyId) return undefined
+  return { owner: escapeLine(person), code: shortCode(decoded.keyId), uses, others }
+}
+
+function isTexts(value: Json | undefined): value is readonly string[] {
+  return Array.isArray(value) && value.every((item) => typeof item === 'string')
+}
+
+/** Fields that this build does not know are listed too: they are signed like the rest. */
+export function keyFacts(path: string, content: Written | undefined): readonly Fact[] | undefined {
+  const key = keyIn(path, content)
+  if (key === undefined) return undefined
+  return [
+    { name: 'key of', text: key.owner },
+    { name: 'key code', text: key.code },
+    fact('can', key.uses.join(', ')),
+    ...Object.entries(key.others).map(([name, value]) =>
+      fact(name, typeof value === 'string' ? value : canonicalText(value)),
+    ),
+  ]
+}
+
+/** What an approver has to find out about a key that a change registers. */
+export function newKeyCheck(
+  path: string,
+  content: Written | undefined,
+): (Pick<ShownKey, 'owner' | 'code'> & { readonly check: string }) | undefined {
+  const key = keyIn(path, content)
+  if (key === undefined) return undefined
+  const { owner, code, uses } = key
+  // A node creates the key of its own service, and nobody runs `key new` for it.
+  const mayBeOfNode = !uses.includes('approve') && !uses.includes('propose')
+  const check = mayBeOfNode
+    ? 'If `key new` created it, check that it showed the same.'
+    : `Ask ${owner} whether \`key new\` showed the same.`
+  return { owner, code, check }
+}
+
+/** Only of a value that a gate would take as an approval. */
+export function deploymentFacts(
+  path: string,
+  content: Written | undefined,
+): readonly Fact[] | undefined {
+  const key = deploymentAt(path)
+  if (key === null || content === undefined || content.kind === 'missing') return undefined
+  const judged = judgeEntry({ path, content }, key)
+  if (judged.kind !== 'approved') return undefined
+  const { artifact, target, digest, source: { repository, commit } = {} } = judged.deployment
+  return [
+    fact('artifact', artifact),
+    fact('target', target),
+    fact('digest', digest),
+    ...(repository === undefined ? [] : [fact('repository', repository)]),
+    ...(commit === undefined ? [] : [fact('commit', commit)]),
+  ]
+}
+
+function fact(name: string, text: string): Fact {
+  return { name: escapeLine(name), text: escapeLine(text) }
+}

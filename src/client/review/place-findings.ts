@@ -1,0 +1,84 @@
+/**
+ * Which line of a difference a risk finding is about. A finding names only its path. When it is about a member of
+ * the value, its message begins with that member: `tls.verify: true -> false ...`, `listeners[0].port ...`.
+ */
+import type { Finding } from '../../risk/index.js'
+import type { ContentDifference, DiffLine } from './compare-contents.js'
+
+export interface AnnotatedLine extends DiffLine {
+  readonly findings: readonly Finding[]
+}
+
+export interface PlacedFindings {
+  /** A list stands for equal lines that are folded. A line with a finding never is. */
+  readonly rows: readonly (AnnotatedLine | { readonly folded: readonly DiffLine[] })[]
+  /** About the value as a whole. */
+  readonly rest: readonly Finding[]
+}
+
+export function placeFindings(
+  { form, rows }: ContentDifference,
+  findings: readonly Finding[],
+): PlacedFindings {
+  const lines = rows.flatMap((row) => ('leftOut' in row ? row.lines : row))
+  const members = form === 'text' || findings.length === 0 ? [] : membersOn(lines)
+  const byLine = new Map<DiffLine, readonly Finding[]>()
+  const rest: Finding[] = []
+  for (const finding of findings) {
+    const line = lineAbout(finding, members)
+    if (line === undefined) rest.push(finding)
+    else byLine.set(line, [...(byLine.get(line) ?? []), finding])
+  }
+  const annotated = (line: DiffLine): AnnotatedLine => ({
+    ...line,
+    findings: byLine.get(line) ?? [],
+  })
+  const unfolded = (equal: readonly DiffLine[]): PlacedFindings['rows'] => {
+    const at = equal.findIndex((line) => byLine.has(line))
+    const line = equal[at]
+    if (line === undefined) return equal.length > 1 ? [{ folded: equal }] : equal.map(annotated)
+    return [...unfolded(equal.slice(0, at)), annotated(line), ...unfolded(equal.slice(at + 1))]
+  }
+  return {
+    rows: rows.flatMap((row) => ('leftOut' in row ? unfolded(row.lines) : annotated(row))),
+    rest,
+  }
+}
+
+interface MemberLine {
+  /** Names and list positions from the top, with dots between. */
+  readonly member: string
+  readonly line: DiffLine
+}
+
+/** The innermost member that the message names; of the new value, unless only the old one has it. */
+function lineAbout({ message }: Finding, members: readonly MemberLine[]): DiffLine | undefined {
+  const named = message.replace(/\[(\d+)\]/g, '.$1').replace(/^\./, '')
+  let best: MemberLine | undefined
+  for (const each of members) {
+    const { member } = each
+    const isNamed = named.startsWith(member) && /^[:. ]/.test(named.slice(member.length))
+    if (isNamed && member.length >= (best?.member.length ?? 0)) best = each
+  }
+  return best?.line
+}
+
+/** Those of the old value first. */
+function membersOn(lines: readonly DiffLine[]): readonly MemberLine[] {
+  return ['+', '-'].flatMap((other) => membersIn(lines.filter(({ mark }) => mark !== other)))
+}
+
+/** Reads back the layout of content.ts: one member a line, two blanks a level. */
+function membersIn(lines: readonly DiffLine[]): readonly MemberLine[] {
+  const names: string[] = []
+  return lines.flatMap((line) => {
+    const text = line.parts.map((part) => part.text).join('')
+    const [, indent = '', closing, name] =
+      /^( *)(?:([\]}])|"((?:[^"\\]|\\.)*)": )?/.exec(text) ?? []
+    const level = Math.floor(indent.length / 2) - 1
+    if (level < 0 || closing !== undefined) return []
+    const position = Number(names[level] ?? -1) + 1
+    names.splice(level, Infinity, name ?? String(position))
+    return { member: names.join('.'), line }
+  })
+}

@@ -1,0 +1,26 @@
+/** How a change goes out, and why it cannot simply go back. */
+import type { Stage } from '../../approval/index.js'
+import { escapeLine } from './escape.js'
+
+/** Whom a stage adds. */
+export function stageText(stage: Stage): string {
+  if ('share' in stage) {
+    return stage.share === 100 ? 'all units' : `${String(stage.share)} % of the units`
+  }
+  const labels = stage.labels.map(({ name, value }) => `${name}=${value}`)
+  return `units with ${escapeLine(labels.join(' and '))}`
+}
+
+const reasons: Readonly<Record<string, string>> = {
+  author: 'The author turned the rollback off.',
+  delay: 'Its rollback plan weakens a rule, and that needs a delay.',
+  'one-way': 'All of its paths are one-way.',
+}
+
+/** Most changes have no rollback, since their rules or their kind give none: that needs no reason here. */
+const usual: ReadonlySet<string> = new Set(['rules', 'bake', 'node'])
+
+/** Goes after another sentence. `why`: of a rollback in the state `none`. */
+export function whyNoRollback(why: string): string {
+  return usual.has(why) ? '' : ` ${reasons[why] ?? `(${escapeLine(why)})`}`
+}
