@@ -60,7 +60,7 @@ for (const word of ['Approve', 'Reject']) {
 
     await dialog.getByRole('button', { name: 'Review revision 2' }).click()
     await dialog.waitFor({ state: 'detached' })
-    await page.locator('.content > .diff ins', { hasText: '525600' }).waitFor()
+    await page.locator('.differences > .diff ins', { hasText: '525600' }).waitFor()
     const again = await ask(page, word)
     await again.dialog.getByText('/prod/limit: 525600').waitFor()
     await again.sign.click()
@@ -81,7 +81,7 @@ await t.test('a page that has heard nothing asks before it signs', async (t) => 
 
 await t.test('without a question: the page keeps what is being read, and says so', async (t) => {
   const { page, revise } = await reading(t)
-  const content = page.locator('.content > .diff')
+  const content = page.locator('.differences > .diff')
   t.match(await content.innerText(), /25/)
   revise()
   await page.getByRole('alert').getByText(told).waitFor()
@@ -89,7 +89,7 @@ await t.test('without a question: the page keeps what is being read, and says so
   t.equal(await page.getByRole('button', { name: 'Approve', exact: true }).count(), 0)
   await picture(page, 'revised-page')
   await page.getByRole('button', { name: 'Review revision 2' }).click()
-  await page.locator('.content > .diff ins', { hasText: '525600' }).waitFor()
+  await page.locator('.differences > .diff ins', { hasText: '525600' }).waitFor()
   t.equal(await page.getByText(told).count(), 0)
   await page.getByRole('button', { name: 'Approve', exact: true }).waitFor()
 })
@@ -104,7 +104,7 @@ await t.test('an approver sees what differs from what she approved', async (t) =
   await since.getByText('Changed since revision 2, which you approved').waitFor()
   t.same(
     (await since.locator('del, ins').allInnerTexts()).map((text) => text.trim()),
-    ['- 60', '+ 525600'],
+    ['60', '525600'],
   )
   t.strictSame(await faultsOf(page), [])
   await picture(page, 'since-approval')

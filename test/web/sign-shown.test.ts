@@ -1,12 +1,8 @@
 /** The function that signs in the page, without a browser: what was shown goes to the node, or nothing does. */
 import t from 'tap'
+import type { Consequence, Word } from '../../src/client/review/index.js'
 import { openAnswer, type OpenedChange } from '../../src/web/changes/open-answer.js'
-import {
-  signShown,
-  type NodeCalls,
-  type Signed,
-  type Word,
-} from '../../src/web/changes/sign-shown.js'
+import { signShown, type NodeCalls, type Signed } from '../../src/web/changes/sign-shown.js'
 import { envelopeToJson, toBase64, type Envelope } from '../../src/signing/index.js'
 import type { ChangeAnswer } from '../../src/server/admin/index.js'
 import { broken, worldOf } from '../state-machine/emergency-world.js'
@@ -34,6 +30,7 @@ function answerOf(world: World, changeId: string): ChangeAnswer {
       reports: shown(reports),
     },
     before: [],
+    groups: { operators: ['alice', 'bob', 'carol'] },
     revision: world.index,
   }
 }
@@ -52,6 +49,7 @@ async function tried(
   changeId: string,
   happens: () => unknown,
   calls: Partial<NodeCalls> = {},
+  told: Pick<Partial<Consequence>, 'effect'> = {},
 ): Promise<Tried> {
   const { clusterId } = world
   const opened = openAnswer(answerOf(world, changeId), { changeId, clusterId })
@@ -62,6 +60,7 @@ async function tried(
   const signed = await signShown(
     {
       ...{ word, shown: opened.value, comment: 'because', logTimeMs: world.machine.logTime },
+      ...told,
       // The port below signs nothing.
       signer: { person: 'carol', keyId, publicKeySpki, clusterId, privateKey: {} as CryptoKey },
     },
@@ -168,3 +167,23 @@ await t.test('a revision that comes between the last look and the node', async (
   })
   t.match(signed, { kind: 'moved', now: { change: { revision: 2 } } }, 'says what changed')
 })
+
+await t.test(
+  'an approval that has become the last one is not signed as one of several',
+  async (t) => {
+    const { world, changeId } = openWorld()
+    const told = { effect: 'recorded' } as const
+    const calm = await tried('approve', world, changeId, () => undefined, {}, told)
+    t.equal(calm.signed.kind, 'signed')
+    const late = await tried(
+      'approve',
+      world,
+      changeId,
+      () => world.approve('bob', changeId),
+      {},
+      told,
+    )
+    t.match(late.signed, { kind: 'moved', now: { change: { approvals: 1 } } })
+    t.same(late.sent, [])
+  },
+)

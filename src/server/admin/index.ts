@@ -1,6 +1,11 @@
 export { startStatus, type StatusLog, type StatusOptions, type StatusServer } from './server.js'
 export { metricCatalogue, type MetricRow } from './metric-catalogue.js'
-export type { ChangeAnswer, MessagesPort, PreviewAnswer } from './signing-routes.js'
+export type {
+  ChangeAnswer,
+  ChangeCandidate,
+  MessagesPort,
+  PreviewAnswer,
+} from './signing-routes.js'
 export type { ChangeRow, ChangesView } from './changes-view.js'
 export type { RollbacksAnswer, SearchAnswer } from './find-routes.js'
 export type { Due } from './urgency.js'

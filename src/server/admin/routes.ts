@@ -107,7 +107,7 @@ export const routes: readonly RouteRow[] = [
   ...findRoutes,
   {
     path: '/changes/<changeId>',
-    what: 'one change with its signed bytes, for callers with read access',
+    what: 'one change with its signed bytes, for callers with read access; 4 digits of the id are enough',
   },
   { path: '/messages', what: 'POST: a signed proposal or decision, as the page sends it' },
   { path: '/previews', what: 'POST: what the cluster would say to a proposal, and its risk' },

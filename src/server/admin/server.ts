@@ -139,8 +139,8 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
       options.node.refuseClients()
     },
   })
-  addChangeRoute(server, node, options.config ?? 'loopback')
   const readers = { callers: options.config ?? 'loopback', of: pageReaders(options.node, callers) }
+  addChangeRoute(server, readers.of, readers.callers)
   addValueRoutes(server, readers.of, readers.callers)
   if (options.messages !== undefined) addMessageRoutes(server, node, options.messages, readers)
   addRoutes(server, { node, readerOf: readers.of, signals, response, metrics, live, clock })

@@ -4,7 +4,7 @@
  * the configuration here.
  */
 import type { FastifyInstance, FastifyRequest, RouteShorthandOptions } from 'fastify'
-import { limits } from '../../approval/index.js'
+import { limits, linesAt, type Group, type Id } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { Preview } from '../../client/index.js'
 import type { ConfigCallers } from '../../node/config/index.js'
@@ -43,14 +43,22 @@ export interface ChangeAnswer {
     >[]
   }
   /** At its paths: what stands there now, or stood there before it took effect. */
-  readonly before: readonly Pick<EntryView, 'path' | 'modRevision' | 'content'>[]
+  readonly before: readonly Pick<EntryView, 'path' | 'modRevision' | 'content' | 'changeId'>[]
+  /** For each group that its rules name, the members among the asker and those who have signed something. */
+  readonly groups: Readonly<Record<Id, readonly Id[]>>
   readonly revision: number
 }
+
+/** In `details.candidates` of UNKNOWN_CHANGE, when several ids begin with the digits that were given. */
+export type ChangeCandidate = Pick<
+  ChangeView,
+  'changeId' | 'title' | 'state' | 'author' | 'openedAt'
+>
 
 const changeSchema = {
   params: {
     type: 'object',
-    properties: { changeId: { type: 'string', pattern: '^[0-9a-f]{32}$' } },
+    properties: { changeId: { type: 'string', pattern: '^[0-9a-f]{4,32}$' } },
   },
   querystring: {
     type: 'object',
@@ -61,7 +69,7 @@ const changeSchema = {
 
 export function addChangeRoute(
   server: FastifyInstance,
-  node: NodeReads,
+  readerOf: ReaderOf,
   callers: ConfigCallers,
 ): void {
   server.get<{ Params: { changeId: string }; Querystring: { asker?: string } }>(
@@ -69,15 +77,61 @@ export function addChangeRoute(
     { schema: changeSchema },
     async (request): Promise<ChangeAnswer> => {
       admit(request, callers)
-      const { changeId } = request.params
-      const { value, revision } = await node.read('local', (reads) => {
-        const change = reads.change(changeId, request.query.asker)
-        return change === undefined ? null : { change, before: entriesBefore(reads, change) }
+      const { changeId: given } = request.params
+      const { asker } = request.query
+      const { value, revision } = await readerOf(request).node.read('local', (reads) => {
+        const found = given.length === 32 ? [] : candidatesFor(reads, given)
+        const [only] = found
+        const change = found.length > 1 ? undefined : reads.change(only?.changeId ?? given, asker)
+        if (change === undefined) return { candidates: found }
+        const groups = groupsAround(reads, change, asker)
+        return { change, before: entriesBefore(reads, change), groups }
       })
-      if (value !== null) return { ...value, change: shown(value.change), revision }
-      const message = `There is no change ${changeId}.`
-      throw new CountersignError('UNKNOWN_CHANGE', message, { details: { changeId } })
+      if (value.change === undefined) throw unknownChange(given, value.candidates)
+      return { change: shown(value.change), before: value.before, groups: value.groups, revision }
     },
+  )
+}
+
+/** Anybody who proposes chooses the id, so many may begin alike. */
+const candidatesMax = 20
+
+function candidatesFor(reads: ConfigReads, idPrefix: string): readonly ChangeCandidate[] {
+  return reads
+    .changes({ idPrefix, limit: candidatesMax })
+    .map(({ changeId, title, state, author, openedAt }) => ({
+      ...{ changeId, title, state, author, openedAt },
+    }))
+}
+
+function unknownChange(changeId: string, candidates: readonly ChangeCandidate[]): CountersignError {
+  if (candidates.length === 0) {
+    const message = `There is no change ${changeId}.`
+    return new CountersignError('UNKNOWN_CHANGE', message, { details: { changeId } })
+  }
+  const message = `Several change ids begin with ${changeId}. Give more digits.`
+  return new CountersignError('UNKNOWN_CHANGE', message, { details: { changeId, candidates } })
+}
+
+/** With these a client computes what one more signature would do. */
+function groupsAround(
+  reads: ConfigReads,
+  { rules, decisions, actions, wayBack }: ChangeView,
+  asker: Id | undefined,
+): ChangeAnswer['groups'] {
+  const people = new Set([asker, ...[...decisions, ...actions].map(({ person }) => person)])
+  const lines = [
+    ...rules.flatMap(({ rule }) => [linesAt(rule, 'high'), rule.veto, rule.ratify?.need]),
+    ...(wayBack?.by.map(({ lines }) => lines) ?? []),
+  ]
+  const names = new Set(lines.flatMap((each = []) => each.map(({ group }) => group)))
+  return Object.fromEntries(
+    [...names].map((name) => {
+      const content = reads.get(`/sys/groups/${name}`, 'tree')?.content
+      const group = content !== undefined && 'value' in content ? content.value : null
+      const { members = [] } = (group ?? {}) as Partial<Group>
+      return [name, members.filter((member) => people.has(member))]
+    }),
   )
 }
 
@@ -106,7 +160,7 @@ function entriesBefore(
     if (activation === undefined) return reads.get(path, 'tree') ?? []
     const [row] = reads.history(path, { limit: 1, before: activation.index })
     if (row === undefined || row.content.kind === 'deleted') return []
-    return { path, modRevision: row.modRevision, content: row.content }
+    return { path, modRevision: row.modRevision, content: row.content, changeId: row.changeId }
   })
 }
 

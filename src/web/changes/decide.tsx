@@ -1,22 +1,13 @@
 /** What a person can sign about a change, and what came of it. */
-import { useEffect, useRef, useState } from 'preact/hooks'
-import { clockPath } from '../../approval/index.js'
-import { clocksDifferMs } from '../../client/in-browser.js'
-import {
-  escapeLine,
-  movedSince,
-  pathText,
-  questions,
-  type Move,
-} from '../../client/review/index.js'
-import { shortCode } from '../../signing/index.js'
-import type { Failure } from '../http.js'
-import { useSigner, type Signer, type Submitted } from '../keys/signer.js'
-import { FailureNote } from '../parts/answered.js'
+import { useEffect, useState } from 'preact/hooks'
+import { consequenceOf, wordsFor, type Word } from '../../client/review/index.js'
+import type { ChangeView } from '../../state-machine/index.js'
+import { useSigner, type Submitted } from '../keys/signer.js'
 import { momentText } from '../parts/text.js'
-import { useLive } from '../store.js'
-import type { OpenedChange } from './open-answer.js'
-import { namesOf, signShown, wordsFor, type Word } from './sign-shown.js'
+import { linkTo } from '../routes.js'
+import { Confirm } from './confirm.js'
+import { isOpen, type OpenedChange } from './open-answer.js'
+import { namesOf } from './sign-shown.js'
 
 export interface DecideProps {
   /** What the user is looking at. */
@@ -26,6 +17,14 @@ export interface DecideProps {
   /** Shows this state of the change from now on. */
   readonly look: (latest: OpenedChange) => void
 }
+
+/** Holds on to what was shown when it was asked: that is what an answer signs, and nothing else. */
+interface Question {
+  readonly word: Word
+  readonly shown: OpenedChange
+}
+
+const leading: ReadonlySet<Word> = new Set(['approve', 'ratify', 'activate'] as const)
 
 export function Decide({ shown, latest, look }: DecideProps) {
   const signer = useSigner()
@@ -37,31 +36,39 @@ export function Decide({ shown, latest, look }: DecideProps) {
   useEffect(() => {
     setDone(null)
   }, [opened.contentDigest])
-  const isOpen = change.state === 'OPEN' || change.state === 'APPROVED'
+  const awaitsPeople = isOpen(change) || (change.review?.seats.length ?? 0) > 0
   if (signer === null) {
-    if (!isOpen) return null
     return (
-      <p class="decide">
-        <a href="#/key">Open your key</a> to sign here.
-      </p>
+      <div class="decide">
+        {awaitsPeople && (
+          <p>
+            <a href={linkTo(['key'])}>Open your key</a> to sign here.
+          </p>
+        )}
+        <NextChange change={change} />
+      </div>
     )
   }
   const isLatest = opened.contentDigest === latest.opened.contentDigest
-  const words = isLatest ? wordsFor(change, signer.person) : []
+  const words = isLatest ? wordsFor(shown, signer.person) : []
+  const lead = words.find((word) => leading.has(word))
+  const hint = isLatest
+    ? whyNoApproval(shown, signer.person)
+    : 'Only the latest revision can be signed.'
   return (
     <section class="decide" aria-label={`Sign as ${signer.person}`}>
-      {words.length === 0 && isOpen && (
-        <p class="quiet">
-          {isLatest
-            ? `${signer.person} has nothing to sign here.`
-            : 'Only the latest revision can be signed.'}
+      <p role="status">{done !== null && resultText(done)}</p>
+      {lead === undefined && awaitsPeople && done === null && <p class="quiet">{hint}</p>}
+      {lead !== undefined && (
+        <p class="decide-ahead quiet">
+          If you {lead}: {lowerFirst(consequenceOf(lead, shown, signer.person, momentText).text)}
         </p>
       )}
       {words.map((word) => (
         <button
           key={word}
           type="button"
-          class={word === 'approve' || word === 'ratify' ? 'first' : undefined}
+          class={word === lead ? 'first' : undefined}
           onClick={() => {
             setDone(null)
             setQuestion({ word, shown })
@@ -70,14 +77,14 @@ export function Decide({ shown, latest, look }: DecideProps) {
           {namesOf[word]}
         </button>
       ))}
-      <p role="status">{done !== null && resultText(done)}</p>
+      {!words.includes('rollback') && <NextChange change={change} />}
       {question !== null && (
         <Confirm
           {...question}
           {...{ signer, latest, comment }}
-          close={(result) => {
+          close={(result, kept) => {
             setQuestion(null)
-            setComment('')
+            setComment(kept)
             setDone(result)
           }}
           look={(now, written) => {
@@ -91,173 +98,44 @@ export function Decide({ shown, latest, look }: DecideProps) {
   )
 }
 
-/** Holds on to what was shown when it was asked: that is what an answer signs, and nothing else. */
-interface Question {
-  readonly word: Word
-  readonly shown: OpenedChange
+const lowerFirst = (text: string): string => text.charAt(0).toLowerCase() + text.slice(1)
+
+function whyNoApproval({ change, opened }: OpenedChange, person: string): string {
+  const { explanation, review, revisions, state } = change
+  if (review?.floor.by.includes(person) === true) return 'You have ratified it.'
+  if (isOpen(change) && explanation.floor.by.includes(person)) return 'You have approved it.'
+  const verb = isOpen(change) ? 'approve' : 'ratify'
+  if (revisions.some(({ author }) => author === person))
+    return `You cannot ${verb} your own change.`
+  if (opened.body.sponsor === person) return `You cannot ${verb} a change of your agent.`
+  if (state === 'APPROVED') return 'It needs no more approvals.'
+  return `You are not among those who can ${verb} it now.`
+}
+
+const worthAnotherTry: ReadonlySet<ChangeView['state']> = new Set([
+  ...(['STALE', 'EXPIRED', 'VOIDED', 'REJECTED', 'WITHDRAWN'] as const),
+])
+
+/** What takes a change of its own. */
+function NextChange({ change: { changeId, state } }: { readonly change: ChangeView }) {
+  if (state === 'ACTIVE') {
+    return (
+      <a class="button" href={linkTo(['rollback'], { change: changeId })}>
+        Roll back …
+      </a>
+    )
+  }
+  if (!worthAnotherTry.has(state)) return null
+  return (
+    <a class="button" href={linkTo(['propose'], { like: changeId })}>
+      Propose again
+    </a>
+  )
 }
 
 function resultText({ state, activatedAt, index }: Submitted): string {
-  if (activatedAt !== undefined)
-    return `Signed. It took effect at log index ${String(activatedAt)}.`
+  if (activatedAt !== undefined) return `Signed. It took effect at log index ${activatedAt}.`
   const outcome =
     state === undefined ? '' : ` The change is ${state.toLowerCase().replaceAll('_', ' ')}.`
-  return `Signed, log index ${String(index)}.${outcome}`
-}
-
-/** The page behind the dialog lists all paths. */
-const pathsMax = 5
-
-/** A node may send anything: only a valid time is formatted as one. */
-const momentIn = (value: unknown): number | null =>
-  typeof value === 'number' && Math.abs(value) <= 8.64e15 ? value : null
-
-interface ConfirmProps {
-  readonly word: Word
-  /** As it was when the question opened: it does not change while the dialog is open. */
-  readonly shown: OpenedChange
-  /** The latest state from the node. */
-  readonly latest: OpenedChange
-  readonly signer: Signer
-  /** Typed before the change was revised. */
-  readonly comment: string
-  /** Null: nothing was signed. */
-  readonly close: (result: Submitted | null) => void
-  /** Shows what the change is now; the comment is kept. */
-  readonly look: (now: OpenedChange, comment: string) => void
-}
-
-/** The last question before a signature: what is signed is named once more, with the code of its bytes. */
-function Confirm({ word, shown, latest, signer, comment, close, look }: ConfirmProps) {
-  const dialog = useRef<HTMLDialogElement>(null)
-  const textarea = useRef<HTMLTextAreaElement>(null)
-  const [failure, setFailure] = useState<Failure | null>(null)
-  const [isSending, setSending] = useState(false)
-  const [read, setRead] = useState(latest)
-  useEffect(() => dialog.current?.showModal(), [])
-  const now = read.change.updatedIndex > latest.change.updatedIndex ? read : latest
-  // The user's own signature updates the change too.
-  const moves = isSending ? [] : movedSince(shown, now, word, momentText)
-  const written = (): string => textarea.current?.value.trim() ?? ''
-  const logTimeMs = useLive(({ heard }) => heard?.status.logTimeMs ?? 0)
-  const submit = async (): Promise<void> => {
-    setSending(true)
-    setFailure(null)
-    const signed = await signShown({ word, shown, signer, comment: written(), logTimeMs })
-    setSending(false)
-    if (signed.kind === 'signed') close(signed.result)
-    else if (signed.kind === 'moved') setRead(signed.now)
-    else setFailure(signed.failure)
-  }
-  const { body, contentDigest } = shown.opened
-  const more = shown.diff.length - pathsMax
-  const clock = body.ops.find(({ path }) => path === clockPath)
-  const backTo = clock !== undefined && 'value' in clock ? momentIn(clock.value) : null
-  // Findings are sorted by severity.
-  const isApproval = word === 'approve' || word === 'ratify'
-  const worst = isApproval ? shown.report?.findings[0] : undefined
-  return (
-    <dialog
-      ref={dialog}
-      aria-labelledby="question"
-      onClose={() => {
-        close(null)
-      }}
-    >
-      <form
-        onSubmit={(event) => {
-          event.preventDefault()
-          void submit()
-        }}
-      >
-        <h2 id="question">{questions[word]}</h2>
-        <p>{escapeLine(body.title)}</p>
-        <ul class="asked">
-          {shown.diff.slice(0, pathsMax).map((item) => (
-            <li key={item.path}>
-              <code>{pathText(item)}</code>
-            </li>
-          ))}
-          {more > 0 && <li class="quiet">and {more} more</li>}
-        </ul>
-        {backTo !== null && (
-          <p class="notice">
-            This sets the cluster's log time back to {momentText(backTo)}. Deadlines and waiting
-            times count from then.
-          </p>
-        )}
-        <p class="signed-code">
-          <code>{shortCode(contentDigest)}</code>
-        </p>
-        {worst !== undefined && worst.severity !== 'low' && (
-          <p class="notice">
-            Highest risk ({worst.severity}): {escapeLine(worst.message)}
-          </p>
-        )}
-        {logTimeMs > Date.now() + clocksDifferMs && (
-          <p class="notice">
-            The cluster's log time is {momentText(logTimeMs)}, which is ahead of your clock. One of
-            the two is wrong.
-          </p>
-        )}
-        <p class="quiet">You sign as {signer.person}.</p>
-        <label>
-          {word === 'reject' ? 'Reason' : 'Comment (optional)'}
-          <textarea
-            ref={textarea}
-            name="comment"
-            rows={2}
-            required={word === 'reject'}
-            defaultValue={comment}
-          />
-        </label>
-        {failure !== null && moves.length === 0 && <FailureNote failure={failure} />}
-        <Moved
-          moves={moves}
-          revision={now.change.revision}
-          look={() => {
-            look(now, written())
-          }}
-        />
-        <p class="buttons">
-          <button type="submit" class="first" disabled={isSending || moves.length > 0}>
-            {isSending ? 'Signing …' : `Sign: ${namesOf[word].toLowerCase()}`}
-          </button>
-          <button
-            type="button"
-            onClick={() => {
-              dialog.current?.close()
-            }}
-          >
-            Cancel
-          </button>
-        </p>
-      </form>
-    </dialog>
-  )
-}
-
-/** What happened to a change while the user was reading it, with a button to see the new state. */
-export function Moved({
-  moves,
-  revision,
-  look,
-}: {
-  readonly moves: readonly Move[]
-  /** The latest one. */
-  readonly revision: number
-  readonly look: () => void
-}) {
-  if (moves.length === 0) return null
-  const isOther = moves.some(({ what }) => what === 'content')
-  return (
-    <div class="notice moved" role="alert">
-      {moves.map(({ what, text }) => (
-        <p key={what}>{text}</p>
-      ))}
-      <button type="button" onClick={look}>
-        {isOther ? `Review revision ${String(revision)}` : 'Review it again'}
-      </button>
-    </div>
-  )
+  return `Signed, log index ${index}.${outcome}`
 }

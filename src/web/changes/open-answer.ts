@@ -11,11 +11,13 @@ import {
   type OpenedRevision,
 } from '../../client/in-browser.js'
 import { CountersignError } from '../../base/errors.js'
+import { compareRevisions, type RevisionDifference } from '../../client/review/index.js'
 import type { ChangeView, DiffView, EntryView } from '../../state-machine/index.js'
 import { readReport, type RiskReport } from '../../risk/index.js'
 import { envelopeFromJson, fromBase64, type Envelope, type Json } from '../../signing/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
 import type { Failure } from '../http.js'
+import { momentText } from '../parts/moments.js'
 
 export interface OpenedChange {
   readonly change: ChangeView
@@ -25,6 +27,9 @@ export interface OpenedChange {
   readonly moved: readonly string[]
   /** Null while there is none, or its reasons are not at hand. */
   readonly report: RiskReport | null
+  readonly groups: ChangeAnswer['groups']
+  /** By path: the change that wrote the value that the difference starts from. */
+  readonly writers: ReadonlyMap<string, string>
 }
 
 export type OpenedAnswer =
@@ -50,7 +55,7 @@ export function openAnswer(
 }
 
 function opened(
-  { change: json, before }: ChangeAnswer,
+  { change: json, before, groups }: ChangeAnswer,
   { changeId, clusterId }: { readonly changeId: string; readonly clusterId: string },
 ): OpenedChange {
   const change: ChangeView = {
@@ -65,7 +70,6 @@ function opened(
   }
   const opened = openRevision(change, { clusterId })
   const entries = new Map(before.map((entry) => [entry.path, entry as EntryView]))
-  const isOpen = change.state === 'OPEN' || change.state === 'APPROVED'
   const { body, values } = opened
   const risk = openRisk(change, opened) ?? latestReport(change)
   return {
@@ -73,9 +77,30 @@ function opened(
     opened,
     diff: diffOps({ ops: body.ops, values }, { entries }),
     moved: body.base.flatMap(({ path, modRevision }) =>
-      !isOpen || (entries.get(path)?.modRevision ?? 0) === modRevision ? [] : [path],
+      !isOpen(change) || (entries.get(path)?.modRevision ?? 0) === modRevision ? [] : [path],
     ),
     report: readReport(risk?.report),
+    groups,
+    writers: new Map(before.map(({ path, changeId: writer }) => [path, writer])),
+  }
+}
+
+/** Still to be decided about, or to be activated. */
+export function isOpen({ state }: Pick<ChangeView, 'state'>): boolean {
+  return state === 'OPEN' || state === 'APPROVED'
+}
+
+/** Null if the node has not sent one of the two as it was signed. */
+export function betweenRevisions(
+  { change, opened: { body } }: OpenedChange,
+  earlier: number,
+  later: number,
+): RevisionDifference | null {
+  const open = (revision: number) => openRevision(change, { clusterId: body.clusterId, revision })
+  try {
+    return compareRevisions(open(earlier), open(later), momentText)
+  } catch {
+    return null
   }
 }
 

@@ -8,14 +8,15 @@ import {
   composeDecision,
   composeStage,
   notAfterBy,
-  type ActionInput,
   type Composed,
-  type DecisionInput,
-  type StageInput,
 } from '../../client/in-browser.js'
-import { movedSince } from '../../client/review/index.js'
+import {
+  consequenceOf,
+  movedSince,
+  type Consequence,
+  type Word,
+} from '../../client/review/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
-import type { ChangeView } from '../../state-machine/index.js'
 import { ask, type Failure, type Settled } from '../http.js'
 import { send, type Signer, type Submitted } from '../keys/signer.js'
 import { momentText } from '../parts/text.js'
@@ -30,6 +31,8 @@ interface Signing {
   readonly comment: string
   /** The latest log time from the node. */
   readonly logTimeMs: number
+  /** What the person was told that it would do. Nothing is signed if it would do something else by now. */
+  readonly effect?: Consequence['effect']
 }
 
 export type Signed =
@@ -51,7 +54,9 @@ export async function signShown(signing: Signing, node: NodeCalls = thisNode): P
     const { code, message, retryable } = now.failure
     return failed({ code, message: `Nothing was signed. ${message}`, retryable })
   }
-  if (isMoved(signing, now.value)) return { kind: 'moved', now: now.value }
+  if (isMoved(signing, now.value) || hasOtherEffect(signing, now.value)) {
+    return { kind: 'moved', now: now.value }
+  }
   const { nextSeq } = now.value.change
   const sent = await submit(signing, nextSeq, node)
   if (sent.kind === 'ready') return { kind: 'signed', result: sent.value }
@@ -64,6 +69,12 @@ export async function signShown(signing: Signing, node: NodeCalls = thisNode): P
 
 function isMoved({ shown, word }: Signing, now: OpenedChange): boolean {
   return movedSince(shown, now, word, momentText).length > 0
+}
+
+function hasOtherEffect({ word, signer, effect }: Signing, now: OpenedChange): boolean {
+  return (
+    effect !== undefined && effect !== consequenceOf(word, now, signer.person, momentText).effect
+  )
 }
 
 async function readNow(
@@ -114,51 +125,6 @@ function composed(
       return composeStage({ ...signatory, action: word })
     default:
       return composeDecision({ ...signatory, decision: word })
-  }
-}
-
-/** What a person can sign about a change. */
-export type Word = DecisionInput['decision'] | ActionInput['action'] | StageInput['action']
-
-export function wordsFor(change: ChangeView, person: string): readonly Word[] {
-  const { state, explanation, author, decisions, wayBack, review } = change
-  const couldSign = explanation.seats.some(({ candidates }) => candidates.includes(person))
-  const hasApproved = decisions.some(
-    (said) => said.person === person && said.decision === 'approve' && said.counts,
-  )
-  switch (state) {
-    case 'OPEN':
-    case 'APPROVED':
-      return [
-        ...(state === 'APPROVED' ? (['activate'] as const) : []),
-        ...(hasApproved ? (['revoke'] as const) : couldSign ? (['approve'] as const) : []),
-        ...(author === person ? [] : (['reject'] as const)),
-        ...(explanation.mayWithdraw.includes(person) ? (['withdraw'] as const) : []),
-      ]
-    case 'ACTIVE':
-      return [
-        ...(review?.seats.some(({ candidates }) => candidates.includes(person)) === true
-          ? (['ratify'] as const)
-          : []),
-        ...(wayBack?.state === 'open' && wayBack.people.includes(person)
-          ? ([...stageWordsFor(change), 'rollback'] as const)
-          : []),
-      ]
-    default:
-      return []
-  }
-}
-
-/** People who can roll a change back can also pause its rollout. */
-function stageWordsFor({ rollout }: ChangeView): readonly StageInput['action'][] {
-  switch (rollout?.state) {
-    case 'running':
-    case 'held':
-      return ['pause']
-    case 'paused':
-      return ['resume']
-    default:
-      return []
   }
 }
 

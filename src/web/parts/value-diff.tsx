@@ -1,69 +1,283 @@
-/** What a change does to one path, line by line, exact and in canonical order. */
+/** What a change does to one path: exact, in canonical order, and with each risk finding beside its line. */
+import type { ComponentChildren } from 'preact'
+import { useMemo, useState } from 'preact/hooks'
 import {
   compareContents,
+  deploymentFacts,
   escapeLine,
+  isSameWritten,
+  keyFacts,
+  newKeyCheck,
+  placeFindings,
   type ContentDifference,
   type DiffLine,
   type DiffPart,
+  type Fact,
+  type PlacedFindings,
   type Written,
 } from '../../client/review/index.js'
+import type { Finding } from '../../risk/index.js'
+import { RiskFindings } from './risk-findings.js'
 
-export function ValueDiff({
-  path,
-  modRevision,
-  before,
-  after,
-}: {
+export interface PathDifference {
   readonly path: string
   /** The revision of `before`. */
   readonly modRevision?: number
   readonly before?: Written
   readonly after?: Written
-}) {
-  const difference = compareContents(before, after)
-  const what = before === undefined ? 'new' : after === undefined ? 'deleted' : null
-  const place = escapeLine(path)
+}
+
+interface Props extends PathDifference {
+  /** Those about this path. */
+  readonly findings?: readonly Finding[] | undefined
+  /** Where a click on the path leads. */
+  readonly href?: string | undefined
+  /** In place of "new", "deleted" or "unchanged". */
+  readonly note?: string | undefined
+}
+
+export type Edit = 'new' | 'deleted' | 'unchanged' | 'changed'
+
+export function editOf({ before, after }: PathDifference): Edit {
+  if (after === undefined || after.kind === 'deleted') return 'deleted'
+  if (before === undefined || before.kind === 'deleted') return 'new'
+  return isSameWritten(before, after) ? 'unchanged' : 'changed'
+}
+
+const none: readonly Finding[] = []
+
+export function ValueDiff(props: Props) {
+  const { path, modRevision, before, after, findings = none, href } = props
+  const [difference, edit] = useMemo(
+    () => [compareContents(before, after), editOf(props)] as const,
+    [before, after],
+  )
+  const document = useMemo(() => documentOf(props), [path, before, after])
+  const row = document === undefined ? oneRowOf(difference, props) : undefined
+  const { note = edit === 'changed' ? undefined : edit } = props
+  const hasRevision = before !== undefined && modRevision !== undefined
   return (
-    <figure class="diff">
-      <figcaption>
-        <code>{place}</code>
-        {what !== null && <span class={`what ${what}`}>{what}</span>}
-        {before !== undefined && modRevision !== undefined && (
-          <span class="quiet">revision {modRevision}</span>
-        )}
-        <Remark {...difference} />
-      </figcaption>
-      <pre tabIndex={0} aria-label={`Difference at ${place}`}>
-        {difference.rows.map((row, at) =>
-          'leftOut' in row ? (
-            <span key={at} class="left-out">{`${String(row.leftOut)} unchanged lines\n`}</span>
-          ) : (
-            <Line key={at} {...row} />
-          ),
-        )}
-      </pre>
-    </figure>
+    <div class={row === undefined ? 'diff' : 'diff one-row'} data-path={path} tabIndex={-1}>
+      <p class="diff-place" title={hasRevision ? `Replaces revision ${modRevision}` : undefined}>
+        <Place path={path} href={href} />
+        {note !== undefined && <span class="tag">{note}</span>}
+        {edit === 'changed' && <Remarks {...difference} />}
+      </p>
+      {row !== undefined && <OneRow lines={row} />}
+      {row !== undefined && <RiskFindings findings={findings} />}
+      {document !== undefined && (
+        <DocumentFacts {...document} findings={findings}>
+          <Lines difference={difference} findings={none} />
+        </DocumentFacts>
+      )}
+      {row === undefined && document === undefined && (
+        <Lines difference={difference} findings={findings} />
+      )}
+    </div>
   )
 }
 
-function Remark({ form, rows, isExact }: ContentDifference) {
+/** The folder is quiet, so that the eye finds the name in a long list. */
+function Place({ path, href }: Pick<Props, 'path' | 'href'>) {
+  const text = escapeLine(path)
+  const cut = text.lastIndexOf('/') + 1
+  const code = (
+    <code>
+      <span class="quiet">{text.slice(0, cut)}</span>
+      {text.slice(cut).replace(/([0-9a-f]{12})[0-9a-f]{52}$/, '$1…')}
+    </code>
+  )
+  return href === undefined ? code : <a href={href}>{code}</a>
+}
+
+function Remarks({ form, rows, isExact }: ContentDifference) {
   const isSame = rows.every((row) => 'leftOut' in row || row.mark === ' ')
   return (
     <>
       {form === 'json' && (
-        <span class="quiet">{isSame ? 'JSON text, only the formatting changes' : 'JSON text'}</span>
+        <span class="tag">{isSame ? 'JSON text, only the formatting changes' : 'JSON text'}</span>
       )}
       {!isExact && <span class="quiet">too many differences to detect moved lines</span>}
     </>
   )
 }
 
+/** Longer values are easier to compare one above the other. */
+const rowColumnsMax = 32
+
+function oneRowOf(
+  { form, rows }: ContentDifference,
+  { before, after }: PathDifference,
+): readonly DiffLine[] | undefined {
+  const lines = rows.flatMap((row) => ('leftOut' in row ? [] : row))
+  if (form !== 'value' || rows.length > 2 || lines.length < rows.length) return undefined
+  const isOneSided = before === undefined || after === undefined
+  const most = isOneSided ? 2 * rowColumnsMax : rowColumnsMax
+  const lengthOf = ({ parts }: DiffLine) => parts.reduce((sum, { text }) => sum + text.length, 0)
+  return lines.every((line) => lengthOf(line) <= most) ? lines : undefined
+}
+
+/** `1500 → 2500`. */
+function OneRow({ lines }: { readonly lines: readonly DiffLine[] }) {
+  if (lines.length === 0) return <p class="diff-values quiet">It has no value.</p>
+  return (
+    <p class="diff-values">
+      {lines.map(({ mark, parts }, at) => {
+        const Tag = tagOf[mark]
+        return (
+          <>
+            {at > 0 && ' → '}
+            <Tag>{parts.map(partOf)}</Tag>
+          </>
+        )
+      })}
+    </p>
+  )
+}
+
+const tagOf = { '+': 'ins', '-': 'del', ' ': 'span' } as const
+
+/** A value may have 100,000 lines. The rest is announced, and comes on a click. */
+const rowsAtOnce = 300
+
+function Lines({
+  difference,
+  findings,
+}: {
+  readonly difference: ContentDifference
+  readonly findings: readonly Finding[]
+}) {
+  const { rows, rest } = useMemo(() => placeFindings(difference, findings), [difference, findings])
+  return (
+    <>
+      <div class="diff-lines">
+        <Rows rows={rows} />
+      </div>
+      <RiskFindings findings={rest} />
+    </>
+  )
+}
+
+function Rows({ rows }: Pick<PlacedFindings, 'rows'>) {
+  const [count, setCount] = useState(rowsAtOnce)
+  const later = rows.slice(count)
+  return (
+    <>
+      {rows.slice(0, count).map((row, at) =>
+        'folded' in row ? (
+          <Folded key={at} lines={row.folded} />
+        ) : (
+          <>
+            <Line {...row} />
+            <RiskFindings findings={row.findings} />
+          </>
+        ),
+      )}
+      {later.length > 0 && (
+        <>
+          <button type="button" class="diff-more" onClick={() => setCount(count * 10)}>
+            Show more: {later.length.toLocaleString('en')} lines are not shown yet
+          </button>
+          <RiskFindings findings={later.flatMap((row) => ('folded' in row ? [] : row.findings))} />
+        </>
+      )}
+    </>
+  )
+}
+
+function Folded({ lines }: { readonly lines: readonly DiffLine[] }) {
+  const [isOpen, setOpen] = useState(false)
+  return (
+    <>
+      <button
+        type="button"
+        class="diff-more"
+        aria-expanded={isOpen}
+        onClick={() => setOpen(!isOpen)}
+      >
+        {isOpen ? 'Hide' : 'Show'} {lines.length.toLocaleString('en')} unchanged lines
+      </button>
+      {isOpen && <Rows rows={lines.map((line) => ({ ...line, findings: none }))} />}
+    </>
+  )
+}
+
 function Line({ mark, parts }: DiffLine) {
-  const text = [`${mark} `, ...parts.map(partOf), '\n']
-  if (mark === '+') return <ins>{text}</ins>
-  return mark === '-' ? <del>{text}</del> : <span>{text}</span>
+  const Tag = tagOf[mark]
+  return (
+    <Tag class="diff-line">
+      {`${mark} `}
+      {parts.map(partOf)}
+    </Tag>
+  )
 }
 
 function partOf({ text, isMarked }: DiffPart, at: number) {
   return isMarked ? <mark key={at}>{text}</mark> : text
+}
+
+interface KnownDocument {
+  readonly was: readonly Fact[] | undefined
+  readonly is: readonly Fact[] | undefined
+  /** What it means, or what to check. */
+  readonly remark: string | undefined
+}
+
+/** Only if each side that exists is such a document: else facts would hide a part of the difference. */
+function documentOf({ path, before, after }: PathDifference): KnownDocument | undefined {
+  const factsOf = (content?: Written) => keyFacts(path, content) ?? deploymentFacts(path, content)
+  const [was, is] = [factsOf(before), factsOf(after)]
+  if (was === undefined && is === undefined) return undefined
+  if ((was === undefined) !== (before === undefined)) return undefined
+  if ((is === undefined) !== (after === undefined)) return undefined
+  const key = before === undefined ? newKeyCheck(path, after) : undefined
+  const remark = key && `Compare the key code with the one that ${key.owner} was shown.`
+  return { was, is, remark }
+}
+
+/** `children`: the same as JSON. */
+function DocumentFacts({
+  was,
+  is,
+  remark,
+  findings,
+  children,
+}: KnownDocument & {
+  readonly findings: readonly Finding[]
+  readonly children: ComponentChildren
+}) {
+  const [isRaw, setRaw] = useState(false)
+  const names = new Set([...(is ?? []), ...(was ?? [])].map(({ name }) => name))
+  const textIn = (facts: KnownDocument['is'], name: string) =>
+    facts?.find((fact) => fact.name === name)?.text
+  return (
+    <div class="diff-document">
+      <dl class="facts">
+        {[...names].map((name) => {
+          const [before, after] = [textIn(was, name), textIn(is, name)]
+          return (
+            <div key={name} data-fact={name}>
+              <dt>{name}</dt>
+              <dd class="diff-values">
+                {before !== undefined && before !== after && <del>{before}</del>}
+                {before !== undefined && after !== undefined && before !== after && ' → '}
+                {was === undefined || before === after ? after : after && <ins>{after}</ins>}
+              </dd>
+            </div>
+          )
+        })}
+      </dl>
+      {remark !== undefined && <p>{remark}</p>}
+      <RiskFindings findings={findings} />
+      <button
+        type="button"
+        class="plain small"
+        aria-expanded={isRaw}
+        onClick={() => setRaw(!isRaw)}
+      >
+        {isRaw ? 'Hide the JSON' : 'Show as JSON'}
+      </button>
+      {isRaw && children}
+    </div>
+  )
 }

@@ -1,36 +1,36 @@
 /** One change, as its signed bytes say, and the place to sign. */
 import { useEffect, useMemo, useState } from 'preact/hooks'
-import { openRevision } from '../../client/in-browser.js'
-import {
-  compareRevisions,
-  contentMove,
-  earlierDecision,
-  escapeLine,
-  escapeLines,
-  groupSeats,
-  isSameContent,
-  plainWords,
-  type TermDifference,
-  type WriteDifference,
-} from '../../client/review/index.js'
-import type { RiskReport } from '../../risk/index.js'
+import { contentMove, escapeLine, writtenAt } from '../../client/review/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
-import { Risk } from '../changes/change-table.js'
-import { Decide, Moved, type DecideProps } from '../changes/decide.js'
-import { changePath, openAnswer, type OpenedChange } from '../changes/open-answer.js'
-import { Outcome, Said, Rollback } from '../changes/outcome.js'
+import { Approvals, Deadline } from '../changes/approvals.js'
+import { Conditions, originRows, RollbackPlan } from '../changes/conditions.js'
+import { Moved } from '../changes/confirm.js'
+import { Decide, type DecideProps } from '../changes/decide.js'
+import { Differences } from '../changes/differences.js'
+import { Discussion } from '../changes/discussion.js'
+import { changePath, isOpen, openAnswer, type OpenedChange } from '../changes/open-answer.js'
+import { Outcome } from '../changes/outcome.js'
+import { RiskSummary } from '../changes/risk.js'
+import { NotFound, ShortId } from '../changes/short-id.js'
+import { SinceRevision } from '../changes/since-revision.js'
 import { useAnswer } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 import { Answered, FailureNote } from '../parts/answered.js'
 import { Id, StateBadge } from '../parts/badge.js'
+import { Notice, PageHeader, Panel } from '../parts/layout.js'
+import { Facts } from '../parts/table.js'
 import { momentText } from '../parts/text.js'
-import { Time } from '../parts/time.js'
-import { ValueDiff } from '../parts/value-diff.js'
+import { Age } from '../parts/time.js'
+import { UserProse, UserText } from '../parts/user-text.js'
 import { updatedIndexOf, useLive } from '../store.js'
 
 export function Change({ id }: { readonly id: string }) {
+  return /^[0-9a-f]{32}$/.test(id) ? <Asking id={id} /> : <ShortId given={id} />
+}
+
+function Asking({ id }: { readonly id: string }) {
   const signer = useSigner()
   const clusterId = useLive(({ heard }) => heard?.status.cluster.id)
   // Only what happens to this change asks for it again, or a reconnect, which may have hidden that.
@@ -39,6 +39,7 @@ export function Change({ id }: { readonly id: string }) {
   const path = clusterId === undefined ? null : changePath(id, signer?.person)
   const answer = useAnswer<ChangeAnswer>(path, `${String(updated)} ${String(snapshot)}`)
   if (clusterId === undefined) return null
+  if (answer.kind === 'failed') return <NotFound given={id} failure={answer.failure} />
   const asked = { changeId: id, clusterId: signer?.clusterId ?? clusterId }
   return <Answered answer={answer}>{(value) => <Opening answer={value} {...asked} />}</Answered>
 }
@@ -95,262 +96,137 @@ function Reading({ latest: given }: { readonly latest: OpenedChange }) {
 }
 
 function Opened({ shown, latest, look }: DecideProps) {
-  const { change, opened, diff, moved, report } = shown
-  const { body, contentDigest, rationale, missing } = opened
-  const by = body.sponsor === undefined ? body.person : `${body.person} for ${body.sponsor}`
+  const { change, opened, report } = shown
+  const { body, contentDigest } = opened
   return (
     <article class="change">
-      <header>
-        <h1>{escapeLine(body.title)}</h1>
-        <p class="byline">
-          <StateBadge state={change.state} />
-          <span>
-            {body.kind} by {by}
-          </span>
-          <Time ms={change.openedAt} />
-          <Id of={body.changeId} />
-          {body.revision > 1 && <span>revision {body.revision}</span>}
-        </p>
-        {rationale !== undefined && <p class="rationale">{escapeLines(rationale)}</p>}
-      </header>
-      <div class="content">
-        {moved.length > 0 && (
-          <p class="notice">
-            Somebody changed {moved.map(escapeLine).join(', ')} after this was proposed. The
-            difference below is against the current values.
-          </p>
+      <PageHeader title={<UserText of={body.title} />}>
+        <StateBadge state={change.state} />
+        {body.kind !== 'config' && (
+          <span class={body.kind === 'emergency' ? 'tag warn' : 'tag'}>{body.kind}</span>
         )}
-        {missing.length > 0 && (
-          <p class="failure">
-            {missing.length === 1 ? 'A value is' : `${String(missing.length)} values are`} missing
-            on this node. Do not approve a change that you cannot read in full.
-          </p>
-        )}
-        <SinceRevision change={change} opened={opened} />
-        {diff.map((item) => (
-          <ValueDiff key={item.path} {...item} />
-        ))}
-        <Conditions body={body} />
-        <Said change={change} />
-      </div>
-      <aside aria-label="Approvals and risk">
-        <section class="code">
-          <h2>Short code</h2>
-          <p>
-            <code title={contentDigest}>{shortCode(contentDigest)}</code>
-          </p>
-          <p class="quiet">
-            Computed in this browser from the signed content. The author sees the same one.
-          </p>
-        </section>
-        <Approvals change={change} />
+        <span>
+          <strong>{escapeLine(body.person)}</strong>
+          {body.sponsor !== undefined && `, an agent of ${escapeLine(body.sponsor)},`} proposed this{' '}
+          <Age ms={change.openedAt} />
+        </span>
+        {body.revision > 1 && <span>Revision {body.revision}</span>}
+        <Deadline change={change} />
+        <Id of={body.changeId} />
+      </PageHeader>
+      <aside class="change-side" aria-label="State and signing">
+        <div class="change-standing">
+          <Outcome shown={shown} />
+          <Approvals change={change} />
+          <details class="change-code">
+            <summary>
+              <span class="quiet">Short code</span> <code>{shortCode(contentDigest)}</code>
+            </summary>
+            <p class="quiet small">
+              Computed in this browser from the signed content. The author sees the same one. Its
+              fingerprint is <code>{contentDigest}</code>.
+            </p>
+          </details>
+        </div>
         <Decide {...{ shown, latest, look }} />
-        <Outcome change={change} />
-        <RiskFindings change={change} report={report} />
-        <Rollback change={change} />
       </aside>
+      <div class="content stack">
+        <About opened={opened} />
+        <SinceRevision shown={shown} />
+        <Risk change={change} report={report} />
+        <Values shown={shown} />
+        <Conditions body={body} />
+        <RollbackPlan shown={shown} />
+        <Discussion shown={shown} />
+      </div>
     </article>
   )
 }
 
-/** What else the signature covers. */
-function Conditions({ body }: { readonly body: OpenedChange['opened']['body'] }) {
-  const { activate, schedule, stages = [], dependsOn = [], asserts = [] } = body
-  const lines = [
-    ...(activate === 'manual' ? ['Takes effect only when somebody activates it.'] : []),
-    ...(schedule === undefined
-      ? []
-      : [`Not before ${new Date(schedule.notBefore).toLocaleString()}.`]),
-    ...stages.map((stage, at) => {
-      const whom =
-        'share' in stage
-          ? `${String(stage.share)} % of the units`
-          : `units with ${stage.labels.map(({ name, value }) => `${name}=${value}`).join(' and ')}`
-      return `${at === 0 ? 'Rolls out to' : 'Then to'} ${escapeLine(whom)} for ${stage.bake}.`
-    }),
-    ...(dependsOn.length === 0
-      ? []
-      : [`Only after ${dependsOn.map((id) => id.slice(0, 8)).join(', ')}.`]),
-    ...asserts.map(
-      ({ path, modRevision }) =>
-        `Only if ${escapeLine(path)} is still at revision ${String(modRevision)}.`,
-    ),
-  ]
-  if (lines.length === 0) return null
+/** Why it is proposed, and where it comes from. */
+function About({ opened: { body, rationale } }: Pick<OpenedChange, 'opened'>) {
+  const rows = originRows(body)
+  const hasReason = body.rationaleDigest !== undefined
+  if (!hasReason && rows.length === 0) return null
   return (
-    <section>
-      <h2>Conditions</h2>
-      <ul>
-        {lines.map((line) => (
-          <li key={line}>{line}</li>
-        ))}
-      </ul>
-    </section>
-  )
-}
-
-/**
- * What the latest revision does otherwise than an earlier one. Unfolded for those who decided about that one and
- * may have to decide again.
- */
-function SinceRevision({ change, opened }: Pick<OpenedChange, 'change' | 'opened'>) {
-  const person = useSigner()?.person
-  const { revision, state } = change
-  if (revision === 1) return null
-  const isOpen = state === 'OPEN' || state === 'APPROVED'
-  const own = person === undefined || !isOpen ? undefined : earlierDecision(change, person)
-  const before = own?.revision ?? revision - 1
-  const word = own?.decision === 'approve' ? 'approved' : 'rejected'
-  const { clusterId } = opened.body
-  const earlier = openRevision(change, { clusterId, revision: before })
-  const difference = compareRevisions(earlier, opened, momentText)
-  const { writes, rollbackWrites, terms } = difference
-  return (
-    <details class="since" open={own !== undefined} key={`${String(before)} ${String(revision)}`}>
-      <summary>
-        {own === undefined
-          ? `Changed since revision ${String(before)}`
-          : `Changed since revision ${String(before)}, which you ${word}`}
-      </summary>
-      {isSameContent(difference) && (
-        <p>The content is the same. It is only based on newer values.</p>
+    <Panel title={hasReason ? 'Reason' : 'Origin'} class="change-about">
+      {rationale !== undefined && <UserProse of={rationale.trim()} />}
+      {hasReason && rationale === undefined && (
+        <p class="quiet">The reason is not available. Only its hash is signed.</p>
       )}
-      <Terms terms={terms} />
-      <Writes writes={writes} />
-      {rollbackWrites.length > 0 && <p>Changes to its rollback:</p>}
-      <Writes writes={rollbackWrites} />
-    </details>
+      {rows.length > 0 && <Facts label="Origin" rows={rows} />}
+    </Panel>
   )
 }
 
-function Terms({ terms }: { readonly terms: readonly TermDifference[] }) {
-  if (terms.length === 0) return null
-  return (
-    <ul>
-      {terms.map(({ name, before, after }) => (
-        <li key={name}>
-          {name}: {before !== undefined && <del>{before}</del>}{' '}
-          {after === undefined ? 'removed' : <ins>{after}</ins>}
-        </li>
-      ))}
-    </ul>
-  )
-}
-
-function Writes({ writes }: { readonly writes: readonly WriteDifference[] }) {
-  return writes.map((write) => <ValueDiff key={write.path} {...write} />)
-}
-
-/** Which signatures the rules ask for, who has given them, and who can give the others. */
-function Approvals({ change }: { readonly change: ChangeView }) {
-  const { explanation, state, activation } = change
-  const isOpen = state === 'OPEN' || state === 'APPROVED'
-  const groups = groupSeats(explanation.seats)
-  const { floor } = explanation
-  if (!isOpen) {
-    const people = [...new Set(activation?.counted.map(({ person }) => person))]
-    if (people.length === 0) return null
+function Risk({ change, report }: Pick<OpenedChange, 'change' | 'report'>) {
+  const ofThis = change.reports.filter(({ revision }) => revision === change.revision)
+  const signed = ofThis.find(({ counts }) => counts) ?? ofThis.at(-1)
+  if (signed === undefined) {
+    if (!isOpen(change) || change.tier === 'none') return null
     return (
-      <section class="seats">
-        <h2>Approved by</h2>
-        <ul class="signatures">
-          {people.map((person) => (
-            <li key={person} class="signed">
-              {escapeLine(person)}
-            </li>
-          ))}
-        </ul>
-      </section>
-    )
-  }
-  return (
-    <section class="seats">
-      <h2>Approvals</h2>
-      {groups.map(({ first, filledBy, empty, candidates }) => (
-        <div key={`${first.policy}/${first.rule}/${String(first.line)}`}>
-          <p>
-            {filledBy.length} of {filledBy.length + empty} from <strong>{first.group}</strong>{' '}
-            <span class="quiet">
-              {first.policy}/{first.rule}
-            </span>
-          </p>
-          <ul class="signatures">
-            {filledBy.map((person) => (
-              <li key={person} class="signed">
-                {escapeLine(person)}
-              </li>
-            ))}
-            {Array.from({ length: empty }, (_, at) => (
-              <li key={at} class="missing" />
-            ))}
-          </ul>
-          {empty > 0 && (
-            <p class="quiet">
-              {candidates.length === 0
-                ? 'Nobody else can approve now.'
-                : `Can approve: ${candidates.map(escapeLine).join(', ')}`}
-            </p>
-          )}
-        </div>
-      ))}
-      {floor.have < floor.need && groups.every(({ empty }) => empty === 0) && (
-        <p>
-          The minimum number of approvals is {floor.need}. This change has {floor.have}.
-        </p>
-      )}
-      {explanation.blocked
-        .filter(({ code }) => code !== 'NOT_APPROVED')
-        .map(({ code, message }) => (
-          <p key={code} class="notice">
-            {escapeLine(plainWords(message))} <code>{code}</code>
-          </p>
-        ))}
-    </section>
-  )
-}
-
-/** What an analyser has found, in the words that it signed. */
-function RiskFindings({
-  change,
-  report,
-}: {
-  readonly change: ChangeView
-  readonly report: RiskReport | null
-}) {
-  const isOpen = change.state === 'OPEN' || change.state === 'APPROVED'
-  if (report === null) {
-    if (!isOpen || change.tier === 'none') return null
-    return (
-      <section>
-        <h2>Risk</h2>
+      <Panel title="Risk">
         <p>No risk report yet. If you approve now, you have to approve again when it arrives.</p>
-      </section>
+      </Panel>
+    )
+  }
+  const source = (
+    <span class="quiet small">
+      By {escapeLine(signed.person)}
+      {!signed.counts && '. It came too late to change the required approvals.'}
+    </span>
+  )
+  if (report === null) {
+    return (
+      <Panel title="Risk" actions={source}>
+        <p>The risk is {signed.tier}. The details of the report are not available.</p>
+      </Panel>
     )
   }
   return (
-    <section class="risk">
-      <h2>
-        Risk <Risk tier={report.tier} />
-      </h2>
-      {report.findings.length === 0 && <p class="quiet">No findings.</p>}
-      <ul>
-        {report.findings.map(({ ruleId, severity, path, message, advice }, at) => (
-          <li key={at} class={severity}>
-            <p>{escapeLine(message)}</p>
-            {advice !== '' && <p class="quiet">{escapeLine(advice)}</p>}
-            <p class="quiet">
-              <code>{ruleId}</code>
-              {path !== undefined && (
-                <>
-                  {' '}
-                  at <code>{escapeLine(path)}</code>
-                </>
-              )}
-            </p>
-          </li>
-        ))}
-      </ul>
-      {report.omitted > 0 && <p class="quiet">and {report.omitted} more</p>}
-    </section>
+    <RiskSummary report={report} paths={change.paths}>
+      {source}
+    </RiskSummary>
   )
+}
+
+function Values({ shown }: { readonly shown: OpenedChange }) {
+  const { change, opened, diff, moved, report } = shown
+  const { body, values, missing } = opened
+  // In `diff`, a value that this node lacks looks like a deletion.
+  const items = useMemo(() => {
+    const written = writtenAt(body.ops, values)
+    return diff.map((item) => {
+      const after = written.get(item.path)
+      return after?.kind === 'missing' ? { ...item, after } : item
+    })
+  }, [diff])
+  const isWithoutEffect = !isOpen(change) && change.activation === undefined
+  const remark = isWithoutEffect && <span class="quiet small">Against the current values</span>
+  return (
+    <Panel
+      title={titleOf(change)}
+      count={diff.length > 1 ? diff.length : undefined}
+      actions={remark}
+    >
+      {moved.length > 0 && (
+        <Notice tone="warn">
+          Somebody changed {moved.map(escapeLine).join(', ')} after this was proposed. The
+          difference below is against the current values.
+        </Notice>
+      )}
+      {missing.length > 0 && (
+        <Notice tone="bad">
+          {missing.length === 1 ? 'A value is' : `${missing.length} values are`} missing on this
+          node. Do not approve a change that you cannot read in full.
+        </Notice>
+      )}
+      <Differences diff={items} findings={report?.findings} isLinked />
+    </Panel>
+  )
+}
+
+function titleOf(change: ChangeView): string {
+  if (isOpen(change)) return 'What it changes'
+  return change.activation === undefined ? 'What it would have changed' : 'What it changed'
 }

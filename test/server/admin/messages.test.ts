@@ -268,3 +268,23 @@ await t.test('a change comes with its signed bytes, to those who may see values'
   const unknown = await server.inject(`/changes/${'f'.repeat(32)}`)
   t.match(unknown.json(), { error: { code: 'UNKNOWN_CHANGE' } })
 })
+
+await t.test('the beginning of an id finds its change, or names the candidates', async (t) => {
+  const { world, server } = scene(t)
+  const [one = '', other = ''] = ['b634a', 'b634c'].map((digits) => digits.padEnd(32, '0'))
+  for (const changeId of [one, other]) world.propose({ by: 'alice', changeId, title: changeId })
+  world.approve('bob', one)
+  const get = async (id: string) =>
+    (await server.inject(`/changes/${id}`)).json<{ groups: object }>()
+  t.match(await get('b634a'), { change: { changeId: one } })
+  t.match(await get('b634'), {
+    error: {
+      ...{ code: 'UNKNOWN_CHANGE', message: /^Several change ids begin with b634/ },
+      details: { candidates: [other, one].map((id) => ({ changeId: id, title: id })) },
+    },
+  })
+  t.match(await get('b635'), { error: { message: 'There is no change b635.' } })
+  t.match(await get('b63'), { error: { code: 'INPUT_INVALID' } })
+  const { groups } = await get('b634a?asker=carol')
+  t.strictSame(groups, { operators: ['bob', 'carol'] }, 'members who matter, and no others')
+})

@@ -1,0 +1,204 @@
+/** Where a change stands: who has signed, who still has to, what blocks it, and what happens next. */
+import type { ComponentChildren } from 'preact'
+import type { Refusal } from '../../base/errors.js'
+import { listOf, membersOf, textOf } from '../../base/unknown-json.js'
+import {
+  escapeLine,
+  groupSeats,
+  lacksApprovals,
+  lackingText,
+  plainWords,
+  rejectersOf,
+} from '../../client/review/index.js'
+import type { ChangeView, Explanation } from '../../state-machine/index.js'
+import { useSigner } from '../keys/signer.js'
+import { Notice } from '../parts/layout.js'
+import { Age, useNow } from '../parts/time.js'
+import { ChangeLinks } from './conditions.js'
+import { isOpen } from './open-answer.js'
+
+export function Approvals({ change }: { readonly change: ChangeView }) {
+  const { explanation, activation, review } = change
+  if (isOpen(change)) {
+    const isLacking = explanation.blocked.some(lacksApprovals)
+    const rejecters = rejectersOf(change)
+    return (
+      <section class="seats">
+        <h2>{isLacking ? `Needs ${lackingText(explanation)}` : 'It has all its approvals'}</h2>
+        <Seats {...explanation} verb="approve" />
+        {rejecters.length > 0 && (
+          <p class="change-rejected">
+            Rejected by {rejecters.map(escapeLine).join(', ')}. That does not stop it.
+          </p>
+        )}
+        <Obstacles
+          change={change}
+          obstacles={explanation.blocked.filter((one) => !lacksApprovals(one))}
+        />
+      </section>
+    )
+  }
+  if (activation === undefined) return null
+  return (
+    <>
+      {review !== undefined && review.state !== 'ratified' && (
+        <section class="seats">
+          <h2>Needs {lackingText(review, 'ratification')}</h2>
+          <Seats {...review} verb="ratify" />
+          {review.why !== '' && <Notice tone="warn">{escapeLine(plainWords(review.why))}</Notice>}
+        </section>
+      )}
+      <Signed title="Approved by" people={activation.counted.map(({ person }) => person)} />
+      {review?.state === 'ratified' && <Signed title="Ratified by" people={review.floor.by} />}
+    </>
+  )
+}
+
+function Signed({ title, people }: { readonly title: string; readonly people: readonly string[] }) {
+  if (people.length === 0) return null
+  return (
+    <section class="seats">
+      <h2>{title}</h2>
+      <ul class="signatures">
+        {[...new Set(people)].map((person) => (
+          <li key={person} class="signed">
+            {escapeLine(person)}
+          </li>
+        ))}
+      </ul>
+    </section>
+  )
+}
+
+const candidatesMax = 12
+
+function Seats({
+  seats,
+  floor,
+  verb,
+}: Pick<Explanation, 'seats' | 'floor'> & { readonly verb: string }) {
+  const person = useSigner()?.person ?? ''
+  const groups = groupSeats(seats)
+  return (
+    <>
+      {groups.map(({ first: { policy, rule, line, group }, filledBy, empty, candidates }) => (
+        <div key={`${policy}/${rule}/${line}`}>
+          <p>
+            {filledBy.length} of {filledBy.length + empty} from <strong>{escapeLine(group)}</strong>{' '}
+            <span class="quiet small">{escapeLine(`${policy}/${rule}`)}</span>
+          </p>
+          <ul class="signatures">
+            {filledBy.map((signer) => (
+              <li key={signer} class="signed">
+                {escapeLine(signer)}
+              </li>
+            ))}
+            {Array.from({ length: empty }, (_, at) =>
+              at === 0 && candidates.includes(person) ? (
+                <li key={at} class="missing own">
+                  you
+                </li>
+              ) : (
+                <li key={at} class="missing" aria-hidden="true" />
+              ),
+            )}
+          </ul>
+          {empty > 0 && (
+            <p class="quiet small">
+              {candidates.length === 0
+                ? `Nobody else can ${verb} now.`
+                : `Can ${verb}: ${candidates.slice(0, candidatesMax).map(escapeLine).join(', ')}`}
+              {candidates.length > candidatesMax &&
+                ` and ${candidates.length - candidatesMax} more`}
+            </p>
+          )}
+        </div>
+      ))}
+      {floor.have < floor.need && groups.every(({ empty }) => empty === 0) && (
+        <p>
+          The minimum number of approvals is {floor.need}. This change has {floor.have}.
+        </p>
+      )}
+    </>
+  )
+}
+
+export function Obstacles({
+  change: { state, explanation },
+  obstacles,
+}: {
+  readonly change: ChangeView
+  readonly obstacles: readonly Refusal[]
+}) {
+  const expiresAt =
+    state === 'APPROVED' && explanation.next?.what === 'expires' ? explanation.next.at : Infinity
+  return obstacles.map(({ code, message, details }) => {
+    const until = details?.['next']
+    const isTooLate = typeof until === 'number' && until >= expiresAt
+    const waitsFor = listOf(details?.['changes']).map((one) => textOf(membersOf(one)['changeId']))
+    return (
+      <Notice key={code + message} tone={isTooLate ? 'warn' : undefined}>
+        {escapeLine(plainWords(message))}{' '}
+        {typeof until === 'number' && (
+          <>
+            The wait ends <Age ms={until} />.{' '}
+          </>
+        )}
+        {isTooLate && 'The change expires before that. '}
+        {waitsFor.length > 0 && (
+          <>
+            See <ChangeLinks ids={waitsFor} />.{' '}
+          </>
+        )}
+        <code class="quiet small">{escapeLine(code)}</code>
+      </Notice>
+    )
+  })
+}
+
+const nextWords = {
+  opens: 'Can be activated',
+  expires: 'Expires',
+  activates: 'Takes effect',
+  advances: 'Next stage',
+} as const
+
+/** What time alone will do to it. */
+export function Deadline({
+  change: { explanation, review, state },
+}: {
+  readonly change: ChangeView
+}) {
+  if (review?.state === 'overdue') return <span class="tag bad">Not ratified in time</span>
+  if (review?.state === 'open' && review.until !== undefined) {
+    return (
+      <Due at={review.until} isLoss>
+        Rolled back <Age ms={review.until} /> unless it is ratified
+      </Due>
+    )
+  }
+  const { next } = explanation
+  if (next === undefined) return null
+  const isLoss = next.what === 'expires'
+  return (
+    <Due at={next.at} isLoss={isLoss}>
+      {nextWords[next.what]} <Age ms={next.at} />
+      {isLoss && ` unless it is ${state === 'OPEN' ? 'approved' : 'activated'}`}
+    </Due>
+  )
+}
+
+const soonMs = 2 * 3_600_000
+
+function Due({
+  at,
+  isLoss,
+  children,
+}: {
+  readonly at: number
+  readonly isLoss: boolean
+  readonly children: ComponentChildren
+}) {
+  const isLate = useNow((nowMs) => isLoss && at - nowMs < soonMs)
+  return <span class={isLate ? 'change-due late' : 'change-due'}>{children}</span>
+}

@@ -1,0 +1,197 @@
+/** What a signature covers beside the values: who wrote it, what it deploys, when it applies, how it is undone. */
+import type { ComponentChildren } from 'preact'
+import { clockPath, lengthInWords, type ProposeBody } from '../../approval/index.js'
+import { membersOf } from '../../base/unknown-json.js'
+import { diffWayBack } from '../../client/in-browser.js'
+import { escapeLine, plainWords, stageText, whyNoRollback } from '../../client/review/index.js'
+import type { RollbackView } from '../../state-machine/index.js'
+import { Id } from '../parts/badge.js'
+import { Panel } from '../parts/layout.js'
+import { Facts } from '../parts/table.js'
+import { momentText } from '../parts/text.js'
+import { Age } from '../parts/time.js'
+import { UserText } from '../parts/user-text.js'
+import { ValueDiff } from '../parts/value-diff.js'
+import { linkTo } from '../routes.js'
+import type { OpenedChange } from './open-answer.js'
+
+type Row = readonly [name: string, value: ComponentChildren]
+
+/** Where the change comes from. */
+export function originRows({
+  provenance,
+  sponsor,
+  origin,
+  target,
+  deploy,
+}: ProposeBody): readonly Row[] {
+  return [
+    ...row('Model', provenance && <UserText of={provenance.model} />),
+    ...row('Tool', provenance && <UserText of={provenance.tool} />),
+    ...row('Sponsor', sponsor && `${escapeLine(sponsor)}, who cannot approve it`),
+    ...row('Rolls back', target && <ChangeLinks ids={[target.changeId]} />),
+    ...row(
+      'Origin',
+      origin &&
+        `${escapeLine(origin.from)}: change ${origin.changeId.slice(0, 8)}, active there for ${origin.stood} (verified)`,
+    ),
+    ...row('Deploys', deploy && <code>{escapeLine(deploy.repository)}</code>),
+    ...row(
+      'Commits',
+      deploy && <code>{`${escapeLine(deploy.from)} → ${escapeLine(deploy.to)}`}</code>,
+    ),
+    ...row('Artifact', deploy?.artifact && <code>sha256:{deploy.artifact}</code>),
+  ]
+}
+
+export function Conditions({ body }: { readonly body: ProposeBody }) {
+  const { activate, schedule, stages, open, use, rollback, dependsOn, asserts } = body
+  const rows = [
+    ...timeRows(body),
+    ...row('Activation', activate === 'manual' ? 'Only when somebody activates it' : undefined),
+    ...row('Not before', schedule && momentText(schedule.notBefore)),
+    ...row(
+      'Stages',
+      stages?.map((stage, at) => (
+        <p key={at}>{`${at + 1}. ${stageText(stage)} for ${stage.bake}`}</p>
+      )),
+    ),
+    ...row('Open for', open && `${open} to collect approvals`),
+    ...row('Usable for', use && `${use} after its last approval`),
+    ...row('Rollback plan', rollback && planText(rollback)),
+    ...row('Only after', dependsOn && <ChangeLinks ids={dependsOn} />),
+    ...row(
+      'Only if',
+      asserts?.map(({ path, modRevision }) => (
+        <p key={path}>
+          <code>{escapeLine(path)}</code> is still at revision {modRevision}
+        </p>
+      )),
+    ),
+  ]
+  if (rows.length === 0) return null
+  return (
+    <Panel title="Conditions">
+      <Facts label="Conditions" rows={rows} />
+    </Panel>
+  )
+}
+
+const plans = {
+  inverse: 'Restores the previous values',
+  ops: 'Writes the values that it names',
+  none: 'None',
+} as const
+
+function planText({ plan, until, triggers }: NonNullable<ProposeBody['rollback']>): string {
+  const time = until === undefined ? '' : `, for ${until} at most`
+  const signals = triggers === undefined ? '' : `. Signals: ${triggers.map(escapeLine).join(', ')}`
+  return `${plans[plan]}${time}${signals}`
+}
+
+/** Their documents have milliseconds. */
+function timeRows({ kind, ops }: ProposeBody): readonly Row[] {
+  const backTo = clockSetBy({ ops })
+  const frozen = ops.flatMap((op) => {
+    const { from, until } = membersOf(kind === 'freeze' && 'value' in op ? op.value : null)
+    if (!isMoment(from) || !isMoment(until)) return []
+    return <p key={op.path}>{`From ${momentText(from)} until ${momentText(until)}`}</p>
+  })
+  return [...row('Frozen', frozen.length === 0 ? undefined : frozen), ...row('Clock', backTo)]
+}
+
+/** A sentence, if the change sets the log time. */
+export function clockSetBy({ ops }: Pick<ProposeBody, 'ops'>): string | undefined {
+  const clock = ops.find(({ path }) => path === clockPath)
+  if (clock === undefined || !('value' in clock) || !isMoment(clock.value)) return undefined
+  return `This sets the cluster's log time back to ${momentText(clock.value)}. Deadlines and waiting times count from then.`
+}
+
+/** A node may send anything: only a valid time is formatted as one. */
+function isMoment(value: unknown): value is number {
+  return typeof value === 'number' && Math.abs(value) <= 8.64e15
+}
+
+function row(name: string, value: ComponentChildren): readonly Row[] {
+  return value === undefined ? [] : [[name, value]]
+}
+
+export function ChangeLinks({ ids }: { readonly ids: readonly string[] }) {
+  return ids.map((id, at) => (
+    <>
+      {at > 0 && ', '}
+      <Id of={id} to={linkTo(['changes', id])} />
+    </>
+  ))
+}
+
+/** How the change can be undone. A rollback without new approvals is signed together with it. */
+export function RollbackPlan({ shown: { change, opened } }: { readonly shown: OpenedChange }) {
+  const { wayBack, state } = change
+  if (wayBack === undefined || state === 'ROLLED_BACK' || wayBack.why === 'level') return null
+  const isGranted = wayBack.state === 'planned' || wayBack.state === 'open'
+  const written = diffWayBack(opened)
+  return (
+    <Panel title="Rollback" class="change-rollback">
+      {isGranted ? (
+        <Grant {...wayBack} isStaged={change.rollout !== undefined} />
+      ) : (
+        <p>To undo this, a new change has to be approved. {whyNoGrant(wayBack)}</p>
+      )}
+      {wayBack.first.length > 0 && (
+        <p>
+          Roll back these later changes first: <ChangeLinks ids={wayBack.first} />
+        </p>
+      )}
+      {written.length > 0 && <p>A rollback would write:</p>}
+      {written.map((item) => (
+        <ValueDiff
+          key={item.path}
+          {...item}
+          note={item.after === undefined ? 'deletes' : 'writes'}
+        />
+      ))}
+    </Panel>
+  )
+}
+
+function Grant(grant: RollbackView & { readonly isStaged: boolean }) {
+  const { until, forMs, by, people, asked, steps, stays, triggers, expectedMs = 0 } = grant
+  const from = grant.isStaged ? 'it reaches all units' : 'it takes effect'
+  const names = (list: readonly string[]) => list.map(escapeLine).join(', ')
+  const needs = by.map(({ lines }) =>
+    lines.map(({ count, group }) => `${count} from ${escapeLine(group)}`).join(' or '),
+  )
+  const does = (['restores', 'deletes', 'writes'] as const).flatMap((verb) => {
+    const paths = steps.filter((step) => step.does === verb).map(({ path }) => path)
+    const what = paths.length > 3 ? `${paths.length} values` : names(paths)
+    return paths.length === 0 ? [] : `${verb} ${what}`
+  })
+  const rows = [
+    ...row(
+      'Pre-approved',
+      until === undefined ? (
+        `For ${lengthInWords(forMs)} after ${from}`
+      ) : (
+        <>
+          Ends <Age ms={until} />
+        </>
+      ),
+    ),
+    ...row('Effect', `It ${does.join('; ')}`),
+    ...row('Not restored', stays.length === 0 ? undefined : names(stays)),
+    ...row(
+      'Needs',
+      `${needs.join(', and ')}. Can request it: ${names(people) || 'nobody at the moment'}`,
+    ),
+    ...row('Requested by', asked.length === 0 ? undefined : names(asked)),
+    ...row('Watched signals', triggers.length === 0 ? undefined : names(triggers)),
+    ...row('Usually takes', expectedMs < 1000 ? undefined : `Up to ${lengthInWords(expectedMs)}`),
+  ]
+  return <Facts label="Rollback" rows={rows} />
+}
+
+function whyNoGrant({ state, why, forMs }: RollbackView): string {
+  if (state === 'closed') return forMs === 0 ? '' : escapeLine(plainWords(why))
+  return whyNoRollback(why).trim()
+}

@@ -1,0 +1,248 @@
+/** The last question before a signature: what it will do, and what is signed, with the code of its bytes. */
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { clocksDifferMs } from '../../client/in-browser.js'
+import {
+  consequenceOf,
+  escapeLine,
+  movedSince,
+  pathText,
+  questions,
+  type Move,
+  type Word,
+} from '../../client/review/index.js'
+import { shortCode } from '../../signing/index.js'
+import type { Failure } from '../http.js'
+import type { Signer, Submitted } from '../keys/signer.js'
+import { FailureNote } from '../parts/answered.js'
+import { Field, Notice } from '../parts/layout.js'
+import { momentText } from '../parts/text.js'
+import { UserText } from '../parts/user-text.js'
+import { useLive } from '../store.js'
+import { clockSetBy } from './conditions.js'
+import type { OpenedChange } from './open-answer.js'
+import { namesOf, signShown } from './sign-shown.js'
+
+/** The page behind the dialog lists all paths. */
+const pathsMax = 5
+
+interface ConfirmProps {
+  readonly word: Word
+  /** As it was when the question opened: it does not change while the dialog is open. */
+  readonly shown: OpenedChange
+  /** The latest state from the node. */
+  readonly latest: OpenedChange
+  readonly signer: Signer
+  /** Typed for an earlier question that was not answered. */
+  readonly comment: string
+  /** Null: nothing was signed. `kept`: what was typed and not discarded. */
+  readonly close: (result: Submitted | null, kept: string) => void
+  /** Shows what the change is now; the comment is kept. */
+  readonly look: (now: OpenedChange, comment: string) => void
+}
+
+export function Confirm({ word, shown, latest, signer, comment, close, look }: ConfirmProps) {
+  const dialog = useRef<HTMLDialogElement>(null)
+  const textarea = useRef<HTMLTextAreaElement>(null)
+  const [failure, setFailure] = useState<Failure | null>(null)
+  const [isSending, setSending] = useState(false)
+  const [isLeaving, setLeaving] = useState(false)
+  const [read, setRead] = useState<OpenedChange | null>(null)
+  useEffect(() => dialog.current?.showModal(), [])
+  const now =
+    read !== null && read.change.updatedIndex >= latest.change.updatedIndex ? read : latest
+  // The user's own signature updates the change too.
+  const moves = isSending ? [] : movedSince(shown, now, word, momentText)
+  const told = useRef(consequenceOf(word, shown, signer.person, momentText))
+  const first = useRef(told.current.effect)
+  if (!isSending && moves.length === 0) {
+    told.current = consequenceOf(word, now, signer.person, momentText)
+  }
+  const written = (): string => textarea.current?.value.trim() ?? ''
+  const logTimeMs = useLive(({ heard }) => heard?.status.logTimeMs ?? 0)
+  const canSign = !isSending && moves.length === 0
+  const submit = async (): Promise<void> => {
+    setSending(true)
+    setFailure(null)
+    const { effect } = told.current
+    const signed = await signShown({ word, shown, signer, comment: written(), logTimeMs, effect })
+    setSending(false)
+    if (signed.kind === 'signed') close(signed.result, '')
+    else if (signed.kind === 'moved') setRead(signed.now)
+    else setFailure(signed.failure)
+  }
+  const discard = (): void => {
+    if (textarea.current !== null) textarea.current.value = ''
+    dialog.current?.close()
+  }
+  const stay = (): void => {
+    setLeaving(false)
+    textarea.current?.focus()
+  }
+  const leave = (event: Event): void => {
+    event.preventDefault()
+    // Closing would not stop a signature that is on its way.
+    if (isSending) return
+    if (isLeaving) stay()
+    else if (written() === '') discard()
+    else setLeaving(true)
+  }
+  const noun = word === 'reject' ? 'reason' : 'comment'
+  return (
+    <dialog
+      ref={dialog}
+      class="change-confirm"
+      aria-labelledby="question"
+      aria-describedby="consequence"
+      // A browser lets a page refuse `cancel` only once in a row, but a key every time.
+      onKeyDown={(event) => event.key === 'Escape' && !event.isComposing && leave(event)}
+      onCancel={leave}
+      onClose={() => close(null, written())}
+    >
+      <form
+        onSubmit={(event) => {
+          event.preventDefault()
+          if (canSign) void submit()
+        }}
+      >
+        <h2 id="question">{questions[word]}</h2>
+        <Subject shown={shown} />
+        <div id="consequence" class="notice" aria-live="polite" hidden={moves.length > 0}>
+          {told.current.effect !== first.current && (
+            <p>The change has moved on while you were reading. You have not signed yet.</p>
+          )}
+          <p class="change-consequence">{told.current.text}</p>
+        </div>
+        <Warnings {...{ word, shown, logTimeMs }} />
+        <Field
+          label={word === 'reject' ? 'Reason' : 'Comment (optional)'}
+          hint={`You sign as ${signer.person}. The ${noun} is signed too, and cannot be edited later.`}
+        >
+          <textarea
+            ref={textarea}
+            name="comment"
+            rows={3}
+            dir="auto"
+            autofocus
+            required={word === 'reject'}
+            defaultValue={comment}
+            onInput={() => setLeaving(false)}
+            onKeyDown={({ key, ctrlKey, metaKey, currentTarget }) => {
+              if (key === 'Enter' && (ctrlKey || metaKey)) currentTarget.form?.requestSubmit()
+            }}
+          />
+        </Field>
+        {failure !== null && moves.length === 0 && <FailureNote failure={failure} />}
+        <Moved moves={moves} revision={now.change.revision} look={() => look(now, written())} />
+        {isLeaving ? (
+          <AskToDiscard {...{ noun, stay, discard }} />
+        ) : (
+          <p class="buttons">
+            <button type="submit" class="first" disabled={!canSign}>
+              {isSending ? 'Signing …' : `Sign: ${namesOf[word].toLowerCase()}`}
+            </button>
+            <button type="button" onClick={leave}>
+              Cancel
+            </button>
+          </p>
+        )}
+      </form>
+    </dialog>
+  )
+}
+
+function Subject({ shown: { opened, diff } }: Pick<ConfirmProps, 'shown'>) {
+  const more = diff.length - pathsMax
+  return (
+    <div class="change-subject">
+      <strong>
+        <UserText of={opened.body.title} />
+      </strong>
+      <ul class="asked">
+        {diff.slice(0, pathsMax).map((item) => (
+          <li key={item.path}>
+            <code>{pathText(item)}</code>
+          </li>
+        ))}
+        {more > 0 && <li class="quiet">and {more} more</li>}
+      </ul>
+      <p class="signed-code">
+        <code>{shortCode(opened.contentDigest)}</code>
+      </p>
+    </div>
+  )
+}
+
+function Warnings({
+  word,
+  shown,
+  logTimeMs,
+}: Pick<ConfirmProps, 'word' | 'shown'> & { readonly logTimeMs: number }) {
+  // Findings are sorted by severity.
+  const worst = word === 'approve' || word === 'ratify' ? shown.report?.findings[0] : undefined
+  const where = worst?.path === undefined ? '' : `${escapeLine(worst.path)}: `
+  return [
+    clockSetBy(shown.opened.body),
+    worst === undefined || worst.severity === 'low'
+      ? undefined
+      : `Highest risk (${worst.severity}): ${where}${escapeLine(worst.message)}`,
+    logTimeMs > Date.now() + clocksDifferMs
+      ? `The cluster's log time is ${momentText(logTimeMs)}, which is ahead of your clock. One of the two is wrong.`
+      : undefined,
+  ].map(
+    (text, at) =>
+      text && (
+        <Notice key={at} tone="warn">
+          {text}
+        </Notice>
+      ),
+  )
+}
+
+function AskToDiscard({
+  noun,
+  stay,
+  discard,
+}: {
+  readonly noun: string
+  readonly stay: () => void
+  readonly discard: () => void
+}) {
+  const keep = useRef<HTMLButtonElement>(null)
+  useLayoutEffect(() => keep.current?.focus(), [])
+  return (
+    <p class="buttons" role="alert">
+      <strong>Discard your {noun}?</strong>
+      <button ref={keep} type="button" class="first" onClick={stay}>
+        Keep writing
+      </button>
+      <button type="button" class="danger" onClick={discard}>
+        Discard
+      </button>
+    </p>
+  )
+}
+
+/** What happened to a change while the user was reading it, with a button to see the new state. */
+export function Moved({
+  moves,
+  revision,
+  look,
+}: {
+  readonly moves: readonly Move[]
+  /** The latest one. */
+  readonly revision: number
+  readonly look: () => void
+}) {
+  if (moves.length === 0) return null
+  const isOther = moves.some(({ what }) => what === 'content')
+  return (
+    <div class="notice warn moved" role="alert">
+      {moves.map(({ what, text }) => (
+        <p key={what}>{text}</p>
+      ))}
+      <button type="button" onClick={look}>
+        {isOther ? `Review revision ${String(revision)}` : 'Review it again'}
+      </button>
+    </div>
+  )
+}

@@ -1,0 +1,94 @@
+/** All paths of a change or a preview, each with its risk findings. */
+import { useMemo, useState } from 'preact/hooks'
+import { contentLine } from '../../client/review/index.js'
+import type { Finding } from '../../risk/index.js'
+import { editOf, ValueDiff, type PathDifference } from '../parts/value-diff.js'
+import { linkTo } from '../routes.js'
+
+/** Up to here a list is taken in at a glance. */
+const glanceMax = 12
+
+export function Differences({
+  diff,
+  findings,
+  isLinked = false,
+}: {
+  readonly diff: readonly PathDifference[]
+  readonly findings?: readonly Finding[] | undefined
+  /** Paths lead to their values. */
+  readonly isLinked?: boolean
+}) {
+  const [words, setWords] = useState('')
+  const [isRiskyOnly, setRiskyOnly] = useState(false)
+  const byPath = useMemo(
+    () =>
+      new Map(diff.map(({ path }) => [path, findings?.filter((one) => one.path === path) ?? []])),
+    [diff, findings],
+  )
+  const isLong = diff.length > glanceMax
+  const risky = diff.filter(({ path }) => byPath.get(path)?.length !== 0)
+  const pool = isRiskyOnly && risky.length > 0 ? risky : diff
+  const shown = isLong ? pool.filter((item) => matches(item, words)) : diff
+  return (
+    <div class="differences">
+      {isLong && (
+        <div class="differences-filter">
+          <input
+            type="search"
+            aria-label="Filter by path or value"
+            placeholder="Filter by path or value"
+            value={words}
+            onInput={({ currentTarget }) => setWords(currentTarget.value)}
+            // It may stand in a form that signs.
+            onKeyDown={(event) => event.key === 'Enter' && event.preventDefault()}
+          />
+          {risky.length > 0 && (
+            <label class="choice">
+              <input
+                type="checkbox"
+                checked={isRiskyOnly}
+                onChange={() => setRiskyOnly(!isRiskyOnly)}
+              />{' '}
+              Only with findings ({risky.length})
+            </label>
+          )}
+          <p class="quiet" aria-live="polite">
+            {shown.length === diff.length
+              ? editsText(diff)
+              : `${shown.length} of ${diff.length} shown. A signature covers all ${diff.length}.`}
+          </p>
+        </div>
+      )}
+      {shown.map((item) => (
+        <ValueDiff
+          key={item.path}
+          {...item}
+          findings={byPath.get(item.path)}
+          href={
+            isLinked && item.before !== undefined
+              ? linkTo(['value'], { path: item.path })
+              : undefined
+          }
+        />
+      ))}
+    </div>
+  )
+}
+
+function matches({ path, before, after }: PathDifference, words: string): boolean {
+  const wanted = words.toLowerCase().match(/\S+/g)
+  if (wanted === null) return true
+  const text = [path, ...[before, after].map((side) => side && contentLine(side))]
+    .join(' ')
+    .toLowerCase()
+  return wanted.every((word) => text.includes(word))
+}
+
+/** `52 changed, 5 new, 3 deleted`. */
+function editsText(diff: readonly PathDifference[]): string {
+  const edits = diff.map(editOf)
+  return (['changed', 'new', 'deleted', 'unchanged'] as const)
+    .map((edit) => [edits.filter((each) => each === edit).length, edit] as const)
+    .flatMap(([count, edit]) => (count === 0 ? [] : `${count} ${edit}`))
+    .join(', ')
+}

@@ -1,0 +1,153 @@
+/** All that happened to a change and was said about it, in the order of the log. */
+import type { ComponentChildren } from 'preact'
+import { useMemo } from 'preact/hooks'
+import { openComment } from '../../client/in-browser.js'
+import {
+  differenceText,
+  escapeLine,
+  isSameContent,
+  plainWords,
+  stageText,
+  whyNotCounted,
+} from '../../client/review/index.js'
+import type { ActionView, ChangeView, DecisionView } from '../../state-machine/index.js'
+import { Panel } from '../parts/layout.js'
+import { Age } from '../parts/time.js'
+import { UserProse } from '../parts/user-text.js'
+import { betweenRevisions, type OpenedChange } from './open-answer.js'
+
+interface Step {
+  readonly index: number
+  readonly at: number
+  readonly person?: string
+  readonly what: string
+  readonly tone?: 'good' | 'bad' | undefined
+  readonly remark?: ComponentChildren
+  readonly comment?: string | undefined
+}
+
+export function Discussion({ shown }: { readonly shown: OpenedChange }) {
+  const steps = useMemo(() => stepsOf(shown), [shown])
+  return (
+    <Panel title="Discussion">
+      <ol class="said">
+        {steps.map(({ at, person, what, tone, remark, comment }, place) => (
+          <li key={place} class={tone}>
+            <p>
+              {person !== undefined && <strong>{escapeLine(person)} </strong>}
+              {what}
+            </p>
+            <Age ms={at} />
+            {remark !== undefined && <p class="quiet">{remark}</p>}
+            {comment !== undefined && (
+              <blockquote>
+                <UserProse of={comment} />
+              </blockquote>
+            )}
+          </li>
+        ))}
+      </ol>
+    </Panel>
+  )
+}
+
+/** The sort is stable: a signature stands before what it caused in the same entry. */
+function stepsOf(shown: OpenedChange): readonly Step[] {
+  const { change } = shown
+  return [
+    ...change.revisions.map(({ revision, author, index, at }): Step => {
+      const what = revision === 1 ? 'proposed this' : `proposed revision ${revision}`
+      return { index, at, person: author, what, remark: revisionRemark(shown, revision) }
+    }),
+    ...reportSteps(change),
+    ...change.decisions.map((decision) => decisionStep(change, decision)),
+    ...change.actions.map((action): Step => {
+      const { index, at, person } = action
+      return { index, at, person, what: words[action.action], comment: commentOf(action) }
+    }),
+    ...outcomeSteps(change),
+  ].sort((a, b) => a.index - b.index)
+}
+
+function revisionRemark(shown: OpenedChange, revision: number): string | undefined {
+  const difference = revision === 1 ? null : betweenRevisions(shown, revision - 1, revision)
+  if (difference === null) return undefined
+  return isSameContent(difference)
+    ? 'The same content, based on newer values.'
+    : differenceText(difference)
+}
+
+/** Several nodes may report the same. */
+function reportSteps({ reports }: ChangeView): readonly Step[] {
+  return reports
+    .filter(
+      ({ revision, tier }, at) =>
+        reports[at - 1]?.revision !== revision || reports[at - 1]?.tier !== tier,
+    )
+    .map(({ index, at, person, tier }) => ({
+      index,
+      at,
+      person,
+      what: `rated the risk as ${tier}`,
+    }))
+}
+
+const words = {
+  approve: 'approved',
+  reject: 'rejected',
+  revoke: 'revoked the approval',
+  ratify: 'ratified',
+  withdraw: 'withdrew it',
+  activate: 'activated it',
+  rollback: 'asked to roll it back',
+  pause: 'asked to pause it',
+  resume: 'asked to resume it',
+} as const
+
+function decisionStep(change: ChangeView, said: DecisionView): Step {
+  const { index, at, person, decision, revision, counts } = said
+  const why = whyNotCounted(said)?.replace(/\.$/, '')
+  const which = revision < change.revision && decision !== 'revoke' ? ` revision ${revision}` : ''
+  return {
+    ...{ index, at, person, what: words[decision] + which, comment: commentOf(said) },
+    tone: decision === 'reject' ? 'bad' : counts && decision !== 'revoke' ? 'good' : undefined,
+    remark: why && `It does not count: ${why}.`,
+  }
+}
+
+function outcomeSteps({ activation, rollout, closed, state }: ChangeView): readonly Step[] {
+  const steps: Step[] = []
+  if (activation !== undefined) {
+    const { index, at } = activation
+    steps.push({ index, at, what: `Took effect at log index ${index}`, tone: 'good' })
+  }
+  for (const { stage, index, at } of rollout?.moves ?? []) {
+    const planned = rollout?.plan[stage]
+    if (planned !== undefined) steps.push({ index, at, what: `Reached ${stageText(planned)}` })
+  }
+  // A withdrawal has its own line.
+  if (closed !== undefined && state !== 'WITHDRAWN') {
+    const { index, at, reason } = closed
+    const what =
+      state === 'ROLLED_BACK'
+        ? `Rolled back at log index ${index}`
+        : `Closed as ${state.toLowerCase()}`
+    steps.push({
+      index,
+      at,
+      what,
+      tone: 'bad',
+      remark: reason && escapeLine(plainWords(reason.message)),
+    })
+  }
+  return steps
+}
+
+/** A comment that does not open is left out: nothing relies on it. */
+function commentOf(said: DecisionView | ActionView): string | undefined {
+  try {
+    return openComment(said)
+  } catch {
+    return undefined
+  }
+}

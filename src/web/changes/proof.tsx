@@ -1,0 +1,109 @@
+/** Whether a change that is shown as active really took effect. */
+import { useEffect, useState } from 'preact/hooks'
+import type { PageReport } from '../../audit/receipt/in-browser.js'
+import type { ChangeView } from '../../state-machine/index.js'
+import { addressOf } from '../addresses.js'
+import { Badge, Findings, type Tone } from '../parts/badge.js'
+import { useLive } from '../store.js'
+import { checkReceipt } from './ask-check-worker.js'
+
+const againAfterMs = 3000
+
+interface ReceiptCheck {
+  readonly verdict: PageReport['verdict']
+  readonly findings: PageReport['findings']
+  /** The receipt may come later. */
+  readonly isLater?: boolean
+}
+
+const titles: Readonly<Record<ReceiptCheck['verdict'], readonly [text: string, tone: Tone]>> = {
+  valid: ['verified', 'good'],
+  invalid: ['failed verification', 'bad'],
+  malformed: ['failed verification', 'bad'],
+  undecided: ['not verified', 'plain'],
+}
+
+/** The node is not trusted: the page gets the receipt, checks it, and compares it with what it shows. */
+export function Proof({ change }: { readonly change: ChangeView }) {
+  const clusterId = useLive(({ heard }) => heard?.status.cluster.id) ?? ''
+  const [checked, setChecked] = useState<ReceiptCheck | null>(null)
+  const [attempt, setAttempt] = useState(0)
+  useEffect(() => {
+    let timer: number | undefined
+    let isGone = false
+    void prove(change, clusterId).then((found) => {
+      if (isGone) return
+      setChecked(found)
+      if (found.isLater === true) {
+        timer = window.setTimeout(() => {
+          setAttempt(attempt + 1)
+        }, againAfterMs)
+      }
+    })
+    return () => {
+      isGone = true
+      clearTimeout(timer)
+    }
+  }, [change.changeId, clusterId, attempt])
+  if (checked === null) return <p data-proof="waiting">Verifying the receipt …</p>
+  const [text, tone] = titles[checked.verdict]
+  return (
+    <details data-proof={checked.verdict}>
+      <summary>
+        <Badge tone={tone}>{text}</Badge> in this browser
+      </summary>
+      <Findings findings={checked.findings} />
+    </details>
+  )
+}
+
+async function prove(change: ChangeView, clusterId: string): Promise<ReceiptCheck> {
+  const got = await receiptOf(change.changeId)
+  if ('why' in got) {
+    const finding = { step: 'receipt', verdict: 'undecided', found: got.why } as const
+    return { verdict: 'undecided', findings: [finding], isLater: got.isLater }
+  }
+  const report = await checkReceipt(got.receipt, clusterId)
+  const other = report.change === null ? null : differenceFrom(change, report.change)
+  if (other === null) return report
+  const found = `the ${other} in the receipt differs from what this page shows`
+  return { verdict: 'invalid', findings: [{ step: 'page', verdict: 'invalid', found }] }
+}
+
+async function receiptOf(
+  changeId: string,
+): Promise<{ readonly receipt: Uint8Array } | { readonly why: string; readonly isLater: boolean }> {
+  try {
+    const answer = await fetch(addressOf(`/receipts/${changeId}`))
+    if (answer.ok) return { receipt: new Uint8Array(await answer.arrayBuffer()) }
+    const { error } = (await answer.json()) as {
+      readonly error: { readonly code: string; readonly message: string; retryable: boolean }
+    }
+    const isLater = error.retryable || error.code === 'UNKNOWN_TILE'
+    return { why: `${error.message} (${error.code})`, isLater }
+  } catch {
+    return { why: 'the node does not answer', isLater: true }
+  }
+}
+
+/** The name of the first thing that differs from the receipt; null if nothing does. */
+function differenceFrom(
+  shown: ChangeView,
+  proven: NonNullable<PageReport['change']>,
+): string | null {
+  const people = (names: readonly string[]) => [...new Set(names)].sort().join(' ')
+  const pairs: readonly (readonly [string, unknown, unknown])[] = [
+    ['change id', shown.changeId, proven.changeId],
+    ['title', shown.title, proven.title],
+    ['author', shown.author, proven.author],
+    ['revision', shown.revision, proven.revision],
+    ['log index', shown.activation?.index, proven.index],
+    ['set of paths', shown.paths.join(' '), proven.written.map(({ path }) => path).join(' ')],
+    [
+      'set of approvers',
+      people(shown.activation?.counted.map(({ person }) => person) ?? []),
+      people(proven.approvers),
+    ],
+  ]
+  return pairs.find(([, one, two]) => one !== two)?.[0] ?? null
+}

@@ -1,0 +1,86 @@
+/** A risk report as a whole. Findings about a path of the change stand beside their lines, in `Differences`. */
+import type { ComponentChildren } from 'preact'
+import { escapeLine } from '../../client/review/index.js'
+import type { Finding, RiskReport } from '../../risk/index.js'
+import { Badge } from '../parts/badge.js'
+import { Panel } from '../parts/layout.js'
+import { RiskFindings, toneOfSeverity } from '../parts/risk-findings.js'
+
+/** With more paths, the findings are not all in sight. */
+const pathsInSight = 5
+const jumpsMax = 8
+
+export function RiskSummary({
+  report: { tier, findings, omitted, reasons, wayBack },
+  paths,
+  children,
+}: {
+  readonly report: RiskReport
+  readonly paths: readonly string[]
+  /** Where the report comes from. */
+  readonly children?: ComponentChildren
+}) {
+  const isBeside = ({ path }: Finding): boolean => path !== undefined && paths.includes(path)
+  const beside = findings.filter(isBeside)
+  const jumps =
+    paths.length > pathsInSight ? beside.filter(({ severity }) => severity !== 'low') : []
+  return (
+    <Panel title="Risk" class="risk" actions={children}>
+      <p>
+        <Badge tone={toneOfSeverity[tier]}>{tier}</Badge>{' '}
+        <span>
+          {countText(findings)}
+          {beside.length > 0 && ` ${besideText(beside.length, findings.length)}`}
+          {omitted > 0 && ` ${omitted} more are not in the report.`}
+        </span>
+      </p>
+      {jumps.length > 0 && (
+        <ul class="risk-jumps">
+          {jumps.slice(0, jumpsMax).map(({ path = '', severity, message }, at) => (
+            <li key={at}>
+              <span class={`tag ${toneOfSeverity[severity]}`}>{severity}</span>
+              <p>
+                <button type="button" class="plain" onClick={() => jumpTo(path)}>
+                  <code>{escapeLine(path)}</code>
+                </button>{' '}
+                {escapeLine(message)}
+              </p>
+            </li>
+          ))}
+        </ul>
+      )}
+      <RiskFindings findings={findings.filter((finding) => !isBeside(finding))} hasPaths />
+      {wayBack.stays.length > 0 && (
+        <p>A rollback cannot restore {wayBack.stays.map(escapeLine).join(', ')}.</p>
+      )}
+      {reasons.map(({ meaning, logOddsMilli }) => (
+        <p key={meaning} class="quiet">
+          {logOddsMilli > 0 ? 'Raises' : 'Lowers'} the learned risk: {escapeLine(meaning)}
+        </p>
+      ))}
+    </Panel>
+  )
+}
+
+function countText(findings: readonly Finding[]): string {
+  if (findings.length < 2) return findings.length === 0 ? 'No findings.' : '1 finding.'
+  const counts = (['high', 'medium', 'low'] as const).flatMap((wanted) => {
+    const { length } = findings.filter(({ severity }) => severity === wanted)
+    return length === 0 ? [] : `${length} ${wanted}`
+  })
+  return `${findings.length} findings: ${counts.join(', ')}.`
+}
+
+function besideText(beside: number, all: number): string {
+  if (beside === all) return `${all === 1 ? 'It' : 'Each'} is shown beside its value.`
+  return beside === 1 ? '1 is shown beside its value.' : `${beside} are shown beside their values.`
+}
+
+/** The address after the `#` names the view, so a link cannot do this. */
+function jumpTo(path: string): void {
+  const target = document.querySelector<HTMLElement>(
+    `.differences [data-path="${CSS.escape(path)}"]`,
+  )
+  target?.focus({ preventScroll: true })
+  target?.scrollIntoView({ block: 'center' })
+}

@@ -1,0 +1,69 @@
+/** What the latest revision does differently than an earlier one. */
+import { useMemo } from 'preact/hooks'
+import {
+  earlierDecision,
+  isSameContent,
+  type TermDifference,
+  type WriteDifference,
+} from '../../client/review/index.js'
+import { useSigner } from '../keys/signer.js'
+import { ValueDiff } from '../parts/value-diff.js'
+import { betweenRevisions, isOpen, type OpenedChange } from './open-answer.js'
+
+/** Unfolded for those who decided about an earlier revision and may have to decide again. */
+export function SinceRevision({ shown }: { readonly shown: OpenedChange }) {
+  const person = useSigner()?.person
+  const { change } = shown
+  const own = person === undefined || !isOpen(change) ? undefined : earlierDecision(change, person)
+  const before = own?.revision ?? change.revision - 1
+  const difference = useMemo(
+    () => (before === 0 ? null : betweenRevisions(shown, before, change.revision)),
+    [shown.opened.contentDigest, before],
+  )
+  if (before === 0) return null
+  const word = own?.decision === 'approve' ? 'approved' : 'rejected'
+  return (
+    <details class="panel since" open={own !== undefined} key={`${before} ${change.revision}`}>
+      <summary>
+        {`Changed since revision ${before}${own === undefined ? '' : `, which you ${word}`}`}
+      </summary>
+      {difference === null ? (
+        <p>This node did not send that revision as it was signed. Read the whole change.</p>
+      ) : (
+        <>
+          {isSameContent(difference) && (
+            <p>The content is the same. It is only based on newer values.</p>
+          )}
+          <Writes writes={difference.writes} />
+          {difference.rollbackWrites.length > 0 && <p>In its rollback:</p>}
+          <Writes writes={difference.rollbackWrites} />
+          <Terms terms={difference.terms} />
+        </>
+      )}
+    </details>
+  )
+}
+
+function Terms({ terms }: { readonly terms: readonly TermDifference[] }) {
+  return terms.map(({ name, before, after }) => (
+    <div key={name} class="diff one-row">
+      <p class="diff-place">{name}</p>
+      <p class="diff-values">
+        {before === undefined ? 'none' : <del dir="auto">{before}</del>}
+        {' → '}
+        {after === undefined ? 'none' : <ins dir="auto">{after}</ins>}
+      </p>
+    </div>
+  ))
+}
+
+function Writes({ writes }: { readonly writes: readonly WriteDifference[] }) {
+  return writes.map((write) => <ValueDiff key={write.path} {...write} note={noteOn(write)} />)
+}
+
+function noteOn({ before, after }: WriteDifference): string | undefined {
+  if (after === undefined) return 'removed from the change'
+  if (after.kind === 'deleted') return 'now deleted'
+  if (before === undefined) return 'added to the change'
+  return before.kind === 'deleted' ? 'no longer deleted' : undefined
+}

@@ -1,0 +1,220 @@
+/** A change is reviewed in the browser as a pull request is. */
+import type { Locator, Page } from 'playwright-core'
+import t, { type Test } from 'tap'
+import { shortCode } from '../../src/signing/index.js'
+import { hour, second, signerOf } from '../state-machine/world.js'
+import { faultsOf, picture } from './browser.js'
+import { ReviewWorld } from './review-world.js'
+import { openKey, plain, sceneOf } from './signing-scene.js'
+
+t.setTimeout(300_000)
+
+/** With the key of carol. */
+async function reviewing(t: Test) {
+  const scene = await sceneOf(t, new ReviewWorld(), '/key')
+  const { page } = scene
+  await openKey(page, plain)
+  await page.getByText('This browser signs as carol').waitFor()
+  const visit = async (id: string, heading: string): Promise<void> => {
+    await page.goto(new URL(`/#/changes/${id}`, page.url()).href)
+    await page.getByRole('heading', { name: heading, level: 1 }).waitFor()
+  }
+  return { ...scene, visit }
+}
+
+const at = (page: Page, path: string) => page.locator(`.differences [data-path="${path}"]`)
+const button = (within: Page | Locator, name: string) =>
+  within.getByRole('button', { name, exact: true })
+
+/** On a desk and on a phone, with axe. */
+async function looksRight(t: Test, page: Page, name: string): Promise<void> {
+  for (const [width, colorScheme] of [
+    [390, 'dark'],
+    [1280, 'light'],
+  ] as const) {
+    await page.setViewportSize({ width, height: 900 })
+    await page.emulateMedia({ colorScheme })
+    await picture(page, `review-${name}-${width}`)
+    t.strictSame(await faultsOf(page), [], `${name} at ${width}`)
+    t.equal(await page.evaluate<number>('document.documentElement.scrollWidth'), width)
+  }
+}
+
+await t.test('all that there is to know about a change', async (t) => {
+  const { page, world, visit, complaints } = await reviewing(t)
+  await visit(world.discussed(), 'Give the payment provider more time')
+  t.match(
+    await page.locator('.byline').innerText(),
+    /open[^]*an agent of alice[^]*Expires in 2 d unless it is approved/,
+  )
+  t.match(
+    await page.locator('.change-about').innerText(),
+    /🐢[^]*Model\s+example-model-2\s+Tool\s+countersign mcp/,
+  )
+  t.equal(
+    await at(page, '/prod/payments/timeout_ms').locator('.diff-values').innerText(),
+    '1500 → 2500',
+  )
+  t.match(await page.locator('.since[open]').innerText(), /which you approved[^]*9000 → 2500/)
+
+  const gateway = at(page, '/prod/payments/gateway')
+  const finding = gateway.locator('ins:has-text(\'"verify": false\') + .risk-findings')
+  t.match(await finding.innerText(), /^high risk\s+tls\.verify: true -> false/i, 'beside its line')
+  t.same(await gateway.locator('ins mark').allInnerTexts(), ['false', '25'])
+  t.same(await page.locator('.said li > p:first-child').allInnerTexts(), [
+    ...['agent proposed this', 'analyser rated the risk as high', 'carol approved revision 1'],
+    ...['erin rejected revision 1', 'agent proposed revision 2', 'analyser rated the risk as high'],
+    'bob approved',
+  ])
+  await looksRight(t, page, 'discussed')
+
+  t.equal(await gateway.getByText('"buffer_kb"').count(), 0)
+  await gateway.getByRole('button', { name: /^Show \d+ unchanged lines/ }).press('Enter')
+  await gateway.getByText('"buffer_kb": 64').waitFor()
+  t.strictSame(complaints, [])
+})
+
+await t.test('60 values: a row each, a filter, and the buttons stay in view', async (t) => {
+  const { page, world, visit } = await reviewing(t)
+  await visit(world.large(), 'Size all services')
+  t.equal(await page.locator('.differences .one-row').count(), 60)
+  await looksRight(t, page, 'large')
+  for (const width of [390, 1280]) {
+    await page.setViewportSize({ width, height: 700 })
+    await page.locator('.risk').getByRole('button', { name: '/prod/stock/tls_verify' }).click()
+    for (const part of [at(page, '/prod/stock/tls_verify'), button(page, 'Approve')]) {
+      const { y, height } = (await part.boundingBox())!
+      t.ok(y >= 0 && y + height <= 700, `in view at ${width}`)
+    }
+  }
+  await page.getByLabel('Filter by path or value').fill('cart pool')
+  await page.getByText('1 of 60 shown. A signature covers all 60.').waitFor()
+  t.match(await page.locator('.differences .diff').allInnerTexts(), [/cart\/pool\s+50 → 75/])
+})
+
+await t.test('a new key and a deployment are shown as facts', async (t) => {
+  const { page, world, visit } = await reviewing(t)
+  await visit(world.keyOfFrank(), 'Add frank')
+  const { keyId } = signerOf('frank')
+  const key = at(page, `/sys/keys/${keyId}`)
+  t.match(await key.innerText(), new RegExp(`key of\\s+frank\\s+key code\\s+${shortCode(keyId)}`))
+  t.notMatch(await key.innerText(), /publicKey/)
+  await looksRight(t, page, 'key')
+  await button(key, 'Show as JSON').click()
+  await key.getByText('"publicKey"').waitFor()
+
+  await visit(world.deployment(), 'Deploy shop')
+  const facts = await page.locator('.diff-document').innerText()
+  t.match(
+    facts,
+    /artifact\s+registry\.example\/shop\s+target\s+prod\/shop\s+digest\s+sha256:(4e1f){16}/,
+  )
+  await picture(page, 'review-deployment')
+})
+
+await t.test('each question says what the click will do', async (t) => {
+  const { page, world, visit } = await reviewing(t)
+  const changeId = world.discussed()
+  await visit(changeId, 'Give the payment provider more time')
+  const dialog = page.getByRole('dialog')
+  for (const [word, sentence] of [
+    ['Reject', 'This does not stop the change. A veto needs 1 rejection from security.'],
+    ['Withdraw', "This closes somebody else's change: agent proposed it."],
+  ] as const) {
+    await button(page, word).click()
+    await dialog.getByText(sentence).waitFor()
+    await page.keyboard.press('Escape')
+    await dialog.waitFor({ state: 'detached' })
+  }
+  await button(page, 'Approve').click()
+  await dialog
+    .getByText('Yours is the last approval needed. The change takes effect at once.')
+    .waitFor()
+  await dialog.getByLabel('Comment').fill('Agreed.')
+  await looksRight(t, page, 'question')
+  await dialog.getByLabel('Comment').press('Control+Enter')
+  await page.locator('.said').getByText('Agreed.').waitFor()
+  t.equal(world.state(changeId), 'ACTIVE')
+  await looksRight(t, page, 'active')
+
+  const set = { '/prod/later': 1 }
+  const schedule = { notBefore: Date.now() + 5 * hour }
+  const later = world.propose({ by: 'alice', title: 'Later', set, schedule }).changeId
+  for (const person of ['bob', 'carol']) world.approve(person, later)
+  world.tick(second)
+  await visit(later, 'Later')
+  await button(page, 'Revoke approval').waitFor()
+  t.match(await page.locator('.byline').innerText(), /approved[^]*Takes effect in [45] h/)
+  t.equal(await button(page, 'Activate').count(), 0, 'it activates by itself')
+})
+
+await t.test('a click that would do more than was said signs nothing', async (t) => {
+  const { page, world, visit } = await reviewing(t)
+  const changeId = world.deployment()
+  await visit(changeId, 'Deploy shop')
+  await button(page, 'Approve').click()
+  const dialog = page.getByRole('dialog')
+  await dialog.getByText('Nothing takes effect yet.').waitFor()
+  // The page hears nothing of it.
+  world.approve('bob', changeId)
+  await button(dialog, 'Sign: approve').click()
+  await dialog.getByText('The change takes effect at once.').waitFor()
+  t.match(await dialog.innerText(), 'You have not signed yet.')
+  t.equal(world.state(changeId), 'OPEN')
+  await button(dialog, 'Sign: approve').click()
+  await page.getByText(/^Signed\. It took effect/).waitFor()
+})
+
+await t.test('Escape asks before it throws a typed reason away', async (t) => {
+  const { page, world, visit } = await reviewing(t)
+  await visit(world.deployment(), 'Deploy shop')
+  await button(page, 'Reject').click()
+  const dialog = page.getByRole('dialog')
+  const reason = dialog.getByLabel('Reason')
+  await reason.fill('Not on a Friday.')
+  const question = dialog.getByText('Discard your reason?')
+  for (const state of ['visible', 'detached', 'visible', 'detached'] as const) {
+    await page.keyboard.press('Escape')
+    await question.waitFor({ state })
+  }
+  t.equal(await reason.inputValue(), 'Not on a Friday.', 'however often it is pressed')
+  await button(dialog, 'Cancel').click()
+  await question.waitFor()
+  t.strictSame(await faultsOf(page), [])
+  await button(dialog, 'Discard').click()
+  await dialog.waitFor({ state: 'detached' })
+  await button(page, 'Reject').click()
+  t.equal(await reason.inputValue(), '')
+})
+
+await t.test('a stale change names what overtook it, and can be proposed again', async (t) => {
+  const { page, world, visit } = await reviewing(t)
+  const { changeId } = world.propose({
+    by: 'bob',
+    title: 'Too late',
+    set: { '/prod/cart/pool': 7 },
+  })
+  const first = world.carry({ by: 'alice', set: { '/prod/cart/pool': 8 } }, ['bob', 'carol'])
+  await visit(changeId, 'Too late')
+  const links = await page.locator('.change-side a').all()
+  t.same(await Promise.all(links.map((link) => link.getAttribute('href'))), [
+    ...[`#/changes/${first.changeId}`, `#/propose?like=${changeId}`],
+  ])
+  await looksRight(t, page, 'stale')
+})
+
+await t.test('a link with a short id opens the change, or lists the candidates', async (t) => {
+  const { page, world, visit } = await reviewing(t)
+  const [one = '', other = ''] = ['b634a', 'b634c'].map((digits) => digits.padEnd(32, '7'))
+  world.propose({ by: 'alice', changeId: one, title: 'The one' })
+  world.propose({ by: 'bob', changeId: other, title: 'The other' })
+  await visit('B634A', 'The one')
+  t.match(page.url(), new RegExp(`#/changes/${one}$`))
+  await visit('b634', 'Several changes begin with b634')
+  t.same(await page.locator('tbody th').allInnerTexts(), ['The other', 'The one'])
+  t.strictSame(await faultsOf(page), [])
+  await visit('ffff', 'Change not found')
+  await page.getByText('There is no change ffff.').waitFor()
+  await visit('b6', 'Change not found')
+  await page.getByText('An id has 4 to 32 digits').waitFor()
+})
