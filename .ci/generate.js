@@ -22,6 +22,7 @@ async function makePages() {
   const { settings } = await built('node/config/schema.js')
   const { valueDepthMax, documentDepthMax } = await built('signing/canonical-json.js')
   const { noteBytesMax, noteSignaturesMax } = await built('signing/note.js')
+  const { signatureBytes, assertionBytesMax, originsMax } = await built('signing/index.js')
   const { proofAgeMaxMs } = await built('state-machine/federation/check-origin.js')
   const { defaultTiming } = await built('node/transport/options.js')
   const limits = {
@@ -31,6 +32,7 @@ async function makePages() {
     receipt: await built('audit/receipt/limits.js'),
     federation: { proofAgeMaxMs },
     json: { valueDepthMax, documentDepthMax },
+    keys: { signatureBytes, assertionBytesMax, originsMax },
     api: await built('server/grpc/limits.js'),
     wire: await built('wire/limits.js'),
     node: await built('node/limits.js'),

@@ -52,6 +52,10 @@ const sections = [
       rulesPerChangeMax: ['rules that apply to one change', tooLarge],
       globsInClusterMax: ['globs of all rules together', `${tooLarge}, ${badGenesis}`],
       globalGlobsMax: ['globs of all rules with `distinct: global`', `${tooLarge}, ${badGenesis}`],
+      deviceBoundGlobsMax: [
+        'globs of all rules with `keys: device-bound`',
+        `${tooLarge}, ${badGenesis}`,
+      ],
       sysGlobsMax: [
         'globs of all rules that can apply under `/sys/`',
         `${tooLarge}, ${badGenesis}`,
@@ -142,6 +146,17 @@ const sections = [
     },
   },
   {
+    title: 'Keys and signatures',
+    source: 'src/signing/index.ts',
+    intro: 'See [the formats](protocol.md#signatures-and-keys).',
+    values: ({ keys }) => keys,
+    rows: {
+      signatureBytes: ['a plain signature, exactly', '`BAD_SIGNATURE`'],
+      assertionBytesMax: ['a signature of a passkey or security key', '`BAD_SIGNATURE`'],
+      originsMax: ['origins of a passkey', invalid],
+    },
+  },
+  {
     title: 'Proofs, notes and trust policies',
     source:
       'src/audit/limits.ts, src/signing/note.ts, src/audit/receipt/limits.ts, src/state-machine/federation/check-origin.ts',
@@ -216,7 +231,6 @@ const sections = [
       detachedPartsMax: ['detached parts of one message', tooLarge],
       payloadTypeBytesMax: ['a payload type', '`BAD_TYPE`'],
       keyIdLength: ['a key id, in characters, exactly', invalid],
-      signatureBytes: ['a signature, exactly', '`BAD_SIGNATURE`'],
       readerLabelsMax: ['labels of a reader', invalid],
       readerTextMax: ['characters of its unit, and of each label name and value', invalid],
       listLimitMax: ['`limit` of a list request', '`INPUT_INVALID`'],

@@ -11,7 +11,7 @@ import {
   payloadType,
   type Json,
 } from '../signing/index.js'
-import { featureLevelMax, featureLevelPath } from './bodies/features.js'
+import { featureLevelMax, featureLevelPath, levelOfAuthenticators } from './bodies/features.js'
 import { group } from './documents/group.js'
 import { checkUses, key } from './documents/key.js'
 import { foundingNode, node, nodeKeyFields } from './documents/node.js'
@@ -129,9 +129,20 @@ function checkLevel(genesis: Genesis): Refusal | null {
       level: featureLevelMax,
     })
   }
+  if (genesis.featureLevel < levelOfAuthenticators && usesAuthenticators(genesis)) {
+    const message = `genesis: passkeys, security keys and rules with \`keys\` need feature level ${levelOfAuthenticators}`
+    return refusal('GENESIS_INVALID', message, { field: 'featureLevel' })
+  }
   if (genesis.schemas.length === 0 || genesis.featureLevel >= 5) return null
   const message = 'genesis: schemas need feature level 5'
   return refusal('GENESIS_INVALID', message, { field: 'schemas' })
+}
+
+function usesAuthenticators({ keys, policies }: Genesis): boolean {
+  return (
+    keys.some(({ authenticator }) => authenticator !== undefined) ||
+    policies.some(({ document }) => document.rules.some((rule) => rule.keys !== undefined))
+  )
 }
 
 /** Keys of people and nodes are all different and sound; owners exist; no proof, no revoked key. */
@@ -146,6 +157,7 @@ function checkKeys(genesis: Genesis): string | null {
     if (one.proof !== undefined)
       return `key ${one.keyId} has a proof, which a genesis key must not have`
     if (one.status !== 'active') return `key ${one.keyId} is revoked; a genesis key must be active`
+    if (seen.has(one.publicKey)) return `key ${one.keyId} is there under another key id, too`
     seen.add(one.publicKey)
   }
   for (const one of genesis.nodes) {

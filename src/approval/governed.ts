@@ -86,15 +86,29 @@ export function possibleApprovers(governed: Governed): ReadonlySet<Id> {
   return activeHumansWith(governed, 'approve')
 }
 
+/** Those of them who have such a key that cannot be copied. */
+export function deviceBoundApprovers(governed: Governed): ReadonlySet<Id> {
+  return activeHumansWith(governed, 'approve', isDeviceBound)
+}
+
+/** By the word of its authenticator: nothing attests it. */
+export function isDeviceBound({ authenticator }: Pick<PersonKey, 'authenticator'>): boolean {
+  return authenticator?.deviceBound === 'yes'
+}
+
 /** Active humans with a `propose` key that is not revoked. */
 export function possibleAuthors(governed: Governed): ReadonlySet<Id> {
   return activeHumansWith(governed, 'propose')
 }
 
-function activeHumansWith(governed: Governed, use: 'approve' | 'propose'): ReadonlySet<Id> {
+function activeHumansWith(
+  governed: Governed,
+  use: 'approve' | 'propose',
+  fits: (key: PersonKey) => boolean = () => true,
+): ReadonlySet<Id> {
   const holders = new Set<Id>()
   for (const key of governed.keys()) {
-    if (key.status !== 'active' || !key.uses.includes(use)) continue
+    if (key.status !== 'active' || !key.uses.includes(use) || !fits(key)) continue
     if (isActiveHuman(governed.person(key.person))) holders.add(key.person)
   }
   return holders

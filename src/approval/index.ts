@@ -13,10 +13,12 @@ export {
   clockPath,
   featureLevelMax,
   featureLevelPath,
+  levelOfAuthenticators,
   levelOfClock,
   levelOfGuardedWatch,
   levelOfHealing,
   levelOfSealing,
+  signatureFormsAt,
 } from './bodies/features.js'
 export {
   decodeDocument,
@@ -44,6 +46,7 @@ export { checkMembership, type UsedNode } from './documents/membership.js'
 export {
   governedBy,
   isActiveHuman,
+  isDeviceBound,
   isMember,
   membersOf,
   possibleApprovers,
@@ -131,6 +134,8 @@ export {
   type WhyNoGrant,
 } from './rules/terms.js'
 export {
+  asksForDeviceBound,
+  isKeyAdmitted,
   whyNotCounted,
   whyRejectNotCounted,
   type ApprovalInput,

@@ -48,6 +48,8 @@ export const limits = {
   globsInClusterMax: 4000,
   /** In rules with `distinct: global`, which are judged together with all that they may meet. */
   globalGlobsMax: 64,
+  /** In rules with `keys: device-bound`, for the same reason. */
+  deviceBoundGlobsMax: 64,
   /** In rules that may bind a change under `/sys/`: each name spelled there is tried. */
   sysGlobsMax: 128,
   seatsPerRuleMax: 64,

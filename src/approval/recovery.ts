@@ -2,7 +2,7 @@
 import { refusal, type Refusal } from '../base/errors.js'
 import {
   decodeCanonical,
-  decodePublicKey,
+  decodePersonKey,
   pae,
   payloadType,
   type JointEnvelope,
@@ -123,7 +123,7 @@ export function checkRecovery(input: RecoveryInput): RecoveryCheck {
     const person = key && governed.person(key.key.person)
     // One whom nobody knows proves nothing, and spoils nothing.
     if (key === undefined || person === undefined) continue
-    const publicKey = decodePublicKey(key.key.publicKey)
+    const publicKey = decodePersonKey(key.key)
     if (publicKey.kind === 'refused' || !verify(publicKey.publicKey, message, signature)) {
       return refused('BAD_SIGNATURE', `The signature of ${person.id} does not verify.`)
     }

@@ -7,12 +7,14 @@ import {
   encodeCanonical,
   fromBase64,
   fromHex,
+  isSignatureLength,
   malformed,
   parsed,
   sha256Hex,
   type Json,
   type JsonObject,
   type Parsed,
+  type SignatureForms,
 } from '../signing/index.js'
 import { leafBytesMax } from './limits.js'
 import { hashBytes } from './merkle/hash.js'
@@ -126,7 +128,7 @@ function leafOf(
   }
 }
 
-type Check = (value: Json | undefined) => boolean
+type Check = (value: Json | undefined, forms?: SignatureForms) => boolean
 
 const isText: Check = (value) => typeof value === 'string' && value !== ''
 const isCount: Check = (value) => typeof value === 'number' && value >= 0
@@ -139,13 +141,13 @@ const isObject: Check = (value) =>
 /** A type that this build does not know is read all the same: later ones write more. */
 const isType: Check = (value) => typeof value === 'string' && /^[a-z][a-z_]*$/.test(value)
 
-const isSignature: Check = (value) => {
+const isSignature: Check = (value, forms) => {
   if (!isObject(value)) return false
   const { keyId, sig, ...rest } = value as JsonObject
   return (
     isHash(keyId) &&
     typeof sig === 'string' &&
-    fromBase64(sig)?.length === 64 &&
+    isSignatureLength(fromBase64(sig)?.length ?? 0, forms) &&
     Object.keys(rest).length === 0
   )
 }
@@ -163,7 +165,8 @@ const checks: Readonly<Record<keyof LeafFields, Check>> = {
   subj: isText,
   subjSeq: isPositive,
   cmdHash: isHashOrNone,
-  sigs: (value) => Array.isArray(value) && (value as readonly Json[]).every(isSignature),
+  sigs: (value, forms) =>
+    Array.isArray(value) && (value as readonly Json[]).every((each) => isSignature(each, forms)),
   rulesDigest: isHashOrNone,
   post: isHash,
   body: isObject,
@@ -173,7 +176,7 @@ const checks: Readonly<Record<keyof LeafFields, Check>> = {
  * Reads leaf bytes strictly: one spelling for each leaf, and nothing left over. Federation records these
  * messages in the audit log, so they must not be reworded.
  */
-export function decodeLeaf(bytes: Uint8Array): Parsed<LeafFields> {
+export function decodeLeaf(bytes: Uint8Array, forms?: SignatureForms): Parsed<LeafFields> {
   const decoded = decodeCanonical(bytes)
   if (decoded.kind === 'refused')
     return malformed(`it is not canonical JSON: ${decoded.refusal.message}`)
@@ -181,7 +184,8 @@ export function decodeLeaf(bytes: Uint8Array): Parsed<LeafFields> {
   if (!isObject(value)) return malformed('it is no object')
   const fields = value as JsonObject
   for (const [name, check] of Object.entries(checks)) {
-    if (!check(fields[name])) return malformed(`its field ${name} is missing or has another form`)
+    if (!check(fields[name], forms))
+      return malformed(`its field ${name} is missing or has another form`)
   }
   const other = Object.keys(fields).find((name) => !Object.hasOwn(checks, name))
   if (other !== undefined) return malformed(`it has a field ${other}`)

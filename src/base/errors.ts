@@ -153,6 +153,22 @@ export const errorTable = {
     sentence:
       'The key is too new to approve this change. Ask somebody else to approve, or have the change proposed again after the cool-off.',
   },
+  KEY_NOT_DEVICE_BOUND: {
+    grpc: 'PERMISSION_DENIED',
+    http: 403,
+    exit: 5,
+    retryable: false,
+    sentence:
+      'The policy counts only approvals with a key that cannot be copied. Approve with a security key or a device-bound passkey.',
+  },
+  KEY_COUNTER: {
+    grpc: 'UNAUTHENTICATED',
+    http: 401,
+    exit: 5,
+    retryable: false,
+    sentence:
+      'The counter of the passkey or security key did not rise. If you signed two messages at once, sign this one again. Otherwise the key may have been copied: have it revoked.',
+  },
   KEY_USE: {
     grpc: 'UNAUTHENTICATED',
     http: 401,

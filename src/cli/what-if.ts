@@ -7,6 +7,7 @@ import {
   effectiveRules,
   floorOf,
   isActiveHuman,
+  isKeyAdmitted,
   isVetoed,
   checkAuthor,
   evaluateQuorum,
@@ -97,6 +98,7 @@ export function whyNotPassed(change: ChangeView, circumstances: Circumstances): 
   const tier = change.activation?.tier ?? 'none'
   const binding = bindingOf(change, circumstances, tier === 'none' ? 'high' : tier)
   const approvers = (change.activation?.counted ?? [])
+    .filter(({ keyId }) => isKeyAdmitted(circumstances.governed.key(keyId) ?? {}, binding.rules))
     .map(({ person }) => person)
     .filter((person) => mayFill(person, circumstances, binding))
   return (
@@ -174,8 +176,9 @@ function eligible(
     else for (const id of authorSetOf(person, change.sponsor)) authors.add(id)
   }
   const withKey = new Set<Id>()
-  for (const { keyId, person, status, uses } of governed.keys()) {
+  for (const { keyId, person, status, uses, ...key } of governed.keys()) {
     if (status !== 'active' || !uses.includes('approve')) continue
+    if (!isKeyAdmitted(key, binding.rules)) continue
     const standing = standings.get(keyId)
     // A key of genesis has no such moment: it is active from the first day.
     const isOld =

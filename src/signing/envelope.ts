@@ -1,11 +1,12 @@
 /** DSSE v1.0.2 envelopes: what exactly is signed, and the JSON form for files. */
 import { refusal, type Refusal } from '../base/errors.js'
+import { assertionBytesMax, assertionBytesMin } from './assertion.js'
 import { fromBase64, fromHex, toBase64 } from './base64.js'
 import { decodeCanonical, encodeCanonical, valueDepthMax } from './canonical-json.js'
 import { sha256Hex } from './hash.js'
 import { compareCodeUnits, type Json, type JsonObject } from './json.js'
 import { malformed, parsed, type Parsed } from './parsed.js'
-import { signatureBytes, verifyStrict, type Verify } from './verify.js'
+import { signatureBytes, verifyStrict, type PublicKey, type Verify } from './verify.js'
 
 /**
  * A DSSE envelope with exactly one signature (dsse v1.0.2). `body` are the exact signed bytes:
@@ -15,9 +16,9 @@ export interface Envelope {
   /** Full payload type, e.g. `application/vnd.countersign.propose.v1+json`. */
   readonly type: string
   readonly body: Uint8Array
-  /** 64 bytes, Ed25519. */
+  /** 64 bytes of Ed25519, or what an authenticator has signed (assertion.ts). */
   readonly signature: Uint8Array
-  /** Lower-case hex SHA-256 of the SPKI DER. A hint until the body's own `keyId` agrees. */
+  /** In lower-case hex. A hint until the body's own `keyId` agrees. */
   readonly keyId: string
 }
 
@@ -41,7 +42,7 @@ export interface AsyncSigner extends Omit<Signer, 'sign'> {
 /** The signature alone; whether the key may sign this is for the caller to check. */
 export function verifyEnvelope(
   envelope: Envelope,
-  publicKey: Uint8Array,
+  publicKey: PublicKey,
   verify: Verify = verifyStrict,
 ): boolean {
   return verify(publicKey, pae(envelope.type, envelope.body), envelope.signature)
@@ -67,8 +68,17 @@ export type DecodedEnvelope =
   | { readonly kind: 'ok'; readonly envelope: Envelope }
   | { readonly kind: 'refused'; readonly refusal: Refusal }
 
+/** `plain`: 64 bytes only. That is all that apply reads below feature level 10, as the builds of that time did. */
+export type SignatureForms = 'plain' | 'any'
+
+/** Whether a key of some kind makes signatures of this length. */
+export function isSignatureLength(length: number, forms: SignatureForms = 'any'): boolean {
+  if (length === signatureBytes) return true
+  return forms === 'any' && length >= assertionBytesMin && length <= assertionBytesMax
+}
+
 /** Exactly the fields of {@link envelopeToJson}, one signature, strict base64. BODY_INVALID. */
-export function envelopeFromJson(json: Json): DecodedEnvelope {
+export function envelopeFromJson(json: Json, forms: SignatureForms = 'any'): DecodedEnvelope {
   const outer = membersOf(json, ['payload', 'payloadType', 'signatures'])
   if (outer === null) return refused('has exactly payload, payloadType and signatures')
   const type = outer['payloadType']
@@ -82,7 +92,9 @@ export function envelopeFromJson(json: Json): DecodedEnvelope {
   const body = bytesOf(outer['payload'])
   if (body === null) return refused('payload is strict base64')
   const signature = bytesOf(inner['sig'])
-  if (signature?.length !== signatureBytes) return refused('sig is strict base64 of 64 bytes')
+  if (signature === null || !isSignatureLength(signature.length, forms)) {
+    return refused('sig is strict base64 of 64 bytes')
+  }
   const keyId = inner['keyid']
   if (typeof keyId !== 'string' || fromHex(keyId)?.length !== 32) {
     return refused('keyid is 32 bytes in lower-case hex')
@@ -170,9 +182,8 @@ export function messageDigest(type: string, body: Uint8Array): string {
 }
 
 export interface JointSignature {
-  /** Lower-case hex SHA-256 of the SPKI DER. */
+  /** Both as in an {@link Envelope}. */
   readonly keyId: string
-  /** 64 bytes, Ed25519. */
   readonly signature: Uint8Array
 }
 
@@ -224,7 +235,7 @@ export function jointFromJson(json: Json): Parsed<JointEnvelope> {
     const inner = membersOf(each, ['keyid', 'sig'])
     const [keyId, signature] = [inner?.['keyid'], bytesOf(inner?.['sig'])]
     const isKey = typeof keyId === 'string' && fromHex(keyId)?.length === 32
-    if (!isKey || signature?.length !== signatureBytes) {
+    if (!isKey || signature === null || !isSignatureLength(signature.length)) {
       return malformed('one of its signatures has another form')
     }
     signatures.push({ keyId, signature })

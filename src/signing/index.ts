@@ -6,6 +6,7 @@ export {
   encodeDetached,
   envelopeFromJson,
   envelopeToJson,
+  isSignatureLength,
   jointFromJson,
   jointToJson,
   messageDigest,
@@ -24,6 +25,7 @@ export {
   type Envelope,
   type JointEnvelope,
   type PayloadWord,
+  type SignatureForms,
   type Signer,
 } from './envelope.js'
 export {
@@ -33,8 +35,29 @@ export {
   signatureBytes,
   spkiOf,
   verifyStrict,
+  type PublicKey,
   type Verify,
 } from './verify.js'
+export {
+  assertionBytesMax,
+  counterOf,
+  decodeAssertion,
+  encodeAssertion,
+  isBackupEligible,
+  isEs256,
+  isWebAuthn,
+  whyAssertionMisfits,
+  type AuthenticatorAlgorithm,
+} from './assertion.js'
+export { p256SignatureFromDer } from './p256.js'
+export {
+  decodePersonKey,
+  descriptionOf,
+  originsMax,
+  type Authenticator,
+  type KeyAlgorithm,
+  type KeyDescription,
+} from './person-key.js'
 export {
   canonicalText,
   decodeCanonical,

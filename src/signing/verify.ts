@@ -8,14 +8,20 @@
  *
  * libsodium does the arithmetic. What it and other libraries decide differently, from version to version, is decided
  * here: encodings and small order before it is asked, the cofactor by {@link strictVerifier}.
+ *
+ * What a passkey or a security key signs has a form of its own, which assertion.ts takes apart.
  */
 import sodium from 'sodium-native'
 import { refusal, type Refusal } from '../base/errors.js'
+import { verifyAssertion, type AuthenticatorKey } from './assertion.js'
 import { fromBase64 } from './base64.js'
 import { sha256Hex } from './hash.js'
 
-/** Strict Ed25519 over `message` with a raw 32-byte public key. Deterministic; never throws. */
-export type Verify = (publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean
+/** The raw 32 bytes of a plain Ed25519 key, or the key of an authenticator. */
+export type PublicKey = Uint8Array | AuthenticatorKey
+
+/** Whether the key has signed `message`, by the strict rule of its kind. Deterministic; never throws. */
+export type Verify = (publicKey: PublicKey, message: Uint8Array, signature: Uint8Array) => boolean
 
 export const publicKeyBytes = 32
 export const signatureBytes = 64
@@ -63,7 +69,8 @@ interface Ed25519Library {
  */
 export function strictVerifier(library: Ed25519Library): Verify {
   let hasCofactor: boolean | undefined
-  return (publicKey, message, signature) => {
+  const verify: Verify = (publicKey, message, signature) => {
+    if ('algorithm' in publicKey) return verifyAssertion(publicKey, message, signature, verify)
     if (publicKey.length !== publicKeyBytes || signature.length !== signatureBytes) return false
     if (compareAt(signature, 32, order) >= 0) return false
     // R is the first half of the signature.
@@ -76,9 +83,10 @@ export function strictVerifier(library: Ed25519Library): Verify {
     )
     return !hasCofactor || library.crypto_core_ed25519_is_valid_point(signature.subarray(0, 32))
   }
+  return verify
 }
 
-/** Strict Ed25519; see the rule above. Deterministic; never throws, whatever the lengths. */
+/** See the rule above. Deterministic; never throws, whatever the lengths. */
 export const verifyStrict: Verify = strictVerifier(sodium)
 
 /** On the curve, canonical, in the prime-order group: what a key must be to be registered. */

@@ -25,8 +25,10 @@ import {
   detachedDigest,
   pae,
   sha256Hex,
+  whyAssertionMisfits,
   type Envelope,
   type Json,
+  type PublicKey,
   type Verify,
 } from '../signing/index.js'
 import type { ClusterConstants } from './apply-context.js'
@@ -80,9 +82,12 @@ export function admit(
       }),
     )
   }
-  if (!reading.isSignedBy(state.governance.publicKey(keyId), verify)) {
+  const publicKey = state.governance.publicKey(keyId)
+  if (!reading.isSignedBy(publicKey, verify)) {
+    const misfit = whyAssertionMisfits(publicKey, envelope.signature)
+    const why = misfit === null ? 'does not verify over these bytes' : `is not valid: ${misfit}`
     return noise(
-      refusal('BAD_SIGNATURE', `The signature of ${personId} does not verify over these bytes.`, {
+      refusal('BAD_SIGNATURE', `The signature of ${personId} ${why}.`, {
         field: 'signature',
         keyId,
       }),
@@ -129,7 +134,7 @@ class ParsedMessage {
   readonly parts: ReadonlyMap<Hex32, Json>
   private readonly signedBytes: Uint8Array
   private asked: {
-    readonly publicKey: Uint8Array
+    readonly publicKey: PublicKey
     readonly verify: Verify
     readonly isSigned: boolean
   } | null = null
@@ -145,7 +150,7 @@ class ParsedMessage {
   }
 
   /** Asks `verify` once for each key in a row. */
-  isSignedBy(publicKey: Uint8Array, verify: Verify): boolean {
+  isSignedBy(publicKey: PublicKey, verify: Verify): boolean {
     const { asked } = this
     if (asked !== null && asked.publicKey === publicKey && asked.verify === verify) {
       return asked.isSigned

@@ -6,6 +6,7 @@ import {
   checkAuthor as checkAuthorByRules,
   floorOf,
   isActiveHuman,
+  isKeyAdmitted,
   isMember,
   isVetoed,
   later,
@@ -129,11 +130,11 @@ export function checkReachable(
   )
 }
 
-/** Humans who may approve the change: in a group of a seat, no author, with an old enough key. */
+/** Humans who may approve the change: in a group of a seat, no author, with an old enough key of the right kind. */
 export function eligible(
   context: ReadContext,
   change: Pick<ChangeRow, 'authorSet' | 'openedAt'>,
-  { groups }: Pick<BindingRules, 'groups'>,
+  { groups, rules }: Pick<BindingRules, 'groups' | 'rules'>,
 ): readonly Id[] {
   const { governance } = context.state
   const authors = authorSetNow(context, change)
@@ -142,7 +143,7 @@ export function eligible(
     for (const person of membersOf(governance, group)) {
       if (able.has(person) || authors.has(person)) continue
       if (!isActiveHuman(governance.person(person))) continue
-      if (hasOldKey(context, change, person)) able.add(person)
+      if (hasOldKey(context, change, person, rules)) able.add(person)
     }
   }
   return [...able].sort(compareCodeUnits)
@@ -199,7 +200,7 @@ export function whyApprovalFails(
   context: ReadContext,
   change: ChangeRow,
   named: Named,
-  { digest, groups }: Pick<BindingRules, 'digest' | 'groups'>,
+  { digest, groups, rules }: Pick<BindingRules, 'digest' | 'groups' | 'rules'>,
   authorSet: ReadonlySet<Id> = authorSetNow(context, change),
 ): Refusal | null {
   const { governance } = context.state
@@ -212,6 +213,7 @@ export function whyApprovalFails(
     openedAt: change.openedAt,
     coolOffMs: context.constants.coolOffMs,
     authorSet,
+    rules,
   })
   if (fails !== null) return fails
   if (groups.some((group) => isMember(governance, group, named.person))) return null
@@ -240,10 +242,16 @@ function authorSetNow(
   return authors
 }
 
-function hasOldKey(context: ReadContext, change: Pick<ChangeRow, 'openedAt'>, person: Id): boolean {
+function hasOldKey(
+  context: ReadContext,
+  change: Pick<ChangeRow, 'openedAt'>,
+  person: Id,
+  rules: BindingRules['rules'],
+): boolean {
   for (const keyId of context.state.governance.keysOf(person)) {
     const key = context.state.governance.key(keyId)
     if (key?.status !== 'active' || !key.uses.includes('approve')) continue
+    if (!isKeyAdmitted(key, rules)) continue
     const registeredAt = context.state.keys.get(keyId)?.registeredAt
     if (registeredAt === undefined) continue
     if (registeredAt + context.constants.coolOffMs <= change.openedAt) return true

@@ -8,6 +8,7 @@ import { refusal, type Refusal } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
 import { envelopeFromJson, messageDigest, sha256Hex } from '../signing/index.js'
 import { notAfterAheadMs, type ApplyContext } from './apply-context.js'
+import { takeCounter } from './counter.js'
 import { act, decide } from './decide.js'
 import { ratify } from './emergency.js'
 import type { CommandResult } from './events.js'
@@ -26,7 +27,7 @@ import type { State } from './state/state.js'
 export function submit(context: ApplyContext, admitted: Admitted): CommandResult {
   const first = firstResultOf(context.state, admitted)
   if (first !== undefined) return repeatedResult(first)
-  const unfit = checkEntitled(context.state, admitted)
+  const unfit = checkEntitled(context.state, admitted) ?? checkCounter(context.state, admitted)
   const outcome = unfit === null ? dispatch(context, admitted) : refuse(unfit)
   const result =
     outcome.kind === 'refused' ? recordRefusal(context, admitted, outcome.refusal) : outcome
@@ -170,6 +171,11 @@ function checkFresh(state: State, { message, person }: Admitted): Refusal | null
     )
   }
   return null
+}
+
+/** Last, and not of the proof: what anybody can send again must not look like the work of a copied key. */
+function checkCounter(state: State, admitted: Admitted): Refusal | null {
+  return admitted.message.word === 'ack' && isProof(admitted) ? null : takeCounter(state, admitted)
 }
 
 /** No checkpoint is certified at feature level 1: only the genesis head can be pinned. */

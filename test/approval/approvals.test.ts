@@ -21,6 +21,7 @@ function approval(change: Partial<ApprovalInput> = {}): ApprovalInput {
     openedAt: 5000,
     coolOffMs: 4000,
     authorSet: new Set(['alice']),
+    rules: [],
     ...change,
   }
 }

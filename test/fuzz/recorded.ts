@@ -8,7 +8,16 @@ interface Line {
   readonly entry?: string | null
 }
 
-const logs = ['level-1', 'level-4', 'level-5', 'level-6', 'level-7', 'healed-at-7', 'level-9']
+const logs = [
+  'level-1',
+  'level-4',
+  'level-5',
+  'level-6',
+  'level-7',
+  'healed-at-7',
+  'level-9',
+  'level-10',
+]
 
 const lines = logs.flatMap((name) =>
   readRepositoryFile(`test/fixtures/logs/${name}.ndjson`)

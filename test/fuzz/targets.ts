@@ -5,6 +5,7 @@ import { runTarget, type Target } from './target.js'
 export const targets: Readonly<Record<string, () => Promise<Target>>> = {
   'canonical-json': async () => (await import('./signed-formats.js')).canonicalJson,
   envelopes: async () => (await import('./signed-formats.js')).envelopes,
+  authenticators: async () => (await import('./authenticators.js')).authenticators,
   notes: async () => (await import('./signed-formats.js')).notes,
   receipts: async () => (await import('./signed-formats.js')).receipts,
   frames: async () => (await import('./frames.js')).frames,

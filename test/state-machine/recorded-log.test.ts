@@ -14,6 +14,7 @@ import { recordLevelFive } from './record-level-5.js'
 import { recordLevelSix } from './record-level-6.js'
 import { recordHealed, recordLevelSeven } from './record-level-7.js'
 import { recordLevelNine } from './record-level-9.js'
+import { recordLevelTen, recordRefusedAtNine } from './record-level-10.js'
 
 const logs = {
   'level-1': recordLevelOne,
@@ -27,6 +28,8 @@ const logs = {
   'healed-at-7': recordHealed,
   'federated-at-8': recordFederated,
   'level-9': recordLevelNine,
+  'level-10': recordLevelTen,
+  'refused-at-9': recordRefusedAtNine,
 } as const
 
 interface Line {

@@ -6,7 +6,7 @@
  * What each level brings: docs/protocol.md#approval-model.
  */
 import { refusal, type Refusal } from '../../base/errors.js'
-import type { Json, JsonObject, PayloadWord } from '../../signing/index.js'
+import type { Json, JsonObject, PayloadWord, SignatureForms } from '../../signing/index.js'
 import { isObject } from '../forms/shape.js'
 import type { ChangeKind } from '../types.js'
 
@@ -17,7 +17,7 @@ export const featureLevelPath = '/sys/cluster/featureLevel'
 export const clockPath = '/sys/cluster/clock'
 
 /** The highest level that this build knows. */
-export const featureLevelMax = 9
+export const featureLevelMax = 10
 
 /** Changes of kind `emergency`, with their ratification. */
 export const levelOfEmergencies = 6
@@ -42,6 +42,14 @@ export const levelOfReaders = 8
 
 /** People may set log time back. */
 export const levelOfClock = 9
+
+/** Humans sign with passkeys and security keys, and a rule can ask for keys that cannot be copied. */
+export const levelOfAuthenticators = 10
+
+/** Which signatures apply reads in proofs. What it says of a longer one is recorded, so it stays as it was. */
+export function signatureFormsAt(level: number): SignatureForms {
+  return level < levelOfAuthenticators ? 'plain' : 'any'
+}
 
 const levelOfWord: Partial<Record<PayloadWord, number>> = {
   recover: 3,

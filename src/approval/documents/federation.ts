@@ -4,11 +4,18 @@
  * worth, the rules say.
  */
 import type { Refusal } from '../../base/errors.js'
-import { compareCodeUnits, decodePublicKey } from '../../signing/index.js'
-import { levelOfFederation } from '../bodies/features.js'
+import {
+  compareCodeUnits,
+  decodePersonKey,
+  decodePublicKey,
+  type KeyDescription,
+} from '../../signing/index.js'
+import { levelOfAuthenticators, levelOfFederation } from '../bodies/features.js'
 import { duration } from '../forms/duration.js'
 import { isPath, isSystemPath } from '../forms/path.js'
 import {
+  anyJson,
+  base64,
   by,
   clusterName,
   hex32,
@@ -37,7 +44,7 @@ export interface FederatedCluster {
   /** Its voters; a majority of them certifies. Keys are SPKI DER in base64. */
   readonly nodes: readonly Pick<GenesisNode, 'id' | 'logKey' | 'cosignerKey'>[]
   /** Whose approvals there count here, by their own keys: nodes cannot make people up. */
-  readonly people: readonly { readonly person: Id; readonly publicKey: string }[]
+  readonly people: readonly FederatedPerson[]
   /** So many different ones of them have approved. */
   readonly need: number
   /** Which paths may come, and where they land. Each ends in `/`. */
@@ -46,6 +53,11 @@ export interface FederatedCluster {
   readonly after: Duration
   /** What took effect there up to this log index does not come. */
   readonly since: Revision
+}
+
+/** `algorithm` and `authenticator` from feature level 10 on. */
+interface FederatedPerson extends KeyDescription {
+  readonly person: Id
 }
 
 export const federationPath = (name: Id): Path => `${federationRow.path}${name}`
@@ -68,40 +80,60 @@ const node = object<FederatedCluster['nodes'][number]>({
   cosignerKey: required(publicKey),
 })
 
-const person = object<FederatedCluster['people'][number]>({
+const personWithPlainKey = object<Pick<FederatedPerson, 'person' | 'publicKey'>>({
   person: required(id),
   publicKey: required(publicKey),
 })
+
+const personWithAnyKey = object<FederatedPerson>(
+  {
+    person: required(id),
+    algorithm: optional(anyJson),
+    publicKey: required(base64),
+    authenticator: optional(anyJson),
+  },
+  (one, at) => {
+    if (one.algorithm === undefined && one.authenticator === undefined) {
+      return publicKey(one.publicKey, within(at, 'publicKey'))
+    }
+    const decoded = decodePersonKey(one)
+    return decoded.kind === 'ok' ? null : invalid(at, decoded.refusal.message)
+  },
+)
 
 const carried = object<FederatedCluster['carry'][number]>({
   from: required(prefix),
   to: required(prefix),
 })
 
-const federatedCluster: Check = object<FederatedCluster>(
-  {
-    name: required(clusterName),
-    clusterId: required(hex32),
-    epoch: optional(integer({ min: 1 })),
-    nodes: required(uniqueListOf(node, by('id'), { min: 1, max: limits.votersMax })),
-    people: required(
-      uniqueListOf(person, by('publicKey'), { min: 1, max: limits.federatedPeopleMax }),
-    ),
-    need: required(integer({ min: 1, max: limits.floorMax })),
-    carry: required(
-      uniqueListOf(carried, by('from'), { min: 1, max: limits.federatedPrefixesMax }),
-    ),
-    after: required(duration),
-    since: required(integer()),
-  },
-  checkWhole,
-)
+const clusterOf = (person: Check): Check =>
+  object<FederatedCluster>(
+    {
+      name: required(clusterName),
+      clusterId: required(hex32),
+      epoch: optional(integer({ min: 1 })),
+      nodes: required(uniqueListOf(node, by('id'), { min: 1, max: limits.votersMax })),
+      people: required(
+        uniqueListOf(person, by('publicKey'), { min: 1, max: limits.federatedPeopleMax }),
+      ),
+      need: required(integer({ min: 1, max: limits.floorMax })),
+      carry: required(
+        uniqueListOf(carried, by('from'), { min: 1, max: limits.federatedPrefixesMax }),
+      ),
+      after: required(duration),
+      since: required(integer()),
+    },
+    checkWhole,
+  )
+
+const withPlainKeys = clusterOf(personWithPlainKey)
+const withAnyKeys = clusterOf(personWithAnyKey)
 
 export const federationRow: DocumentKind<FederatedCluster | 'deleted'> = {
   path: '/sys/federation/',
   change: 'policy',
   level: levelOfFederation,
-  check: () => federatedCluster,
+  check: (level) => (level < levelOfAuthenticators ? withPlainKeys : withAnyKeys),
   mayDelete: true,
   mayFollow: followsAny,
   // To cut another cluster off is never delayed.

@@ -2,14 +2,12 @@
 import type { Refusal } from '../../base/errors.js'
 import {
   canonicalText,
-  decodePublicKey,
+  decodePersonKey,
   envelopeFromJson,
-  fromBase64,
   payloadType,
-  rawPublicKey,
   verifyEnvelope,
 } from '../../signing/index.js'
-import { levelOfFederation } from '../bodies/features.js'
+import { levelOfAuthenticators, levelOfFederation, signatureFormsAt } from '../bodies/features.js'
 import {
   anyJson,
   base64,
@@ -23,30 +21,43 @@ import {
   required,
   setOfStrings,
   within,
+  type FieldsOf,
 } from '../forms/shape.js'
 import type { KeyUse, Person, PersonKey, PersonKind } from './types.js'
 import type { DocumentKind, Succession } from './document-kind.js'
 import { holdsKey } from './node.js'
 
+const plainFields: FieldsOf<Omit<PersonKey, 'authenticator'>> = {
+  keyId: required(hex32),
+  person: required(id),
+  algorithm: required(oneOf('ed25519')),
+  publicKey: required(base64),
+  uses: required(
+    setOfStrings(oneOf('propose', 'approve', 'detect', 'analyse'), { min: 1, max: 4 }),
+  ),
+  proof: optional(anyJson),
+  status: required(oneOf('active', 'revoked')),
+}
+
+/** The form below the level of authenticators. */
+const plainKey = object<Omit<PersonKey, 'authenticator'>>(plainFields, checkId)
+
+/** What `algorithm` and `authenticator` may be, signing/ says. */
 export const key = object<PersonKey>(
-  {
-    keyId: required(hex32),
-    person: required(id),
-    algorithm: required(oneOf('ed25519')),
-    publicKey: required(base64),
-    uses: required(
-      setOfStrings(oneOf('propose', 'approve', 'detect', 'analyse'), { min: 1, max: 4 }),
-    ),
-    proof: optional(anyJson),
-    status: required(oneOf('active', 'revoked')),
-  },
-  (one, at) => {
-    const decoded = decodePublicKey(one.publicKey)
-    if (decoded.kind === 'refused') return invalid(at, decoded.refusal.message)
-    if (decoded.keyId === one.keyId) return null
-    return invalid(within(at, 'keyId'), 'is not the SHA-256 of publicKey')
-  },
+  { ...plainFields, algorithm: required(anyJson), authenticator: optional(anyJson) },
+  checkId,
 )
+
+function checkId(one: PersonKey, at: string): Refusal | null {
+  const decoded = decodePersonKey(one)
+  if (decoded.kind === 'refused') return invalid(at, decoded.refusal.message)
+  if (decoded.keyId === one.keyId) return null
+  const why =
+    one.authenticator === undefined
+      ? 'is not the SHA-256 of publicKey'
+      : 'is not the digest of algorithm, authenticator and publicKey'
+  return invalid(within(at, 'keyId'), why)
+}
 
 export const keyRow: DocumentKind<PersonKey> = {
   path: '/sys/keys/',
@@ -54,7 +65,7 @@ export const keyRow: DocumentKind<PersonKey> = {
   nameField: 'keyId',
   change: 'identity',
   level: 1,
-  check: () => key,
+  check: (level) => (level < levelOfAuthenticators ? plainKey : key),
   mayDelete: false,
   mayFollow: (after, _keyId, input) => checkKey(after, input),
   weakens: (after, keyId, { before }) => !isAsTight(before.key(keyId), after),
@@ -73,6 +84,9 @@ export function checkUses(
   at: string,
   level: number,
 ): Refusal | null {
+  if (one.authenticator !== undefined && owner.kind !== 'human') {
+    return invalid(within(at, 'algorithm'), `must be ed25519: ${owner.id} is of kind ${owner.kind}`)
+  }
   // A service proposes what another cluster proves, and nothing else.
   const mayBring = owner.kind === 'service' && level >= levelOfFederation
   const wrong = one.uses.find(
@@ -110,13 +124,27 @@ function checkNewKey(one: PersonKey, at: string, input: Succession): Refusal | n
   if (holdsKey(input.before.nodes(), one.publicKey)) {
     return invalid(`${at}.publicKey`, 'is the key of a node; it can never speak for a person')
   }
-  return checkProof(one, `${at}.proof`, input)
+  return checkUnused(one, at, input) ?? checkProof(one, `${at}.proof`, input)
+}
+
+/**
+ * One private key has many ids, one for each kind and page. It is registered once, so that it is never two people,
+ * and never comes back after it was revoked.
+ */
+function checkUnused(one: PersonKey, at: string, input: Succession): Refusal | null {
+  if (input.featureLevel < levelOfAuthenticators) return null
+  for (const other of input.after.keys()) {
+    if (other.publicKey !== one.publicKey || other.keyId === one.keyId) continue
+    // Which one is not named: the order of the keys differs from node to node.
+    return invalid(`${at}.publicKey`, 'is registered under another key id')
+  }
+  return null
 }
 
 /** An `ack` of this cluster, by the key itself, over its own person and id: somebody holds the key. */
 function checkProof(one: PersonKey, at: string, input: Succession): Refusal | null {
   if (one.proof === undefined) return invalid(at, 'is missing: an ack signed by the new key')
-  const decoded = envelopeFromJson(one.proof)
+  const decoded = envelopeFromJson(one.proof, signatureFormsAt(input.featureLevel))
   if (decoded.kind === 'refused') return invalid(at, decoded.refusal.message)
   const { envelope } = decoded
   if (envelope.type !== payloadType('ack')) return invalid(at, 'is not of type ack')
@@ -127,8 +155,8 @@ function checkProof(one: PersonKey, at: string, input: Succession): Refusal | nu
   if (person !== one.person || keyId !== one.keyId) {
     return invalid(at, 'speaks for another person or key')
   }
-  const publicKey = rawPublicKey(fromBase64(one.publicKey) ?? new Uint8Array())
-  if (publicKey !== null && verifyEnvelope(envelope, publicKey, input.verify)) return null
+  const own = decodePersonKey(one)
+  if (own.kind === 'ok' && verifyEnvelope(envelope, own.publicKey, input.verify)) return null
   return invalid(at, 'is not signed by the new key')
 }
 

@@ -71,6 +71,7 @@ export const policySchema = {
         need: lines,
         veto: lines,
         distinct: { enum: ['rule', 'global'] },
+        keys: { enum: ['device-bound'] },
         risk: { ...closed, minProperties: 1, properties: { medium: tier, high: tier } },
         windows: {
           type: 'array',

@@ -5,7 +5,7 @@
  */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { depthOf, valueDepthMax, type Json } from '../../signing/index.js'
-import { levelOfFederation } from '../bodies/features.js'
+import { levelOfAuthenticators, levelOfFederation } from '../bodies/features.js'
 import { duration, durationMs } from '../forms/duration.js'
 import { glob } from '../forms/path.js'
 import {
@@ -44,9 +44,7 @@ export function decodePolicy(value: Json, level = Number.POSITIVE_INFINITY): Dec
     const message = `a policy is nested at most ${valueDepthMax} deep`
     return { kind: 'refused', refusal: refusal('VALUE_NOT_CANONICAL', message) }
   }
-  // Below the level of origins they are an unknown field, as for the builds of that time.
-  const document = level < levelOfFederation ? policyWithoutOrigins : policyDocument
-  const fault = document(value, '')
+  const fault = documentAt(level)(value, '')
   if (fault !== null) return { kind: 'refused', refusal: fault }
   return { kind: 'ok', policy: value as unknown as PolicyDocument }
 }
@@ -85,7 +83,7 @@ const rollbackInverse = object<Extract<Rule['rollback'], { readonly plan: 'inver
   freeze: optional(duration),
 })
 
-const ruleFields: FieldsOf<Omit<Rule, 'origins'>> = {
+const ruleFields: FieldsOf<Omit<Rule, 'origins' | 'keys'>> = {
   id: required(id),
   note: optional(note(limits.noteCharactersMax)),
   kind: optional(oneOf('ordinary', 'rollback', 'emergency')),
@@ -163,10 +161,21 @@ const documentOf = (rule: Check): Check =>
     rules: required(uniqueListOf(rule, by('id'), { min: 1, max: limits.rulesPerPolicyMax })),
   })
 
+const withOrigins = { ...ruleFields, origins: optional(origins) }
+
 const policyDocument = documentOf(
-  object<Rule>({ ...ruleFields, origins: optional(origins) }, checkRule),
+  object<Rule>({ ...withOrigins, keys: optional(oneOf('device-bound')) }, checkRule),
 )
-const policyWithoutOrigins = documentOf(object<Omit<Rule, 'origins'>>(ruleFields, checkRule))
+const policyWithoutKeys = documentOf(object<Omit<Rule, 'keys'>>(withOrigins, checkRule))
+const policyWithoutOrigins = documentOf(
+  object<Omit<Rule, 'origins' | 'keys'>>(ruleFields, checkRule),
+)
+
+/** Below its level a field is unknown, as for the builds of that time. */
+function documentAt(level: number): Check {
+  if (level < levelOfFederation) return policyWithoutOrigins
+  return level < levelOfAuthenticators ? policyWithoutKeys : policyDocument
+}
 
 export const policyRow: DocumentKind<PolicyDocument | 'deleted'> = {
   path: '/sys/policies/',

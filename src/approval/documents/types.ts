@@ -2,7 +2,7 @@
  * The documents that approval goes by, as they stand below `/sys/`, and genesis. The type of a document that it only
  * stores stands in the file of its kind.
  */
-import type { Json } from '../../signing/index.js'
+import type { Authenticator, Json, KeyAlgorithm } from '../../signing/index.js'
 import type { Duration, Glob, Hex16, Hex32, Id, Ms, Path } from '../types.js'
 
 export type PersonKind = 'human' | 'agent' | 'service'
@@ -23,9 +23,11 @@ export type KeyUse = 'propose' | 'approve' | 'detect' | 'analyse'
 export interface PersonKey {
   readonly keyId: Hex32
   readonly person: Id
-  readonly algorithm: 'ed25519'
+  readonly algorithm: KeyAlgorithm
   /** SPKI DER in standard base64. */
   readonly publicKey: string
+  /** Of a passkey or security key (feature level 10). */
+  readonly authenticator?: Authenticator
   readonly uses: readonly KeyUse[]
   /** An `ack` by the key itself, as a DSSE JSON envelope: possession. Absent for genesis keys. */
   readonly proof?: Json
@@ -80,6 +82,8 @@ export interface Rule {
   }
   /** The first one that fits the change counts (feature level 8). */
   readonly origins?: readonly RuleOrigin[]
+  /** Every approval of a change under this rule needs a key that cannot be copied (feature level 10). */
+  readonly keys?: 'device-bound'
 }
 
 /** What a rule asks for instead of `need` when the change comes proven from another cluster. */

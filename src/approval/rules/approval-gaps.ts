@@ -4,19 +4,19 @@
  * rule can be out of reach for a while, since an approval counts only in changes that were opened after
  * its key came of age. Nothing is decided by it: people are told before they sign.
  */
-import { globsOverlap } from '../forms/path.js'
 import {
   isActiveHuman,
+  isDeviceBound,
   isMember,
   membersOf,
   possibleAuthors,
   sortedIds,
   type Governed,
 } from '../governed.js'
-import type { EffectiveRule, Line, Rule } from '../documents/types.js'
+import type { EffectiveRule, Line, PersonKey, Rule } from '../documents/types.js'
 import type { Glob, Hex32, Id, Ms } from '../types.js'
-import { globsOf, ruleKindOf } from './effective.js'
-import { Filling } from './inspection.js'
+import { asksForDeviceBound } from './approvals.js'
+import { Filling, mayBindTogether } from './inspection.js'
 import { isGlobal, linesAt, seatsOf } from './quorum.js'
 
 interface GapInput {
@@ -59,17 +59,16 @@ export interface ApprovalGap {
 
 /** Those of `after` that `before` did not have, by policy and rule as written. */
 export function findApprovalGaps(input: GapInput): readonly ApprovalGap[] {
-  const now = momentsOf(input.before, input)
-  const then = momentsOf(input.after, input)
+  const before = momentsByRule(input.before, input)
+  const after = momentsByRule(input.after, input)
   // Whether somebody comes of age changes nothing at any other moment.
-  const steps = [...new Set([0, ...now.waits.values(), ...then.waits.values()])].sort(
-    (a, b) => a - b,
-  )
+  const steps = [...new Set([0, ...before.waits, ...after.waits])].sort((a, b) => a - b)
   return rulesOf(input.after).flatMap((effective) => {
     const old = input.before
       .policy(effective.policy)
       ?.rules.find(({ id }) => id === effective.rule.id)
     const was = old && { policy: effective.policy, rule: old }
+    const [now, then] = [before.of(old ?? effective.rule), after.of(effective.rule)]
     return (
       blockedFor(effective, was, { now, then, steps, input }) ??
       tightFor(effective, was, { now, then }) ??
@@ -93,10 +92,26 @@ interface Both {
   readonly then: Moments
 }
 
-function momentsOf(governed: Governed, { registeredAt, coolOffMs, now }: GapInput): Moments {
+/** Where a rule may bind together with one that asks for device-bound keys, only those keys are looked at. */
+function momentsByRule(governed: Governed, input: GapInput) {
+  const keys = [...governed.keys()]
+  const any = momentsOf(governed, keys, input)
+  const asking = any.rules.filter(asksForDeviceBound)
+  const bound = asking.length === 0 ? any : momentsOf(governed, keys.filter(isDeviceBound), input)
+  return {
+    waits: [...any.waits.values(), ...bound.waits.values()],
+    of: (rule: Rule) => (asking.some((one) => mayBindTogether(one.rule, rule)) ? bound : any),
+  }
+}
+
+function momentsOf(
+  governed: Governed,
+  keys: readonly PersonKey[],
+  { registeredAt, coolOffMs, now }: GapInput,
+): Moments {
   const waits = new Map<Id, Ms>()
   const newcomers = new Set<Id>()
-  for (const { keyId, person, status, uses } of governed.keys()) {
+  for (const { keyId, person, status, uses } of keys) {
     if (status !== 'active' || !uses.includes('approve')) continue
     if (!isActiveHuman(governed.person(person))) continue
     const since = registeredAt(keyId)
@@ -195,12 +210,7 @@ function stuckAuthors(moments: Moments, effective: EffectiveRule, wait: Ms): rea
 /** With `distinct: global` nobody fills two seats of all the rules that bind a change. */
 function boundWith({ rules }: Moments, effective: EffectiveRule): readonly EffectiveRule[] {
   if (!isGlobal([effective])) return [effective]
-  const globs = globsOf(effective.rule)
-  return rules.filter(
-    ({ rule }) =>
-      ruleKindOf(rule) === ruleKindOf(effective.rule) &&
-      globsOf(rule).some((one) => globs.some((other) => globsOverlap(one, other))),
-  )
+  return rules.filter(({ rule }) => mayBindTogether(rule, effective.rule))
 }
 
 function ableIn({ governed, waits }: Moments, group: Id, wait: Ms): readonly Id[] {

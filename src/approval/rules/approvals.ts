@@ -4,7 +4,8 @@
  */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { later } from '../forms/duration.js'
-import type { Person, PersonKey } from '../documents/types.js'
+import type { EffectiveRule, Person, PersonKey } from '../documents/types.js'
+import { isDeviceBound } from '../governed.js'
 import type { Hex32, Id, Ms } from '../types.js'
 
 interface Current {
@@ -31,6 +32,8 @@ export interface ApprovalInput {
   readonly openedAt: Ms
   readonly coolOffMs: Ms
   readonly authorSet: ReadonlySet<Id>
+  /** That bind the change. */
+  readonly rules: readonly EffectiveRule[]
 }
 
 /** Why an approval does not count, in the order of the checks at apply; null when it does. */
@@ -39,6 +42,7 @@ export function whyNotCounted(input: ApprovalInput): Refusal | null {
   return (
     whyNotEntitled(input) ??
     whyExcluded(input) ??
+    whyNotDeviceBound(input) ??
     changed('CONTENT_MISMATCH', 'content', named.contentDigest, current.contentDigest) ??
     changed('RULES_CHANGED', 'rules', named.rulesDigest, current.rulesDigest) ??
     changed('RISK_CHANGED', 'risk', named.riskDigest, current.riskDigest)
@@ -107,6 +111,30 @@ function whyExcluded({
       ? {}
       : { registeredAt, countsFrom: later(registeredAt, coolOffMs) }),
   })
+}
+
+/** Whether the key is of the kind that the rules ask for. One rule that asks is enough for the whole change. */
+export function isKeyAdmitted(
+  key: Pick<PersonKey, 'authenticator'>,
+  rules: readonly EffectiveRule[],
+): boolean {
+  return isDeviceBound(key) || !rules.some(asksForDeviceBound)
+}
+
+export function asksForDeviceBound({ rule }: EffectiveRule): boolean {
+  return rule.keys === 'device-bound'
+}
+
+function whyNotDeviceBound({ key, rules }: Pick<ApprovalInput, 'key' | 'rules'>): Refusal | null {
+  const asking = rules.find(asksForDeviceBound)
+  if (asking === undefined || key === undefined || isDeviceBound(key.key)) return null
+  const { keyId, person } = key.key
+  const { policy, rule } = asking
+  return refusal(
+    'KEY_NOT_DEVICE_BOUND',
+    `rule ${policy}/${rule.id} needs a device-bound key, and this key of ${person} can be copied`,
+    { keyId, policy, rule: rule.id },
+  )
 }
 
 function changed(

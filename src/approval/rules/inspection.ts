@@ -4,6 +4,7 @@ import { compareCodeUnits } from '../../signing/index.js'
 import { levelOfEmergencies } from '../bodies/features.js'
 import { globsOverlap, parseGlob } from '../forms/path.js'
 import {
+  deviceBoundApprovers,
   membersOf,
   possibleApprovers,
   possibleAuthors,
@@ -79,10 +80,25 @@ export function inspectionOf(
   }
 }
 
+/** The same state, where only those approve who have a device-bound key. */
+export function withDeviceBoundKeys(inspection: Inspection): Inspection {
+  return {
+    ...inspection,
+    approvers: deviceBoundApprovers(inspection.after),
+    found: { ...inspection.found, candidates: new Map(), fillings: new Map() },
+  }
+}
+
 const underSystem = parseGlob('/sys/**') ?? []
 
 export function mayBindSystem(rule: Rule): boolean {
   return ruleKindOf(rule) === 'ordinary' && globsOf(rule).some((g) => globsOverlap(g, underSystem))
+}
+
+/** Whether one path may come under both. */
+export function mayBindTogether(a: Rule, b: Rule): boolean {
+  if (ruleKindOf(a) !== ruleKindOf(b)) return false
+  return globsOf(a).some((x) => globsOf(b).some((y) => globsOverlap(x, y)))
 }
 
 export function kindsIn({ after, found }: Inspection, group: Id): ReadonlySet<string> {

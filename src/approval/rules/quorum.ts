@@ -230,8 +230,10 @@ export function seatsOfLines(
  * either approved as everything else, or undone.
  */
 export function ratifyingRules(rules: readonly EffectiveRule[]): readonly EffectiveRule[] {
-  return rules.flatMap(({ policy, rule: { id, paths, ratify } }) =>
-    ratify === undefined ? [] : [{ policy, rule: { id, paths, need: ratify.need } }],
+  return rules.flatMap(({ policy, rule: { id, paths, ratify, keys } }) =>
+    ratify === undefined
+      ? []
+      : [{ policy, rule: { id, paths, need: ratify.need, ...(keys && { keys }) } }],
   )
 }
 

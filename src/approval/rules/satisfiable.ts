@@ -10,19 +10,22 @@
  */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { durationMs } from '../forms/duration.js'
-import { globMatches, globsOverlap, parseGlob } from '../forms/path.js'
+import { globMatches, parseGlob } from '../forms/path.js'
 import { isMember, sortedIds, type Governed } from '../governed.js'
 import { limits } from '../limits.js'
 import type { EffectiveRule, Rule } from '../documents/types.js'
 import type { Id, Path, Tier } from '../types.js'
-import { globsOf, ruleByOrigin, ruleKindOf, ruleMatches } from './effective.js'
+import { asksForDeviceBound } from './approvals.js'
+import { ruleByOrigin, ruleMatches } from './effective.js'
 import {
   candidatesIn,
   Filling,
   inspectionOf,
   kindsIn,
   mayBindSystem,
+  mayBindTogether,
   refuse,
+  withDeviceBoundKeys,
   type AfterWhat,
   type Inspection,
 } from './inspection.js'
@@ -60,7 +63,26 @@ export function checkAfterState(
       checkOrigins(inspection, rule)
     if (fault !== null) return fault
   }
-  return checkSystemPaths(inspection)
+  return checkDeviceBound(inspection) ?? checkSystemPaths(inspection)
+}
+
+/**
+ * A rule that asks for device-bound keys asks them of every approver of its changes. So each rule that may bind the
+ * same path must be satisfiable by the people who have such a key.
+ */
+function checkDeviceBound(inspection: Inspection): Refusal | null {
+  const asking = inspection.rules.filter(asksForDeviceBound)
+  if (asking.length === 0) return null
+  const narrowed = withDeviceBoundKeys(inspection)
+  for (const effective of inspection.rules) {
+    const cause = asking.find(({ rule }) => mayBindTogether(rule, effective.rule))
+    if (cause === undefined) continue
+    const fault = checkSeats(narrowed, effective) ?? checkOrigins(narrowed, effective)
+    if (fault === null) continue
+    const message = `${fault.message}; rule ${cause.policy}/${cause.rule.id} counts only people with a device-bound key`
+    return refusal(fault.code, message, { ...fault.details, keys: 'device-bound' })
+  }
+  return null
 }
 
 /** Bounds what one index may cost, and that a change under `/sys/` is never over a limit. */
@@ -73,6 +95,11 @@ function checkSize(rules: readonly EffectiveRule[]): Refusal | null {
       'globs in rules with `distinct: global`',
       countGlobs(rules.filter((one) => isGlobal([one]))),
       limits.globalGlobsMax,
+    ],
+    [
+      'globs in rules with `keys: device-bound`',
+      countGlobs(rules.filter(asksForDeviceBound)),
+      limits.deviceBoundGlobsMax,
     ],
     ['rules that may bind a change under /sys/', system.length, limits.rulesPerChangeMax],
     ['globs in rules that may bind a change under /sys/', countGlobs(system), limits.sysGlobsMax],
@@ -237,13 +264,7 @@ function rulesFilledWith(
   effective: EffectiveRule,
 ): readonly EffectiveRule[] {
   if (!isGlobal([effective])) return [effective]
-  return inspection.rules.filter(
-    ({ rule }) => ruleKindOf(rule) === ruleKindOf(effective.rule) && mayMeet(rule, effective.rule),
-  )
-}
-
-function mayMeet(a: Rule, b: Rule): boolean {
-  return globsOf(a).some((x) => globsOf(b).some((y) => globsOverlap(x, y)))
+  return inspection.rules.filter(({ rule }) => mayBindTogether(rule, effective.rule))
 }
 
 /** Tiers that change nothing need not be tried again. */

@@ -52,6 +52,7 @@ function tightensRule(before: Rule, after: Rule, defaults: Deadlines): boolean {
     keepsLines(before.ratify?.need, after.ratify?.need) &&
     keepsVetoes(before.veto, after.veto) &&
     !(before.distinct === 'global' && after.distinct !== 'global') &&
+    (before.keys === undefined || after.keys === before.keys) &&
     notLonger(before.open, after.open ?? defaults.loosest?.open, defaults.open) &&
     notLonger(before.use, after.use ?? defaults.loosest?.use, defaults.use) &&
     notLonger(before.ttl, after.ttl, zero) &&

@@ -23,6 +23,7 @@ import {
   type Json,
   type JsonObject,
   type Parsed,
+  type SignatureForms,
 } from '../../signing/index.js'
 import { decodeLeaf, isIncluded, leafHash } from '../index.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
@@ -146,8 +147,8 @@ export function hashOfLeaf(leaf: JsonObject): Uint8Array {
 }
 
 /** Federation records these messages in the audit log, so they must not be reworded. */
-export function activationIn(leaf: JsonObject): Parsed<ActivationFacts> {
-  const decoded = decodeLeaf(encodeCanonical(leaf))
+export function activationIn(leaf: JsonObject, forms?: SignatureForms): Parsed<ActivationFacts> {
+  const decoded = decodeLeaf(encodeCanonical(leaf), forms)
   if (decoded.kind === 'refused') return malformed(`it is no leaf: ${decoded.why}`)
   const { type, body, origin, rulesDigest } = decoded.value
   if (type !== 'activated') return malformed(`it says that something else happened: ${type}`)

@@ -22,17 +22,17 @@ import {
 } from '../../approval/index.js'
 import {
   canonicalText,
-  fromBase64,
+  decodePersonKey,
   malformed,
   messageDigest,
   parsed,
   payloadType,
-  rawPublicKey,
   verifyEnvelope,
   type Envelope,
   type Json,
   type JsonObject,
   type Parsed,
+  type PublicKey,
 } from '../../signing/index.js'
 import type { ActivationFacts, CountedApproval } from './check-content.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
@@ -52,6 +52,7 @@ interface PeopleInput {
 /** Of the signatures, then of the rules. */
 export function checkPeople(input: PeopleInput): readonly ReceiptFinding[] {
   const { receipt, facts, body, past } = input
+  const rules = rulesIn(receipt.rules)
   const opened = past.opened(facts.changeId)
   if (opened === undefined)
     return [missing('signatures', 'the record of the change is not in the receipt')]
@@ -59,8 +60,8 @@ export function checkPeople(input: PeopleInput): readonly ReceiptFinding[] {
   if (authors.kind === 'refused') return [missing('signatures', authors.why)]
   const finding =
     checkAuthor(receipt.revision, body, opened.at, past) ??
-    evaluateApprovals(input, opened.at, authors.value)
-  return [finding, checkRules(input)]
+    evaluateApprovals(input, opened.at, authors.value, rules ?? [])
+  return [finding, checkRules(input, rules)]
 }
 
 /** Everybody who cannot approve because the change is their own. Refused when one of them is not known. */
@@ -104,16 +105,24 @@ function checkSignature(envelope: Envelope, person: Id, past: PastState): Receip
     : bad('signatures', `the signature of ${person} is not valid`)
 }
 
-/** That the key is a sound one was checked with its document. */
-function isSignedWith({ publicKey }: PersonKey, envelope: Envelope): boolean {
-  const raw = rawPublicKey(fromBase64(publicKey) ?? new Uint8Array())
-  return raw !== null && verifyEnvelope(envelope, raw)
+/** By their documents, which the past state keeps: to decode a key costs as much as to check a signature. */
+const publicKeys = new WeakMap<PersonKey, PublicKey>()
+
+function isSignedWith(key: PersonKey, envelope: Envelope): boolean {
+  let publicKey = publicKeys.get(key)
+  if (publicKey === undefined) {
+    const decoded = decodePersonKey(key)
+    if (decoded.kind === 'refused') return false
+    publicKeys.set(key, (publicKey = decoded.publicKey))
+  }
+  return verifyEnvelope(envelope, publicKey)
 }
 
 function evaluateApprovals(
   { receipt, facts, body, genesis, past }: PeopleInput,
   openedAt: number,
   authorSet: ReadonlySet<Id>,
+  rules: readonly EffectiveRule[],
 ): ReceiptFinding {
   const { approvals } = receipt
   const digests = new Map(approvals.map((each) => [messageDigest(each.type, each.body), each]))
@@ -144,7 +153,7 @@ function evaluateApprovals(
         acknowledged: acknowledgedAt !== undefined && acknowledgedAt <= facts.at,
         ...(registeredAt !== undefined && { registeredAt }),
       },
-      ...{ openedAt, coolOffMs: durationMs(genesis.coolOff), authorSet },
+      ...{ openedAt, coolOffMs: durationMs(genesis.coolOff), authorSet, rules },
     })
     if (why !== null)
       return bad('signatures', `the approval of ${person} does not count: ${why.message}`)
@@ -172,8 +181,10 @@ function decodeApproval(
   return isThis ? parsed(signed.body) : malformed(`${person} approved something else`)
 }
 
-function checkRules({ receipt, facts, body, genesis, past }: PeopleInput): ReceiptFinding {
-  const rules = rulesIn(receipt.rules)
+function checkRules(
+  { receipt, facts, body, genesis, past }: PeopleInput,
+  rules: readonly EffectiveRule[] | null,
+): ReceiptFinding {
   const text = new TextEncoder().encode(canonicalText(receipt.rules))
   if (rules === null || messageDigest(payloadType('rules'), text) !== facts.rulesDigest) {
     return bad('rules', 'the rules in the receipt do not match the leaf')

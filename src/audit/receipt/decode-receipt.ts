@@ -16,6 +16,7 @@ import {
   type Json,
   type JsonObject,
   type Parsed,
+  type SignatureForms,
 } from '../../signing/index.js'
 import { inclusionPathMax, parseProofFile } from '../index.js'
 import { receiptBytesMax, receiptDepthMax } from './limits.js'
@@ -113,6 +114,7 @@ function activationIn(of: (name: string) => Json, at: string): ProvenActivation 
 export function signedLeafIn(
   of: (name: string) => Json,
   at: string,
+  forms?: SignatureForms,
 ): Omit<ProvenActivation, 'parts'> {
   const proof = of('proof')
   const file = typeof proof === 'string' ? parseProofFile(new TextEncoder().encode(proof)) : null
@@ -120,7 +122,7 @@ export function signedLeafIn(
   return {
     leaf: plainIn(of('leaf'), `${at}leaf`),
     proof: file.value,
-    revision: envelopeIn(of('revision'), `${at}revision`),
+    revision: envelopeIn(of('revision'), `${at}revision`, forms),
   }
 }
 
@@ -196,8 +198,8 @@ function bytesIn(json: Json, at: string, most = Infinity): readonly Uint8Array[]
   })
 }
 
-export function envelopeIn(json: Json, at: string): Envelope {
-  const decoded = envelopeFromJson(json)
+export function envelopeIn(json: Json, at: string, forms?: SignatureForms): Envelope {
+  const decoded = envelopeFromJson(json, forms)
   if (decoded.kind === 'ok') return decoded.envelope
   throw new Misfit(`${at}: ${decoded.refusal.message}`)
 }

@@ -13,6 +13,7 @@ import {
   type Envelope,
   type Json,
   type Parsed,
+  type SignatureForms,
 } from '../../signing/index.js'
 import { envelopeIn, listIn, Misfit, objectIn, signedLeafIn, stateIn } from './decode-receipt.js'
 import {
@@ -62,13 +63,13 @@ export function renderExcerpt(excerpt: ReceiptExcerpt): Json {
   }
 }
 
-export function decodeExcerpt(json: Json): Parsed<ReceiptExcerpt> {
+export function decodeExcerpt(json: Json, forms?: SignatureForms): Parsed<ReceiptExcerpt> {
   try {
     const of = objectIn(json, 'the proof', ['leaf', 'proof', 'revision', 'approvals', 'state'])
     const approvals = listIn(of('approvals'), 'approvals', excerptApprovalsMax)
     return parsed({
-      ...signedLeafIn(of, ''),
-      approvals: approvals.map((each) => envelopeIn(each, 'approvals')),
+      ...signedLeafIn(of, '', forms),
+      approvals: approvals.map((each) => envelopeIn(each, 'approvals', forms)),
       state: stateIn(of('state')),
     })
   } catch (thrown) {

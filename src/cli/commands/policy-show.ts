@@ -64,7 +64,20 @@ function asWritten(document: Json): Json {
 
 const fieldOrder: readonly string[] = [
   ...['format', 'rules', 'id', 'note', 'kind', 'paths', 'propose', 'groups', 'agents'],
-  ...['count', 'group', 'need', 'medium', 'high', 'risk', 'veto', 'distinct', 'days', 'from', 'to'],
+  ...[
+    'count',
+    'group',
+    'need',
+    'medium',
+    'high',
+    'risk',
+    'veto',
+    'distinct',
+    'keys',
+    'days',
+    'from',
+    'to',
+  ],
   ...['windows', 'open', 'use', 'weakeningDelay', 'for', 'watch', 'bake', 'plan', 'by', 'freeze'],
   ...['rollback', 'ttl', 'within', 'else', 'ratify'],
 ]

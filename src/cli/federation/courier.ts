@@ -22,7 +22,7 @@ import { CountersignError } from '../../base/errors.js'
 import { carriedOps, checkOrigin, type ProvenOrigin } from '../../state-machine/federation/index.js'
 import type { ChangeSummary } from '../../state-machine/index.js'
 import { decodeReceiptFile, excerptOf, renderExcerpt } from '../../audit/receipt/index.js'
-import { decodePublicKey, detachedDigest, type AsyncSigner } from '../../signing/index.js'
+import { decodePersonKey, detachedDigest, type AsyncSigner } from '../../signing/index.js'
 import type { Followed, Route, Surveyed } from './survey.js'
 
 export interface Author {
@@ -92,7 +92,7 @@ async function showOrigin(
     throw new CountersignError('ORIGIN_INVALID', `${from} did not send a valid receipt.`)
   }
   const { receipt } = decoded.value
-  const keys = cluster.people.map(({ publicKey }) => decodePublicKey(publicKey))
+  const keys = cluster.people.map((person) => decodePersonKey(person))
   const known = new Set(keys.flatMap((key) => (key.kind === 'ok' ? [key.keyId] : [])))
   const proof = excerptOf(receipt, ({ keyId }) => known.has(keyId))
   const named = { from, changeId, contentDigest }

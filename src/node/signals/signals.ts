@@ -15,8 +15,7 @@ import { CountersignError, type ErrorCode } from '../../base/errors.js'
 import type { Round, Sample } from '../../incidents/index.js'
 import {
   canonicalText,
-  fromBase64,
-  rawPublicKey,
+  decodePersonKey,
   verifyEnvelope,
   type Envelope,
   type Json,
@@ -333,8 +332,8 @@ function checkPost(
   if (key?.person !== body.person) {
     throw refused('UNKNOWN_KEY', `${body.person} has no key ${body.keyId.slice(0, 8)}.`)
   }
-  const publicKey = rawPublicKey(fromBase64(key.publicKey) ?? new Uint8Array(0))
-  if (publicKey === null || !verifyEnvelope(envelope, publicKey)) {
+  const own = decodePersonKey(key)
+  if (own.kind === 'refused' || !verifyEnvelope(envelope, own.publicKey)) {
     throw refused('BAD_SIGNATURE', 'The signature of the samples does not match this key.')
   }
   if (key.status === 'revoked')

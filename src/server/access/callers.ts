@@ -9,7 +9,7 @@ import {
 import { CountersignError } from '../../base/errors.js'
 import type { PresentState } from '../../node/ports/index.js'
 import {
-  decodePublicKey,
+  decodePersonKey,
   envelopeFromJson,
   verifyEnvelope,
   type Json,
@@ -135,7 +135,7 @@ export class Callers {
     // Nothing can be proved of a key that nobody has registered, and nothing is given for it.
     if (document === undefined) return proved
     if (document.person !== person) throw refused(`its key does not belong to ${person}`)
-    const key = decodePublicKey(document.publicKey)
+    const key = decodePersonKey(document)
     if (key.kind === 'refused' || !verifyEnvelope(envelope, key.publicKey)) {
       throw refused('its signature is not valid')
     }

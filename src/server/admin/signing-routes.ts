@@ -10,7 +10,7 @@ import type { Preview } from '../../client/index.js'
 import type { ConfigCallers } from '../../node/config/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import {
-  decodePublicKey,
+  decodePersonKey,
   envelopeFromJson,
   envelopeToJson,
   fromBase64,
@@ -19,8 +19,10 @@ import {
   verifyEnvelope,
   verifyPreview,
   verifyStrict,
+  whyAssertionMisfits,
   type Envelope,
   type Json,
+  type KeyDescription,
   type PayloadWord,
   type Verify,
 } from '../../signing/index.js'
@@ -297,15 +299,15 @@ async function requireSigned(node: NodeReads, envelope: Envelope, verify: Verify
     reads.get(`/sys/keys/${envelope.keyId}`),
   )
   const document = entry?.content.kind === 'value' ? entry.content.value : null
-  const spki = (document as { readonly publicKey?: string } | null)?.publicKey
-  const key = spki === undefined ? null : decodePublicKey(spki)
+  const key = document === null ? null : decodePersonKey(document as unknown as KeyDescription)
   if (key?.kind !== 'ok') {
     const message = 'The signing key is not registered in this cluster.'
     throw new CountersignError('UNKNOWN_KEY', message, { details: { keyId: envelope.keyId } })
   }
   if (verifyEnvelope(envelope, key.publicKey, verify)) return
+  const misfit = whyAssertionMisfits(key.publicKey, envelope.signature)
   throw new CountersignError(
     'BAD_SIGNATURE',
-    'The signature does not match the key that the message names.',
+    `The signature does not match the key that the message names${misfit === null ? '' : `: ${misfit}`}.`,
   )
 }

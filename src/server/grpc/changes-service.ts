@@ -4,7 +4,7 @@ import { durationText, type Ms } from '../../approval/index.js'
 import { toBuffer } from '../../base/bytes.js'
 import { CountersignError, type Refusal } from '../../base/errors.js'
 import type { ChangeFilter, NodePort } from '../../node/ports/index.js'
-import { payloadWord, type PayloadWord } from '../../signing/index.js'
+import { isSignatureLength, payloadWord, type PayloadWord } from '../../signing/index.js'
 import type { Command, CommandResult, PreviewView } from '../../state-machine/index.js'
 import {
   changesMethods,
@@ -32,7 +32,6 @@ import {
   detachedPartsMax,
   keyIdLength,
   payloadTypeBytesMax,
-  signatureBytes,
 } from './limits.js'
 import { fitted, toRefusal } from './to-grpc-status.js'
 
@@ -188,8 +187,9 @@ function commandOf(message: SignedMessage, words: readonly PayloadWord[]): Comma
       details: { field: 'key_id' },
     })
   }
-  if (envelope.signature.length !== signatureBytes) {
-    throw new CountersignError('BAD_SIGNATURE', 'signature is not 64 bytes.', {
+  if (!isSignatureLength(envelope.signature.length)) {
+    const message = 'signature is not 64 bytes, nor that of a passkey or security key.'
+    throw new CountersignError('BAD_SIGNATURE', message, {
       details: { field: 'signature', bytes: envelope.signature.length },
     })
   }

@@ -86,7 +86,6 @@ export const { bodyBytesMax, commandBytesMax } = limits
 export const detachedPartsMax = 258
 export const payloadTypeBytesMax = 128
 export const keyIdLength = 64
-export const signatureBytes = 64
 
 /** Of a reader that names itself; characters of each of its words. */
 export const readerLabelsMax = 32

@@ -5,6 +5,8 @@
 import { sha256 } from '@noble/hashes/sha2.js'
 import { Buffer } from './buffer.js'
 
+export { verify } from './p256.js'
+
 export function hash(
   _algorithm: 'sha256',
   input: Uint8Array | string,

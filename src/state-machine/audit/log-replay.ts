@@ -13,11 +13,13 @@ import {
 } from '../../audit/index.js'
 import {
   decodeCanonical,
-  decodePublicKey,
+  decodePersonKey,
   messageDigest,
   verifyEnvelope,
   type Json,
   type JsonObject,
+  type KeyDescription,
+  type PublicKey,
   type Verify,
 } from '../../signing/index.js'
 import { differs, epochMachine, raisedMachine, type Raised, type EpochStart } from './log-start.js'
@@ -214,14 +216,14 @@ class LeavesAlone {
   /** Of the first leaf: the cluster may have been restored. */
   #origin: string | null = null
   readonly #verify: Verify
-  /** Raw public keys by id; an id is the hash of its key, so nobody can put another one there. */
-  readonly #keys = new Map<string, Uint8Array>()
+  /** By id; an id is the hash of its key, so nobody can put another one there. */
+  readonly #keys = new Map<string, PublicKey>()
   readonly #numbers = new Map<string, number>()
 
   constructor(genesis: Genesis, clusterId: Hex32, verify: Verify) {
     this.#founded = originOf(genesis, clusterId)
     this.#verify = verify
-    for (const { publicKey } of genesis.keys) this.#learn(publicKey)
+    for (const key of genesis.keys) this.#learn(key)
   }
 
   /** The next leaf; `index` is its place in the log. Null: nothing is wrong with it. */
@@ -260,18 +262,18 @@ class LeavesAlone {
       }
       this.signatures += 1
     }
-    for (const publicKey of keysProposedIn(body)) this.#learn(publicKey)
+    for (const proposed of keysProposedIn(body)) this.#learn(proposed)
     return null
   }
 
-  #learn(spkiBase64: string): void {
-    const decoded = decodePublicKey(spkiBase64)
+  #learn(key: KeyDescription): void {
+    const decoded = decodePersonKey(key)
     if (decoded.kind === 'ok') this.#keys.set(decoded.keyId, decoded.publicKey)
   }
 }
 
 /** Documents of keys in a proposal, whatever became of it. */
-function keysProposedIn(body: Uint8Array): readonly string[] {
+function keysProposedIn(body: Uint8Array): readonly KeyDescription[] {
   const decoded = decodeCanonical(body)
   const message = decoded.kind === 'ok' ? fieldsOf(decoded.value) : {}
   const ops = Array.isArray(message['ops']) ? (message['ops'] as readonly Json[]) : []
@@ -279,7 +281,7 @@ function keysProposedIn(body: Uint8Array): readonly string[] {
     const { path, value = null } = fieldsOf(op)
     const { publicKey } = fieldsOf(value)
     const isKey = typeof path === 'string' && path.startsWith(keysPrefix)
-    return isKey && typeof publicKey === 'string' ? [publicKey] : []
+    return isKey && typeof publicKey === 'string' ? [value as unknown as KeyDescription] : []
   })
 }
 

@@ -10,6 +10,7 @@ import {
   decodeBody,
   durationMs,
   originOf,
+  signatureFormsAt,
   type FederatedCluster,
   type Hex32,
   type Id,
@@ -37,7 +38,7 @@ import {
 import { refusal, type Refusal } from '../../base/errors.js'
 import {
   compareCodeUnits,
-  decodePublicKey,
+  decodePersonKey,
   encodeCanonical,
   fromHex,
   messageDigest,
@@ -45,6 +46,7 @@ import {
   type Envelope,
   type Json,
   type JsonObject,
+  type PublicKey,
 } from '../../signing/index.js'
 
 export interface OriginQuestion {
@@ -78,7 +80,7 @@ export function checkOrigin(question: OriginQuestion): OriginVerdict {
   const { cluster, origin, proof, now, level } = question
   const { clusterId, need, since } = cluster
   const log = originOf(cluster, clusterId, cluster.epoch)
-  const activation = activationIn(proof.leaf)
+  const activation = activationIn(proof.leaf, signatureFormsAt(level))
   if (activation.kind === 'refused') return invalid(`the leaf: ${activation.why}`)
   const facts = activation.value
   if (facts.origin !== log || proof.proof.checkpoint.origin !== log) {
@@ -172,12 +174,12 @@ function refused(
 interface KnownKey {
   readonly person: Id
   readonly keyId: Hex32
-  readonly publicKey: Uint8Array
+  readonly publicKey: PublicKey
 }
 
 function keysOf({ people }: FederatedCluster): readonly KnownKey[] {
-  return people.flatMap(({ person, publicKey }) => {
-    const decoded = decodePublicKey(publicKey)
+  return people.flatMap(({ person, ...key }) => {
+    const decoded = decodePersonKey(key)
     return decoded.kind === 'ok' ? [{ ...decoded, person }] : []
   })
 }

@@ -4,6 +4,7 @@
  */
 import {
   federationPath,
+  signatureFormsAt,
   type Hex32,
   type Id,
   type Op,
@@ -41,9 +42,10 @@ export function checkProven(
   if (cluster === undefined) {
     return refused(`there is no document ${federationPath(origin.from)}`)
   }
-  const proof = decodeExcerpt(parts.get(origin.proofDigest) ?? null)
-  if (proof.kind === 'refused') return refused(proof.why)
   const { logTime: now, governance } = state
+  const forms = signatureFormsAt(governance.featureLevel)
+  const proof = decodeExcerpt(parts.get(origin.proofDigest) ?? null, forms)
+  if (proof.kind === 'refused') return refused(proof.why)
   const verdict = checkOrigin({
     ...{ cluster, origin, now, proof: proof.value },
     level: governance.featureLevel,

@@ -1,7 +1,9 @@
 /** What blocks a change, and who can unblock it: what `countersign show` prints. */
 import {
+  asksForDeviceBound,
   decodeBody,
   isActiveHuman,
+  isKeyAdmitted,
   isMember,
   checkAuthor,
   later,
@@ -104,13 +106,14 @@ export function candidatesOf(
   quorum: Quorum,
 ): readonly Id[] {
   const { governance, keys } = context.state
+  const binding = context.reader.binding(change)
   const hasReadyKey = (person: Id): boolean =>
-    [...governance.keysOf(person)].some(
-      (keyId) =>
-        governance.key(keyId)?.uses.includes('approve') === true &&
-        keys.get(keyId)?.acknowledgedAt !== undefined,
-    )
-  return eligible(context, change, context.reader.binding(change)).filter(
+    [...governance.keysOf(person)].some((keyId) => {
+      const key = governance.key(keyId)
+      if (key?.uses.includes('approve') !== true) return false
+      return isKeyAdmitted(key, binding.rules) && keys.get(keyId)?.acknowledgedAt !== undefined
+    })
+  return eligible(context, change, binding).filter(
     (person) => !quorum.floor.by.includes(person) && hasReadyKey(person),
   )
 }
@@ -238,6 +241,7 @@ export function explainRefusal(context: ReadContext, command: Command, refusal: 
     const when = from === undefined ? soon : `from ${utcText(from)}`
     return ` The new key of ${person} counts ${when}.`
   })
+  const bound = binding.rules.some(asksForDeviceBound) ? ' Only device-bound keys count here.' : ''
   const [other] = waiting
     .map(({ person }) => person)
     .filter((person) => couldPass(context, body, { person, binding, need }))
@@ -249,7 +253,7 @@ export function explainRefusal(context: ReadContext, command: Command, refusal: 
         : 'Propose it after that. A new key can approve only changes that are proposed after its cool-off.'
   return {
     ...refusal,
-    message: `${who} can approve this now, and ${String(need)} ${need === 1 ? 'is' : 'are'} needed.${ages.join('')}`,
+    message: `${who} can approve this now, and ${String(need)} ${need === 1 ? 'is' : 'are'} needed.${bound}${ages.join('')}`,
     details: { ...refusal.details, canApprove: able, keysCountFrom: waiting, next },
   }
 }
@@ -306,7 +310,11 @@ function approversOf(
     if (!isActiveHuman(governance.person(person))) return []
     const keys = [...governance.keysOf(person)].filter((keyId) => {
       const key = governance.key(keyId)
-      return key?.status === 'active' && key.uses.includes('approve')
+      return (
+        key?.status === 'active' &&
+        key.uses.includes('approve') &&
+        isKeyAdmitted(key, binding.rules)
+      )
     })
     if (keys.length === 0) return []
     const since = keys.flatMap((keyId) => state.keys.get(keyId)?.registeredAt ?? [])

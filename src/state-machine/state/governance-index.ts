@@ -14,7 +14,7 @@ import {
   type PolicyDocument,
 } from '../../approval/index.js'
 import { invariant } from '../../base/invariant.js'
-import { decodePublicKey, type Json } from '../../signing/index.js'
+import { decodePersonKey, type Json, type PublicKey } from '../../signing/index.js'
 import type { EntryRow, KeyRow } from './records.js'
 import type { Table } from './table.js'
 
@@ -51,7 +51,7 @@ export class GovernanceIndex implements Governed {
   private readonly policiesByName = this.documents('policy')
   private readonly nodesById = this.documents('node')
   private readonly keysByPerson = new Map<Id, Set<Hex32>>()
-  private readonly publicKeys = new Map<Hex32, Uint8Array>()
+  private readonly publicKeys = new Map<Hex32, PublicKey>()
 
   constructor(entries: Table<EntryRow>, keyStates: Table<KeyRow>) {
     entries.listen((path, _before, after) => {
@@ -117,13 +117,13 @@ export class GovernanceIndex implements Governed {
     return new Set(this.recentPolicies.slice(this.recentPolicies.length - count))
   }
 
-  /** Raw Ed25519 key; decoded once. */
-  publicKey(keyId: Hex32): Uint8Array {
+  /** Decoded once: the id covers all that goes into it. */
+  publicKey(keyId: Hex32): PublicKey {
     const known = this.publicKeys.get(keyId)
     if (known !== undefined) return known
     const key = this.keysById.get(keyId)
     invariant(key !== undefined, 'The public key of an unknown key is asked for.', { keyId })
-    const decoded = decodePublicKey(key.publicKey)
+    const decoded = decodePersonKey(key)
     invariant(decoded.kind === 'ok', 'A registered public key cannot be decoded.', { keyId })
     this.publicKeys.set(keyId, decoded.publicKey)
     return decoded.publicKey

@@ -302,6 +302,8 @@ export interface KeyRow {
   /** Absent while the key is pending. */
   readonly acknowledgedAt?: Ms
   readonly revokedAt?: Ms
+  /** The highest that its authenticator has signed with; absent until one is above 0 (feature level 10). */
+  readonly counter?: number
 }
 
 /** `person/<id>` */

@@ -23,7 +23,9 @@ function clusterWith(wrong: ReadonlySet<string>, nodes: number): InProcessCluste
       const apply = machine.apply.bind(machine)
       machine.apply = (committed, verify) =>
         apply(committed, (key, message, signature) =>
-          wrong.has(id) && isOfBob(key) ? false : verify(key, message, signature),
+          wrong.has(id) && key instanceof Uint8Array && isOfBob(key)
+            ? false
+            : verify(key, message, signature),
         )
     },
   })

@@ -68,7 +68,8 @@ export function makePeople(realSignatures: boolean): People {
   const verify = rememberedVerify()
   if (realSignatures) return { signers, verify }
   const verifyStub: Verify = (publicKey, message, signature) =>
-    Buffer.compare(tagOf(publicKey, message), signature) === 0 ||
+    (publicKey instanceof Uint8Array &&
+      Buffer.compare(tagOf(publicKey, message), signature) === 0) ||
     verify(publicKey, message, signature)
   return { signers, verify: verifyStub }
 }

@@ -14,6 +14,7 @@ export function rememberedVerify(
   // A Map keeps the order of insertion, so the first name is the oldest answer.
   const results = new Map<string, boolean>()
   return (publicKey, message, signature) => {
+    if ('algorithm' in publicKey) return check(publicKey, message, signature)
     // Parts of fixed length make the concatenation below unambiguous; nothing else can be valid.
     if (publicKey.length !== 32 || signature.length !== 64) return false
     const name = Buffer.from(sha256(publicKey, signature, message)).toString('latin1')

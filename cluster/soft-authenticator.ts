@@ -1,0 +1,90 @@
+/**
+ * A passkey or security key in software, for tests and for the attack program. It signs as an authenticator does, and
+ * on request as none should. Everything follows from the seed, ES256 signatures too (RFC 6979).
+ */
+import { p256 } from '@noble/curves/nist.js'
+import {
+  decodePersonKey,
+  encodeAssertion,
+  isEs256,
+  isWebAuthn,
+  sha256,
+  toBase64,
+  type Authenticator,
+  type AuthenticatorAlgorithm,
+  type KeyDescription,
+  type Signer,
+} from '../src/signing/index.js'
+import { signerFromSeed } from '../src/signing/key-file.js'
+import { p256SpkiOf } from '../src/signing/p256.js'
+
+export const softOrigin = 'https://ops.example.com'
+
+/** What one signature says, where that is not what the key is registered with. */
+export interface Deviation {
+  readonly counter?: number
+  readonly flags?: number
+  readonly rpId?: string
+  readonly origin?: string
+  readonly extensions?: Uint8Array
+  /** Rewrites the client data before it is signed. */
+  readonly clientData?: (usual: string) => string
+}
+
+const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text)
+
+export class SoftAuthenticator implements Signer {
+  readonly keyId: string
+  readonly publicKeySpki: Uint8Array
+  readonly description: Required<KeyDescription> & { readonly algorithm: AuthenticatorAlgorithm }
+  /** Of the last signature. One that may be copied does not count. */
+  counter = 0
+  readonly #secret: Uint8Array
+
+  constructor(algorithm: AuthenticatorAlgorithm, seed: string, given: Partial<Authenticator> = {}) {
+    this.#secret = sha256(utf8(`countersign soft authenticator ${seed}`))
+    this.publicKeySpki = isEs256(algorithm)
+      ? p256SpkiOf(p256.getPublicKey(this.#secret, false))
+      : signerFromSeed(this.#secret).publicKeySpki
+    const usual = isWebAuthn(algorithm)
+      ? { rpId: 'example.com', origins: [softOrigin], credentialId: toBase64(utf8(seed)) }
+      : { rpId: 'ssh:' }
+    const authenticator = { ...usual, deviceBound: 'yes' as const, ...given }
+    this.description = { algorithm, publicKey: toBase64(this.publicKeySpki), authenticator }
+    const decoded = decodePersonKey(this.description)
+    if (decoded.kind === 'refused') throw new Error(decoded.refusal.message)
+    this.keyId = decoded.keyId
+  }
+
+  sign(message: Uint8Array, deviation: Deviation = {}): Uint8Array {
+    const { algorithm, authenticator } = this.description
+    const isBound = authenticator.deviceBound === 'yes'
+    const { rpId = authenticator.rpId, origin = authenticator.origins?.[0] ?? '' } = deviation
+    // Present; the other one is also verified, eligible for backups and backed up.
+    const { flags = isBound ? 0x01 : 0x1d, extensions = new Uint8Array() } = deviation
+    const counter = Buffer.alloc(4)
+    counter.writeUInt32BE(deviation.counter ?? (isBound ? ++this.counter : 0))
+    const head = [sha256(utf8(rpId)), Uint8Array.of(flags), counter]
+    const authenticatorData = Buffer.concat([...head, extensions])
+    const challenge = Buffer.from(sha256(message)).toString('base64url')
+    const usual = JSON.stringify({ type: 'webauthn.get', challenge, origin, crossOrigin: false })
+    const isPasskey = isWebAuthn(algorithm)
+    const clientData = utf8(isPasskey ? (deviation.clientData?.(usual) ?? usual) : '')
+    const signed = Buffer.concat([authenticatorData, sha256(isPasskey ? clientData : message)])
+    const core = isEs256(algorithm)
+      ? p256.sign(signed, this.#secret)
+      : signerFromSeed(this.#secret).sign(signed)
+    return encodeAssertion({ algorithm, core, authenticatorData, clientData })
+  }
+
+  /** The same key, which signs with this deviation. */
+  with(deviation: Deviation): Signer {
+    const { keyId, publicKeySpki } = this
+    return { keyId, publicKeySpki, sign: (message) => this.sign(message, deviation) }
+  }
+
+  /** What the same Ed25519 secret would sign as a plain key, under this key's id. */
+  asPlainKey(): Signer {
+    return { ...signerFromSeed(this.#secret), keyId: this.keyId }
+  }
+}

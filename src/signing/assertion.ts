@@ -1,0 +1,199 @@
+/**
+ * Signatures of passkeys and security keys (feature level 10). An authenticator never signs a message itself, but its
+ * own data together with a digest: WebAuthn calls that an assertion, and OpenSSH's `sk-` keys make the same.
+ *
+ *     kind (1) | core (64) | n (2, big-endian) | authenticator data (n) | client data (the rest)
+ *
+ * The key fixes the kind, and the core signs every other byte, so nobody can make a second encoding of a signature.
+ * All nodes must agree on this file for ever: docs/protocol.md#passkeys-and-security-keys.
+ */
+import { toBase64, toHex, toLatin1 } from './base64.js'
+import { sha256 } from './hash.js'
+import { verifyP256 } from './p256.js'
+import { malformed, parsed, type Parsed } from './parsed.js'
+
+/** In the order of their kind bytes, from 1. */
+export const authenticatorAlgorithms = [
+  'webauthn-es256',
+  'webauthn-ed25519',
+  'sk-ssh-ed25519',
+  'sk-ssh-es256',
+] as const
+
+export type AuthenticatorAlgorithm = (typeof authenticatorAlgorithms)[number]
+
+export const isWebAuthn = (algorithm: string): boolean => algorithm.startsWith('webauthn-')
+export const isEs256 = (algorithm: string): boolean => algorithm.endsWith('-es256')
+
+/** A registered key with all that its signatures are held against; made by `decodePersonKey`. */
+export interface AuthenticatorKey {
+  readonly algorithm: AuthenticatorAlgorithm
+  /** The raw 32 bytes for Ed25519, the SPKI DER for ES256. */
+  readonly key: Uint8Array
+  readonly rpId: string
+  /** None for an ssh key. */
+  readonly origins: readonly string[]
+  readonly isDeviceBound: boolean
+}
+
+export interface Assertion {
+  readonly algorithm: AuthenticatorAlgorithm
+  /** Ed25519, or r and s of ES256. */
+  readonly core: Uint8Array
+  /** SHA-256 of the relying party (32), flags (1), counter (4), extensions. */
+  readonly authenticatorData: Uint8Array
+  /** `clientDataJSON` as the browser wrote it; empty for an ssh key. */
+  readonly clientData: Uint8Array
+}
+
+const lengthAt = 65
+const dataAt = lengthAt + 2
+const flagsAt = 32
+const counterAt = flagsAt + 1
+const extensionsAt = counterAt + 4
+const authenticatorDataBytesMax = 512
+const clientDataBytesMax = 1024
+
+export const assertionBytesMin = dataAt + extensionsAt
+export const assertionBytesMax = dataAt + authenticatorDataBytesMax + clientDataBytesMax
+
+/** WebAuthn level 3, 6.1. */
+const flag = {
+  present: 0x01,
+  backupEligible: 0x08,
+  backedUp: 0x10,
+  attested: 0x40,
+  extensions: 0x80,
+}
+
+export function encodeAssertion(assertion: Assertion): Uint8Array {
+  const { algorithm, core, authenticatorData, clientData } = assertion
+  const kind = authenticatorAlgorithms.indexOf(algorithm) + 1
+  const { length } = authenticatorData
+  const head = [kind, ...core, length >> 8, length & 0xff]
+  return Uint8Array.from([...head, ...authenticatorData, ...clientData])
+}
+
+/** The form alone. `why` is a clause about the signature. */
+export function decodeAssertion(bytes: Uint8Array): Parsed<Assertion> {
+  const algorithm = authenticatorAlgorithms[(bytes[0] ?? 0) - 1]
+  if (algorithm === undefined || bytes.length < assertionBytesMin) {
+    return malformed('it is not that of a passkey or security key')
+  }
+  const length = numberAt(bytes, lengthAt, 2)
+  const clientAt = dataAt + length
+  if (length < extensionsAt || length > authenticatorDataBytesMax || clientAt > bytes.length) {
+    return malformed('its authenticator data has a wrong length')
+  }
+  const authenticatorData = bytes.subarray(dataAt, clientAt)
+  const clientData = bytes.subarray(clientAt)
+  const hasExtensions = length > extensionsAt
+  const fits = isWebAuthn(algorithm)
+    ? clientData.length <= clientDataBytesMax
+    : clientData.length === 0 && !hasExtensions
+  if (!fits) return malformed('it is too long')
+  const has = (bit: number): boolean => hasFlag(authenticatorData, bit)
+  if (
+    has(flag.attested) ||
+    has(flag.extensions) !== hasExtensions ||
+    (has(flag.backedUp) && !has(flag.backupEligible))
+  ) {
+    return malformed('its flags do not fit its data')
+  }
+  return parsed({ algorithm, core: bytes.subarray(1, lengthAt), authenticatorData, clientData })
+}
+
+/** How often the authenticator says that it has signed. 0 if it does not count, and for a plain signature. */
+export function counterOf(signature: Uint8Array): number {
+  const decoded = decodeAssertion(signature)
+  return decoded.kind === 'ok' ? numberAt(decoded.value.authenticatorData, counterAt, 4) : 0
+}
+
+/** Whether the authenticator says that the key may be copied to other devices. */
+export function isBackupEligible(authenticatorData: Uint8Array): boolean {
+  return hasFlag(authenticatorData, flag.backupEligible)
+}
+
+type VerifyEd25519 = (publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean
+
+/** `message`: the bytes that a plain key would sign. Deterministic; never throws. */
+export function verifyAssertion(
+  key: AuthenticatorKey,
+  message: Uint8Array,
+  signature: Uint8Array,
+  verifyEd25519: VerifyEd25519,
+): boolean {
+  const decoded = decodeAssertion(signature)
+  if (decoded.kind === 'refused' || misfitOf(key, decoded.value) !== null) return false
+  const { core, authenticatorData, clientData } = decoded.value
+  const digest = sha256(message)
+  const isInBrowser = isWebAuthn(key.algorithm)
+  if (isInBrowser && !toLatin1(clientData).startsWith(challengeOf(digest), opening.length)) {
+    return false
+  }
+  const signed = Buffer.concat([authenticatorData, isInBrowser ? sha256(clientData) : digest])
+  return (isEs256(key.algorithm) ? verifyP256 : verifyEd25519)(key.key, signed, core)
+}
+
+/**
+ * Why this key takes the signature for no message at all, in a clause. Null when that depends on the message, and
+ * for a plain key.
+ */
+export function whyAssertionMisfits(
+  key: AuthenticatorKey | Uint8Array,
+  signature: Uint8Array,
+): string | null {
+  if (!('algorithm' in key)) return null
+  const decoded = decodeAssertion(signature)
+  return decoded.kind === 'refused' ? decoded.why : misfitOf(key, decoded.value)
+}
+
+function misfitOf(key: AuthenticatorKey, assertion: Assertion): string | null {
+  const { algorithm, authenticatorData, clientData } = assertion
+  if (algorithm !== key.algorithm) {
+    return `it is of kind ${algorithm}, and the key is of kind ${key.algorithm}`
+  }
+  const rpIdHash = sha256(new TextEncoder().encode(key.rpId))
+  if (toHex(authenticatorData.subarray(0, flagsAt)) !== toHex(rpIdHash)) {
+    return `it was not made for ${key.rpId}`
+  }
+  if (!hasFlag(authenticatorData, flag.present)) return 'it was made without a touch'
+  if (key.isDeviceBound && isBackupEligible(authenticatorData)) {
+    return 'the key is registered as device-bound, but its authenticator allows copies'
+  }
+  return isWebAuthn(algorithm) ? clientDataMisfit(key, toLatin1(clientData)) : null
+}
+
+const opening = '{"type":"webauthn.get","challenge":"'
+/** 32 bytes in base64url. */
+const challengeLength = 43
+const notFramed = ',"crossOrigin":false'
+
+/**
+ * Compared as bytes and never parsed, because JSON parsers disagree: browsers write these members first and in this
+ * order (WebAuthn level 3, 5.8.1.2). Older ones end after the origin.
+ */
+function clientDataMisfit({ origins }: AuthenticatorKey, text: string): string | null {
+  if (!text.startsWith(opening)) return 'its client data is not that of a WebAuthn assertion'
+  const originAt = opening.length + challengeLength
+  const member = origins
+    .map((origin) => `","origin":"${origin}"`)
+    .find((each) => text.startsWith(each, originAt))
+  if (member === undefined) return `it was made on another page than ${origins.join(', ')}`
+  const rest = text.slice(originAt + member.length)
+  const isOwnPage = rest === '}' || rest === `${notFramed}}` || rest.startsWith(`${notFramed},`)
+  return isOwnPage ? null : 'it may have been made in a frame of another site'
+}
+
+function challengeOf(digest: Uint8Array): string {
+  return toBase64(digest).slice(0, challengeLength).replaceAll('+', '-').replaceAll('/', '_')
+}
+
+function hasFlag(authenticatorData: Uint8Array, bit: number): boolean {
+  return ((authenticatorData[flagsAt] ?? 0) & bit) !== 0
+}
+
+/** Big-endian. */
+function numberAt(bytes: Uint8Array, at: number, length: number): number {
+  return bytes.subarray(at, at + length).reduce((sum, byte) => sum * 256 + byte, 0)
+}

@@ -1,0 +1,15 @@
+/** What p256.ts asks of `node:crypto`, by @noble/curves, for the page. The encodings are checked before. */
+import { p256 } from '@noble/curves/nist.js'
+
+/** The uncompressed point, at the end of the SPKI DER. */
+const pointBytes = 65
+
+export function verify(
+  _hash: 'sha256',
+  message: Uint8Array,
+  { key }: { readonly key: Uint8Array },
+  signature: Uint8Array,
+): boolean {
+  const point = Uint8Array.from(key.subarray(-pointBytes))
+  return p256.verify(signature, message, point, { prehash: true, format: 'compact' })
+}
