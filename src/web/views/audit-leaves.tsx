@@ -1,6 +1,5 @@
 /** A page of leaves: what each says, and whether it lies in the signed tree. */
 import { useEffect, useState } from 'preact/hooks'
-import { escapeLine } from '../../client/review/index.js'
 import { askWorker } from '../audit-log/ask-worker.js'
 import {
   changeIn,
@@ -13,6 +12,7 @@ import type { Look } from '../audit-log/look.js'
 import type { Answer } from '../http.js'
 import { Answered, Empty } from '../parts/answered.js'
 import { Badge } from '../parts/badge.js'
+import { readable } from '../parts/readable.js'
 import { Time } from '../parts/time.js'
 import { linkTo } from '../routes.js'
 import { useLive, type ChangeRow } from '../store.js'
@@ -43,7 +43,7 @@ export function Leaves({ look, place }: { readonly look: Look; readonly place: P
                 leaf={leaf}
                 titleOf={(id) =>
                   titleIn(found, id) ??
-                  latest.flatMap((one) => (one.changeId === id ? escapeLine(one.title) : []))[0]
+                  latest.flatMap((one) => (one.changeId === id ? readable(one.title) : []))[0]
                 }
                 isOpen={leaf.index === place.leaf}
               />
@@ -64,7 +64,7 @@ function titleIn({ leaves }: FoundLeaves, changeId: string): string | undefined 
     ({ fields }) => fields?.type === 'proposed' && changeIn(fields) === changeId,
   )
   const title = proposal?.fields?.body['title']
-  return typeof title === 'string' ? escapeLine(title) : undefined
+  return typeof title === 'string' ? readable(title) : undefined
 }
 
 /** What was found stays while the next answer is on its way. */
@@ -122,10 +122,10 @@ function Leaf({
           <span class="number">{index}</span>
           <span class="when">{fields !== null && <Time ms={fields.ts} />}</span>
           <span class="what">
-            {fields === null ? 'unreadable leaf' : escapeLine(leafSentence(fields))}
+            {fields === null ? 'unreadable leaf' : readable(leafSentence(fields))}
             {proof !== 'included' && <Badge tone="bad">{proofWords[proof]}</Badge>}
           </span>
-          <span class="about">
+          <span class="about" dir="auto">
             {change !== '' && (titleOf(change) ?? <code>{change.slice(0, 8)}</code>)}
           </span>
         </summary>

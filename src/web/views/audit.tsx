@@ -14,7 +14,8 @@ import {
 } from '../audit-log/watched-log.js'
 import { Answered } from '../parts/answered.js'
 import { Badge, type Tone } from '../parts/badge.js'
-import { Time } from '../parts/time.js'
+import { PageHeader } from '../parts/layout.js'
+import { Age } from '../parts/time.js'
 import { linkTo, type Query } from '../routes.js'
 import { useLive } from '../store.js'
 import { Leaves, type Place } from './audit-leaves.js'
@@ -29,24 +30,32 @@ export function Audit({ query }: { readonly query: Query }) {
   const place = placeIn(query)
   return (
     <div class="audit">
-      <h1>Audit log</h1>
+      <PageHeader
+        title="Audit log"
+        actions={
+          <a class="button" href={linkTo(['verify'])}>
+            Verify a receipt
+          </a>
+        }
+      />
       <Answered answer={log.look}>
         {(look) => (
-          <>
-            <p>
-              <strong>{look.size.toLocaleString()}</strong> leaves (one per event) in{' '}
-              <code>{look.origin}</code>
-            </p>
-            <Checks log={log} look={look} />
-            <TrustForm pinned={pinned} />
-            <Filter place={place} size={look.size} />
-            <Leaves look={look} place={place} />
-          </>
+          <div class="stack">
+            <div class="panel">
+              <p>
+                <strong>{look.size.toLocaleString()}</strong> leaves (one per event) in{' '}
+                <code class="quiet">{look.origin}</code>
+              </p>
+              <Checks log={log} look={look} />
+              <TrustForm pinned={pinned} />
+            </div>
+            <div class="panel">
+              <Filter place={place} size={look.size} />
+              <Leaves look={look} place={place} />
+            </div>
+          </div>
         )}
       </Answered>
-      <p>
-        Do you have a receipt? <a href={linkTo(['verify'])}>Verify it here.</a>
-      </p>
     </div>
   )
 }
@@ -147,7 +156,7 @@ function Signed({ look, pinned }: { readonly look: Look; readonly pinned: string
               : signed.findings.map(({ found }) => found).join('; ')}
             {signed.atMs !== null && (
               <>
-                . Last signed at <Time ms={signed.atMs} />
+                . Last signed <Age ms={signed.atMs} />
               </>
             )}
             .
@@ -184,7 +193,7 @@ function Grown({
       {sizeBefore.toLocaleString()} leaves{' '}
       {seenBeforeMs !== null && (
         <>
-          that this browser saw at <Time ms={seenBeforeMs} />
+          that this browser saw <Age ms={seenBeforeMs} />
         </>
       )}
     </>
@@ -266,7 +275,7 @@ function TrustForm({ pinned }: { readonly pinned: Pinned | null }) {
       )}
       {pinned !== null && (
         <p>
-          Set at <Time ms={pinned.atMs} />.{' '}
+          Set <Age ms={pinned.atMs} />.{' '}
           <button type="button" onClick={() => void pin(null)}>
             Remove the trust policy
           </button>

@@ -2,8 +2,11 @@
 import { useState } from 'preact/hooks'
 import { checkReceipt } from '../changes/ask-check-worker.js'
 import { Badge, Findings, type Tone } from '../parts/badge.js'
+import { PageHeader } from '../parts/layout.js'
 import { Time } from '../parts/time.js'
 import { contentText } from '../parts/text.js'
+import { UserText } from '../parts/user-text.js'
+import { linkTo } from '../routes.js'
 import type { PageReport } from '../../audit/receipt/in-browser.js'
 import { escapeLine } from '../../client/review/index.js'
 
@@ -36,6 +39,7 @@ export function Verify() {
   }
   return (
     <div
+      class="verify"
       onDragOver={(event) => {
         event.preventDefault()
       }}
@@ -44,11 +48,12 @@ export function Verify() {
         void take(event.dataTransfer?.files ?? [])
       }}
     >
-      <h1>Verify a receipt</h1>
-      <p class="quiet">
-        Nothing leaves this browser. If you do not trust this node, run{' '}
-        <code>countersign audit verify</code> instead.
-      </p>
+      <PageHeader title="Verify a receipt" trail={<a href={linkTo(['audit'])}>Audit log</a>}>
+        <p>
+          Nothing leaves this browser. If you do not trust this node, run{' '}
+          <code>countersign audit verify</code> instead.
+        </p>
+      </PageHeader>
       <label class="drop">
         Drop two files here, or choose them: the receipt, and a genesis.json of the cluster from a
         source that you trust.
@@ -71,14 +76,14 @@ export function Verify() {
 function Result({ report: { verdict, findings, change } }: { readonly report: PageReport }) {
   const [title, tone] = titles[verdict]
   return (
-    <section id="result" aria-live="polite">
+    <section id="result" class="panel" aria-live="polite">
       <h2>
         <Badge tone={tone}>{title}</Badge>
       </h2>
       {change !== null && (
         <>
           <p>
-            “{escapeLine(change.title)}” by {change.author}, approved by{' '}
+            “<UserText of={change.title} />” by {change.author}, approved by{' '}
             {change.approvers.join(', ')}.
           </p>
           <p>
