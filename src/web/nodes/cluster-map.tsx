@@ -8,10 +8,12 @@ import { Table } from '../parts/table.js'
 import { duration } from '../parts/time.js'
 import { linkTo } from '../routes.js'
 import type { StatusView } from '../store.js'
-import { linksOf, type Member, type NodeLink } from './members.js'
+import { linksOf, silentAfterMs, type Member, type NodeLink } from './members.js'
 
-const size = { width: 360, height: 216 }
-const middle = { x: 180, y: 106 }
+const width = 360
+/** Under the lowest node, for its name. */
+const below = 44
+const middle = { x: 180, y: 110 }
 const reach = { x: 118, y: 66 }
 const nameMax = 16
 
@@ -29,11 +31,12 @@ export function ClusterMap({ status, members }: MapProps) {
   const leader = status.leader?.id
   const links = linksOf(status.measuredLinks)
   const places = placesOf(members, leader)
+  const height = Math.max(...[...places.values()].map(({ y }) => y), middle.y) + below
   const leads = ({ ends }: NodeLink): boolean => leader !== undefined && ends.includes(leader)
   return (
     <svg
       class="map"
-      viewBox={`0 0 ${String(size.width)} ${String(size.height)}`}
+      viewBox={`0 0 ${String(width)} ${String(height)}`}
       role="group"
       aria-label={mapText(leader, links)}
     >
@@ -102,7 +105,7 @@ function Node({ at, leads, ...member }: Member & { readonly at: Place; readonly 
   const tone = !isConnected ? 'bad' : trouble === null ? 'good' : 'warn'
   const name = id.length > nameMax ? `${id.slice(0, nameMax - 1)}…` : id
   // Above the upper nodes and below the others, where no link runs.
-  const y = at.y < middle.y ? at.y - 27 : at.y + 25
+  const y = at.y < middle.y ? at.y - 31 : at.y + 25
   return (
     <a class={`node ${tone}`} href={linkTo(['nodes', id])}>
       <title>{trouble === null ? id : `${id}: ${escapeLine(trouble)}`}</title>
@@ -184,11 +187,10 @@ function Health({ isConnected, trouble, silentMs }: Member) {
       </Badge>
     )
   }
-  return (
-    <Badge tone="good">
-      healthy{silentMs !== null && <span class="quiet"> {duration(silentMs)} ago</span>}
-    </Badge>
-  )
+  if (silentMs !== null && silentMs >= silentAfterMs) {
+    return <Badge tone="warn">silent for {duration(silentMs)}</Badge>
+  }
+  return <Badge tone="good">healthy</Badge>
 }
 
 function Track({ lag, holds, span, catchesUp }: Member & { readonly span: number }) {

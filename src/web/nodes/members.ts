@@ -105,7 +105,7 @@ export interface NodeLink {
 }
 
 /** Nodes exchange a message every second. Two missing ones are no cause for alarm. */
-const silentAfterMs = 3000
+export const silentAfterMs = 3000
 
 /** One for each pair with a measurement, in the order of their ids. */
 export function linksOf(measured: StatusView['measuredLinks']): readonly NodeLink[] {

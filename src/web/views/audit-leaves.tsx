@@ -14,6 +14,7 @@ import { Answered, Empty } from '../parts/answered.js'
 import { Badge } from '../parts/badge.js'
 import { readable } from '../parts/readable.js'
 import { Time } from '../parts/time.js'
+import { UserText } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
 import { useLive, type ChangeRow } from '../store.js'
 
@@ -122,7 +123,7 @@ function Leaf({
           <span class="number">{index}</span>
           <span class="when">{fields !== null && <Time ms={fields.ts} />}</span>
           <span class="what">
-            {fields === null ? 'unreadable leaf' : readable(leafSentence(fields))}
+            {fields === null ? 'unreadable leaf' : <Sentence of={leafSentence(fields)} />}
             {proof !== 'included' && <Badge tone="bad">{proofWords[proof]}</Badge>}
           </span>
           <span class="about" dir="auto">
@@ -132,6 +133,14 @@ function Leaf({
         {isShown && <Particulars leaf={leaf} change={change} />}
       </details>
     </li>
+  )
+}
+
+/** What stands in quotes was written by a person, and has its own direction. */
+function Sentence({ of }: { readonly of: string }) {
+  const parts = of.split(/(?<=“)(.*)(?=”)/su)
+  return (
+    <>{parts.map((part, at) => (at === 1 ? <UserText key={at} of={part} /> : readable(part)))}</>
   )
 }
 
