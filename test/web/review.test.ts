@@ -45,7 +45,7 @@ await t.test('all that there is to know about a change', async (t) => {
   await visit(world.discussed(), 'Give the payment provider more time')
   t.match(
     await page.locator('.byline').innerText(),
-    /open[^]*an agent of alice[^]*Expires in 2 d unless it is approved/,
+    /open[^]*agent \(for alice\)[^]*Expires in 2 d unless it is approved/,
   )
   t.match(
     await page.locator('.change-about').innerText(),

@@ -26,6 +26,9 @@ export function Approvals({ change }: { readonly change: ChangeView }) {
       <section class="seats">
         <h2>{isLacking ? `Needs ${lackingText(explanation)}` : 'It has all its approvals'}</h2>
         <Seats {...explanation} verb="approve" />
+        {explanation.mayWithdraw.length > 0 && (
+          <p class="quiet small">Can withdraw: {namesText(explanation.mayWithdraw)}</p>
+        )}
         {rejecters.length > 0 && (
           <p class="change-rejected">
             Rejected by {rejecters.map(escapeLine).join(', ')}. That does not stop it.
@@ -70,7 +73,12 @@ function Signed({ title, people }: { readonly title: string; readonly people: re
   )
 }
 
-const candidatesMax = 12
+const namesMax = 12
+
+function namesText(people: readonly string[]): string {
+  const more = people.length > namesMax ? ` and ${people.length - namesMax} more` : ''
+  return people.slice(0, namesMax).map(escapeLine).join(', ') + more
+}
 
 function Seats({
   seats,
@@ -107,9 +115,7 @@ function Seats({
             <p class="quiet small">
               {candidates.length === 0
                 ? `Nobody else can ${verb} now.`
-                : `Can ${verb}: ${candidates.slice(0, candidatesMax).map(escapeLine).join(', ')}`}
-              {candidates.length > candidatesMax &&
-                ` and ${candidates.length - candidatesMax} more`}
+                : `Can ${verb}: ${namesText(candidates)}`}
             </p>
           )}
         </div>

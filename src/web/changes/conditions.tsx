@@ -18,17 +18,15 @@ import type { OpenedChange } from './open-answer.js'
 type Row = readonly [name: string, value: ComponentChildren]
 
 /** Where the change comes from. */
-export function originRows({
-  provenance,
-  sponsor,
-  origin,
-  target,
-  deploy,
-}: ProposeBody): readonly Row[] {
+export function originRows({ provenance, origin, target, deploy }: ProposeBody): readonly Row[] {
   return [
-    ...row('Model', provenance && <UserText of={provenance.model} />),
+    // A pipeline has no model.
+    ...row(
+      'Model',
+      provenance && provenance.model !== 'none' ? <UserText of={provenance.model} /> : undefined,
+    ),
     ...row('Tool', provenance && <UserText of={provenance.tool} />),
-    ...row('Sponsor', sponsor && `${escapeLine(sponsor)}, who cannot approve it`),
+
     ...row('Rolls back', target && <ChangeLinks ids={[target.changeId]} />),
     ...row(
       'Origin',

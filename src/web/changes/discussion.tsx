@@ -14,7 +14,7 @@ import type { ActionView, ChangeView, DecisionView } from '../../state-machine/i
 import { Panel } from '../parts/layout.js'
 import { Age } from '../parts/time.js'
 import { UserProse } from '../parts/user-text.js'
-import { betweenRevisions, type OpenedChange } from './open-answer.js'
+import { betweenRevisions, isOpen, type OpenedChange } from './open-answer.js'
 
 interface Step {
   readonly index: number
@@ -47,6 +47,11 @@ export function Discussion({ shown }: { readonly shown: OpenedChange }) {
           </li>
         ))}
       </ol>
+      {isOpen(shown.change) && (
+        <p class="said-hint quiet small">
+          To comment, approve or reject: a comment travels with a decision.
+        </p>
+      )}
     </Panel>
   )
 }
@@ -72,9 +77,11 @@ function stepsOf(shown: OpenedChange): readonly Step[] {
 function revisionRemark(shown: OpenedChange, revision: number): string | undefined {
   const difference = revision === 1 ? null : betweenRevisions(shown, revision - 1, revision)
   if (difference === null) return undefined
-  return isSameContent(difference)
-    ? 'The same content, based on newer values.'
-    : differenceText(difference)
+  if (isSameContent(difference)) return 'The same content, based on newer values.'
+  const text = differenceText(difference)
+  // Of a single value the text names no path.
+  const path = escapeLine(difference.writes[0]?.path ?? '')
+  return text.startsWith(path) ? text : `${path}: ${text}`
 }
 
 /** Several nodes may report the same. */

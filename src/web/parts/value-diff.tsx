@@ -1,6 +1,7 @@
 /** What a change does to one path: exact, in canonical order, and with each risk finding beside its line. */
 import type { ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
+import { deploymentAt } from '../../client/deployments/index.js'
 import {
   compareContents,
   deploymentFacts,
@@ -59,7 +60,7 @@ export function ValueDiff(props: Props) {
   return (
     <div class={row === undefined ? 'diff' : 'diff one-row'} data-path={path} tabIndex={-1}>
       <p class="diff-place" title={hasRevision ? `Replaces revision ${modRevision}` : undefined}>
-        <Place path={path} href={href} />
+        <Place path={path} href={href} isKnown={document !== undefined} />
         {note !== undefined && <span class="tag">{note}</span>}
         {edit === 'changed' && <Remarks {...difference} />}
       </p>
@@ -77,14 +78,18 @@ export function ValueDiff(props: Props) {
   )
 }
 
-/** The folder is quiet, so that the eye finds the name in a long list. */
-function Place({ path, href }: Pick<Props, 'path' | 'href'>) {
-  const text = escapeLine(path)
+/** The folder is quiet, so that the eye finds the name in a long list. `isKnown`: facts below stand for its hash. */
+function Place({
+  path,
+  href,
+  isKnown,
+}: Pick<Props, 'path' | 'href'> & { readonly isKnown: boolean }) {
+  const text = escapeLine(isKnown ? path.replace(/([0-9a-f]{12})[0-9a-f]{52}$/, '$1…') : path)
   const cut = text.lastIndexOf('/') + 1
   const code = (
     <code>
       <span class="quiet">{text.slice(0, cut)}</span>
-      {text.slice(cut).replace(/([0-9a-f]{12})[0-9a-f]{52}$/, '$1…')}
+      {text.slice(cut)}
     </code>
   )
   return href === undefined ? code : <a href={href}>{code}</a>
@@ -230,9 +235,18 @@ function documentOf({ path, before, after }: PathDifference): KnownDocument | un
   if (was === undefined && is === undefined) return undefined
   if ((was === undefined) !== (before === undefined)) return undefined
   if ((is === undefined) !== (after === undefined)) return undefined
+  return { was, is, remark: remarkOn(path, before, after) }
+}
+
+function remarkOn(path: string, before?: Written, after?: Written): string | undefined {
+  const target = deploymentAt(path)?.target
+  if (target !== undefined) {
+    return after === undefined
+      ? `Without this value, the gate refuses this digest for ${target}.`
+      : `With this value, exactly this digest may be deployed to ${target}.`
+  }
   const key = before === undefined ? newKeyCheck(path, after) : undefined
-  const remark = key && `Compare the key code with the one that ${key.owner} was shown.`
-  return { was, is, remark }
+  return key && `Compare the key code with the one that ${key.owner} was shown.`
 }
 
 /** `children`: the same as JSON. */

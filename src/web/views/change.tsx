@@ -20,6 +20,7 @@ import { useSigner } from '../keys/signer.js'
 import { Answered, FailureNote } from '../parts/answered.js'
 import { Id, StateBadge } from '../parts/badge.js'
 import { Notice, PageHeader, Panel } from '../parts/layout.js'
+import { toneOfSeverity } from '../parts/risk-findings.js'
 import { Facts } from '../parts/table.js'
 import { momentText } from '../parts/text.js'
 import { Age } from '../parts/time.js'
@@ -107,10 +108,13 @@ function Opened({ shown, latest, look }: DecideProps) {
         )}
         <span>
           <strong>{escapeLine(body.person)}</strong>
-          {body.sponsor !== undefined && `, an agent of ${escapeLine(body.sponsor)},`} proposed this{' '}
+          {body.sponsor !== undefined && ` (for ${escapeLine(body.sponsor)})`} proposed this{' '}
           <Age ms={change.openedAt} />
         </span>
         {body.revision > 1 && <span>Revision {body.revision}</span>}
+        {report !== null && report.tier !== 'low' && (
+          <span class={`tag ${toneOfSeverity[report.tier]}`}>{report.tier} risk</span>
+        )}
         <Deadline change={change} />
         <Id of={body.changeId} />
       </PageHeader>
