@@ -2,6 +2,8 @@
 import type { Locator, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { shortCode } from '../../src/signing/index.js'
+import { broken, worldOf } from '../state-machine/emergency-world.js'
+import { goingOut, stagedWorld } from '../state-machine/staged-world.js'
 import { hour, second, signerOf } from '../state-machine/world.js'
 import { faultsOf, picture } from './browser.js'
 import { ReviewWorld } from './review-world.js'
@@ -217,4 +219,46 @@ await t.test('a link with a short id opens the change, or lists the candidates',
   await page.getByText('There is no change ffff.').waitFor()
   await visit('b6', 'Change not found')
   await page.getByText('An id has 4 to 32 digits').waitFor()
+})
+
+await t.test('an emergency shows its deadline, and a rollout its stages', async (t) => {
+  const hurried = worldOf()
+  const emergency = broken(hurried)
+  hurried.tick(second)
+  hurried.decide('ratify', 'dave', emergency)
+  const staged = stagedWorld()
+  const rollout = goingOut(staged)
+  staged.tick(second)
+  staged.steer('pause', 'dave', rollout)
+  for (const [name, world, changeId, expected] of [
+    [
+      'emergency',
+      hurried,
+      emergency,
+      /Rolled back in 2\d h unless it is ratified[^]*Needs 1 more ratification from leads/,
+    ],
+    [
+      'rollout',
+      staged,
+      rollout,
+      /Stage 1 of 3, paused[^]*units with region=eu[^]*It was paused by dave/,
+    ],
+  ] as const) {
+    const { page } = await sceneOf(t, world, '/key')
+    await page.clock.setFixedTime(world.machine.logTime)
+    await page.goto(new URL(`/#/changes/${changeId}`, page.url()).href)
+    await page.locator('[data-proof="undecided"]').waitFor()
+    t.match(await page.locator('.change').innerText(), expected)
+    await picture(page, `review-${name}`)
+    t.strictSame(await faultsOf(page), [])
+  }
+})
+
+await t.test('of a long value the rest is announced, and comes on a click', async (t) => {
+  const { page, world, visit } = await reviewing(t)
+  const set = { '/prod/blocked': Array.from({ length: 398 }, (_, at) => `host-${at}`) }
+  await visit(world.propose({ by: 'alice', title: 'Block them', set }).changeId, 'Block them')
+  t.equal(await page.locator('.diff-line').count(), 300)
+  await page.getByRole('button', { name: '100 lines are not shown yet' }).click()
+  await page.getByText('"host-397"').waitFor()
 })
