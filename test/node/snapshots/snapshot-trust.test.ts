@@ -278,10 +278,12 @@ await t.test('a leader that forges is avoided, and another peer asked', async (t
   const behind = cluster.ids.find((id) => id !== leader) ?? ''
   const other = cluster.ids.find((id) => id !== leader && id !== behind) ?? ''
   cluster.network.isolate(behind)
-  await write(cluster, 0, 14)
-  const saved = (id: string) => cluster.node(id).status().snapshot
-  await until(() => saved(leader).index > 10 && saved(other).index >= saved(leader).index)
-  await until(() => cluster.node(leader).status().raft.firstIndex > 10)
+  const saved = (id: string) => cluster.node(id).status().snapshot.index
+  const held = () => cluster.node(leader).status().raft
+  // Each node makes its snapshots at indexes of its own. The other's must do for the leader's, whose next is not due.
+  const isReady = () =>
+    held().firstIndex > 10 && saved(other) >= saved(leader) && held().lastIndex - saved(leader) < 15
+  for (let at = 0; !isReady(); at++) await write(cluster, at, 1)
   cluster.network.lies.set(leader, (answer) =>
     answer.kind === 'tree' && answer.tree !== null
       ? { kind: 'tree', tree: { ...answer.tree, root: new Uint8Array(32) } }
