@@ -45,6 +45,7 @@ async function makePages() {
     http: await built('server/http/limits.js'),
     edge: await built('edge/limits.js'),
     consumer: await built('client/config/limits.js'),
+    deployments: await built('client/deployments/limits.js'),
     witness: await built('cli/witness/limits.js'),
     monitor: await built('cli/audit/limits.js'),
     settings,

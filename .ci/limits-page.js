@@ -481,6 +481,17 @@ const sections = [
     },
   },
   {
+    title: 'Deployments',
+    source: 'src/client/deployments/limits.ts',
+    intro: 'A value above them [approves nothing](deployments.md#how-an-approval-is-stored).',
+    values: ({ deployments }) => deployments.deploymentLimits,
+    rows: {
+      targetBytesMax: ['a target', '`INPUT_INVALID`'],
+      targetSegmentsMax: ['segments of a target', '`INPUT_INVALID`'],
+      textBytesMax: ["the artifact's name, repository and commit, each", '`INPUT_INVALID`'],
+    },
+  },
+  {
     title: 'Witness port',
     source: 'src/cli/witness/limits.ts',
     intro: 'Plain HTTP. See [Witnesses](audit.md#witnesses).',

@@ -32,6 +32,11 @@ export const exitCodes = {
   9: 'evidence of damage or of a fork',
   10: 'cannot be verified: evidence is missing',
   11: 'an audit log contradicts itself or an earlier checkpoint',
+  12: 'a deployment was rejected or withdrawn',
+  13: 'a deployment was not approved in time, or its approval is too old',
+  14: 'the change of a deployment is stale',
+  15: 'a deployment is not decided yet',
+  16: 'the approval of a deployment was revoked',
   70: 'internal error',
   130: 'cancelled',
 } as const
@@ -1174,6 +1179,77 @@ export const errorTable = {
     retryable: false,
     sentence:
       'The files differ from the active configuration. Propose their values with `countersign import`, or correct the files.',
+  },
+  DEPLOYMENT_REJECTED: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 12,
+    retryable: false,
+    sentence:
+      'Somebody rejected this digest for this target. Deploy another build, or ask again with `countersign gate --again`.',
+  },
+  DEPLOYMENT_WITHDRAWN: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 12,
+    retryable: false,
+    sentence:
+      'Somebody withdrew the change for this digest and target. Deploy another build, or ask again with `countersign gate --again`.',
+  },
+  DEPLOYMENT_EXPIRED: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 13,
+    retryable: false,
+    sentence: 'The change for this deployment expired. Run the job again: it proposes a new one.',
+  },
+  DEPLOYMENT_STALE: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 14,
+    retryable: false,
+    sentence:
+      'The change for this deployment is stale, was voided, or was revised to something else. Run the job again: it proposes a new one.',
+  },
+  DEPLOYMENT_PENDING: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 15,
+    retryable: true,
+    sentence:
+      'The change for this deployment is still open. Run the job again: it goes on with the same change.',
+  },
+  DEPLOYMENT_UNANSWERED: {
+    grpc: 'UNAVAILABLE',
+    http: 503,
+    exit: 8,
+    retryable: true,
+    sentence:
+      'The cluster gave the gate no answer, or no receipt, in time. Check it with `countersign status`. Running the job again is safe.',
+  },
+  DEPLOYMENT_REVOKED: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 16,
+    retryable: false,
+    sentence:
+      'The approval of this digest for this target was revoked. Deploy another build, or ask again with `countersign gate --again`.',
+  },
+  DEPLOYMENT_NOT_APPROVED: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 1,
+    retryable: false,
+    sentence:
+      'The receipt does not approve this digest for this target. Check the artifact, the target and the receipt. Do not deploy it.',
+  },
+  APPROVAL_TOO_OLD: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 13,
+    retryable: false,
+    sentence:
+      'The approval is older than the age limit. Ask the cluster with `countersign gate` whether it still holds.',
   },
   RELOAD_FAILED: {
     grpc: 'FAILED_PRECONDITION',

@@ -514,6 +514,38 @@ const reading: CommandRows = {
   },
 }
 
+const deploying: CommandRows = {
+  gate: {
+    summary: 'in a pipeline: wait until this artifact is approved for this target',
+    examples: [
+      'gate "$IMAGE@$DIGEST" --for prod/payments --as pipeline',
+      'gate payments.tar.gz --for prod/payments --as pipeline --wait 30m',
+    ],
+    load: () => import('./commands/gate.js'),
+  },
+  'verify-artifact': {
+    summary: 'check offline that a receipt approves this artifact for this target',
+    examples: [
+      'verify-artifact payments.tar.gz --for prod/payments --genesis genesis.json --max-age 24h',
+    ],
+    load: () => import('./commands/verify-artifact.js'),
+  },
+  deployments: {
+    summary: 'list deployments: what, where, when, who asked and who approved',
+    examples: ['deployments', 'deployments prod/payments --active'],
+    load: () => import('./commands/deployments.js'),
+    commands: {
+      revoke: {
+        summary: 'revoke the approval of an artifact for a target',
+        examples: [
+          'deployments revoke sha256:3f2a9c01b7de --for prod/payments --as alice --reason "It leaks card numbers"',
+        ],
+        load: () => import('./commands/deployments-revoke.js'),
+      },
+    },
+  },
+}
+
 const machines: CommandRows = {
   agent: {
     summary: 'keep the configuration files of a service up to date, and reload it',
@@ -708,6 +740,7 @@ export const commandGroups: readonly { readonly title: string; readonly commands
     { title: 'Set up and run:', commands: setUp },
     { title: 'Propose and decide:', commands: changing },
     { title: 'Read and check:', commands: reading },
+    { title: 'Deployments:', commands: deploying },
     { title: 'For services and AI agents:', commands: machines },
     { title: 'People, keys, policies:', commands: governing },
     { title: 'More:', commands: more },

@@ -160,7 +160,7 @@ const firstSteps =
 const helpTail = `
 Exit codes:
   0    done
-  1    check or drift found something
+  1    check, drift or verify-artifact found something
   2    wrong command line or input file
   3    malformed message
   4    refused in the current state of the cluster
@@ -171,6 +171,11 @@ Exit codes:
   9    evidence of damage or a fork
   10   cannot be verified; evidence is missing
   11   a log contradicts itself
+  12   a deployment was rejected or withdrawn
+  13   a deployment has expired
+  14   a deployment is stale
+  15   a deployment is not decided yet
+  16   a deployment was revoked
   70   internal error
   130  cancelled
 

@@ -84,7 +84,7 @@ await t.test('the only key in the folder signs; among several nobody guesses', a
   t.match((await propose()).stderr, /USAGE: It is not clear who signs/)
   const elsewhere = path.join(workingDirectory, 'others')
   await mkdir(elsewhere)
-  for (const id of ['alice', 'carol', 'agent']) {
+  for (const id of ['alice', 'carol', 'agent', 'pipeline']) {
     const name = `${id}.key.pem`
     await rename(path.join(directory, 'people', name), path.join(elsewhere, name))
   }
@@ -120,7 +120,7 @@ await t.test('a key that is not in place, or a wrong name, is said so', async (t
     (await as('dora')).stderr,
     /next: dora\.key\.pem is in the current folder\. .*: `mv dora\.key\.pem /,
   )
-  t.match((await as('bop')).stderr, /next: There are keys for agent, alice, bob, carol\./)
+  t.match((await as('bop')).stderr, /next: There are keys for agent, alice, bob, carol, pipeline\./)
 })
 
 await t.test('a folder without nodes runs none', async (t) => {

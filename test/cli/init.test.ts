@@ -41,7 +41,7 @@ await t.test('the answer names the cluster and its nodes', async (t) => {
       ],
       people: [
         ...['agent', 'alice', 'analyser', 'bob', 'carol'],
-        ...['detector-node-1', 'detector-node-2', 'detector-node-3'],
+        ...['detector-node-1', 'detector-node-2', 'detector-node-3', 'pipeline'],
       ],
     },
   })
@@ -66,6 +66,7 @@ await t.test('genesis is the example, and passes its own judgement', async (t) =
   t.same(
     genesis.policies.map(({ name, document }) => [name, document.rules.map(({ need }) => need)]),
     [
+      ['deployments', [[{ count: 2, group: 'operators' }], [{ count: 2, group: 'operators' }]]],
       ['governance', [[{ count: 2, group: 'operators' }]]],
       ['prod', [[{ count: 2, group: 'operators' }]]],
     ],
@@ -98,8 +99,8 @@ await t.test('every private key is for its owner only', async (t) => {
   const files = (await readdir(toy, { recursive: true })).filter((name) =>
     name.endsWith('.key.pem'),
   )
-  // The CA, four people, and six keys for each node.
-  t.equal(files.length, 1 + 4 + 3 * 6)
+  // The CA, five people, and six keys for each node.
+  t.equal(files.length, 1 + 5 + 3 * 6)
   for (const file of files) {
     t.equal((await stat(path.join(toy, file))).mode & 0o777, 0o600, file)
   }

@@ -222,7 +222,7 @@ await t.test('somebody leaves: one change, and open changes are named', async (t
   t.match(stuck.error, {
     code: 'WOULD_STRAND_QUORUM',
     message:
-      'Too few people would be left to approve: governance/governance needs one more person from operators when alice proposes.',
+      'Too few people would be left to approve: deployments/admission needs one more person from operators when alice proposes.',
   })
   await cs('key new erin')
   const bob = ['--key', 'bob-3.key.pem']

@@ -182,7 +182,7 @@ const shownCommands: TidyRule = (tree) => {
         return `npm has no command "${script}" here.`
       }
     }
-    for (const [, word = ''] of line.matchAll(/(?:^\s*|\$ |`|--no )countersign ([a-z]+)/g)) {
+    for (const [, word = ''] of line.matchAll(/(?:^\s*|\$ |`|--no )countersign ([a-z][a-z-]*)/g)) {
       if (!commands.has(word)) return `countersign has no command "${word}".`
     }
     return undefined
@@ -192,7 +192,10 @@ const shownCommands: TidyRule = (tree) => {
 /** The names in the table of src/cli/command-table.ts. */
 export function commandNames(tree: Tree): ReadonlySet<string> {
   const table = tree.get('src/cli/command-table.ts') ?? ''
-  return new Set(['help', ...[...table.matchAll(/^ {2}(\w+): \{$/gm)].map((m) => m[1] ?? '')])
+  return new Set([
+    'help',
+    ...[...table.matchAll(/^ {2}'?([\w-]+)'?: \{$/gm)].map((m) => m[1] ?? ''),
+  ])
 }
 
 /** Every command of the table is explained to users somewhere. */

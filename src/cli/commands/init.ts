@@ -4,7 +4,14 @@ import { featureLevelMax } from '../../approval/index.js'
 import type { OpenSession } from '../command-module.js'
 import { cancelled, usage } from '../failures.js'
 import { addChoices, choose, nextSteps, type Choices } from '../founding/choose.js'
-import { exampleFounding, examplePeople, warningsOf, type Founding } from '../founding/genesis.js'
+import {
+  exampleFounding,
+  examplePeople,
+  pipelineId,
+  warningsOf,
+  withDeployments,
+  type Founding,
+} from '../founding/genesis.js'
 import { exists, hasDraft, refuseExisting } from '../founding/draft.js'
 import { foundingIn, readFounding } from '../founding/genesis-file.js'
 import { foundCluster, genesisKey, type Founded } from '../founding/material.js'
@@ -37,7 +44,7 @@ export function define(command: Command, open: OpenSession): void {
   addChoices(command)
     .option(
       '--example',
-      'an example cluster: alice, bob, carol and an agent, with all keys in one folder',
+      'an example cluster: alice, bob, carol, an agent and a pipeline, with all keys in one folder',
     )
     .option(
       '--genesis-file <file>',
@@ -248,5 +255,8 @@ async function foundingOf(
     peopleKeys.set(id, signer)
     return genesisKey(id, signer, uses)
   })
-  return { founding: exampleFounding(keys), peopleKeys, places }
+  const pipeline = generateSigner()
+  peopleKeys.set(pipelineId, pipeline)
+  const pipelineKey = genesisKey(pipelineId, pipeline, ['propose'])
+  return { founding: withDeployments(exampleFounding(keys), pipelineKey), peopleKeys, places }
 }

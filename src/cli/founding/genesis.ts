@@ -125,6 +125,42 @@ export function exampleFounding(keys: readonly PersonKey[]): Founding {
   }
 }
 
+/** Proposes the deployments of the example. */
+export const pipelineId = 'pipeline'
+
+/** What `countersign gate` and `countersign admission` need: the rules of docs/deployments.md, and a pipeline. */
+export function withDeployments(founding: Founding, key: PersonKey): Founding {
+  const need = [{ count: 2, group: 'operators' }]
+  const one = [{ count: 1, group: 'operators' }]
+  const pipeline: Person = {
+    id: pipelineId,
+    kind: 'agent',
+    displayName: 'The deployment pipeline',
+    status: 'active',
+    sponsor: 'alice',
+    scope: ['/deployments/**'],
+  }
+  const document: PolicyDocument = {
+    format: 1,
+    rules: [
+      { id: 'admission', paths: ['/admission/**'], propose: { groups: ['operators'] }, need },
+      {
+        id: 'deployments',
+        paths: ['/deployments/**'],
+        propose: { groups: ['operators'], agents: 'sponsored' },
+        ...{ need, veto: one },
+        ...{ bake: { for: '1h' }, rollback: { plan: 'inverse', by: one } },
+      },
+    ],
+  }
+  return {
+    ...founding,
+    people: [...founding.people, pipeline],
+    keys: [...founding.keys, key],
+    policies: [...founding.policies, { name: 'deployments', document }],
+  }
+}
+
 /** Signs the risk reports: one service with a key on each node (docs/decisions/034). */
 export const analyserId = 'analyser'
 

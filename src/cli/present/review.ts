@@ -82,7 +82,9 @@ function authorText(body: ProposeBody): string {
   const parts = [escapeLine(person)]
   if (sponsor !== undefined) parts.push(`asked by ${escapeLine(sponsor)}`)
   if (provenance !== undefined) {
-    parts.push(`written by ${escapeLine(provenance.model)} through ${escapeLine(provenance.tool)}`)
+    // A pipeline is an agent without a model.
+    const by = provenance.model === 'none' ? '' : `written by ${escapeLine(provenance.model)} `
+    parts.push(`${by}through ${escapeLine(provenance.tool)}`)
   }
   return parts.join(', ')
 }

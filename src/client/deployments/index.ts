@@ -29,3 +29,5 @@ export {
   type ReceiptJudgement,
 } from './judge.js'
 export { deploymentLimits } from './limits.js'
+export { deploymentsIn, type DeploymentEffect } from './proposal.js'
+export { approvedBy, recordOf, type RecordedDeployment } from './record.js'

@@ -1,0 +1,57 @@
+# A deployment that waits for its approvals. Copy it to .github/workflows/deploy.yml (docs/deployments.md).
+#
+# It needs:
+#   deploy/countersign/    in the repository: cluster.json, genesis.json and ca.pem of your cluster
+#   secret PIPELINE_KEY    the text of pipeline.key.pem
+#   variable INSTALL_FROM  git+URL#COMMIT of Countersign
+#   a runner that reaches the client ports of the nodes
+name: Deploy
+
+on:
+  workflow_dispatch:
+    inputs:
+      image:
+        description: The image with its digest, NAME@sha256:...
+        required: true
+      reason:
+        description: For the approvers
+      again:
+        description: Only to ask again after a rejection. The id of the rejected change
+
+permissions:
+  contents: read
+
+jobs:
+  deploy:
+    runs-on: ubuntu-latest
+    timeout-minutes: 70
+    env:
+      COUNTERSIGN_DIR: deploy/countersign
+      TARGET: prod/payments
+      IMAGE: ${{ inputs.image }}
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+      - name: Install Countersign
+        env:
+          INSTALL_FROM: ${{ vars.INSTALL_FROM }}
+        run: npm install --global "$INSTALL_FROM"
+      - name: Wait for the approvals
+        env:
+          PIPELINE_KEY: ${{ secrets.PIPELINE_KEY }}
+          REASON: ${{ inputs.reason }}
+          AGAIN: ${{ inputs.again }}
+        run: |
+          key=$(mktemp)
+          trap 'rm -f "$key"' EXIT
+          printf '%s\n' "$PIPELINE_KEY" > "$key"
+          countersign gate "$IMAGE" --for "$TARGET" --as pipeline --key "$key" \
+            --wait 1h --reason "$REASON" --again "$AGAIN"
+      - uses: actions/upload-artifact@v4
+        with:
+          name: receipt-${{ github.run_attempt }}
+          path: countersign-receipt.json
+      - name: Deploy
+        run: ./deploy.sh "$IMAGE"

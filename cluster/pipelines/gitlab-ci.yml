@@ -1,0 +1,52 @@
+# A deployment that waits for its approvals. Copy it into .gitlab-ci.yml (docs/deployments.md).
+#
+# It needs:
+#   deploy/countersign/    in the repository: cluster.json, genesis.json and ca.pem of your cluster
+#   variable PIPELINE_KEY  protected, of type File: pipeline.key.pem
+#   variable INSTALL_FROM  git+URL#COMMIT of Countersign
+#   a runner that reaches the client ports of the nodes
+stages: [approval, deploy]
+
+variables:
+  COUNTERSIGN_DIR: deploy/countersign
+  TARGET: prod/payments
+  IMAGE:
+    description: The image with its digest, NAME@sha256:...
+    value: ''
+  REASON:
+    description: For the approvers
+    value: ''
+  AGAIN:
+    description: Only to ask again after a rejection. The id of the rejected change
+    value: ''
+
+.countersign:
+  image: node:22
+  rules:
+    - if: $IMAGE != ""
+  before_script:
+    - npm install --global "$INSTALL_FROM"
+
+approval:
+  extends: .countersign
+  stage: approval
+  timeout: 70m
+  script:
+    - key=$(mktemp)
+    - trap 'rm -f "$key"' EXIT
+    # A key file that others can read is refused, and the runner's is one.
+    - cat "$PIPELINE_KEY" > "$key"
+    - countersign gate "$IMAGE" --for "$TARGET" --as pipeline --key "$key"
+      --wait 1h --reason "$REASON" --again "$AGAIN"
+  artifacts:
+    paths: [countersign-receipt.json]
+
+deploy:
+  extends: .countersign
+  stage: deploy
+  environment: production
+  script:
+    # This job can be run again much later, so it asks the cluster whether the approval still holds.
+    # A runner that cannot reach the cluster uses verify-artifact with --max-age instead.
+    - countersign gate "$IMAGE" --for "$TARGET" --wait 0
+    - ./deploy.sh "$IMAGE"

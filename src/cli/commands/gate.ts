@@ -1,0 +1,194 @@
+import { access, constants, stat, writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import type { Command } from 'commander'
+import type { ProvenLevel, Trust } from '../../audit/receipt/index.js'
+import type { CountersignError } from '../../base/errors.js'
+import {
+  deploymentValue,
+  readDeploymentValue,
+  shortDigest,
+  type Deployment,
+} from '../../client/deployments/index.js'
+import { readTrustPolicy } from '../audit/trust.js'
+import type { OpenSession } from '../command-module.js'
+import {
+  approvalJson,
+  approvalLines,
+  policyOption,
+  provenLevelOption,
+} from '../deployments/approval.js'
+import {
+  artifactArgument,
+  readArtifact,
+  readTarget,
+  targetOption,
+  usualReceiptFile,
+} from '../deployments/artifact.js'
+import { ciRunOf, withoutCredentials, type CiRun } from '../deployments/ci-run.js'
+import { Gate, type GateRequest } from '../deployments/gate.js'
+import { badInput, usage } from '../failures.js'
+import { createOutput } from '../output.js'
+import type { Session } from '../session.js'
+import { addTextOptions, type TextOptions } from '../shared-options.js'
+import { parseDurationText, parseTime } from '../time.js'
+
+interface Options extends TextOptions {
+  readonly for: string
+  readonly receipt: string
+  readonly wait: string
+  readonly open?: string
+  readonly again?: string
+  readonly name?: string
+  readonly repository?: string
+  readonly commit?: string
+  readonly page?: string
+  readonly model?: string
+  readonly policy?: string
+  readonly level: ProvenLevel
+}
+
+export function define(command: Command, open: OpenSession): void {
+  command
+    .argument(...artifactArgument)
+    .requiredOption(...targetOption)
+    .option('--wait <time>', 'how long to wait for the approvals; 0 asks and does not wait', '1h')
+    .option('--receipt <file>', 'write the receipt to this file', usualReceiptFile)
+  addTextOptions(command)
+    .option('--open <time>', 'time to collect approvals, if shorter than in the policy')
+    .option('--again <change>', 'ask again after this change was rejected, withdrawn or revoked')
+    .option('--name <text>', 'name of the artifact (default: that of the image or file)')
+    .option('--repository <url>', 'where its source is (default: from the CI system)')
+    .option('--commit <hash>', 'what it was built from (default: from the CI system)')
+    .option('--page <url>', 'address of the web page, for the link (default: $COUNTERSIGN_PAGE)')
+    .option('--model <name>', 'for an AI agent: the model that asks')
+    .option(...policyOption)
+    .addOption(provenLevelOption())
+    .addHelpText('after', remarks)
+    .action(async (text: string, options: Options) => {
+      const session = open()
+      const { environment, output } = session
+      // Otherwise a closed pipe ends the program with 0, which here means "deploy".
+      environment.outliveOutput()
+      const request = await requestOf(session, text, options)
+      const file = session.resolve(options.receipt)
+      await refuseUnwritable(file, session.resolve(text))
+      const { clusterId } = await session.cluster()
+      const client = await session.client({ proven: false, asItself: true })
+      const log = createOutput(environment, { json: false, command: () => 'gate' })
+      const stop = new AbortController()
+      const done = environment.onInterrupt(() => {
+        stop.abort()
+        client.close()
+      })
+      const gate = new Gate({ session, client, clusterId, log, signal: stop.signal }, request)
+      const { approval, receipt } = await gate.pass().finally(done)
+      await writeFile(file, receipt).catch((thrown: unknown) => {
+        throw unwritable(file, thrown)
+      })
+      const how = { style: output.style, nowMs: environment.wallMs() }
+      output.result(approvalJson(approval, options.receipt), () =>
+        approvalLines(approval, options.receipt, how),
+      )
+    })
+}
+
+const remarks = `
+Running it again is safe: it finds the same change. Exit codes:
+    0  approved; the receipt is verified and written
+    8  the cluster did not answer within --wait
+   12  rejected or withdrawn
+   13  expired
+   14  stale: the path, the change or its rules were changed
+   15  not decided within --wait; the change stays open
+   16  the approval was revoked
+  130  interrupted; the change stays open
+See docs/deployments.md.`
+
+async function requestOf(session: Session, text: string, options: Options): Promise<GateRequest> {
+  const { variables } = session.environment
+  const { title, reason, open, model, level, wait } = options
+  const run = ciRunOf(variables)
+  const page = options.page ?? variables['COUNTERSIGN_PAGE'] ?? ''
+  return {
+    deployment: await deploymentOf(session, text, options, run),
+    ...{ level, trust: await trustOf(session, options) },
+    waitMs: wait === '0' ? 0 : parseTime(wait),
+    reasons: [reason, run.started].flatMap((line) => (line?.trim() ? line : [])),
+    ...againOf(options),
+    ...(title !== undefined && { title }),
+    ...(open !== undefined && { open: parseDurationText(open) }),
+    ...(model !== undefined && { model }),
+    ...(page !== '' && { page: page.replace(/\/+$/, '') }),
+  }
+}
+
+async function deploymentOf(
+  session: Session,
+  text: string,
+  { for: target, name, repository, commit }: Options,
+  run: CiRun,
+): Promise<Deployment> {
+  readTarget(target)
+  const artifact = await readArtifact(session, text)
+  const read = readDeploymentValue(
+    deploymentValue({
+      ...{ target, digest: artifact.digest },
+      artifact: name ?? artifact.name ?? shortDigest(artifact.digest),
+      source: {
+        ...run.source,
+        ...(repository !== undefined && { repository: withoutCredentials(repository) }),
+        ...(commit !== undefined && { commit }),
+      },
+    }),
+  )
+  if (read.kind === 'ok') return read.deployment
+  throw badInput(
+    `The deployment is not valid: ${read.why}.`,
+    'Set it with --name, --repository or --commit.',
+  )
+}
+
+async function trustOf(session: Session, { policy, level }: Options): Promise<Trust> {
+  if (policy !== undefined) {
+    return { kind: 'policy', policy: await readTrustPolicy(session.resolve(policy)) }
+  }
+  if (level === 'witnessed') {
+    throw usage(
+      '--level witnessed needs a trust policy, because genesis.json lists no witnesses.',
+      'Add --policy <file>. `countersign audit policy` prints one.',
+    )
+  }
+  return { kind: 'genesis', clusterId: (await session.cluster()).clusterId }
+}
+
+/** An empty one is none, so that a job can pass on a parameter that is mostly not set. */
+function againOf({ again = '', reason = '' }: Options): { readonly again?: string } {
+  if (again === '') return {}
+  if (!/^[0-9a-f]{8,32}$/i.test(again)) {
+    throw usage(
+      `--again ${again}: this is not a change id.`,
+      'Give the first 8 digits or more. The gate prints them when it refuses.',
+    )
+  }
+  if (reason.trim() === '') {
+    throw usage('--again needs a reason.', 'Add --reason "...": say what is different now.')
+  }
+  return { again: again.toLowerCase() }
+}
+
+/** Before the wait, not after it. */
+async function refuseUnwritable(file: string, artifact: string): Promise<void> {
+  if (file === artifact) throw usage('The receipt would overwrite the artifact.')
+  const found = await stat(file).catch(() => null)
+  if (found?.isDirectory() === true) throw unwritable(file, 'it is a folder')
+  await access(found === null ? path.dirname(file) : file, constants.W_OK).catch(
+    (thrown: unknown) => {
+      throw unwritable(file, thrown)
+    },
+  )
+}
+
+function unwritable(file: string, thrown: unknown): CountersignError {
+  const why = thrown instanceof Error ? thrown.message : String(thrown)
+  return badInput(`${file} cannot be written: ${why}`, 'Name another file with --receipt.')
+}

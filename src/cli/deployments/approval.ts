@@ -1,0 +1,93 @@
+/** A receipt, checked against what the reader trusts and against one digest and target. */
+import { Option } from 'commander'
+import type { ProvenLevel, Trust } from '../../audit/receipt/index.js'
+import { CountersignError } from '../../base/errors.js'
+import {
+  deploymentPath,
+  judgeReceipt,
+  type DeploymentApproval,
+  type DeploymentKey,
+} from '../../client/deployments/index.js'
+import { fact } from '../present/review.js'
+import { checkNamedFile } from '../receipt/check-file.js'
+import { escapeLine, type Style } from '../terminal-text.js'
+import { distanceText, timeText } from '../time.js'
+
+export const policyOption = [
+  '--policy <file>',
+  'trust the logs and witnesses of this trust policy, instead of genesis.json',
+] as const
+
+/** A promise of one node is never enough to deploy. */
+export function provenLevelOption(): Option {
+  return new Option('--level <level>', 'signed by a majority of the nodes, or also by witnesses')
+    .choices(['certified', 'witnessed'])
+    .default('certified')
+}
+
+export interface Trusted {
+  readonly trust: Trust
+  readonly level: ProvenLevel
+}
+
+/** Throws what is wrong with the receipt, DEPLOYMENT_REVOKED or DEPLOYMENT_NOT_APPROVED. */
+export function approvalIn(
+  receipt: { readonly name: string; readonly bytes: Uint8Array },
+  { trust, level }: Trusted,
+  wanted: DeploymentKey,
+): DeploymentApproval {
+  const { report, failure } = checkNamedFile(receipt, trust, level)
+  if (failure !== null) throw failure
+  const judged = judgeReceipt(report, wanted)
+  if (judged.kind === 'approved') return judged
+  const details = { target: wanted.target, digest: wanted.digest }
+  if (judged.kind === 'revoked') {
+    throw new CountersignError('DEPLOYMENT_REVOKED', judged.why, { details })
+  }
+  const [first] = report.change?.written ?? report.stood
+  const other =
+    judged.kind === 'absent' && first !== undefined ? ` ${receipt.name} is for ${first.path}.` : ''
+  throw new CountersignError('DEPLOYMENT_NOT_APPROVED', `${judged.why}${other}`, { details })
+}
+
+export function approvalJson(approval: DeploymentApproval, receiptFile: string): object {
+  const { deployment, changeId, revision, signed } = approval
+  return {
+    ...{ ...deployment, source: deployment.source ?? {}, path: deploymentPath(deployment) },
+    ...{ changeId, revision, author: signed?.author ?? null, approvers: signed?.approvers ?? [] },
+    ...{ at: signed?.at ?? null, emergency: signed?.emergency ?? null },
+    ...{ restoredAt: signed?.restoredAt ?? null, receiptFile },
+  }
+}
+
+export function approvalLines(
+  { deployment, changeId, signed }: DeploymentApproval,
+  receiptFile: string,
+  { style, nowMs }: { readonly style: Style; readonly nowMs: number },
+): string[] {
+  const { artifact, digest, target, source = {} } = deployment
+  const from = [source.repository, source.commit].filter((each) => each !== undefined).join(' ')
+  const when = (ms: number): string => `${timeText(ms)} (${distanceText(ms, nowMs)})`
+  const lines = [
+    `${style.green('approved')}  ${escapeLine(artifact)} for ${target}`,
+    ...fact('digest', digest),
+    ...(from === '' ? [] : fact('source', escapeLine(from))),
+    ...fact('change', `${changeId.slice(0, 8)}${signed ? `, proposed by ${signed.author}` : ''}`),
+  ]
+  if (signed === null) {
+    lines.push(...fact('approved', 'before the cluster was restored; the signed restore has it'))
+  } else {
+    const { approvers, at, emergency, restoredAt } = signed
+    lines.push(...fact('approved', `by ${approvers.join(', ')}, ${when(at)}`))
+    if (restoredAt !== undefined) {
+      lines.push(...fact('restored', `by the rollback of that change, ${when(restoredAt)}`))
+    }
+    if (emergency !== undefined) {
+      const by = emergency.ratifiedBy.join(', ')
+      lines.push(
+        ...fact('emergency', by === '' ? style.yellow('not ratified') : `ratified by ${by}`),
+      )
+    }
+  }
+  return [...lines, ...fact('receipt', `${escapeLine(receiptFile)}, verified`)]
+}

@@ -1,0 +1,72 @@
+/** The artifact and the target as they are typed. */
+import { createHash } from 'node:crypto'
+import { createReadStream } from 'node:fs'
+import { stat } from 'node:fs/promises'
+import path from 'node:path'
+import { pipeline } from 'node:stream/promises'
+import type { CountersignError } from '../../base/errors.js'
+import {
+  deploymentLimits,
+  isTarget,
+  readReference,
+  type Digest,
+} from '../../client/deployments/index.js'
+import { readFailure } from '../../client/index.js'
+import { badInput } from '../failures.js'
+import type { Session } from '../session.js'
+import { shellWord } from '../terminal-text.js'
+
+export const artifactArgument = ['<artifact>', 'IMAGE@sha256:..., sha256:..., or a file'] as const
+export const targetOption = ['--for <target>', 'where it runs, e.g. prod/payments'] as const
+
+export const usualReceiptFile = 'countersign-receipt.json'
+
+export interface Artifact {
+  /** Null for a digest alone. */
+  readonly name: string | null
+  readonly digest: Digest
+}
+
+/** A text with a digest is never taken for a file, so no file in a checkout can stand in for an image. */
+export async function readArtifact({ resolve }: Session, text: string): Promise<Artifact> {
+  const reference = readReference(text)
+  if (reference.kind === 'digest') return { name: reference.name, digest: reference.digest }
+  const file = resolve(text)
+  const found = text === '' ? null : await stat(file).catch(() => null)
+  if (found === null) throw notAnArtifact(text, reference.kind)
+  if (!found.isFile()) {
+    throw badInput(`${text} is not a file.`, 'Pack a folder into an archive, and name that.')
+  }
+  const hash = createHash('sha256')
+  await pipeline(createReadStream(file), hash).catch((thrown: unknown) => {
+    throw readFailure(text, thrown)
+  })
+  return { name: path.basename(file), digest: `sha256:${hash.digest('hex')}` }
+}
+
+function notAnArtifact(text: string, kind: 'tag' | 'malformed'): CountersignError {
+  if (text === '') {
+    return badInput('The artifact is empty.', 'Check that the variable which holds it is set.')
+  }
+  if (kind === 'malformed' || /^[0-9a-f]{64}$/i.test(text)) {
+    return badInput(
+      `"${text}" has no valid digest.`,
+      'Write IMAGE@sha256:DIGITS or sha256:DIGITS, with all 64 hex digits in lower case.',
+    )
+  }
+  if (/^[./~]/.test(text)) return badInput(`There is no file ${text}.`, 'Check the path.')
+  const image = shellWord(text)
+  return badInput(
+    `"${text}" has no digest, and no file has this name. A tag cannot be approved, because it can be moved to other code.`,
+    `Use the digest that your build printed, or resolve the tag: \`crane digest ${image}\` or \`docker buildx imagetools inspect ${image}\`. Then approve and deploy ${text}@sha256:...`,
+  )
+}
+
+export function readTarget(text: string): string {
+  if (isTarget(text)) return text
+  const { targetSegmentsMax, targetBytesMax } = deploymentLimits
+  throw badInput(
+    `"${text}" is not a target.`,
+    `Write a name such as prod/payments: letters, digits and . _ ~ - in up to ${targetSegmentsMax} segments and ${targetBytesMax} characters, without a slash at either end. No segment may begin with sha256-.`,
+  )
+}

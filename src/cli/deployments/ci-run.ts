@@ -1,0 +1,58 @@
+/** What a CI system says about the job that runs this command. Approvers read it; nothing is decided by it. */
+import type { DeploymentSource } from '../../client/deployments/index.js'
+import type { CliEnvironment } from '../environment.js'
+
+export interface CiRun {
+  /** The same for every attempt of a job. */
+  readonly source: DeploymentSource
+  /** Who started the job, and its address. It differs between attempts, so it goes into the reason only. */
+  readonly started?: string
+}
+
+export function ciRunOf(variables: CliEnvironment['variables']): CiRun {
+  const read = (name: string): string | undefined =>
+    variables[name] === '' ? undefined : variables[name]
+  if (read('GITHUB_ACTIONS') !== undefined) {
+    const repository = joined(read('GITHUB_SERVER_URL'), read('GITHUB_REPOSITORY'))
+    return runOf('GitHub Actions', {
+      ...{ repository, commit: read('GITHUB_SHA'), by: read('GITHUB_ACTOR') },
+      url: joined(repository, 'actions/runs', read('GITHUB_RUN_ID')),
+    })
+  }
+  if (read('GITLAB_CI') !== undefined) {
+    return runOf('GitLab CI', {
+      ...{ repository: read('CI_PROJECT_URL'), commit: read('CI_COMMIT_SHA') },
+      ...{ by: read('GITLAB_USER_LOGIN'), url: read('CI_JOB_URL') },
+    })
+  }
+  if (read('JENKINS_URL') !== undefined) {
+    return runOf('Jenkins', {
+      ...{ repository: read('GIT_URL'), commit: read('GIT_COMMIT') },
+      ...{ by: read('BUILD_USER_ID'), url: read('BUILD_URL') },
+    })
+  }
+  return { source: {} }
+}
+
+/** Everybody who reads the change would read a token in a clone's address, for good. */
+export function withoutCredentials(address: string): string {
+  return address.replace(/^([a-z+]+:\/\/)[^/]*@/i, '$1')
+}
+
+type Facts = Readonly<Record<'repository' | 'commit' | 'by' | 'url', string | undefined>>
+
+function runOf(system: string, { repository, commit, by, url }: Facts): CiRun {
+  const who = by === undefined ? '' : ` by ${by}`
+  const where = url === undefined ? '.' : `: ${withoutCredentials(url)}`
+  return {
+    source: {
+      ...(repository !== undefined && { repository: withoutCredentials(repository) }),
+      ...(commit !== undefined && { commit }),
+    },
+    started: `Started${who} in ${system}${where}`,
+  }
+}
+
+function joined(...parts: readonly (string | undefined)[]): string | undefined {
+  return parts.includes(undefined) ? undefined : parts.join('/')
+}

@@ -1,0 +1,92 @@
+/** What a waiting gate says. Whole lines, and only news: a CI log cannot redraw a line, and is read afterwards. */
+import type { CountersignError } from '../../base/errors.js'
+import { plainWords } from '../../client/review/index.js'
+import type { ChangeView, DecisionView } from '../../state-machine/index.js'
+import { explain } from '../failure-text.js'
+import type { Output } from '../output.js'
+import { explanationLines, isOpenState } from '../present/state.js'
+import { escapeLine } from '../terminal-text.js'
+import { lengthText, timeText } from '../time.js'
+import { commentLine } from './standing.js'
+
+/** Some CI systems end a job that is silent for ten minutes. */
+const quietMs = { first: 60_000, most: 300_000 }
+
+const did: Readonly<Record<DecisionView['decision'], string>> = {
+  approve: 'approved',
+  reject: 'rejected',
+  revoke: 'revoked their approval',
+  ratify: 'ratified',
+}
+
+export class Progress {
+  readonly #log: Output
+  readonly #nowMs: () => number
+  readonly #beganMs: number
+  #saidMs: number
+  #quietMs = quietMs.first
+  /** Log index of the last decision that was reported. */
+  #decided = 0
+  #situation = ''
+  #isAway = false
+
+  constructor(log: Output, nowMs: () => number) {
+    this.#log = log
+    this.#nowMs = nowMs
+    this.#beganMs = this.#saidMs = nowMs()
+  }
+
+  say(...lines: readonly string[]): void {
+    this.#log.note(...lines)
+    this.#saidMs = this.#nowMs()
+  }
+
+  /** New decisions, and what the change waits for if that is different now. */
+  seen(change: ChangeView): void {
+    if (this.#isAway) this.#event('The cluster answers again.')
+    this.#isAway = false
+    const { decisions, state, revision, explanation } = change
+    for (const decision of decisions.filter(({ index }) => index > this.#decided)) {
+      const comment = commentLine(decision)
+      const why = comment === undefined ? '' : `: "${comment}"`
+      this.#event(`${decision.person} ${did[decision.decision]}${why}`)
+      this.#decided = decision.index
+    }
+    if (!isOpenState(state)) return
+    const obstacles = explanation.blocked.map(({ message }) => message)
+    const situation = JSON.stringify([state, revision, this.#decided, obstacles])
+    if (situation === this.#situation) {
+      this.#stillWaiting(waitsFor(change))
+      return
+    }
+    this.#situation = situation
+    this.say(...explanationLines(change, { style: this.#log.remarkStyle, nowMs: this.#nowMs() }))
+  }
+
+  /** The cluster cannot answer now, and is asked again. */
+  away(error: CountersignError): void {
+    const { message } = explain(error)
+    if (this.#isAway) this.#stillWaiting(message)
+    else this.#event(`${message} Trying again.`)
+    this.#isAway = true
+  }
+
+  #stillWaiting(why: string): void {
+    const nowMs = this.#nowMs()
+    if (nowMs - this.#saidMs < this.#quietMs) return
+    this.#quietMs = Math.min(2 * this.#quietMs, quietMs.most)
+    const waited = lengthText(Math.round((nowMs - this.#beganMs) / 1000))
+    this.#event(`Still waiting after ${waited}. ${why}`)
+  }
+
+  #event(text: string): void {
+    this.say(`${this.#log.remarkStyle.dim(timeText(this.#nowMs()))}  ${escapeLine(text)}`)
+  }
+}
+
+/** Not escaped. */
+export function waitsFor({ explanation: { blocked } }: ChangeView): string {
+  return blocked.length === 0
+    ? 'It has its approvals, and is not activated yet.'
+    : blocked.map(({ message }) => plainWords(message)).join(' ')
+}

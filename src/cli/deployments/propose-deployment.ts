@@ -1,0 +1,110 @@
+/** The change that asks for a deployment. */
+import type { Hex16 } from '../../approval/index.js'
+import { CountersignError, type ErrorCode } from '../../base/errors.js'
+import {
+  deploymentPath,
+  deploymentValue,
+  shortDigest,
+  type Deployment,
+} from '../../client/deployments/index.js'
+import { readCurrent, signAsync, valueOf, type CountersignClient } from '../../client/index.js'
+import { plainWords } from '../../client/review/index.js'
+import { encodeCanonical, sha256Hex } from '../../signing/index.js'
+import { composeChange } from '../changes/compose-change.js'
+import type { Output } from '../output.js'
+import { proposalQuestion, reviewLines } from '../present/review.js'
+import type { Session } from '../session.js'
+import type { Unasked } from './standing.js'
+
+export interface DeploymentRequest {
+  readonly deployment: Deployment
+  readonly title?: string
+  /** Lines of the reason. */
+  readonly reasons: readonly string[]
+  /** Time to collect approvals, if shorter than the policy's. */
+  readonly open?: string
+  /** Of an AI agent that runs the gate. */
+  readonly model?: string
+}
+
+/** Somebody else was quicker, with this id or on this path. */
+const overtaken: ReadonlySet<ErrorCode> = new Set(['WRONG_REVISION', 'NOT_OPEN', 'STALE_BASE'])
+
+/**
+ * Jobs that see the same history derive the same id, so the cluster takes one proposal and refuses the others.
+ * `taken` counts such refusals: a change on other paths may hold an id too.
+ */
+export function changeIdFor(deployment: Deployment, { newest }: Unasked, taken: number): Hex16 {
+  const named = ['countersign gate', deploymentValue(deployment), newest, taken]
+  return sha256Hex(encodeCanonical(named)).slice(0, 32)
+}
+
+/** False when somebody else was quicker: then look again. */
+export async function proposeDeployment(
+  { session, client, log }: { session: Session; client: CountersignClient; log: Output },
+  { deployment, title, reasons, open, model }: DeploymentRequest,
+  { changeId, standing }: { readonly changeId: Hex16; readonly standing: Unasked },
+): Promise<boolean> {
+  const author = await session.author()
+  const { signer } = await session.signer()
+  const isAgent = await isAgentIn(client, author.person)
+  const { objection } = standing
+  // Approvers must know what was said before.
+  const reason = [...(objection ? [`Asked again. ${objection.text}`] : []), ...reasons].join('\n')
+  const { message, reviewed } = await composeChange(
+    client,
+    {
+      ops: [
+        { action: 'put', path: deploymentPath(deployment), value: deploymentValue(deployment) },
+      ],
+      ...{ title: title ?? titleFor('Deploy', deployment), asserts: [], dependsOn: [] },
+      ...(reason !== '' && { reason }),
+      ...(open !== undefined && { open }),
+      ...(isAgent && { provenance: { model: model ?? 'none', tool: 'countersign gate' } }),
+    },
+    author,
+    { changeId },
+  )
+  if (message.body.base[0]?.modRevision !== standing.modRevision) return false
+  log.note(...reviewLines(reviewed, log.remarkStyle), '')
+  // A pipeline has nobody to ask, even where its runner gives it a terminal.
+  if (!isAgent) await session.confirm(proposalQuestion([{ title: message.body.title }]))
+  try {
+    await client.propose(await signAsync(message, signer))
+    return true
+  } catch (thrown) {
+    const error = CountersignError.from(thrown)
+    if (overtaken.has(error.code)) return false
+    if (error.code !== 'AUTHOR_NOT_ALLOWED') throw error
+    const next = `Check --for, and that a rule lets ${author.person} propose on ${deploymentPath(deployment).replace(/[^/]+$/, '')}. See docs/deployments.md#set-it-up.`
+    throw new CountersignError(error.code, plainWords(error.message), {
+      ...{ cause: error, details: { ...error.details, next } },
+    })
+  }
+}
+
+async function isAgentIn(client: CountersignClient, person: string): Promise<boolean> {
+  const path = `/sys/people/${person}`
+  const entry = (await readCurrent(client, [path])).entries.get(path)
+  const document = (entry && valueOf(entry.content)) as { readonly kind?: unknown } | undefined
+  return document?.kind === 'agent'
+}
+
+/** With the longest digest and words around them, two of these fit the 200 bytes of a title. */
+const nameBytesMax = 76
+
+/** `Deploy payments:1.4 (sha256:3f2a9c01b7de) to prod/payments`. The value has the whole name. */
+export function titleFor(verb: 'Deploy' | 'Revoke', deployment: Deployment): string {
+  const { artifact, digest, target } = deployment
+  const short = shortDigest(digest)
+  const name = endOf(artifact.replace(/^.*\/(?=.)/, ''))
+  const what = artifact === short ? short : `${name} (${short})`
+  return `${verb} ${what} ${verb === 'Deploy' ? 'to' : 'for'} ${endOf(target)}`
+}
+
+function endOf(text: string): string {
+  if (Buffer.byteLength(text) <= nameBytesMax) return text
+  const kept = Array.from(text)
+  while (Buffer.byteLength(`…${kept.join('')}`) > nameBytesMax) kept.shift()
+  return `…${kept.join('')}`
+}

@@ -1,0 +1,76 @@
+/** The latest approvals of deployments, read from the history of their paths. */
+import type { Hex16, Path, Revision } from '../../approval/index.js'
+import {
+  approvedBy,
+  deploymentAt,
+  recordOf,
+  type RecordedDeployment,
+} from '../../client/deployments/index.js'
+import type { CountersignClient, ReadOptions } from '../../client/index.js'
+
+interface Query {
+  readonly prefix: string
+  readonly limit: number
+  readonly onlyActive: boolean
+  readonly local: boolean
+}
+
+interface DeploymentRecord {
+  /** Newest first. */
+  readonly deployments: readonly RecordedDeployment[]
+  readonly waiting: readonly { readonly changeId: Hex16; readonly title: string }[]
+  readonly revision: Revision
+}
+
+/** A node bounds what one caller may ask at a time. */
+const pathsAtOnce = 16
+
+export async function readRecord(
+  client: CountersignClient,
+  query: Query,
+): Promise<DeploymentRecord> {
+  const { prefix, limit, onlyActive, local } = query
+  const open = await client.listChanges({ prefix, local, limit, states: ['OPEN', 'APPROVED'] })
+  const paths = await (onlyActive ? activePaths : writtenPaths)(client, query)
+  const deployments: RecordedDeployment[] = []
+  for (let from = 0; from < paths.length; from += pathsAtOnce) {
+    const some = paths.slice(from, from + pathsAtOnce)
+    const read = await Promise.all(some.map((path) => approvalsAt(client, path, { local })))
+    deployments.push(...read.flat().filter(({ state }) => !onlyActive || state === 'active'))
+  }
+  return {
+    deployments: deployments.sort((a, b) => b.revision - a.revision).slice(0, limit),
+    waiting: open.value.map(({ changeId, title }) => ({ changeId, title })),
+    revision: open.revision,
+  }
+}
+
+async function activePaths(client: CountersignClient, query: Query): Promise<Path[]> {
+  const { value: entries } = await client.list(query.prefix, { local: query.local, reader: 'tree' })
+  return entries
+    .filter((entry) => approvedBy(entry) !== null)
+    .sort((a, b) => b.modRevision - a.modRevision)
+    .slice(0, query.limit)
+    .map(({ path }) => path)
+}
+
+/** Of the latest changes. Revocations are changes too, so more are read until there are enough paths. */
+async function writtenPaths(client: CountersignClient, query: Query): Promise<Path[]> {
+  const { prefix, local } = query
+  const states = ['ACTIVE', 'ROLLED_BACK'] as const
+  for (let limit = 2 * query.limit; ; limit *= 2) {
+    const { value: changes } = await client.listChanges({ prefix, local, limit, states })
+    const paths = new Set(changes.flatMap((change) => change.paths))
+    const found = [...paths].filter((path) => path.startsWith(prefix) && deploymentAt(path))
+    if (found.length >= query.limit || changes.length < limit) return found
+  }
+}
+
+async function approvalsAt(
+  client: CountersignClient,
+  path: Path,
+  options: ReadOptions,
+): Promise<RecordedDeployment[]> {
+  const { value: writes } = await client.history(path, options)
+  return writes.flatMap((write, place) => recordOf(write, writes[place - 1]) ?? [])
+}

@@ -1,0 +1,21 @@
+/** What a change would do to deployments, for its reviewers. */
+import type { ProposeBody } from '../../approval/index.js'
+import type { Deployment } from './document.js'
+import { judgeEntry } from './judge.js'
+import { deploymentAt, type DeploymentKey } from './names.js'
+
+export type DeploymentEffect =
+  | { readonly kind: 'approves'; readonly deployment: Deployment }
+  | { readonly kind: 'revokes'; readonly deployment: DeploymentKey }
+
+/** By the signed ops. Other writes under `/deployments/` are left out: the difference shows them. */
+export function deploymentsIn({ ops }: Pick<ProposeBody, 'ops'>): readonly DeploymentEffect[] {
+  return ops.flatMap((op): readonly DeploymentEffect[] => {
+    const key = deploymentAt(op.path)
+    if (key === null) return []
+    if (op.action === 'delete') return [{ kind: 'revokes', deployment: key }]
+    if (!('value' in op)) return []
+    const judged = judgeEntry({ path: op.path, content: { kind: 'value', value: op.value } }, key)
+    return judged.kind === 'approved' ? [{ kind: 'approves', deployment: judged.deployment }] : []
+  })
+}
