@@ -104,3 +104,14 @@ export async function picture(page: Page, name: string): Promise<void> {
     await page.screenshot({ path: path.join(folder, `${name}.png`), fullPage: true })
   }
 }
+
+/** Clicks the button, and keeps what it saves in the folder. The name of the file. */
+export async function downloaded(page: Page, button: string, folder: string): Promise<string> {
+  const [download] = await Promise.all([
+    page.waitForEvent('download'),
+    page.getByRole('button', { name: button }).first().click(),
+  ])
+  const file = path.join(folder, download.suggestedFilename())
+  await download.saveAs(file)
+  return file
+}

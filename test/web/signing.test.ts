@@ -91,10 +91,10 @@ await t.test('a key under a passphrase opens with it alone', async (t) => {
   const { page } = await signing(t, () => '/key')
   await openKey(page, sealed)
   await page.getByText('Enter the passphrase of this key.').waitFor()
-  await page.getByLabel('Passphrase').fill('wrong')
+  await page.getByLabel('Passphrase', { exact: true }).fill('wrong')
   await page.getByRole('button', { name: 'Open', exact: true }).click()
   await page.getByText('Wrong passphrase.').waitFor()
-  await page.getByLabel('Passphrase').fill('correct horse')
+  await page.getByLabel('Passphrase', { exact: true }).fill('correct horse')
   await page.getByRole('button', { name: 'Open', exact: true }).click()
   await page.getByText('This browser signs as carol').waitFor()
   t.pass()
@@ -153,12 +153,13 @@ function withBody(answer: ChangeAnswer, edit: (text: string) => string): ChangeA
 }
 
 await t.test('a key that is made here can be registered by its request', async (t) => {
-  const { page, world } = await signing(t, () => '/key')
+  const { page } = await signing(t, () => '/key')
   await page.getByLabel('Your id in the cluster').fill('dave')
+  await page.getByLabel('Allow an export').uncheck()
   await page.getByRole('button', { name: 'Create key' }).click()
   const [download] = await Promise.all([
     page.waitForEvent('download'),
-    page.getByRole('link', { name: 'Save the request' }).click(),
+    page.getByRole('button', { name: 'Save the request' }).click(),
   ])
   t.equal(download.suggestedFilename(), 'dave.key-request.json')
   const text = readFileSync(await download.path(), 'utf8')
@@ -167,5 +168,5 @@ await t.test('a key that is made here can be registered by its request', async (
     person: 'dave',
     uses: ['approve', 'propose'],
   })
-  t.ok(world.clusterId)
+  t.equal(await page.getByRole('button', { name: 'Save the key file' }).count(), 0, 'no export')
 })

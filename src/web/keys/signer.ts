@@ -1,6 +1,7 @@
 /** Whose key this browser signs with. The private key is one that no script can read. */
 import type { Composed } from '../../client/in-browser.js'
-import { envelopeToJson, pae, toBase64, type Json } from '../../signing/index.js'
+import type { PreviewAnswer } from '../../server/admin/index.js'
+import { envelopeToJson, pae, previewBytes, toBase64, type Json } from '../../signing/index.js'
 import { ask, type Settled } from '../http.js'
 import { createState } from '../state.js'
 
@@ -12,11 +13,17 @@ export interface Signer {
   /** It signs for this cluster only, whatever a node says later. */
   readonly clusterId: string
   readonly privateKey: CryptoKey
+  /** There may be no other copy of it. */
+  readonly isMadeHere?: boolean
+  /** For an export: its key file, which was encrypted when the key was made. */
+  readonly sealedFile?: string
 }
 
 const state = createState<Signer | null>(null)
 
 export const useSigner = (): Signer | null => state.use((signer) => signer)
+
+export const currentSigner = state.get
 
 /** For this page only; `keepSigner` for the next one too. */
 export function takeSigner(signer: Signer): void {
@@ -73,21 +80,38 @@ export interface Submitted {
   readonly activatedAt?: number
 }
 
+/** `coveredBy`: what is signed in place of the message. */
 export async function signed(
   { type, bytes }: Pick<Composed<object>, 'type' | 'bytes'>,
   { privateKey, keyId }: Pick<Signer, 'privateKey' | 'keyId'>,
+  coveredBy = (message: Uint8Array): Uint8Array => message,
 ): Promise<Json> {
-  const covered = pae(type, bytes) as BufferSource
+  const covered = coveredBy(pae(type, bytes)) as BufferSource
   const signature = new Uint8Array(await crypto.subtle.sign('Ed25519', privateKey, covered))
   return envelopeToJson({ type, body: bytes, signature, keyId })
 }
 
 /** Signs what was composed and hands it to the node: the private key stays where it is. */
 export async function send(message: Composed<object>, signer: Signer): Promise<Settled<Submitted>> {
-  const envelope = await signed(message, signer)
-  return ask<Submitted>('/messages', {
+  return post('/messages', await signed(message, signer), message)
+}
+
+/** The person has not agreed yet, so the signature is one that no node takes for anything but a preview. */
+export async function preview(
+  message: Composed<object>,
+  signer: Signer,
+): Promise<Settled<PreviewAnswer>> {
+  return post('/previews', await signed(message, signer, previewBytes), message)
+}
+
+function post<T>(
+  route: string,
+  envelope: Json,
+  { detached }: Composed<object>,
+): Promise<Settled<T>> {
+  return ask<T>(route, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
-    body: JSON.stringify({ envelope, detached: message.detached.map(toBase64) }),
+    body: JSON.stringify({ envelope, detached: detached.map(toBase64) }),
   })
 }

@@ -1,14 +1,26 @@
 /**
- * Key files as the command line writes them: PKCS#8 in PEM, or the same under a passphrase. What is read
+ * Key files as the command line has them: PKCS#8 in PEM, or the same under a passphrase. What is read
  * lives only until the browser has made a key of it that cannot be taken out again.
  */
 import { scryptAsync } from '@noble/hashes/scrypt.js'
-import { keyIdOf, readContainer, spkiOf, type SealedKey } from '../../signing/index.js'
+import {
+  containerHead,
+  keyIdOf,
+  nonceBytes,
+  readContainer,
+  saltBytes,
+  spkiOf,
+  usualCost,
+  writeContainer,
+  type SealedKey,
+} from '../../signing/index.js'
 
 export interface OwnKey {
   readonly keyId: string
   readonly publicKeySpki: Uint8Array
   readonly privateKey: CryptoKey
+  /** The text of its key file, encrypted under a passphrase. */
+  readonly sealedFile?: string
 }
 
 export type ReadKey =
@@ -33,20 +45,53 @@ export async function readKeyFile(pem: string, passphrase: string): Promise<Read
   return keyIn(Uint8Array.from(atob(body.replace(/\s/g, '')), (char) => char.charCodeAt(0)))
 }
 
-/** The private half never leaves the browser, not even into this page. */
-export async function makeKey(): Promise<OwnKey> {
-  const pair = await crypto.subtle.generateKey('Ed25519', false, ['sign', 'verify'])
-  const raw = new Uint8Array(await crypto.subtle.exportKey('raw', pair.publicKey))
-  return { ...publicHalf(raw), privateKey: pair.privateKey }
+/**
+ * With a passphrase the key can be exported. It is encrypted here, once, and what signs is unwrapped from that
+ * ciphertext as a key that cannot be extracted. The browser does both, so the bare key is never in the memory of a
+ * script, and nothing that could give it out is kept.
+ */
+export async function makeKey(passphrase: string | null): Promise<OwnKey> {
+  const salt = crypto.getRandomValues(new Uint8Array(saltBytes))
+  // First, since it takes a while: an extractable key exists for as short a time as can be.
+  const lock =
+    passphrase === null
+      ? null
+      : await lockOf(passphrase, { cost: usualCost, salt }, ['wrapKey', 'unwrapKey'])
+  const pair = await crypto.subtle.generateKey('Ed25519', lock !== null, ['sign', 'verify'])
+  const known = publicHalf(new Uint8Array(await crypto.subtle.exportKey('raw', pair.publicKey)))
+  if (lock === null) return { ...known, privateKey: pair.privateKey }
+  const [head, nonce] = [
+    containerHead(usualCost, salt),
+    crypto.getRandomValues(new Uint8Array(nonceBytes)),
+  ]
+  const how = { name: 'AES-GCM', iv: nonce, additionalData: head } as AesGcmParams
+  const wrapped = await crypto.subtle.wrapKey('pkcs8', pair.privateKey, lock, how)
+  const privateKey = await crypto.subtle.unwrapKey('pkcs8', wrapped, lock, how, 'Ed25519', false, [
+    'sign',
+  ])
+  return {
+    ...known,
+    privateKey,
+    sealedFile: writeContainer({ head, nonce, ciphertext: new Uint8Array(wrapped) }),
+  }
+}
+
+async function lockOf(
+  passphrase: string,
+  { cost: { log2N, r, p }, salt }: Pick<SealedKey, 'cost' | 'salt'>,
+  uses: KeyUsage[],
+): Promise<CryptoKey> {
+  const secret = await scryptAsync(passphrase, salt, { N: 2 ** log2N, r, p, dkLen: 32 })
+  try {
+    return await crypto.subtle.importKey('raw', secret as BufferSource, 'AES-GCM', false, uses)
+  } finally {
+    secret.fill(0)
+  }
 }
 
 async function unsealed(sealed: SealedKey, passphrase: string): Promise<BufferSource | null> {
-  const { cost, salt, nonce, head, ciphertext } = sealed
-  const { log2N, r, p } = cost
-  const secret = await scryptAsync(passphrase, salt, { N: 2 ** log2N, r, p, dkLen: 32 })
-  const key = await crypto.subtle.importKey('raw', secret as BufferSource, 'AES-GCM', false, [
-    'decrypt',
-  ])
+  const { nonce, head, ciphertext } = sealed
+  const key = await lockOf(passphrase, sealed, ['decrypt'])
   const how = { name: 'AES-GCM', iv: nonce, additionalData: head } as AesGcmParams
   try {
     return await crypto.subtle.decrypt(how, key, ciphertext as BufferSource)
@@ -69,7 +114,7 @@ async function keyIn(der: BufferSource): Promise<ReadKey> {
   }
 }
 
-function publicHalf(raw: Uint8Array): Omit<OwnKey, 'privateKey'> {
+function publicHalf(raw: Uint8Array): Pick<OwnKey, 'keyId' | 'publicKeySpki'> {
   const publicKeySpki = spkiOf(raw)
   return { publicKeySpki, keyId: keyIdOf(publicKeySpki) }
 }

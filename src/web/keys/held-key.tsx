@@ -1,0 +1,177 @@
+/** The key that is open: its code, what the cluster says of it, and how to take it elsewhere. */
+import { useState } from 'preact/hooks'
+import { composeAck, notAfterBy } from '../../client/in-browser.js'
+import type { CurrentAnswer } from '../../server/admin/index.js'
+import { shortCode } from '../../signing/index.js'
+import type { KeyStanding } from '../../state-machine/index.js'
+import { useAnswer, type Failure } from '../http.js'
+import { FailureNote } from '../parts/answered.js'
+import { Badge, Id } from '../parts/badge.js'
+import { Panel } from '../parts/layout.js'
+import { Facts } from '../parts/table.js'
+import { Age } from '../parts/time.js'
+import { saveFile } from '../save-file.js'
+import { useLive } from '../store.js'
+import { requestText } from './key-request.js'
+import { forgetSigner, keepSigner, send, takeSigner, type Signer } from './signer.js'
+
+export function HeldKey({ signer }: { readonly signer: Signer }) {
+  const revision = useLive(({ heard }) => heard?.revision ?? 0)
+  const answer = useAnswer<CurrentAnswer>(
+    `/values/current?path=/sys/keys/${signer.keyId}`,
+    revision,
+  )
+  const entry = answer.kind === 'ready' ? answer.value.entry : undefined
+  const remove = (): void => {
+    if (signer.isMadeHere !== true || confirm(removeQuestion)) void forgetSigner()
+  }
+  return (
+    <div class="stack key-held">
+      <div class="panel stack">
+        <p>
+          This browser signs as <strong>{signer.person}</strong>. No script can read the private
+          key, not even this page.
+        </p>
+        <Facts
+          label="Key"
+          rows={[
+            [
+              'Short code',
+              <>
+                <code class="key-code">{shortCode(signer.keyId)}</code>
+                <p class="quiet">Those who approve a new key see its code. Tell them yours.</p>
+              </>,
+            ],
+            ['Key id', <Id of={signer.keyId} />],
+            entry === undefined ? null : ['State', <Standing of={entry?.key} />],
+          ]}
+        />
+        {answer.kind === 'failed' && <FailureNote failure={answer.failure} />}
+        <Acknowledge
+          signer={signer}
+          isDue={entry?.key?.state === 'pending' || answer.kind === 'failed'}
+        />
+        <p class="buttons">
+          <button type="button" class="danger" onClick={remove}>
+            Remove from this browser
+          </button>
+        </p>
+      </div>
+      {entry === null && <Register signer={signer} />}
+      {signer.sealedFile !== undefined && <Export signer={signer} />}
+    </div>
+  )
+}
+
+const removeQuestion =
+  'Remove this key? It was created in this browser. Unless you have exported it, it is lost for good.'
+
+function Standing({ of: key }: { readonly of: KeyStanding | undefined }) {
+  switch (key?.state) {
+    case undefined:
+      return <Badge>not registered yet</Badge>
+    case 'pending':
+      return <Badge tone="open">registered, and waits for you to acknowledge it</Badge>
+    case 'waiting':
+      return (
+        <Badge tone="open">
+          new: its approvals count in changes that are proposed{' '}
+          {key.countsFrom === undefined ? (
+            'after its waiting time'
+          ) : (
+            <>
+              <Age ms={key.countsFrom} /> or later
+            </>
+          )}
+        </Badge>
+      )
+    case 'active':
+      return <Badge tone="good">active</Badge>
+    case 'revoked':
+      return <Badge tone="bad">revoked</Badge>
+  }
+}
+
+function Acknowledge({ signer, isDue }: { readonly signer: Signer; readonly isDue: boolean }) {
+  const logTimeMs = useLive(({ heard }) => heard?.status.logTimeMs ?? 0)
+  const [index, setIndex] = useState<number | null>(null)
+  const [failure, setFailure] = useState<Failure | null>(null)
+  const acknowledge = async (): Promise<void> => {
+    const notAfter = notAfterBy(Date.now(), logTimeMs)
+    const answer = await send(composeAck({ ...signer, notAfter }), signer)
+    setFailure(answer.kind === 'failed' ? answer.failure : null)
+    if (answer.kind === 'ready') setIndex(answer.value.index)
+  }
+  if (index !== null) return <p role="status">Key acknowledged at log index {index}.</p>
+  if (!isDue) return null
+  return (
+    <>
+      {failure !== null && <FailureNote failure={failure} />}
+      <p class="buttons">
+        <button type="button" class="first" onClick={() => void acknowledge()}>
+          Acknowledge new key
+        </button>
+      </p>
+    </>
+  )
+}
+
+function Register({ signer }: { readonly signer: Signer }) {
+  const { person } = signer
+  const file = `${person}.key-request.json`
+  const save = async (): Promise<void> => saveFile(file, await requestText(signer))
+  return (
+    <Panel title="Register the key">
+      <ol class="key-steps">
+        <li>
+          <button type="button" class="plain" onClick={() => void save()}>
+            Save the request
+          </button>
+          . It contains no secret.
+        </li>
+        <li>
+          Send it to a colleague who can add people. They run
+          <code>
+            countersign person add {person} --kind human --group GROUP --key-file {file}
+          </code>
+          or, if you have a key already,
+          <code>
+            countersign key add {person} --key-file {file}
+          </code>
+        </li>
+        <li>When that change is active, come back here and acknowledge the key.</li>
+      </ol>
+    </Panel>
+  )
+}
+
+/** No passphrase is asked for: the file was encrypted when the key was made, and is only handed out here. */
+function Export({ signer: { sealedFile = '', ...without } }: { readonly signer: Signer }) {
+  const drop = async (): Promise<void> => {
+    if (!confirm(dropQuestion)) return
+    await keepSigner(without)
+    takeSigner(without)
+  }
+  return (
+    <Panel title="Export">
+      <div class="stack">
+        <p>
+          The key file is encrypted with the passphrase that you chose. Open it in another browser,
+          or give it to the command line with <code>--key</code>. Once it is in a safe place, delete
+          the copy here, so that nobody can take it and guess the passphrase.
+        </p>
+        <p class="buttons">
+          <button type="button" onClick={() => saveFile(`${without.person}.key.pem`, sealedFile)}>
+            Save the key file
+          </button>
+          <button type="button" onClick={() => void drop()}>
+            Delete the encrypted copy
+          </button>
+        </p>
+      </div>
+    </Panel>
+  )
+}
+
+const dropQuestion =
+  'Delete the encrypted copy? This browser can still sign, but it can never export the key again.'

@@ -1,0 +1,18 @@
+/** What `countersign key new` writes, and `countersign person add` reads. */
+import { composeAck } from '../../client/in-browser.js'
+import { toBase64 } from '../../signing/index.js'
+import { signed, type Signer } from './signer.js'
+
+/** A signed message may be valid for 30 days at most; a day is kept for clocks that differ. */
+const proofLifetimeMs = 29 * 86_400_000
+
+export async function requestText(signer: Signer): Promise<string> {
+  const { person, keyId, publicKeySpki } = signer
+  const proof = await signed(
+    composeAck({ ...signer, notAfter: Date.now() + proofLifetimeMs }),
+    signer,
+  )
+  const publicKey = toBase64(publicKeySpki)
+  const request = { format: 1, person, keyId, publicKey, uses: ['approve', 'propose'], proof }
+  return `${JSON.stringify(request, null, 2)}\n`
+}

@@ -1,0 +1,81 @@
+import { useState } from 'preact/hooks'
+import { ask } from '../http.js'
+import { Field, Notice, Panel } from '../parts/layout.js'
+import { readKeyFile, type OwnKey } from './key-files.js'
+import { keepSigner, takeSigner } from './signer.js'
+
+export function OpenKeyFile({ clusterId }: { readonly clusterId: string }) {
+  const [why, setWhy] = useState<string | null>(null)
+  const [isLocked, setLocked] = useState(false)
+  const [isOpening, setOpening] = useState(false)
+  const open = async (given: FormData): Promise<void> => {
+    const file = given.get('file')
+    const passphrase = given.get('passphrase')
+    if (!(file instanceof File)) return
+    const read = await readKeyFile(
+      await file.text(),
+      typeof passphrase === 'string' ? passphrase : '',
+    )
+    setLocked(read.kind === 'locked' || isLocked)
+    if (read.kind !== 'key') {
+      setWhy(read.kind === 'locked' ? 'Enter the passphrase of this key.' : read.why)
+      return
+    }
+    const owner = await ownerOf(read.key)
+    if ('why' in owner) {
+      setWhy(owner.why)
+      return
+    }
+    const signer = { ...read.key, ...owner, clusterId }
+    if (given.get('keep') !== null) await keepSigner(signer)
+    takeSigner(signer)
+  }
+  return (
+    <Panel title="Open a key file">
+      <form
+        class="stack"
+        onSubmit={(event) => {
+          event.preventDefault()
+          setOpening(true)
+          void open(new FormData(event.currentTarget)).finally(() => {
+            setOpening(false)
+          })
+        }}
+      >
+        <p class="quiet">
+          Choose the file that <code>countersign key new</code> wrote, or that another browser
+          exported. It does not leave this browser.
+        </p>
+        <Field label="Key file">
+          <input type="file" name="file" accept=".pem" required />
+        </Field>
+        {isLocked && (
+          <Field label="Passphrase">
+            <input type="password" name="passphrase" autocomplete="off" />
+          </Field>
+        )}
+        <label class="choice">
+          <input type="checkbox" name="keep" /> Keep it in this browser
+        </label>
+        {why !== null && <Notice tone="bad">{why}</Notice>}
+        <p class="buttons">
+          <button type="submit" class="first" disabled={isOpening}>
+            {isOpening ? 'Opening …' : 'Open'}
+          </button>
+        </p>
+      </form>
+    </Panel>
+  )
+}
+
+/** Who the cluster says owns a key; nodes refuse what another person signs with it. */
+async function ownerOf(
+  key: OwnKey,
+): Promise<{ readonly person: string } | { readonly why: string }> {
+  const answer = await ask<{ readonly person: string }>(`/config/sys/keys/${key.keyId}`)
+  if (answer.kind === 'ready') return { person: answer.value.person }
+  if (answer.failure.code !== 'UNKNOWN_PATH') {
+    return { why: answer.failure.message }
+  }
+  return { why: 'This key is not registered in this cluster.' }
+}

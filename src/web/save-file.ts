@@ -1,0 +1,11 @@
+/** The browser has begun to save a file long before. */
+const keptMs = 60_000
+
+/** Hands a file to the browser's downloads. */
+export function saveFile(name: string, content: BlobPart): void {
+  const link = document.createElement('a')
+  link.href = URL.createObjectURL(new Blob([content]))
+  link.download = name
+  link.click()
+  setTimeout(() => URL.revokeObjectURL(link.href), keptMs)
+}
