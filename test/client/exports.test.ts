@@ -4,12 +4,12 @@ import * as config from '../../src/client/config/index.js'
 import * as client from '../../src/client/index.js'
 import * as openfeature from '../../src/client/openfeature/index.js'
 
-const clientNames = `composeAck composeAction composeDecision composePropose composeReadToken
-  composeReadTokenAsync   composeSamples composeStage connect currentCa diffOps diffWayBack
-  featureLevelMax generateIdentity kindOfPaths messageLifeMs nextRevisionOf
-  openComment openEvidence openReport openRevision openRisk openSealed
-  outcomeOfRejection readClusterDirectory readCurrent readFailure sealValue sign signAsync
-  signForPreview valueOf`.split(/\s+/)
+const clientNames = `composeAck composeAction composeDecision composeProposal composePropose
+  composeReadToken composeReadTokenAsync composeSamples composeStage connect currentCa
+  diffOps diffWayBack featureLevelMax generateIdentity kindOfPaths messageLifeMs
+  nextRevisionOf openComment openEvidence openReport openRevision openRisk openSealed
+  outcomeOfRejection readClusterDirectory readCurrent readFailure recipientsOf requestOf
+  requestOfInverse sealValue sign signAsync signForPreview titleOf valueOf`.split(/\s+/)
 
 await t.test('the entries of the package export what they have exported', (t) => {
   t.same(Object.keys(config), ['CountersignError', 'openConfig'])
