@@ -1,5 +1,6 @@
 /** Where a change stands: who has signed, who still has to, what blocks it, and what happens next. */
 import type { ComponentChildren } from 'preact'
+import { asksForDeviceBound } from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
 import { listOf, membersOf, textOf } from '../../base/unknown-json.js'
 import {
@@ -13,7 +14,7 @@ import {
 import type { ChangeView, Explanation } from '../../state-machine/index.js'
 import { useSigner } from '../keys/signer.js'
 import { Notice } from '../parts/layout.js'
-import { Age, useNow } from '../parts/time.js'
+import { Age, Time, useNow } from '../parts/time.js'
 import { ChangeLinks } from './conditions.js'
 import { isOpen } from './open-answer.js'
 
@@ -26,6 +27,9 @@ export function Approvals({ change }: { readonly change: ChangeView }) {
       <section class="seats">
         <h2>{isLacking ? `Needs ${lackingText(explanation)}` : 'It has all its approvals'}</h2>
         <Seats {...explanation} verb="approve" />
+        {change.rules.some(asksForDeviceBound) && (
+          <p>Only approvals with a device-bound key count.</p>
+        )}
         {explanation.mayWithdraw.length > 0 && (
           <p class="quiet small">Can withdraw: {namesText(explanation.mayWithdraw)}</p>
         )}
@@ -147,7 +151,7 @@ export function Obstacles({
         {escapeLine(plainWords(message))}{' '}
         {typeof until === 'number' && (
           <>
-            The wait ends <Age ms={until} />.{' '}
+            The wait ends at <Time ms={until} isShort />.{' '}
           </>
         )}
         {isTooLate && 'The change expires before that. '}

@@ -51,7 +51,7 @@ export function Conditions({ body }: { readonly body: ProposeBody }) {
     ...row(
       'Stages',
       stages?.map((stage, at) => (
-        <p key={at}>{`${at + 1}. ${stageText(stage)} for ${stage.bake}`}</p>
+        <p key={at}>{`${at === 0 ? 'First' : 'Then'} ${stageText(stage)} for ${stage.bake}`}</p>
       )),
     ),
     ...row('Open for', open && `${open} to collect approvals`),

@@ -49,7 +49,7 @@ export function Discussion({ shown }: { readonly shown: OpenedChange }) {
       </ol>
       {isOpen(shown.change) && (
         <p class="said-hint quiet small">
-          To comment, approve or reject: a comment travels with a decision.
+          A comment travels with a decision. Add yours when you approve or reject.
         </p>
       )}
     </Panel>

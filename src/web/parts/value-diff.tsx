@@ -224,7 +224,7 @@ function partOf({ text, isMarked }: DiffPart, at: number) {
 interface KnownDocument {
   readonly was: readonly Fact[] | undefined
   readonly is: readonly Fact[] | undefined
-  /** What it means, or what to check. */
+  /** What it means, or what to check. Commands stand in backticks. */
   readonly remark: string | undefined
 }
 
@@ -246,7 +246,7 @@ function remarkOn(path: string, before?: Written, after?: Written): string | und
       : `With this value, exactly this digest may be deployed to ${target}.`
   }
   const key = before === undefined ? newKeyCheck(path, after) : undefined
-  return key && `Compare the key code with the one that ${key.owner} was shown.`
+  return key && `Check the key code. ${key.check}`
 }
 
 /** `children`: the same as JSON. */
@@ -281,7 +281,13 @@ function DocumentFacts({
           )
         })}
       </dl>
-      {remark !== undefined && <p>{remark}</p>}
+      {remark !== undefined && (
+        <p>
+          {remark
+            .split('`')
+            .map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>))}
+        </p>
+      )}
       <RiskFindings findings={findings} />
       <button
         type="button"
