@@ -34,13 +34,16 @@ function sign(world: World, word: Word, person: string, changeId: string) {
   return world.decide(word, person, changeId)
 }
 
+const effectsOfMoves: Partial<Record<ChangeView['state'], Consequence['effect']>> = {
+  OPEN: 'reopens',
+  APPROVED: 'approves',
+  ACTIVE: 'activates',
+  ROLLED_BACK: 'rolls-back',
+}
+
 function effectOf(before: ChangeView, after: ChangeView): Consequence['effect'] {
   if (before.state !== after.state) {
-    const effects = {
-      ...{ OPEN: 'reopens', APPROVED: 'approves', ACTIVE: 'activates' },
-      ROLLED_BACK: 'rolls-back',
-    } as const
-    return after.state in effects ? effects[after.state as keyof typeof effects] : 'closes'
+    return effectsOfMoves[after.state] ?? 'closes'
   }
   if (before.review?.state !== after.review?.state) return 'ratifies'
   if (before.rollout?.state === after.rollout?.state) return 'recorded'

@@ -57,7 +57,8 @@ await t.test('a member that is gone has its old line', async (t) => {
 })
 
 await t.test('an unchanged line with a finding is unfolded, and no line is lost', async (t) => {
-  const [before, after] = [1, 2].map((zone) => ({ ...filler, zone })) as [Json, Json]
+  const before = { ...filler, zone: 1 }
+  const after = { ...filler, zone: 2 }
   const found = placed(before, after, [finding('option_13: 3 is odd')])
   t.same(found, { lines: [' "option_13": 3'], rest: 0, count: placed(before, after, []).count })
 })
