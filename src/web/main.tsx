@@ -33,7 +33,7 @@ function Page() {
 function View({ route }: { readonly route: Route }) {
   switch (route.view) {
     case 'overview':
-      return <Overview />
+      return <Overview query={route.query} />
     case 'changes':
       return <Changes query={route.query} />
     case 'change':

@@ -3,6 +3,7 @@ import type { ComponentChildren, RefObject } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { addressOf } from './addresses.js'
 import { forgetLog, useLog, type Alarm } from './audit-log/watched-log.js'
+import { Find } from './find/find.js'
 import { useKeptPlace } from './keep-place.js'
 import { useSigner } from './keys/signer.js'
 import { HealthLine, Silence } from './nodes/connection.js'
@@ -50,6 +51,7 @@ export function Shell({
           ))}
         </nav>
         <HealthLine />
+        <Find />
         <a
           class={signer === null ? 'signer' : 'signer known'}
           href="#/key"

@@ -47,6 +47,11 @@ export interface ChangeRow {
   readonly rejectedBy: readonly string[]
   /** Empty seats of an open change, and who could fill each. */
   readonly missing: readonly { readonly group: string; readonly candidates: readonly string[] }[]
+  /** Of an emergency that took effect: who has ratified it, and the seats that are empty. */
+  readonly ratification: {
+    readonly by: readonly string[]
+    readonly missing: ChangeRow['missing']
+  } | null
   /** What an analyser found: how grave, by which rule, where. Null while there is no report. */
   readonly risk: RiskRow | null
   /** Why an open change does not go on, or why a closed one ended; null when there is nothing. */
@@ -103,6 +108,7 @@ export function rowIfOpen(reads: ConfigReads, changeId: string): ChangeRow | und
 
 function changeRow(summary: ChangeSummary, change: ChangeView | undefined): ChangeRow {
   const isOpen = summary.state === 'OPEN' || summary.state === 'APPROVED'
+  const review = change?.review
   const reason = isOpen ? change?.explanation.blocked[0] : change?.closed?.reason
   return {
     changeId: summary.changeId,
@@ -124,7 +130,9 @@ function changeRow(summary: ChangeSummary, change: ChangeView | undefined): Chan
     rollout: rolloutRow(summary, change),
     approvedBy: change === undefined ? [] : approvers(change),
     rejectedBy: change === undefined ? [] : latestOf(change, 'reject'),
-    missing: isOpen && change !== undefined ? missingSeats(change) : [],
+    missing: isOpen && change !== undefined ? missingSeats(change.explanation) : [],
+    ratification:
+      review === undefined ? null : { by: review.floor.by, missing: missingSeats(review) },
     risk: change === undefined ? null : riskRow(change),
     reason: reason === undefined ? null : { code: reason.code, message: reason.message },
   }
@@ -178,8 +186,8 @@ function riskRow({ reports, revision }: ChangeView): RiskRow | null {
   }
 }
 
-function missingSeats(change: ChangeView): ChangeRow['missing'] {
-  return change.explanation.seats
+function missingSeats({ seats }: Pick<ChangeView['explanation'], 'seats'>): ChangeRow['missing'] {
+  return seats
     .filter((seat) => seat.filledBy === undefined)
     .map((seat) => ({
       group: seat.group,

@@ -1,87 +1,106 @@
-/** Changes in rows that line up: what, who has signed, how risky. Rows update in place, so nothing jumps under the pointer. */
+/** Changes in rows that line up: what, who has signed, when. Rows update in place, so nothing jumps under the pointer. */
 import { escapeLine } from '../../client/review/index.js'
 import { useSigner } from '../keys/signer.js'
-import { Badge, Id, StateBadge, type Tone } from '../parts/badge.js'
-import { Empty } from '../parts/answered.js'
-import { Table } from '../parts/table.js'
-import { Time } from '../parts/time.js'
+import { Id, StateBadge } from '../parts/badge.js'
+import { Table, type Column } from '../parts/table.js'
+import { Age } from '../parts/time.js'
+import { UserText } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
 import { latestOf, useLive, type ChangeRow } from '../store.js'
 
-export function ChangeTable({
+export const opened: Column<ChangeRow> = {
+  title: 'Opened',
+  of: ({ openedAtMs }) => <Age ms={openedAtMs} />,
+}
+
+export const decided: Column<ChangeRow> = {
+  title: 'Decided',
+  of: ({ decidedAtMs }) => (decidedAtMs === null ? '–' : <Age ms={decidedAtMs} />),
+}
+
+export function ChangeTable<Row extends ChangeRow>({
   label,
   changes,
-  nothing,
+  state = { title: 'State', of: (change) => <State change={change} /> },
+  time,
 }: {
   readonly label: string
-  readonly changes: readonly ChangeRow[]
-  /** Shown when there are none. */
-  readonly nothing: string
+  readonly changes: readonly Row[]
+  readonly state?: Column<Row>
+  /** The last column: the time that the list is sorted by. */
+  readonly time: Column<Row>
 }) {
   useLive(({ heard }) => heard?.version)
-  if (changes.length === 0) return <Empty>{nothing}</Empty>
   return (
     <div class="changes" onKeyDown={walk}>
-      <Table
+      <Table<Row>
         label={label}
-        rows={changes.map(latestOf)}
+        rows={changes.map((row) => ({ ...row, ...latestOf(row) }))}
         keyOf={({ changeId }) => changeId}
-        columns={columns}
+        columns={[
+          { title: 'Change', of: (change) => <Named change={change} /> },
+          state,
+          {
+            title: 'Approvals',
+            of: (change) => <Approvals change={change} />,
+          },
+          time,
+        ]}
       />
     </div>
   )
 }
 
+const tagOfTier: Readonly<Record<string, string>> = { medium: 'tag warn', high: 'tag bad' }
+
+function Named({ change }: { readonly change: ChangeRow }) {
+  const { changeId, kind, title, author, paths, pathCount, risk } = change
+  const tag = tagOfTier[risk?.tier ?? '']
+  return (
+    <>
+      <span class="changes-title">
+        <a href={linkTo(['changes', changeId])}>
+          <UserText of={title} />
+        </a>
+        {kind === 'emergency' && <span class="tag warn">emergency</span>}
+        {tag !== undefined && <span class={tag}>{risk?.tier} risk</span>}
+      </span>
+      <span class="changes-facts">
+        <Id of={changeId} /> <span>{escapeLine(author)}</span>{' '}
+        <code class="changes-path">{escapeLine(paths[0] ?? '')}</code>
+        {pathCount > 1 && <span> and {pathCount - 1} more</span>}
+      </span>
+    </>
+  )
+}
+
+/** The lines of an emergency go on with those who have to ratify it. */
+function Approvals({ change }: { readonly change: ChangeRow }) {
+  const { approvedBy, rejectedBy, missing, ratification } = change
+  const signed = [...new Set([...approvedBy, ...(ratification?.by ?? [])])]
+  return (
+    <Signatures signed={signed} refused={rejectedBy} missing={ratification?.missing ?? missing} />
+  )
+}
+
 const rollingOut: ReadonlySet<string> = new Set(['running', 'held', 'paused'])
 
-const columns = [
-  {
-    title: 'Change',
-    of: ({ changeId, title, paths, pathCount }: ChangeRow) => (
-      <>
-        <a href={linkTo(['changes', changeId])}>{escapeLine(title)}</a>
-        <span class="paths">
-          {escapeLine(paths[0] ?? '')}
-          {pathCount > 1 && ` and ${String(pathCount - 1)} more`}
+export function State({ change: { state, rollout } }: { readonly change: ChangeRow }) {
+  return (
+    <>
+      <StateBadge state={state} />
+      {rollout !== null && rollingOut.has(rollout.state) && (
+        <span class="quiet" title="Share of the units that have this change.">
+          {' '}
+          {rollout.share} %
         </span>
-      </>
-    ),
-  },
-  {
-    title: 'State',
-    of: ({ state, rollout }: ChangeRow) => (
-      <>
-        <StateBadge state={state} />
-        {rollout !== null && rollingOut.has(rollout.state) && (
-          <span class="quiet" title="Share of the units that have this change.">
-            {' '}
-            {rollout.share} %
-          </span>
-        )}
-      </>
-    ),
-  },
-  {
-    title: 'Approvals',
-    of: ({ approvedBy, rejectedBy, missing }: ChangeRow) => (
-      <Signatures signed={approvedBy} refused={rejectedBy} missing={missing} />
-    ),
-  },
-  { title: 'Risk', of: ({ risk }: ChangeRow) => <Risk tier={risk?.tier ?? null} /> },
-  { title: 'Author', of: ({ author }: ChangeRow) => escapeLine(author) },
-  { title: 'Opened', of: ({ openedAtMs }: ChangeRow) => <Time ms={openedAtMs} /> },
-  { title: 'Id', of: ({ changeId }: ChangeRow) => <Id of={changeId} /> },
-]
-
-const toneOfTier: Readonly<Record<string, Tone>> = { low: 'plain', medium: 'wait', high: 'bad' }
-
-export function Risk({ tier }: { readonly tier: string | null }) {
-  if (tier === null) return <span class="quiet">–</span>
-  return <Badge tone={toneOfTier[tier] ?? 'plain'}>{tier}</Badge>
+      )}
+    </>
+  )
 }
 
 /** Arrows go from row to row once the focus is in the table. */
-function walk(event: KeyboardEvent): void {
+export function walk(event: KeyboardEvent): void {
   const step = { ArrowDown: 1, ArrowUp: -1 }[event.key]
   if (step === undefined || !(event.currentTarget instanceof HTMLElement)) return
   const links = [...event.currentTarget.querySelectorAll<HTMLElement>('tbody th a')]
@@ -98,7 +117,7 @@ interface Missing {
 }
 
 /** Who has signed, and whose signature is missing: a line each, as at the foot of a contract. */
-function Signatures({
+export function Signatures({
   signed,
   refused = [],
   missing,

@@ -15,6 +15,7 @@ import { Outcome } from '../changes/outcome.js'
 import { RiskSummary } from '../changes/risk.js'
 import { NotFound, ShortId } from '../changes/short-id.js'
 import { SinceRevision } from '../changes/since-revision.js'
+import { RollbackNotice } from '../find/rollback-notice.js'
 import { useAnswer } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 import { Answered, FailureNote } from '../parts/answered.js'
@@ -135,6 +136,7 @@ function Opened({ shown, latest, look }: DecideProps) {
         <Decide {...{ shown, latest, look }} />
       </aside>
       <div class="content stack">
+        {change.state === 'ROLLED_BACK' && <RollbackNotice changeId={body.changeId} />}
         <About opened={opened} />
         <SinceRevision shown={shown} />
         <Risk change={change} report={report} />

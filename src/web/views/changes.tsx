@@ -1,124 +1,134 @@
 /**
- * All changes, newest first, a page at a time: ten thousand cost no more than fifty. Pages and not a virtual list, so
- * that text search, screen readers and the back button work.
+ * All changes, the latest first, a page at a time: ten thousand cost no more than fifty. Pages and not a virtual list,
+ * so that text search, screen readers and the back button work. Every filter stands in the address.
  */
-import { ChangeTable } from '../changes/change-table.js'
-import { useAnswer } from '../http.js'
-import { Answered } from '../parts/answered.js'
+import { ChangeTable, decided, opened } from '../changes/change-table.js'
+import { Pages } from '../find/pages.js'
+import { Filter, SearchField } from '../find/search-field.js'
+import { useSearch, type Found } from '../find/search.js'
+import { Empty, FailureNote } from '../parts/answered.js'
+import { PageHeader } from '../parts/layout.js'
 import { linkTo, type Query } from '../routes.js'
 import { useLive } from '../store.js'
-import type { ChangesView } from '../../server/admin/index.js'
 
 const rowsOfPage = 50
 
-const groups = [
-  { name: 'Open', states: ['OPEN', 'APPROVED'] },
-  { name: 'Active', states: ['ACTIVE'] },
-  { name: 'Rolled back', states: ['ROLLED_BACK'] },
-  {
-    name: 'Ended',
-    states: ['REJECTED', 'WITHDRAWN', 'EXPIRED', 'STALE', 'SUPERSEDED', 'VOIDED'],
-  },
-] as const
+const ended = ['REJECTED', 'WITHDRAWN', 'EXPIRED', 'STALE', 'SUPERSEDED', 'VOIDED']
+
+interface Tab {
+  /** `show` in the address. */
+  readonly name: string
+  /** Absent: all. */
+  readonly states?: readonly string[]
+  readonly order: 'opened' | 'decided'
+}
+
+const all: Tab = { name: '', order: 'opened' }
+
+const tabs: readonly Tab[] = [
+  all,
+  { name: 'Open', states: ['OPEN', 'APPROVED'], order: 'opened' },
+  { name: 'Decided', states: ['ACTIVE', 'ROLLED_BACK', ...ended], order: 'decided' },
+  { name: 'Active', states: ['ACTIVE'], order: 'decided' },
+  { name: 'Rolled back', states: ['ROLLED_BACK'], order: 'decided' },
+  { name: 'Ended', states: ended, order: 'decided' },
+]
 
 export function Changes({ query }: { readonly query: Query }) {
-  const { show = '', prefix = '', author = '', before } = query
+  const { show = '', q = '', prefix = '', author = '', before } = query
   const byState = useLive(({ heard }) => heard?.status.changes.byState) ?? {}
-  const group = groups.find(({ name }) => name === show)
-  // A first page is asked for again when a change has been opened; a later one stays as it is.
-  const opened = useLive(({ heard }) => heard?.changes[0]?.openedIndex) ?? 0
-  const answer = useAnswer<ChangesView>(
-    `/changes?${new URLSearchParams({
-      limit: String(rowsOfPage),
-      ...(group !== undefined && { state: group.states.join(',') }),
-      ...(prefix !== '' && { prefix }),
-      ...(author !== '' && { author }),
-      ...(before !== undefined && { before }),
-    }).toString()}`,
-    before === undefined ? opened : 0,
-  )
-  const countOf = (states: readonly string[]): number =>
+  const countOf = ({ states = Object.keys(byState) }: Tab): number =>
     states.reduce((sum, state) => sum + (byState[state] ?? 0), 0)
-  const total = countOf(Object.keys(byState))
-  const tabs = [{ name: '', states: Object.keys(byState) }, ...groups]
+  const tab = tabs.find(({ name }) => name === show) ?? all
+  const isFiltered = q + prefix + author !== ''
+  // The plain first page takes in what is new. A search or a later page stays as it is while somebody reads it.
+  const news = useLive(({ heard }) =>
+    tab === all ? heard?.changes[0]?.openedIndex : heard?.version,
+  )
+  const found = useSearch(
+    {
+      ...{ text: q, limit: rowsOfPage, order: tab.order },
+      filters: { state: tab.states?.join(',') ?? '', prefix, author },
+      ...(before !== undefined && { cursor: before }),
+    },
+    isFiltered || before !== undefined ? 0 : news,
+  )
+  const linkWith = (other: Query): string =>
+    linkTo(['changes'], { show, q, prefix, author, ...other })
   return (
     <>
-      <h1>Changes</h1>
-      <div class="filters">
-        <nav aria-label="By state">
-          {tabs.map(({ name, states }) => (
+      <PageHeader title="Changes" />
+      <div class="changes-filters">
+        <nav class="tabs" aria-label="By state">
+          {tabs.map((each) => (
             <a
-              key={name}
-              href={linkTo(['changes'], { show: name, prefix, author })}
-              aria-current={name === (group?.name ?? '') ? 'true' : undefined}
+              key={each.name}
+              href={linkWith({ show: each.name })}
+              aria-current={each === tab ? 'true' : undefined}
             >
-              {name === '' ? 'All' : name}{' '}
-              <span class="count">{name === '' ? total : countOf(states)}</span>
+              {each.name || 'All'}{' '}
+              {!isFiltered && <span class="count">{countOf(each).toLocaleString('en')}</span>}
             </a>
           ))}
         </nav>
-        <Filter {...{ show, prefix, author }} />
+        {prefix !== '' && <Filter text={`under ${prefix}`} without={linkWith({ prefix: '' })} />}
+        {author !== '' && <Filter text={`by ${author}`} without={linkWith({ author: '' })} />}
+        <SearchField
+          label="Search changes"
+          placeholder="Title, path, person, id or date"
+          text={q}
+          linkFor={(text) => linkWith({ q: text })}
+        />
       </div>
-      <Answered answer={answer}>
-        {({ changes, next }) => (
-          <>
-            <ChangeTable
-              label="Changes"
-              changes={changes}
-              nothing={
-                total === 0 ? 'Nothing has been proposed yet.' : 'No change matches this filter.'
-              }
-            />
-            <nav class="pages" aria-label="Pages">
-              {before !== undefined && (
-                <a href={linkTo(['changes'], { show, prefix, author })}>Newest</a>
-              )}
-              {next !== null && (
-                <a href={linkTo(['changes'], { show, prefix, author, before: next })}>Older</a>
-              )}
-            </nav>
-          </>
+      <div class="panel" aria-busy={!found.isCurrent}>
+        {found.changes.length > 0 && (
+          <ChangeTable
+            label="Changes"
+            changes={found.changes}
+            time={tab.order === 'opened' ? opened : decided}
+          />
         )}
-      </Answered>
+        <div role="status">
+          <Progress found={found} isFiltered={isFiltered} isAnyThere={countOf(all) > 0} />
+        </div>
+        {found.failure !== null && <FailureNote failure={found.failure} />}
+      </div>
+      <Pages
+        before={before}
+        next={found.isRunning ? null : found.next}
+        linkFor={(cursor) => linkWith({ before: cursor })}
+      />
     </>
   )
 }
 
-function Filter({
-  show,
-  prefix,
-  author,
+/** A search that has not come to the end says so: what is not shown may still be there. */
+function Progress({
+  found: { changes, next, searched, isRunning, failure },
+  isFiltered,
+  isAnyThere,
 }: {
-  readonly show: string
-  readonly prefix: string
-  readonly author: string
+  readonly found: Found
+  readonly isFiltered: boolean
+  readonly isAnyThere: boolean
 }) {
+  const count = searched.toLocaleString('en')
+  if (failure !== null || changes.length >= rowsOfPage) return null
+  if (isRunning) {
+    return (
+      <p class="empty" aria-busy="true">
+        {searched === 0 ? 'Loading …' : `Searching … ${count} changes so far.`}
+      </p>
+    )
+  }
+  if (next !== null) return <Empty>Searched {count} changes. “Older” goes on from there.</Empty>
+  if (changes.length > 0) return null
+  if (!isAnyThere) return <Empty>Nothing has been proposed yet.</Empty>
+  if (!isFiltered) return <Empty>No change is in this state.</Empty>
   return (
-    <form
-      role="search"
-      onSubmit={(event) => {
-        event.preventDefault()
-        const given = new FormData(event.currentTarget)
-        const textOf = (name: string): string => {
-          const value = given.get(name)
-          return typeof value === 'string' ? value.trim() : ''
-        }
-        location.hash = linkTo(['changes'], {
-          show,
-          prefix: textOf('prefix'),
-          author: textOf('author'),
-        })
-      }}
-    >
-      <label>
-        Under
-        <input name="prefix" defaultValue={prefix} placeholder="/prod/" spellcheck={false} />
-      </label>
-      <label>
-        Author
-        <input name="author" defaultValue={author} placeholder="anybody" spellcheck={false} />
-      </label>
-      <button type="submit">Filter</button>
-    </form>
+    <Empty>
+      No change matches. Try fewer words, an id such as <code>b634</code>, <code>author:bob</code>,
+      or a day such as <code>yesterday</code> or <code>2026-03-09</code>.
+    </Empty>
   )
 }

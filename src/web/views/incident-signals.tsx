@@ -2,12 +2,13 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useMemo, useRef } from 'preact/hooks'
 import type uPlot from 'uplot'
-import { escapeLine } from '../../client/review/index.js'
 import { readEvidence } from '../../incidents/index.js'
 import type { IncidentAnswer, IncidentSignals, SignalAround } from '../../server/admin/index.js'
 import { Empty } from '../parts/answered.js'
 import { Id } from '../parts/badge.js'
+import { secondsText } from '../parts/moments.js'
 import { Time } from '../parts/time.js'
+import { UserText } from '../parts/user-text.js'
 import { drawMarks, figure, summaryOf, withGaps, type Course, type Mark } from './signal-course.js'
 import { linkTo } from '../routes.js'
 
@@ -46,7 +47,10 @@ export function Signals({
         {around.wentLive.map(({ changeId, title, at }, i) => (
           <li key={changeId} class={changeId === incident.changeId ? 'blamed' : undefined}>
             <span class="number">{i + 1}</span> <Time ms={at} />{' '}
-            <a href={linkTo(['changes', changeId])}>{escapeLine(title)}</a> <Id of={changeId} />
+            <a href={linkTo(['changes', changeId])}>
+              <UserText of={title} />
+            </a>{' '}
+            <Id of={changeId} />
             {changeId === incident.changeId && ' – this one'}
           </li>
         ))}
@@ -167,8 +171,7 @@ interface Plotted {
   readonly marks: readonly Mark[]
 }
 
-const heightPx = 130
-const clock = new Intl.DateTimeFormat([], { timeStyle: 'medium' })
+const heightPx = 160
 
 /** Courses over time. uPlot comes when the first one is drawn; the caption says what the plot shows. */
 function Plot({
@@ -222,8 +225,9 @@ function dataOf({ lines, intervalMs }: Plotted) {
 
 function optionsOf({ lines, from, to, marks }: Plotted, element: HTMLElement): uPlot.Options {
   const [ink, quiet, line, accent, bad] = coloursOf(element)
+  const font = `12px ${getComputedStyle(element).fontFamily}`
   const grid = { stroke: line, width: 1 }
-  const axis = { stroke: quiet, grid, ticks: { show: false }, font: '11px system-ui, sans-serif' }
+  const axis = { stroke: quiet, grid, ticks: { show: false }, font }
   return {
     width: element.clientWidth,
     height: heightPx,
@@ -236,7 +240,7 @@ function optionsOf({ lines, from, to, marks }: Plotted, element: HTMLElement): u
         ...axis,
         size: 22,
         space: 90,
-        values: (_plot, ticks) => ticks.map((tick) => clock.format(tick * 1000)),
+        values: (_plot, ticks) => ticks.map((tick) => secondsText(tick * 1000)),
       },
       {
         ...axis,

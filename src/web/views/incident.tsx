@@ -2,21 +2,55 @@
 import { useEffect, useState } from 'preact/hooks'
 import { escapeLine, plainWords } from '../../client/review/index.js'
 import { readEvidence } from '../../incidents/index.js'
-import type { IncidentAnswer, IncidentSignals } from '../../server/admin/index.js'
+import type { ChangesView, IncidentAnswer, IncidentSignals } from '../../server/admin/index.js'
 import { describeTimeline, type IncidentSummary } from '../../state-machine/index.js'
 import { useAnswer } from '../http.js'
-import { Answered, Empty } from '../parts/answered.js'
+import { Answered, Empty, FailureNote } from '../parts/answered.js'
 import { Badge, Id, type Tone } from '../parts/badge.js'
+import { PageHeader, Panel } from '../parts/layout.js'
 import { Table } from '../parts/table.js'
 import { duration, Time } from '../parts/time.js'
+import { UserText } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
 import { useLive } from '../store.js'
 import { Signals } from './incident-signals.js'
 
+const trail = <a href={linkTo(['incidents'])}>Incidents</a>
+
+/** `id`: of the change, whole or its beginning. */
 export function Incident({ id }: { readonly id: string }) {
   const version = useLive(({ heard }) => heard?.version ?? 0)
-  const answer = useAnswer<{ readonly incident: IncidentAnswer }>(`/incidents/${id}`, version)
-  return <Answered answer={answer}>{({ incident }) => <Page incident={incident} />}</Answered>
+  const isShort = /^[0-9a-f]{4,31}$/.test(id)
+  const named = useAnswer<ChangesView>(
+    isShort ? `/changes?id=${id}&state=ACTIVE,ROLLED_BACK` : null,
+  )
+  const candidates = named.kind === 'ready' ? named.value.changes : []
+  const changeId = !isShort ? id : candidates.length === 1 ? candidates[0]?.changeId : undefined
+  const answer = useAnswer<{ readonly incident: IncidentAnswer }>(
+    changeId === undefined ? null : `/incidents/${encodeURIComponent(changeId)}`,
+    version,
+  )
+  if (answer.kind === 'ready') return <Page incident={answer.value.incident} />
+  if (changeId !== undefined && answer.kind === 'waiting')
+    return <Answered answer={answer}>{() => null}</Answered>
+  return (
+    <>
+      <PageHeader title="Incident" trail={trail} />
+      {answer.kind === 'failed' ? (
+        <FailureNote failure={answer.failure} />
+      ) : (
+        <Answered answer={named}>
+          {() => (
+            <Empty>
+              {candidates.length === 0 ? 'No incident has' : 'Several changes have'} an id that
+              begins with <code>{id}</code>.{' '}
+              <a href={linkTo(['changes'], { q: id })}>Search the changes</a>
+            </Empty>
+          )}
+        </Answered>
+      )}
+    </>
+  )
 }
 
 function Page({ incident }: { readonly incident: IncidentAnswer }) {
@@ -24,32 +58,44 @@ function Page({ incident }: { readonly incident: IncidentAnswer }) {
   const began = firstBadAt ?? detectedAt
   const beat = useBeat(endedAt === undefined || Date.now() - endedAt < shownAfterMs)
   const around = useAnswer<IncidentSignals>(`/incidents/${changeId}/signals`, beat)
+  const actions = (
+    <>
+      {state !== 'rolled-back' && (
+        <a
+          class={state === 'open' ? 'button first' : 'button'}
+          href={linkTo(['rollback'], { change: changeId })}
+        >
+          Roll back
+        </a>
+      )}
+      <a class="button" href={linkTo(['changes', changeId])}>
+        Open change <Id of={changeId} />
+      </a>
+    </>
+  )
   return (
     <div class="incident">
-      <h1>{escapeLine(title)}</h1>
-      <p>
-        <IncidentBadge state={state} />: {stateSentence(state)}{' '}
-        <a href={linkTo(['changes', changeId])}>
-          Open change <Id of={changeId} />
-        </a>
-      </p>
-      <Facts incident={incident} began={began} />
-      <Obstacle incident={incident} />
-      <div class="two">
-        <section aria-labelledby="what-happened">
-          <h2 id="what-happened">What happened</h2>
-          <Timeline incident={incident} began={began} />
-          <Proof incident={incident} />
-        </section>
-        <section aria-labelledby="signals-around">
-          <h2 id="signals-around">Signals measured by this node</h2>
-          <Answered answer={around}>
-            {(found) => <Signals incident={incident} around={found} />}
-          </Answered>
-        </section>
+      <PageHeader title={<UserText of={title} />} trail={trail} actions={actions}>
+        <IncidentBadge state={state} /> <span>{stateSentence(state)}</span>
+      </PageHeader>
+      <div class="stack">
+        <Obstacle incident={incident} />
+        <Facts incident={incident} began={began} />
+        <div class="incident-columns">
+          <Panel title="What happened">
+            <Timeline incident={incident} began={began} />
+            <Proof incident={incident} />
+          </Panel>
+          <Panel title="Signals measured by this node">
+            <Answered answer={around}>
+              {(found) => <Signals incident={incident} around={found} />}
+            </Answered>
+          </Panel>
+        </div>
+        <Panel title="What each node saw">
+          <Detections incident={incident} />
+        </Panel>
       </div>
-      <h2>What each node saw</h2>
-      <Detections incident={incident} />
     </div>
   )
 }
@@ -76,7 +122,7 @@ function useBeat(isLive: boolean): number {
 function Facts({ incident, began }: { readonly incident: IncidentAnswer; readonly began: number }) {
   const { trigger, timeToDetectMs, timeToRestoreMs } = incident
   return (
-    <dl class="figures">
+    <dl class="panel incident-figures">
       <div>
         <dt>Detected by</dt>
         <dd>{trigger ?? 'people'}</dd>
@@ -217,13 +263,13 @@ function Detections({ incident }: { readonly incident: IncidentAnswer }) {
 const requests = { rollback: 'a rollback', freeze: 'a freeze' } as const
 
 const states: Readonly<Record<IncidentSummary['state'], readonly [Tone, string, string]>> = {
-  open: ['bad', 'open', 'the change was blamed and is still active. It can be rolled back.'],
-  'rolled-back': ['good', 'rolled back', 'the previous values are active again.'],
-  frozen: ['wait', 'frozen', 'the change could not be rolled back, so its paths are frozen.'],
+  open: ['bad', 'open', 'The change was blamed and is still active. It can be rolled back.'],
+  'rolled-back': ['good', 'rolled back', 'The previous values are active again.'],
+  frozen: ['warn', 'frozen', 'The change could not be rolled back, so its paths are frozen.'],
   watched: [
     'plain',
     'not rolled back',
-    'the change was blamed, but nobody rolled it back in time.',
+    'The change was blamed, but nobody rolled it back in time.',
   ],
 }
 

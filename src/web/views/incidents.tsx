@@ -1,10 +1,13 @@
 /** Changes that were blamed for harm or rolled back, newest first. */
-import { escapeLine } from '../../client/review/index.js'
 import type { IncidentSummary } from '../../state-machine/index.js'
+import { walk } from '../changes/change-table.js'
+import { Pages } from '../find/pages.js'
 import { useAnswer } from '../http.js'
 import { Answered, Empty } from '../parts/answered.js'
+import { PageHeader } from '../parts/layout.js'
 import { Table, type Column } from '../parts/table.js'
-import { Time } from '../parts/time.js'
+import { Age } from '../parts/time.js'
+import { UserText } from '../parts/user-text.js'
 import { linkTo, type Query } from '../routes.js'
 import { useLive } from '../store.js'
 import { IncidentBadge, tookText } from './incident.js'
@@ -17,14 +20,17 @@ interface Page {
 const columns: readonly Column<IncidentSummary>[] = [
   {
     title: 'Change',
-    of: ({ changeId, title }) => <a href={linkTo(['incidents', changeId])}>{escapeLine(title)}</a>,
+    of: ({ changeId, title }) => (
+      <span class="changes-title">
+        <a href={linkTo(['incidents', changeId])}>
+          <UserText of={title} />
+        </a>
+      </span>
+    ),
   },
   { title: 'State', of: ({ state }) => <IncidentBadge state={state} /> },
   { title: 'Detected by', of: ({ trigger }) => trigger ?? 'people' },
-  {
-    title: 'Started',
-    of: ({ firstBadAt, detectedAt }) => <Time ms={firstBadAt ?? detectedAt} />,
-  },
+  { title: 'Started', of: ({ firstBadAt, detectedAt }) => <Age ms={firstBadAt ?? detectedAt} /> },
   { title: 'Time to detect', of: ({ timeToDetectMs }) => tookText(timeToDetectMs), isNumber: true },
   {
     title: 'Time to roll back',
@@ -33,36 +39,40 @@ const columns: readonly Column<IncidentSummary>[] = [
   },
 ]
 
-export function Incidents({ query: { before = '' } }: { readonly query: Query }) {
+export function Incidents({ query }: { readonly query: Query }) {
   const version = useLive(({ heard }) => heard?.version ?? 0)
-  const below = /^\d{1,15}$/.test(before) ? `&before=${before}` : ''
+  const before = /^\d{1,15}$/.exec(query['before'] ?? '')?.[0]
+  const below = before === undefined ? '' : `&before=${before}`
   const answer = useAnswer<Page>(`/incidents?limit=30${below}`, version)
   return (
     <>
-      <h1>Incidents</h1>
+      <PageHeader title="Incidents">Changes that were blamed for harm, or rolled back.</PageHeader>
       <Answered answer={answer}>
-        {({ incidents, next }) =>
-          incidents.length === 0 ? (
-            <Empty>
-              {below === ''
-                ? 'No incidents. No change has been blamed or rolled back.'
-                : 'No older incidents.'}
-            </Empty>
-          ) : (
-            <>
-              <Table
-                label="Incidents"
-                columns={columns}
-                rows={incidents}
-                keyOf={({ changeId }) => changeId}
-              />
-              <nav class="further" aria-label="Pages">
-                {below !== '' && <a href={linkTo(['incidents'])}>Newest</a>}
-                {next !== null && <a href={linkTo(['incidents'], { before: next })}>Older</a>}
-              </nav>
-            </>
-          )
-        }
+        {({ incidents, next }) => (
+          <>
+            <div class="panel" onKeyDown={walk}>
+              {incidents.length === 0 ? (
+                <Empty>
+                  {before === undefined
+                    ? 'No incidents. No change has been blamed or rolled back.'
+                    : 'No older incidents.'}
+                </Empty>
+              ) : (
+                <Table
+                  label="Incidents"
+                  columns={columns}
+                  rows={incidents}
+                  keyOf={({ changeId }) => changeId}
+                />
+              )}
+            </div>
+            <Pages
+              before={before}
+              next={next}
+              linkFor={(cursor) => linkTo(['incidents'], { before: cursor })}
+            />
+          </>
+        )}
       </Answered>
     </>
   )

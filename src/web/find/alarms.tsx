@@ -1,0 +1,76 @@
+/** What somebody has to look at now; mostly nothing. */
+import { plainWords } from '../../client/review/index.js'
+import { Notice } from '../parts/layout.js'
+import { UserText } from '../parts/user-text.js'
+import { linkTo } from '../routes.js'
+import { useLive, type StatusView } from '../store.js'
+
+export function Alarms({ status }: { readonly status: StatusView }) {
+  const { leader, unratified, rollouts, diskStalled, audit, timeHeldBack } = status
+  const { clockProblem, misplaced, certificates, setBack, copies } = status
+  const incidents = useLive(({ heard }) => heard?.incidents) ?? []
+  const alarms = [
+    ...(leader === null
+      ? ['No leader is known. Nothing can be committed until a majority of the nodes elects one.']
+      : []),
+    ...(diskStalled ? ['The disk of this node has stalled.'] : []),
+    ...(timeHeldBack === null ? [] : [`Log time has stopped: ${plainWords(timeHeldBack)}`]),
+    ...(clockProblem === null ? [] : [clockProblem]),
+    ...misplaced.map(
+      ({ id, address }) =>
+        `${id} is not at ${address}. If it has moved, run: countersign node move`,
+    ),
+    ...certificates.flatMap(({ problem }) => problem ?? []),
+    ...setBack.map(
+      ({ node }) =>
+        `${node} runs on an older copy of its disk and may have lost entries that it acknowledged. Replace it, then stop it: countersign node replace ${node} --with NEW-ID`,
+    ),
+    ...new Set(
+      copies.map(
+        ({ node }) =>
+          `Two processes run as ${node}. Its folder or its machine was copied. Stop one of them.`,
+      ),
+    ),
+    ...(audit?.differing ?? []).map(
+      ({ node }) => `${node} has signed a different audit log. Do not delete its data.`,
+    ),
+  ]
+  const open = incidents.filter(({ state }) => state === 'open')
+  // One that can still be ratified in time is no alarm: it is among the changes that wait.
+  const overdue = unratified.filter(({ state }) => state === 'overdue')
+  const held = rollouts.filter(({ state }) => state === 'held' || state === 'paused')
+  if (alarms.length + open.length + overdue.length + held.length === 0) return null
+  return (
+    <Notice tone="bad">
+      <ul class="overview-alarms">
+        {alarms.map((text) => (
+          <li key={text}>{text}</li>
+        ))}
+        {open.map(({ changeId, title, trigger }) => (
+          <li key={changeId}>
+            <a href={linkTo(['incidents', changeId])}>
+              <UserText of={title} />
+            </a>{' '}
+            is {trigger === undefined ? 'an open incident.' : `blamed for ${trigger}.`}
+          </li>
+        ))}
+        {overdue.map(({ changeId, title }) => (
+          <li key={changeId}>
+            <a href={linkTo(['changes', changeId])}>
+              <UserText of={title} />
+            </a>{' '}
+            is an emergency change that was not ratified in time. It could not be rolled back.
+          </li>
+        ))}
+        {held.map(({ changeId, title, state, stage, stages }) => (
+          <li key={changeId}>
+            <a href={linkTo(['changes', changeId])}>
+              <UserText of={title} />
+            </a>{' '}
+            is {state === 'held' ? 'on hold' : 'paused'} in stage {stage + 1} of {stages}.
+          </li>
+        ))}
+      </ul>
+    </Notice>
+  )
+}

@@ -1,0 +1,113 @@
+/** What the search offers for a text: views, changes and values. */
+import type { ComponentChildren } from 'preact'
+import { escapeLine } from '../../client/review/index.js'
+import type { ValuesAnswer } from '../../server/admin/index.js'
+import { useAnswer, type Failure } from '../http.js'
+import { Id, StateBadge } from '../parts/badge.js'
+import { Age } from '../parts/time.js'
+import { UserText } from '../parts/user-text.js'
+import { linkTo } from '../routes.js'
+import { useLive, type ChangeRow } from '../store.js'
+import { useSearch, type Found } from './search.js'
+import { readTyped } from './typed.js'
+
+export interface Choice {
+  readonly href: string
+  readonly name: ComponentChildren
+  readonly facts?: ComponentChildren
+}
+
+interface Choices {
+  /** None is empty. */
+  readonly groups: readonly { readonly name: string; readonly choices: readonly Choice[] }[]
+  /** What comes later will not take the place of the first choice. */
+  readonly isReady: boolean
+  readonly status: string
+  readonly failure: Failure | null
+}
+
+const changesMax = 7
+const valuesMax = 4
+
+const views = [
+  ['Overview', ''],
+  ['Changes', 'changes'],
+  ['Values', 'values'],
+  ['Deployments', 'deployments'],
+  ['Incidents', 'incidents'],
+  ['Audit', 'audit'],
+  ['Nodes', 'nodes'],
+  ['Your key', 'key'],
+  ['Verify a receipt', 'verify'],
+] as const
+
+export function useChoices(text: string): Choices {
+  const latest = useLive(({ heard }) => heard?.changes) ?? []
+  const members = useLive(({ heard }) => heard?.status.cluster.members) ?? []
+  const found = useSearch(text === '' ? null : { text, limit: changesMax })
+  const { words, days, author } = readTyped(text, Date.now())
+  const isForValues = words.length > 0 && days === undefined && author === undefined
+  const valuesQuery = new URLSearchParams({ q: words.join(' '), limit: String(valuesMax) })
+  // Where this port keeps values to itself, changes are found all the same.
+  const values = useAnswer<ValuesAnswer>(isForValues ? `/values?${valuesQuery.toString()}` : null)
+
+  const places = [
+    ...views.map(([name, view]) => ({ name, href: linkTo([view]) })),
+    ...(text === '' ? [] : members.map(({ id }) => ({ name: id, href: linkTo(['nodes', id]) }))),
+  ].filter(({ name }) => ` ${name.toLowerCase()}`.includes(` ${text.toLowerCase()}`))
+  const goTo = { name: 'Go to', choices: places }
+  if (text === '') {
+    const recent = { name: 'Latest changes', choices: latest.slice(0, 3).map(changeChoice) }
+    return { groups: [recent, goTo].filter(hasChoices), isReady: true, status: '', failure: null }
+  }
+
+  const rows = values.kind === 'ready' ? values.value.values : []
+  const ofValues = { name: 'Values', choices: rows.map(valueChoice) }
+  const ofChanges = { name: 'Changes', choices: found.changes.map(changeChoice) }
+  const more = [
+    { name: 'All matching changes', href: linkTo(['changes'], { q: text }) },
+    ...(values.kind === 'ready' && values.value.next !== null
+      ? [{ name: 'All matching values', href: linkTo(['values'], { q: words.join(' ') }) }]
+      : []),
+  ]
+  const isAskingValues = isForValues && values.kind === 'waiting'
+  const hits = text.startsWith('/') ? [ofValues, ofChanges] : [ofChanges, ofValues]
+  return {
+    groups: [goTo, ...hits, { name: 'More', choices: more }].filter(hasChoices),
+    isReady: found.isCurrent && (found.changes.length > 0 || !found.isRunning) && !isAskingValues,
+    status: statusOf(found),
+    failure: found.failure,
+  }
+}
+
+const hasChoices = ({ choices }: Choices['groups'][number]): boolean => choices.length > 0
+
+function statusOf({ changes, next, searched, isRunning, failure }: Found): string {
+  if (failure !== null) return ''
+  if (isRunning) return 'Searching …'
+  const count = `${changes.length} ${changes.length === 1 ? 'change' : 'changes'}`
+  if (next === null) return changes.length === 0 ? 'No change matches.' : `${count} found.`
+  if (changes.length >= changesMax) return `The latest ${count}. There may be more.`
+  return `${count} among the latest ${searched.toLocaleString('en')}. Older ones were not searched.`
+}
+
+function changeChoice({ changeId, title, state, author, openedAtMs }: ChangeRow): Choice {
+  return {
+    href: linkTo(['changes', changeId]),
+    name: <UserText of={title} />,
+    facts: (
+      <>
+        <StateBadge state={state} /> <Id of={changeId} /> <span>{escapeLine(author)}</span>{' '}
+        <Age ms={openedAtMs} />
+      </>
+    ),
+  }
+}
+
+function valueChoice({ path, excerpt }: ValuesAnswer['values'][number]): Choice {
+  return {
+    href: linkTo(['value'], { path }),
+    name: <code>{escapeLine(path)}</code>,
+    facts: <code>{excerpt}</code>,
+  }
+}

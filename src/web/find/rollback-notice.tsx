@@ -1,0 +1,78 @@
+/** Says that a change was rolled back, when and why, and leads to its incident. */
+import { escapeLine } from '../../client/review/index.js'
+import type { RollbacksAnswer } from '../../server/admin/index.js'
+import { useAnswer } from '../http.js'
+import { Notice } from '../parts/layout.js'
+import { Time, useNow } from '../parts/time.js'
+import { UserText } from '../parts/user-text.js'
+import { linkTo } from '../routes.js'
+import { useLive } from '../store.js'
+
+type Rollback = RollbacksAnswer['rollbacks'][number]
+
+const shownMax = 3
+/** The node leaves out what is too old by then. */
+const askAgainMs = 300_000
+
+/** Of one change at any time; else of the last hours, under `path` if there is one. */
+export function RollbackNotice({
+  changeId,
+  path,
+}: {
+  readonly changeId?: string
+  readonly path?: string
+}) {
+  const news = useLive(({ heard }) => {
+    const undone = heard?.incidents.filter(({ state }) => state === 'rolled-back')
+    return [heard?.status.changes.byState['ROLLED_BACK'], undone?.[0]?.changeId].join()
+  })
+  const beat = useNow((nowMs) => Math.floor(nowMs / askAgainMs))
+  const query = new URLSearchParams({
+    ...(changeId !== undefined && { change: changeId }),
+    ...(path !== undefined && { path }),
+  })
+  const answer = useAnswer<RollbacksAnswer>(`/rollbacks?${query.toString()}`, `${news} ${beat}`)
+  const rollbacks = answer.kind === 'ready' ? answer.value.rollbacks : []
+  if (rollbacks.length === 0) return null
+  return (
+    <Notice tone="warn">
+      <ul class="rollbacks" aria-label="Rollbacks">
+        {rollbacks.slice(0, shownMax).map((rollback) => (
+          <Line key={rollback.changeId} rollback={rollback} isNamed={changeId === undefined} />
+        ))}
+      </ul>
+      {rollbacks.length > shownMax && (
+        <p>
+          <a href={linkTo(['incidents'])}>More changes were rolled back in the last hours</a>
+        </p>
+      )}
+    </Notice>
+  )
+}
+
+function Line({ rollback, isNamed }: { readonly rollback: Rollback; readonly isNamed: boolean }) {
+  const { changeId, title, at } = rollback
+  return (
+    <li>
+      <span>
+        <strong>
+          Rolled back <Time ms={at} isShort /> {escapeLine(causeOf(rollback))}
+        </strong>
+        {isNamed && (
+          <>
+            {': '}
+            <a href={linkTo(['changes', changeId])}>
+              <UserText of={title} />
+            </a>
+          </>
+        )}
+      </span>{' '}
+      <a href={linkTo(['incidents', changeId])}>Open the incident</a>
+    </li>
+  )
+}
+
+function causeOf({ trigger, by }: Rollback): string {
+  if (by.length === 0) return 'because nobody ratified the emergency in time'
+  return trigger === null ? `by ${by.join(', ')}` : `because of ${trigger}`
+}

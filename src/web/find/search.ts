@@ -1,0 +1,70 @@
+/** Changes for what was typed. */
+import type { ChangesView, SearchAnswer } from '../../server/admin/index.js'
+import { useAnswer, type Failure } from '../http.js'
+import type { ChangeRow } from '../store.js'
+import { useSteps } from './steps.js'
+import { readTyped } from './typed.js'
+
+/** `searchLengthMax` of the node. */
+export const typedLengthMax = 200
+
+export interface Question {
+  readonly text: string
+  readonly limit: number
+  /** As `/changes` and `/search` both take them; an empty one is left out. */
+  readonly filters?: Readonly<Partial<Record<'state' | 'prefix' | 'author', string>>>
+  readonly order?: 'opened' | 'decided'
+  readonly cursor?: string
+}
+
+export interface Found {
+  readonly changes: readonly ChangeRow[]
+  /** Where older ones begin; null when there are none. */
+  readonly next: string | null
+  /** Changes that have been looked at. */
+  readonly searched: number
+  readonly isCurrent: boolean
+  readonly isRunning: boolean
+  readonly failure: Failure | null
+}
+
+type Given = Readonly<Record<string, string | number | undefined>>
+
+/** As the node's searches take it. An author in the text takes the place of one in `more`. */
+export function queryFor(text: string, more: Given): Readonly<Record<string, string>> {
+  const { words, days, author } = readTyped(text, Date.now())
+  const dates = { from: days?.from, to: days?.to, dated: days?.text }
+  return { ...given(more), ...given({ q: words.join(' '), author, ...dates }) }
+}
+
+export function useSearch(question: Question | null, version: number | string = 0): Found {
+  const { text = '', limit = 1, order, cursor } = question ?? {}
+  const filters = given(question?.filters ?? {})
+  const query = queryFor(text, { ...filters, order, cursor })
+  const { steps, isCurrent, isRunning, failure } = useSteps<SearchAnswer>(
+    question && { route: '/search', query },
+    { limit, version, countOf: ({ changes }) => changes.length },
+  )
+  // An id is looked up directly: its change comes first and at once, however old it is.
+  const { id } = readTyped(text, Date.now())
+  const byId = id !== undefined && cursor === undefined && { ...filters, id, limit: String(limit) }
+  const named = useAnswer<ChangesView>(
+    byId ? `/changes?${new URLSearchParams(byId).toString()}` : null,
+  )
+  const isNaming = byId !== false && named.kind === 'waiting'
+  const answers = [...(named.kind === 'ready' ? [named.value] : []), ...steps]
+  const rows = answers.flatMap(({ changes }) => changes.map((row) => [row.changeId, row] as const))
+  return {
+    changes: [...new Map(rows).values()],
+    next: steps.at(-1)?.next ?? null,
+    searched: steps.reduce((sum, { searched }) => sum + searched, 0),
+    isCurrent: isCurrent && !isNaming,
+    isRunning: isRunning || isNaming,
+    failure,
+  }
+}
+
+function given(all: Given): Record<string, string> {
+  const entries = Object.entries(all).filter(([, value]) => value !== undefined && value !== '')
+  return Object.fromEntries(entries.map(([name, value]) => [name, String(value)]))
+}

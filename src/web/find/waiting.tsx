@@ -1,0 +1,157 @@
+/** The top of the overview: what waits for the owner of the open key, and what waits for others. */
+import { escapeLine } from '../../client/review/index.js'
+import type { WaitingAnswer, WaitingList, WaitingRow } from '../../server/admin/index.js'
+import { ChangeTable, State } from '../changes/change-table.js'
+import { Empty } from '../parts/answered.js'
+import { Badge, Id } from '../parts/badge.js'
+import { Notice, Panel } from '../parts/layout.js'
+import { Age, useNow } from '../parts/time.js'
+import { linkTo } from '../routes.js'
+
+export function Waiting({
+  answer: { own, others, keys },
+  person,
+  openKeyId,
+  isAll,
+}: {
+  readonly answer: WaitingAnswer
+  /** Undefined while no key is open. */
+  readonly person: string | undefined
+  readonly openKeyId: string | undefined
+  /** As many as the node gives are shown. */
+  readonly isAll: boolean
+}) {
+  const title = person === undefined ? 'Waiting for approval' : 'Waiting for others'
+  const toAcknowledge = keys.filter(({ state }) => state === 'pending').length
+  return (
+    <>
+      {person !== undefined && (
+        <Panel title="Waiting for you" count={own.count + toAcknowledge} class="overview-own">
+          {keys.map((key) => (
+            <NewKey key={key.keyId} standing={key} isOpen={key.keyId === openKeyId} />
+          ))}
+          {own.count > 0 && <List label="Waiting for you" list={own} isOwn isAll={isAll} />}
+          {own.count + toAcknowledge === 0 && (
+            <Empty>No change needs an approval from {escapeLine(person)}.</Empty>
+          )}
+        </Panel>
+      )}
+      {(person === undefined || others.count > 0) && (
+        <Panel
+          title={title}
+          count={others.count}
+          actions={
+            person === undefined &&
+            others.count > 0 && <a href={linkTo(['key'])}>Which of these wait for me?</a>
+          }
+        >
+          {others.count > 0 ? (
+            <List label={title} list={others} isOwn={false} isAll={isAll} />
+          ) : (
+            <Empty>
+              No open changes. Propose one on <a href={linkTo(['values'])}>any value</a>, or with{' '}
+              <code>countersign propose</code>.
+            </Empty>
+          )}
+        </Panel>
+      )}
+    </>
+  )
+}
+
+function NewKey({
+  standing: { keyId, state, countsFrom },
+  isOpen,
+}: {
+  readonly standing: WaitingAnswer['keys'][number]
+  readonly isOpen: boolean
+}) {
+  return (
+    <Notice>
+      Your new key <Id of={keyId} />{' '}
+      {state !== 'pending' ? (
+        <>
+          is in its cool-off, which ends{' '}
+          {countsFrom === undefined ? 'later' : <Age ms={countsFrom} />}. It can approve changes
+          that are proposed after that.
+        </>
+      ) : isOpen ? (
+        <>
+          cannot sign yet. <a href={linkTo(['key'])}>Acknowledge it</a>.
+        </>
+      ) : (
+        <>
+          cannot sign yet. <a href={linkTo(['key'])}>Open it here</a> and acknowledge it, or run{' '}
+          <code>countersign key ack</code> where it is. If it is not yours, have it revoked.
+        </>
+      )}
+    </Notice>
+  )
+}
+
+/** What is asked of the reader, and how the same reads when it is asked of others. */
+const asks = {
+  approval: ['Approve', null],
+  activation: ['Activate', 'to be activated'],
+  ratification: ['Ratify', 'to be ratified'],
+  time: [null, null],
+} as const
+
+function List({
+  label,
+  list: { count, changes },
+  isOwn,
+  isAll,
+}: {
+  readonly label: string
+  readonly list: WaitingList
+  readonly isOwn: boolean
+  readonly isAll: boolean
+}) {
+  const stateOf = (row: WaitingRow) => {
+    const ask = asks[row.needs][isOwn ? 0 : 1]
+    if (ask === null) return <State change={row} />
+    return isOwn ? <strong class="overview-ask">{ask}</strong> : <Badge tone="open">{ask}</Badge>
+  }
+  const more = (count - changes.length).toLocaleString('en')
+  return (
+    <>
+      <ChangeTable
+        label={label}
+        changes={changes}
+        state={{ title: isOwn ? 'To do' : 'State', of: stateOf }}
+        time={{ title: 'Due', of: (row) => <Due row={row} /> }}
+      />
+      {count > changes.length && (
+        <p class="changes-more">
+          {isAll ? (
+            <a href={linkTo(['changes'], { show: 'Open' })}>{more} more are less urgent</a>
+          ) : (
+            <a href={linkTo([''], { show: 'all' })}>Show {more} more</a>
+          )}
+        </p>
+      )}
+    </>
+  )
+}
+
+const words = {
+  expires: ['expires', 'has expired'],
+  reverts: ['rolls back', 'overdue'],
+  opens: ['can go live', 'can go live'],
+  closes: ['window closes', 'window has closed'],
+} as const
+
+function Due({ row: { due, isUrgent } }: { readonly row: WaitingRow }) {
+  const isPast = useNow((nowMs) => due !== null && due.atMs - nowMs <= 5000)
+  if (due === null) return <span class="quiet">–</span>
+  const [ahead, past] = words[due.what]
+  const text = isPast ? (
+    past
+  ) : (
+    <>
+      {ahead} <Age ms={due.atMs} />
+    </>
+  )
+  return <span class={isUrgent ? 'overview-urgent' : undefined}>{text}</span>
+}

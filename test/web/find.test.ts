@@ -1,0 +1,179 @@
+/** The overview, the search and the notice of a rollback, in a real browser and of a real state machine. */
+import type { Page } from 'playwright-core'
+import t, { type Test } from 'tap'
+import { json, signerOf, World } from '../state-machine/world.js'
+import { faultsOf, picture } from './browser.js'
+import { busyWorld } from './busy-world.js'
+import { openKey, plain, sceneOf } from './signing-scene.js'
+
+t.setTimeout(300_000)
+
+const titlesIn = (page: Page, name: string): Promise<string[]> =>
+  page.getByRole('table', { name, exact: true }).locator('tbody th a').allInnerTexts()
+
+/** Waits until the table has these rows, in this order. */
+async function shows(page: Page, name: string, titles: readonly string[]): Promise<void> {
+  let table = page.getByRole('table', { name, exact: true })
+  for (const [at, hasText] of titles.entries()) {
+    const isLast = at === titles.length - 1 ? ':last-child' : ''
+    const has = page.locator(`tbody tr:nth-child(${String(at + 1)})${isLast} th a`, { hasText })
+    table = table.filter({ has })
+  }
+  await table.waitFor()
+}
+
+async function looksRight(t: Test, page: Page, name: string): Promise<void> {
+  for (const [width, colorScheme] of [
+    [390, 'dark'],
+    [1280, 'light'],
+  ] as const) {
+    await page.setViewportSize({ width, height: 900 })
+    await page.emulateMedia({ colorScheme })
+    await picture(page, `${name}-${String(width)}`)
+    const scrolled = await page.evaluate<number>('document.documentElement.scrollWidth')
+    t.same([await faultsOf(page), scrolled], [[], width], `${name} ${String(width)}`)
+  }
+}
+
+await t.test('the overview begins with what waits for me, the most urgent first', async (t) => {
+  const { world, propose, fieldsOf } = busyWorld()
+  const second = signerOf('the second of carol')
+  const key = { [`/sys/keys/${second.keyId}`]: json(world.newKey('carol', second)) }
+  propose(fieldsOf('alice', 'Add a key for carol', key), ['bob', 'dave'])
+  const { page, node, complaints } = await sceneOf(t, world, '/key')
+  await openKey(page, plain)
+  await page.getByText('This browser signs as carol').waitFor()
+  await page.getByRole('link', { name: 'Overview' }).click()
+  const own = ['Rotate the search index', 'Stop the payout job', 'Raise the payments pool to 40']
+  await shows(page, 'Waiting for you', own)
+  t.match(
+    await page.getByRole('table', { name: 'Waiting for you' }).innerText(),
+    /Approve[^]*expires in \d+ min[^]*Ratify\s+bob\s+you\s+leads\s+rolls back in 2\d h[^]*expires in 2 d/,
+  )
+  t.equal(await page.locator('.overview-urgent').count(), 1, 'amber only for what ends soon')
+  await page.getByText(`Your new key ${second.keyId.slice(0, 8)} cannot sign yet.`).waitFor()
+  t.strictSame(await titlesIn(page, 'Waiting for others'), ['הגדלת המטמון של הקטלוג'])
+  await page.getByRole('table', { name: 'Recently decided' }).waitFor()
+  t.strictSame((await titlesIn(page, 'Recently decided')).slice(0, 3), [
+    ...['Add a key for carol', 'Move the sessions to Zürich'],
+    'Lower the checkout timeout to 200 ms',
+  ])
+  t.notMatch(await page.locator('main').innerText(), /Term|State hash|Feature level/)
+  await looksRight(t, page, 'overview')
+
+  const { changeId } = fieldsOf('bob', 'Raise the payments pool to 40', {})
+  node.applied(world.approve('erin', changeId).events)
+  await shows(page, 'Waiting for you', own.slice(0, 2))
+  const recent = page.getByRole('table', { name: 'Recently decided' })
+  await recent.locator('tbody tr').first().getByText('Raise the payments pool').waitFor()
+  t.strictSame(complaints, [])
+})
+
+await t.test('a rollback is announced with its cause, and leads to its incident', async (t) => {
+  const { world, undone } = busyWorld()
+  const { page, complaints } = await sceneOf(t, world, '/')
+  const notice = page.getByRole('list', { name: 'Rollbacks' })
+  t.match(
+    await notice.innerText(),
+    /^Rolled back (\d+ \w+( \d+)?, )?\d\d:\d\d because of checkout-errors: Lower the checkout timeout/,
+  )
+  await notice.getByRole('link', { name: 'Open the incident' }).click()
+  await page.getByRole('heading', { name: 'What happened' }).waitFor()
+  await page.getByRole('link', { name: 'Open change' }).click()
+  await notice.getByText('because of checkout-errors').waitFor()
+  await page.goto(new URL(`/#/incidents/${undone.slice(0, 8)}`, page.url()).href)
+  await page.reload()
+  await page.getByRole('heading', { name: 'Lower the checkout timeout', level: 1 }).waitFor()
+  await page.goto(new URL('/#/incidents/0000', page.url()).href)
+  await page.getByText('No incident has an id that begins with 0000.').waitFor()
+  t.strictSame(
+    complaints.filter((text) => !text.startsWith('failed')),
+    [],
+  )
+})
+
+await t.test('Ctrl-K finds by title, path, person, id and day, by keyboard alone', async (t) => {
+  const { world, old } = busyWorld()
+  const { page } = await sceneOf(t, world, '/incidents')
+  const field = page.getByRole('combobox', { name: 'Search' })
+  const first = (name: string | RegExp) =>
+    page.getByRole('option', { name, selected: true }).waitFor()
+  await page.getByRole('link', { name: 'Audit' }).focus()
+  await page.keyboard.press('Control+k')
+  await first(/Rotate|הגדלת/)
+  const opened = new Date(world.change(old).openedAt)
+  const day = `${String(opened.getDate())} ${opened.toLocaleString('en', { month: 'short' })}`
+  for (const [text, name] of [
+    ['zurich', 'Move the sessions'],
+    ['routing/eu', 'Spread traffic'],
+    ['carol partners', 'Turn off rate limits'],
+    [`author:erin ${day}`, 'Move the sessions'],
+    ['/prod/payouts', /^\/prod\/payouts\/enabled/],
+    ['node-2', 'node-2'],
+    ['checkout', 'Lower the checkout timeout'],
+  ] as const) {
+    await field.fill(text)
+    await first(name)
+  }
+  await page.getByText('2 changes found.').waitFor()
+  await page.getByRole('option', { name: /^\/prod\/checkout/ }).waitFor()
+  await looksRight(t, page, 'find')
+  await page.keyboard.press('ArrowDown')
+  await first('Set the checkout timeout')
+  await page.keyboard.press('Escape')
+  await field.waitFor({ state: 'detached' })
+  t.equal(await page.evaluate('document.activeElement.textContent'), 'Audit', 'the focus is back')
+
+  // Enter does not wait for the answer, and must not take what was shown before.
+  await page.keyboard.press('/')
+  await field.fill(old.slice(0, 8))
+  await page.keyboard.press('Enter')
+  await page.waitForURL(`**/#/changes/${old}`)
+  await page.keyboard.press('Control+k')
+  await field.fill('nothing like it')
+  await page.getByText('No change matches.').waitFor()
+  await page.keyboard.press('Enter')
+  await page.waitForURL('**/#/changes?q=nothing+like+it')
+  t.equal(await page.getByRole('searchbox').inputValue(), 'nothing like it')
+})
+
+await t.test('filters stand in the address', async (t) => {
+  const { page } = await sceneOf(t, busyWorld().world, '/changes?author=alice')
+  const [lower, set] = ['Lower the checkout timeout to 200 ms', 'Set the checkout timeout']
+  await shows(page, 'Changes', [lower, 'Stop the payout job', set])
+  await page.getByRole('searchbox').pressSequentially('checkout')
+  await shows(page, 'Changes', [lower, set])
+  await page.getByRole('link', { name: 'Active', exact: true }).click()
+  await shows(page, 'Changes', [set])
+  t.equal(new URL(page.url()).hash, '#/changes?show=Active&q=checkout&author=alice')
+  await page.reload()
+  await shows(page, 'Changes', [set])
+  t.equal(await page.getByRole('searchbox').inputValue(), 'checkout')
+  await page.goBack()
+  await shows(page, 'Changes', [lower, set])
+  await page.getByRole('searchbox').fill('')
+  await page.waitForURL('**/#/changes?author=alice')
+  await page.getByRole('link', { name: 'Remove the filter by alice' }).click()
+  await page.getByText('Spread traffic').waitFor()
+  await looksRight(t, page, 'changes')
+})
+
+await t.test('a search goes on in steps until it has found an old change', async (t) => {
+  const limits = { openChanges: 1000, openChangesPerPerson: 1000, revisionsPerChange: 2 }
+  const world = new World({ genesis: { limits } })
+  const ids = Array.from({ length: 350 }, (_, n) => {
+    return world.propose({ by: 'alice', title: `Change ${String(n)}` }).changeId
+  })
+  // A person's signatures are in no list: each change has to be read, and a step reads few.
+  for (const n of [0, 200]) world.reject('carol', ids[n] ?? '')
+  const { page } = await sceneOf(t, world, '/')
+  await page.getByRole('link', { name: 'Show 342 more' }).click()
+  await page.getByRole('link', { name: '150 more are less urgent' }).click()
+  const cursors: string[] = []
+  page.on('request', (request) =>
+    cursors.push(...new URL(request.url()).searchParams.getAll('cursor')),
+  )
+  await page.getByRole('searchbox').fill('carol')
+  await shows(page, 'Changes', ['Change 200', 'Change 0'])
+  t.ok(cursors.length > 1)
+})
