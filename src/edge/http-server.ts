@@ -2,7 +2,7 @@
 import Fastify, { type FastifyInstance } from 'fastify'
 import { collectDefaultMetrics, Gauge, Registry } from 'prom-client'
 import { certificatesIn, dayMs, summaryOf, warnDays } from '../base/certificates.js'
-import { CountersignError, type ErrorCode } from '../base/errors.js'
+import { CountersignError } from '../base/errors.js'
 import type { ConfigCallers } from '../node/config/index.js'
 import type { ConfigPort } from '../node/ports/index.js'
 import type { Callers } from '../server/access/index.js'
@@ -16,11 +16,8 @@ import {
   securityHeaders,
   type RouteRow,
 } from '../server/http/index.js'
-import type { EdgePort } from './edge-port.js'
-import type { Alarm, Alarms, Follower } from './follower.js'
-import { seenAtMs } from './known-log.js'
+import type { CopyStatus } from './copy.js'
 import { requestTimeoutMs, watchersMax } from './limits.js'
-import type { Replica } from './replica.js'
 
 const routes: readonly RouteRow[] = [
   {
@@ -84,64 +81,13 @@ export function createEdgeServer(options: {
 }
 
 /** The status of an edge, as `GET /status` shows it. */
-export interface EdgeStatus {
-  readonly clusterId: string
-  /** There is a whole view to be shown. */
-  readonly ready: boolean
-  /** Since the nodes signed its checkpoint; null as long as there is none. */
-  readonly viewAgeMs: number | null
-  /** When they did, by their clocks. */
-  readonly viewSeenAt: number | null
-  /** Of the latest activation. */
-  readonly revision: number
-  readonly paths: number
+export interface EdgeStatus extends CopyStatus {
   readonly watchers: number
-  readonly above: {
-    readonly addresses: readonly string[]
-    /** Null while nobody serves this edge. */
-    readonly following: string | null
-    readonly problem: { readonly code: ErrorCode; readonly message: string } | null
-    /** Views that were refused since the start. */
-    readonly refused: number
-  }
-  readonly alarms: { readonly count: number; readonly latest: readonly Alarm[] }
   /** Of the gRPC port; null without one. */
   readonly certificate: { readonly endsAtMs: number; readonly problem: string | null } | null
 }
 
-export function edgeStatus(parts: {
-  readonly clusterId: string
-  readonly replica: Replica
-  readonly follower: Follower
-  readonly alarms: Alarms
-  readonly port: EdgePort
-  readonly addresses: readonly string[]
-  readonly wallMs: () => number
-  /** PEM. */
-  readonly certificate: Uint8Array | string | null
-}): EdgeStatus {
-  const { clusterId, replica, follower, alarms, port, addresses } = parts
-  const { confirmed, view } = replica
-  const { address: following, problem, refused } = follower.above
-  return {
-    clusterId,
-    ready: confirmed !== null,
-    viewAgeMs: confirmed && replica.ageMs(parts.wallMs()),
-    viewSeenAt: confirmed && seenAtMs(confirmed.certified),
-    revision: view.revision,
-    paths: view.size,
-    watchers: port.watchers,
-    above: {
-      ...{ addresses, following, refused },
-      problem: problem && { code: problem.code, message: problem.message },
-    },
-    alarms: { count: alarms.count, latest: alarms.latest },
-    certificate: certificateOf(parts.certificate, parts.wallMs()),
-  }
-}
-
-function certificateOf(pem: Uint8Array | string | null, nowMs: number): EdgeStatus['certificate'] {
-  if (pem === null) return null
+export function certificateOf(pem: Uint8Array | string, nowMs: number): EdgeStatus['certificate'] {
   const [own] = certificatesIn(typeof pem === 'string' ? pem : new TextDecoder().decode(pem))
   if (own === undefined) return null
   const { endsAtMs } = summaryOf(own)

@@ -68,6 +68,8 @@ export interface ReplicaOptions {
   readonly trust: Trust
   /** What is held is a whole configuration for the first time. */
   readonly completed: () => void
+  /** It has everything of a newer checkpoint. */
+  readonly refreshed?: () => void
 }
 
 export class Replica {
@@ -76,6 +78,7 @@ export class Replica {
   readonly #store: EdgeStore
   #log: KnownLog
   readonly #completed: () => void
+  readonly #refreshed: () => void
   /** The trusted signers of the next checkpoints. */
   #signers: TrustPolicy
   #confirmed: Confirmed | null
@@ -95,6 +98,7 @@ export class Replica {
     readonly signers: TrustPolicy
     readonly confirmed: Confirmed | null
     readonly completed: () => void
+    readonly refreshed: () => void
   }) {
     this.view = parts.view
     this.#trust = parts.trust
@@ -103,11 +107,12 @@ export class Replica {
     this.#signers = parts.signers
     this.#confirmed = parts.confirmed
     this.#completed = parts.completed
+    this.#refreshed = parts.refreshed
   }
 
   /** Throws STORE_DAMAGED. */
   static async read(options: ReplicaOptions): Promise<Replica> {
-    const { store, genesis, clusterId, trust, completed } = options
+    const { store, genesis, clusterId, trust, completed, refreshed = () => undefined } = options
     const view = new View(genesisDocuments(genesis))
     const stored = await store.get(keys.restored)
     const restored = stored && (readJson(stored) as Restored)
@@ -122,7 +127,7 @@ export class Replica {
     const founders = policyOfNodes(originOf(genesis, clusterId), genesis.nodes)
     const known = trust.kind === 'policy' ? trust.policy : founders
     return new Replica({
-      ...{ view, trust, store, completed },
+      ...{ view, trust, store, completed, refreshed },
       log: new KnownLog(steps, tip && checkpointOf(readJson(tip) as StoredCheckpoint)),
       signers: (latest && signersOf(receiptIn(latest), trust)) ?? known,
       confirmed: confirmed && readConfirmed(confirmed),
@@ -269,6 +274,7 @@ export class Replica {
     const isFirst = this.#confirmed === null
     this.#confirmed = next
     this.#next = null
+    this.#refreshed()
     if (isFirst) this.#completed()
   }
 

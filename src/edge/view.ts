@@ -121,6 +121,11 @@ export class View {
     return this.#entries.get(path)
   }
 
+  /** The path has had a value, and has none now. */
+  isDeleted(path: Path): boolean {
+    return this.#writtenAt.has(path) && !this.#entries.has(path)
+  }
+
   /** What a change wrote; none when it is not known. */
   pathsOf(changeId: string): readonly Path[] {
     const batches = this.#byChange.get(changeId) ?? []
