@@ -43,8 +43,9 @@ const layers = {
     node: 'any',
   },
   edge: { npm: ['fastify', 'prom-client'], node: 'any' },
+  admission: { npm: ['fastify', 'prom-client'], node: 'any' },
   web: {
-    types: ['storage', 'node', 'server', 'edge'],
+    types: ['storage', 'node', 'server', 'edge', 'admission'],
     npm: ['preact', 'uplot', '@noble/hashes'],
   },
   cli: {

@@ -44,6 +44,7 @@ async function makePages() {
     status: await built('server/admin/limits.js'),
     http: await built('server/http/limits.js'),
     edge: await built('edge/limits.js'),
+    admission: await built('admission/limits.js'),
     consumer: await built('client/config/limits.js'),
     deployments: await built('client/deployments/limits.js'),
     witness: await built('cli/witness/limits.js'),

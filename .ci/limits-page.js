@@ -469,6 +469,32 @@ const sections = [
     },
   },
   {
+    title: 'Kubernetes admission',
+    source: 'src/admission/limits.ts',
+    intro:
+      'Its copy has the limits of an edge. See [Kubernetes admission](kubernetes-admission.md).',
+    values: ({ admission }) => admission.admissionLimits,
+    rows: {
+      reviewBytesMax: ['one review, with the old and the new object', 'HTTP 413'],
+      imagesMax: ['new or changed images in one object', 'the object is denied'],
+      imageLengthMax: ['characters of an image reference', 'the object is denied'],
+      imagesShownMax: ['images explained in one answer', 'the others are counted'],
+      connectionsMax: ['connections of each port', 'the new one is closed'],
+      requestTimeoutMs: ['time to receive a request', 'HTTP 408'],
+      idleTimeoutMs: ['time between two requests on a connection', closed],
+      catchUpMs: ['time that a restart with a stale copy waits for a newer one', 'it is ready'],
+      silenceMs: ['time without a new checkpoint before `fail: open` applies', '-'],
+      logWaitingBytesMax: [
+        'log lines that wait for a slow reader',
+        'lines are dropped and counted',
+      ],
+      namespacesMax: ['`namespaces` of a policy', 'the policy is not valid'],
+      exceptionsMax: ['`exceptions` of a policy', 'the same'],
+      kindsMax: ['`kinds` of a policy', 'the same'],
+      patternsMax: ['items of one list in an exception or a kind', 'the same'],
+    },
+  },
+  {
     title: 'Library',
     source: 'src/client/config/limits.ts',
     intro: 'For `openConfig` of the [library](reading-configuration.md#library).',

@@ -16,7 +16,7 @@ const site = path.join(root, 'site')
 /** In the order of the menu. A page that no chapter names comes under the last one. */
 const chapters = {
   Using: ['cli', 'policies', 'deployments', 'reading-configuration', 'risk', 'rollback'],
-  Operating: ['operating', 'runbook', 'security', 'audit'],
+  Operating: ['operating', 'kubernetes-admission', 'runbook', 'security', 'audit'],
   Reference: ['protocol', 'configuration', 'errors', 'limits', 'metrics'],
   'How it is built': ['architecture', 'testing', 'performance'],
   'More pages': [],

@@ -206,6 +206,44 @@ tests:
           - labels: '{alertname="CountersignEdgeAlarm"}'
             value: 1
 
+  - name: one admission webhook is in trouble, and another is healthy
+    interval: 15s
+    input_series:
+      - series: up{job="countersign-admission", instance="a"}
+        values: 0x20
+      - series: up{job="countersign-admission", instance="b"}
+        values: 1x20
+      - series: countersign_admission_stale{job="countersign-admission", instance="a"}
+        values: 1x20
+      - series: countersign_admission_stale{job="countersign-admission", instance="b"}
+        values: 0x20
+      - series: countersign_admission_policy_valid{job="countersign-admission", instance="a"}
+        values: 0x20
+      - series: countersign_admission_policy_valid{job="countersign-admission", instance="b"}
+        values: 1x20
+      - series: countersign_admission_alarms{job="countersign-admission", instance="a"}
+        values: 1x20
+      - series: countersign_admission_alarms{job="countersign-admission", instance="b"}
+        values: 0x20
+      - series: countersign_admission_certificate_expires_seconds{job="countersign-admission", instance="a"}
+        values: 86400x20
+      - series: countersign_admission_certificate_expires_seconds{job="countersign-admission", instance="b"}
+        values: 8640000x20
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing", job="countersign-admission"})
+        eval_time: 4m
+        exp_samples:
+          - labels: '{alertname="CountersignAdmissionDown"}'
+            value: 1
+          - labels: '{alertname="CountersignAdmissionStale"}'
+            value: 1
+          - labels: '{alertname="CountersignAdmissionPolicy"}'
+            value: 1
+          - labels: '{alertname="CountersignAdmissionAlarm"}'
+            value: 1
+          - labels: '{alertname="CountersignAdmissionCertificateEnds"}'
+            value: 1
+
   - name: every node is down
     interval: 15s
     input_series:

@@ -1,6 +1,7 @@
 # Prometheus alert rules. See docs/operating.md#monitoring.
 # `runbook_url` is a path in this repository; put the address of your copy before it to get a link.
-# The rules expect the jobs countersign (nodes) and countersign-edge (edges). `instance` is the reporting process.
+# The rules expect the jobs countersign (nodes), countersign-edge (edges) and countersign-admission (Kubernetes webhooks).
+# `instance` is the reporting process.
 #
 #   rule_files: [cluster/monitoring/alerts.yml]
 #   scrape_configs:
@@ -261,6 +262,48 @@ groups:
           summary: 'The edge {{ $labels.instance }} has seen two audit logs that contradict each other'
           description: 'This is evidence of a fork. Keep its --data and the data directories of all nodes. alarms in its /status has both sides.'
           runbook_url: 'docs/runbook.md#an-edge-has-seen-two-histories'
+
+  - name: countersign-admission
+    rules:
+      - alert: CountersignAdmissionDown
+        expr: up{job="countersign-admission"} == 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The admission webhook {{ $labels.instance }} does not answer'
+          description: 'If no replica answers, Kubernetes creates no pod.'
+          runbook_url: 'docs/runbook.md#the-admission-webhook-does-not-answer'
+      - alert: CountersignAdmissionStale
+        expr: countersign_admission_stale{job="countersign-admission"} == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The admission webhook {{ $labels.instance }} has a stale copy'
+          description: 'It sees no new approvals or revocations, and fails as its policy says. above.problem in its /status says why.'
+          runbook_url: 'docs/runbook.md#the-admission-webhook-has-a-stale-copy'
+      - alert: CountersignAdmissionPolicy
+        expr: countersign_admission_policy_valid{job="countersign-admission"} == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The admission webhook {{ $labels.instance }} has no policy without faults'
+          description: 'It denies some or all new images. Its log lists the faults.'
+          runbook_url: 'docs/runbook.md#the-admission-policy-is-missing-or-has-faults'
+      - alert: CountersignAdmissionAlarm
+        expr: countersign_admission_alarms{job="countersign-admission"} > 0
+        labels: { severity: critical }
+        annotations:
+          summary: 'The admission webhook {{ $labels.instance }} has seen two audit logs that contradict each other'
+          description: 'This is evidence of a fork. Keep its --data and the data directories of all nodes. alarms in its /status has both sides.'
+          runbook_url: 'docs/runbook.md#an-edge-has-seen-two-histories'
+      - alert: CountersignAdmissionCertificateEnds
+        expr: countersign_admission_certificate_expires_seconds{job="countersign-admission"} - time() < 14 * 86400
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The certificate of the admission webhook {{ $labels.instance }} expires in {{ $value | humanizeDuration }}'
+          description: 'Kubernetes will then create no pod. Renew it and update the Secret. No restart is needed.'
+          runbook_url: 'docs/runbook.md#the-admission-webhook-does-not-answer'
 
   - name: countersign-certificates
     rules:

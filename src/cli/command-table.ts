@@ -206,6 +206,27 @@ const setUp: CommandRows = {
       },
     },
   },
+  admission: {
+    summary: 'run a Kubernetes webhook that admits only approved images',
+    examples: [
+      'admission --certificate tls.pem --certificate-key tls.key.pem',
+      'admission --name prod-eu --listen 0.0.0.0:8443 --certificate tls.pem --certificate-key tls.key.pem --data copy',
+    ],
+    load: () => import('./commands/admission.js'),
+    commands: {
+      check: {
+        summary: 'check an admission policy before you propose it',
+        examples: ['admission check admission.yaml'],
+        load: () => import('./commands/admission-check.js'),
+      },
+      schema: {
+        summary: 'print the schema with which nodes refuse a malformed admission policy',
+        examples: ['admission schema'],
+        printsData: true,
+        load: () => import('./commands/admission-schema.js'),
+      },
+    },
+  },
 }
 
 const changing: CommandRows = {

@@ -12,6 +12,8 @@ export interface TextSink {
   readonly isTerminal: boolean
   /** Width of the terminal in columns; 80 when unknown. */
   readonly columns: number
+  /** Written, and not yet taken by a slow reader. */
+  readonly waitingBytes?: number
 }
 
 export interface CliEnvironment {
@@ -106,6 +108,9 @@ function sinkOf(stream: NodeJS.WriteStream): TextSink {
       stream.write(text)
     },
     isTerminal: stream.isTTY,
+    get waitingBytes() {
+      return stream.writableLength
+    },
     // Read each time, since a window can be resized. A terminal without a size says 0.
     get columns() {
       return stream.isTTY && stream.columns > 0 ? stream.columns : 80

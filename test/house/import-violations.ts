@@ -14,7 +14,7 @@ const type = (target: string) => `import type { T } from '${target}'\nexport typ
 /** `import type` of the folder that comes next from the ground up. */
 const layers = [
   ...['base', 'raft', 'signing', 'approval', 'audit', 'risk', 'incidents', 'state-machine'],
-  ...['wire', 'storage', 'client', 'node', 'server', 'edge', 'web', 'cli'],
+  ...['wire', 'storage', 'client', 'node', 'server', 'edge', 'admission', 'web', 'cli'],
 ]
 
 /** A value import of a folder whose types are allowed. */
@@ -41,6 +41,7 @@ const packageRules: Readonly<Record<string, string>> = {
   node: 'level',
   server: 'level',
   edge: 'level',
+  admission: 'level',
   web: 'fastify',
   cli: 'level',
 }

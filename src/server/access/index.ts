@@ -7,4 +7,4 @@ export {
   type RefusedCalls,
 } from './callers.js'
 export { isNoise, RateLimit, type Allowance } from './rate-limit.js'
-export { configFor, nodeFor, type NodeReads, type ReaderPort } from './read-access.js'
+export { configFor, nodeFor, pathsOpenTo, type NodeReads, type ReaderPort } from './read-access.js'

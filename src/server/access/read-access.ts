@@ -320,3 +320,9 @@ function isNamed(documents: Documents, { people, groups }: Readers, person: Id):
     return content?.kind === 'value' && (content.value as unknown as Group).members.includes(person)
   })
 }
+
+/** For a copy that must not take a path that it was never sent for one that is not set. Null: anonymous. */
+export function pathsOpenTo(documents: Documents, person: Id | null): (path: Path) => boolean {
+  const globs = closedTo(documents, person)
+  return (path) => isSystemPath(path) || !globs.some((glob) => globTakes(glob, namesOf(path)))
+}

@@ -1,4 +1,5 @@
 export { startStatus, type StatusLog, type StatusOptions, type StatusServer } from './server.js'
+export { collectProcessMetrics } from './process-metrics.js'
 export { metricCatalogue, type MetricRow } from './metric-catalogue.js'
 export type {
   ChangeAnswer,

@@ -1,6 +1,7 @@
 /** The alert rules and the dashboard in cluster/monitoring/ ask for metrics that nodes and edges really have. */
 import t from 'tap'
 import { parse } from 'yaml'
+import { createAdmissionMetrics } from '../../../src/admission/status.js'
 import { createEdgeMetrics } from '../../../src/edge/http-server.js'
 import { metricCatalogue, type MetricRow } from '../../../src/server/admin/metric-catalogue.js'
 import { readRepositoryFile } from '../../house/repository.js'
@@ -10,8 +11,8 @@ const noStatus = () => {
 }
 const rows = new Map<string, Pick<MetricRow, 'type' | 'labels'>>([
   ...Object.values(metricCatalogue).map((row) => [row.name, row] as const),
-  ...createEdgeMetrics(noStatus)
-    .getMetricsAsArray()
+  ...[createEdgeMetrics(noStatus), createAdmissionMetrics(noStatus).registry]
+    .flatMap((registry) => registry.getMetricsAsArray())
     .map(({ name }) => [name, { type: 'gauge', labels: [] }] as const),
 ])
 const given = ['job', 'instance', 'le']

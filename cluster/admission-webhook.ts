@@ -1,0 +1,104 @@
+/** `countersign admission` as a process, registered with a throw-away Kubernetes API as the manifest does it. */
+import { readFileSync } from 'node:fs'
+import path from 'node:path'
+import { parseAllDocuments } from 'yaml'
+import type { CertificateFiles, KubernetesApi } from './kubernetes-api.js'
+import { programPath } from './program.js'
+import { startServer, type ServerProcess } from './server-process.js'
+
+export const configurationsRoute =
+  '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations'
+
+/** Stands for the webhook's own image in the manifests. */
+export const webhookImage = `registry.example/countersign@sha256:${'c0'.repeat(32)}`
+
+interface Started {
+  readonly url: string
+  readonly statusUrl: string
+}
+
+export interface WebhookProcess extends ServerProcess, Started {
+  /** Resolves once it is ready and has the changes up to this revision. */
+  caughtUp(revision?: number): Promise<void>
+  stop(): Promise<void>
+}
+
+export interface Manifest {
+  readonly apiVersion: string
+  readonly kind: string
+  readonly metadata: { readonly name: string; readonly namespace?: string }
+}
+
+interface Configuration extends Manifest {
+  readonly webhooks: readonly { readonly rules: readonly object[] }[]
+}
+
+/** The objects of a file in cluster/kubernetes/, with its variables filled in as the manual does it. */
+export function readManifests(name: string, ca: string): readonly Manifest[] {
+  const root = path.join(path.dirname(programPath), '..', '..', '..')
+  const text = readFileSync(path.join(root, 'cluster', 'kubernetes', name), 'utf8')
+    .replaceAll('${IMAGE}', webhookImage)
+    .replaceAll('${CA_BUNDLE}', Buffer.from(ca).toString('base64'))
+  return parseAllDocuments(text).map((document) => document.toJS() as Manifest)
+}
+
+/** Resolves once the API server calls it. `directory`: the folder of a running Countersign cluster. */
+export async function startWebhook(api: KubernetesApi, directory: string): Promise<WebhookProcess> {
+  const webhook = await runWebhook(api, directory, await api.issue('webhook'))
+  try {
+    await registerWebhook(api, webhook)
+    return webhook
+  } catch (thrown) {
+    await webhook.stop()
+    throw thrown
+  }
+}
+
+/** The process alone. Its data stays until the API stops, so a second call is a restart. */
+export async function runWebhook(
+  api: KubernetesApi,
+  directory: string,
+  { certificate, key }: CertificateFiles,
+  listen = '127.0.0.1:0',
+): Promise<WebhookProcess> {
+  const server = await startServer<Started>([
+    ...['admission', '--dir', directory, '--data', path.join(api.directory, 'webhook')],
+    ...['--listen', listen, '--http', '127.0.0.1:0'],
+    ...['--certificate', certificate, '--certificate-key', key],
+  ])
+  return {
+    ...server,
+    caughtUp: (revision = 0) =>
+      api.until(`the webhook to have revision ${revision}`, async () => {
+        const answer = await fetch(`${server.statusUrl}/status`)
+        const status = (await answer.json()) as { ready: boolean; revision: number }
+        return status.ready && status.revision >= revision
+      }),
+    async stop() {
+      await server.kill('SIGTERM')
+    },
+  }
+}
+
+/** No Service leads to a process of this machine, so its address takes that place. `moreRules`: for other kinds. */
+export async function registerWebhook(
+  api: KubernetesApi,
+  webhook: WebhookProcess,
+  moreRules: readonly object[] = [],
+): Promise<void> {
+  const [manifest] = readManifests('admission-webhook.yaml', api.ca) as [Configuration]
+  const clientConfig = { url: webhook.url, caBundle: Buffer.from(api.ca).toString('base64') }
+  const webhooks = manifest.webhooks.map((each) => ({
+    ...{ ...each, clientConfig },
+    rules: [...each.rules, ...moreRules],
+  }))
+  await webhook.caughtUp()
+  await api.create(configurationsRoute, { ...manifest, webhooks })
+  // The API server takes a moment to act on a new configuration.
+  const name = 'is-the-webhook-called'
+  const probe = { metadata: { name }, spec: { containers: [{ name, image: name }] } }
+  await api.until('the API server to call the webhook', async () => {
+    await api.request('POST', '/api/v1/namespaces/default/pods?dryRun=All', probe)
+    return webhook.lines.some((line) => line.includes(name))
+  })
+}

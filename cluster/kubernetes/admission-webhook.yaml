@@ -1,0 +1,54 @@
+# Makes the API server ask the webhook of admission.yaml. Apply it last: docs/kubernetes-admission.md#install.
+# It needs Kubernetes 1.30 or newer.
+#
+# A cluster administrator can edit or delete this object, and Kubernetes asks no webhook about that.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingWebhookConfiguration
+metadata:
+  name: countersign-admission
+webhooks:
+  - name: images.admission.countersign
+    admissionReviewVersions: [v1]
+    sideEffects: None
+    # While no replica answers, nothing new is admitted. With Ignore, anybody who can stop or overload the webhook
+    # could deploy alone. An outage of Countersign is another case: the admission policy decides that.
+    failurePolicy: Fail
+    timeoutSeconds: 5
+    matchPolicy: Equivalent
+    clientConfig:
+      service: { namespace: countersign-admission, name: countersign-admission, path: /validate }
+      caBundle: ${CA_BUNDLE}
+    # There is no namespaceSelector and no objectSelector: one person can set a label. Exceptions, also for
+    # kube-system, are in the admission policy and need approvals.
+    rules:
+      - apiGroups: ['']
+        apiVersions: [v1]
+        operations: [CREATE, UPDATE]
+        resources: [pods, pods/ephemeralcontainers, podtemplates, replicationcontrollers]
+      - apiGroups: [apps]
+        apiVersions: [v1]
+        operations: [CREATE, UPDATE]
+        resources: [deployments, replicasets, statefulsets, daemonsets]
+      - apiGroups: [batch]
+        apiVersions: [v1]
+        operations: [CREATE, UPDATE]
+        resources: [jobs, cronjobs]
+    # The webhook is asked only if both are true.
+    matchConditions:
+      # Labels and finalizers of built-in kinds can be changed while no replica answers.
+      - name: more-than-metadata
+        expression: >-
+          request.operation != 'UPDATE' || !(request.kind.group in ['', 'apps', 'batch']) ||
+          !has(object.spec) || object.spec != oldObject.spec
+      # The webhook's own pods must be able to start while no replica answers. This exempts one digest in one
+      # namespace, and only for a pod that has no other image.
+      - name: not-needed-to-start-the-webhook
+        expression: >-
+          request.kind.group != '' || request.kind.kind != 'Pod' || !(
+            object.spec.containers.map(c, c.image) +
+            object.spec.?initContainers.orValue([]).map(c, c.image) +
+            object.spec.?ephemeralContainers.orValue([]).map(c, c.image) +
+            object.spec.?volumes.orValue([]).filter(v, has(v.image)).map(v, v.image.?reference.orValue(''))
+          ).all(image, request.namespace + ' ' + image in [
+            'countersign-admission ${IMAGE}'
+          ])

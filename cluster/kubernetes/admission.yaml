@@ -1,0 +1,119 @@
+# The admission webhook: two replicas, each with its own verified copy. It does nothing until
+# admission-webhook.yaml registers it. How to install both: docs/kubernetes-admission.md#install.
+#
+# Anybody who can write to this namespace can replace the webhook. Leave it to cluster administrators.
+apiVersion: v1
+kind: Service
+metadata:
+  name: countersign-admission
+  namespace: countersign-admission
+  labels: { app.kubernetes.io/name: countersign-admission }
+spec:
+  selector: { app.kubernetes.io/name: countersign-admission }
+  ports:
+    - { name: webhook, port: 443, targetPort: webhook }
+    - { name: status, port: 7501, targetPort: status }
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: countersign-admission
+  namespace: countersign-admission
+spec:
+  # Without a replica, no pod can be created.
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app.kubernetes.io/name: countersign-admission }
+---
+apiVersion: apps/v1
+# Not a Deployment: a replica that restarts while Countersign is down needs the copy on its disk.
+kind: StatefulSet
+metadata:
+  name: countersign-admission
+  namespace: countersign-admission
+  labels: { app.kubernetes.io/name: countersign-admission }
+spec:
+  serviceName: countersign-admission
+  replicas: 2
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels: { app.kubernetes.io/name: countersign-admission }
+  template:
+    metadata:
+      labels: { app.kubernetes.io/name: countersign-admission }
+    spec:
+      # It never calls the Kubernetes API.
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      priorityClassName: system-cluster-critical
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        runAsGroup: 1000
+        fsGroup: 1000
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app.kubernetes.io/name: countersign-admission }
+      containers:
+        - name: webhook
+          image: ${IMAGE}
+          args:
+            - admission
+            # The policy is the value /admission/default.
+            - --name=default
+            - --dir=/cluster
+            - --data=/data/copy
+            - --listen=0.0.0.0:8443
+            - --certificate=/tls/tls.crt
+            - --certificate-key=/tls/tls.key
+            - --http=0.0.0.0:7501
+            - --json
+          ports:
+            - { name: webhook, containerPort: 8443 }
+            - { name: status, containerPort: 7501 }
+          # The copy is read from the disk before the ports open.
+          startupProbe:
+            httpGet: { path: /healthz, port: status }
+            periodSeconds: 2
+            failureThreshold: 300
+          livenessProbe:
+            httpGet: { path: /healthz, port: status }
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: { path: /readyz, port: status }
+            periodSeconds: 2
+            timeoutSeconds: 2
+          lifecycle:
+            # API servers keep calling for a moment after the pod has left the Service.
+            preStop:
+              sleep: { seconds: 5 }
+          resources:
+            # No CPU limit: throttling would delay every pod of the cluster.
+            requests: { cpu: 100m, memory: 256Mi }
+            limits: { memory: 1Gi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: data, mountPath: /data }
+            - { name: cluster, mountPath: /cluster, readOnly: true }
+            - { name: tls, mountPath: /tls, readOnly: true }
+      volumes:
+        # cluster.json, genesis.json and ca.pem.
+        - { name: cluster, configMap: { name: countersign-cluster } }
+        - { name: tls, secret: { secretName: countersign-admission-tls } }
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOncePod]
+        resources:
+          requests: { storage: 5Gi }
