@@ -1,0 +1,134 @@
+/**
+ * `npm run bench -- --admission`: how long a pod waits for the webhook, one by one and with 100 at once. It is asked
+ * directly over TLS, and through a real kube-apiserver. The same API server without the webhook shows what it adds.
+ */
+import https from 'node:https'
+import { registerWebhook, runWebhook } from '../../../cluster/admission-webhook.js'
+import { KubernetesApi } from '../../../cluster/kubernetes-api.js'
+import { Stage } from '../../../cluster/stage.js'
+import { approvalsOf, imageOf, pod, post, reviewBody } from '../../admission/objects.js'
+import { progress, type BenchFlags } from '../command-line.js'
+import { cores, percentile, residentMiB } from '../cost.js'
+
+const full = { approvals: 1000, direct: 5000, throughApi: 2000 }
+const quick = { approvals: 100, direct: 1000, throughApi: 300 }
+const approvalsOfChange = 100
+const atOnce = 100
+
+interface Row {
+  readonly what: string
+  readonly atOnce: number
+  readonly requests: number
+  readonly p50Ms: number
+  readonly p99Ms: number
+  readonly perSecond: number
+}
+
+export async function runAdmission(flags: BenchFlags): Promise<number> {
+  const size = flags.quick === true ? quick : full
+  const undo: (() => unknown)[] = []
+  try {
+    const api = await KubernetesApi.start()
+    undo.push(() => api.stop())
+    const stage = await Stage.open()
+    undo.push(() => stage.close())
+    const revision = await approve(stage, size.approvals)
+    const webhook = await runWebhook(api, stage.directory, await api.issue('webhook'))
+    undo.push(() => webhook.stop())
+    await webhook.caughtUp(revision)
+    await api.create('/api/v1/namespaces', { metadata: { name: 'shop' } })
+
+    const podOf = (n: number) => usualPod(imageOf(n % size.approvals))
+    const agent = new https.Agent({ ca: api.ca, keepAlive: true })
+    const direct = async (n: number): Promise<void> => {
+      const { response } = await post(webhook.url, reviewBody(podOf(n)), { agent })
+      if (!response.allowed) throw new Error(response.status?.message)
+    }
+    // A dry run passes admission like any request, and leaves the disk of etcd out of the figures.
+    const create = (n: number) => api.create('/api/v1/namespaces/shop/pods?dryRun=All', podOf(n))
+    const rows = [
+      ...(await measure('webhook, directly', size.direct, direct)),
+      ...(await measure('API server without it', size.throughApi, create)),
+    ]
+    await registerWebhook(api, webhook)
+    rows.push(...(await measure('API server with it', size.throughApi, create)))
+    progress('')
+    const facts = { cores, approvals: size.approvals, memoryMiB: residentMiB(webhook.pid) }
+    if (flags.json === true) console.log(JSON.stringify({ ...facts, rows }))
+    else print(facts, rows)
+    return 0
+  } finally {
+    for (const step of undo.reverse()) await step()
+  }
+}
+
+/** Returns the revision of the last change. */
+async function approve(stage: Stage, count: number): Promise<number> {
+  for (let first = 0; first < count; first += approvalsOfChange) {
+    progress(`${first} of ${count} approvals`)
+    const numbers = Array.from({ length: approvalsOfChange }, (_, n) => first + n)
+    await stage.carry('Approve images', approvalsOf(numbers))
+  }
+  const policy = { format: 1, namespaces: { shop: 'prod/shop' } }
+  const changeId = await stage.carry('Guard the shop', { '/admission/default': policy })
+  return (await stage.client.getChange(changeId)).value.activation?.index ?? Infinity
+}
+
+/** Three containers and about 3 KiB. */
+function usualPod(image: string): object {
+  const env = Array.from({ length: 20 }, (_, n) => ({ name: `SETTING_${n}`, value: 'a value' }))
+  return pod(image, {
+    containers: ['web', 'proxy'].map((name) => ({ name, image, env })),
+    initContainers: [{ name: 'migrate', image, env }],
+  })
+}
+
+/** In rounds that are sent at one moment. A tenth more comes first, to open connections and warm the code up. */
+async function measure(
+  what: string,
+  requests: number,
+  send: (n: number) => Promise<unknown>,
+): Promise<Row[]> {
+  async function run(count: number, width: number): Promise<number[]> {
+    const times: number[] = []
+    for (let sent = 0; sent < count; sent += width) {
+      const round = Array.from({ length: width }, async (_, n) => {
+        const beganMs = performance.now()
+        await send(sent + n)
+        times.push(performance.now() - beganMs)
+      })
+      await Promise.all(round)
+    }
+    return times.sort((a, b) => a - b)
+  }
+  const rows: Row[] = []
+  for (const width of [1, atOnce]) {
+    progress(`${what}, ${width} at once`)
+    await run(requests / 10, width)
+    const beganMs = performance.now()
+    const times = await run(requests, width)
+    rows.push({
+      ...{ what, atOnce: width, requests },
+      ...{ p50Ms: percentile(times, 0.5), p99Ms: percentile(times, 0.99) },
+      perSecond: (requests * 1000) / (performance.now() - beganMs),
+    })
+  }
+  return rows
+}
+
+function print(
+  facts: Record<'cores' | 'approvals' | 'memoryMiB', number>,
+  rows: readonly Row[],
+): void {
+  const line = (first: string, ...cells: readonly (string | number)[]) =>
+    console.log(first.padEnd(24) + cells.map((cell) => String(cell).padStart(10)).join(''))
+  console.log(
+    `Admission of a pod with 3 containers; ${facts.approvals} approvals, ${facts.cores} cores`,
+  )
+  line('', 'at once', 'requests', 'p50 ms', 'p99 ms', 'a second')
+  for (const row of rows) {
+    const times = [row.p50Ms, row.p99Ms].map((ms) => ms.toFixed(2))
+    line(row.what, row.atOnce, row.requests, ...times, Math.round(row.perSecond))
+  }
+  console.log(`The webhook has ${Math.round(facts.memoryMiB)} MiB of memory.`)
+}
