@@ -8,10 +8,10 @@ import { KubernetesApi } from '../../../cluster/kubernetes-api.js'
 import { Stage } from '../../../cluster/stage.js'
 import { approvalsOf, imageOf, pod, post, reviewBody } from '../../admission/objects.js'
 import { progress, type BenchFlags } from '../command-line.js'
-import { cores, percentile, residentMiB } from '../cost.js'
+import { cores, cpuSeconds, percentile, residentMiB } from '../cost.js'
 
 const full = { approvals: 1000, direct: 5000, throughApi: 2000 }
-const quick = { approvals: 100, direct: 1000, throughApi: 300 }
+const quick = { approvals: 100, direct: 2000, throughApi: 300 }
 const approvalsOfChange = 100
 const atOnce = 100
 
@@ -22,6 +22,8 @@ interface Row {
   readonly p50Ms: number
   readonly p99Ms: number
   readonly perSecond: number
+  /** Processor time of the webhook for one request. The last of 100 at once waits for all the others. */
+  readonly webhookMs: number
 }
 
 export async function runAdmission(flags: BenchFlags): Promise<number> {
@@ -47,11 +49,11 @@ export async function runAdmission(flags: BenchFlags): Promise<number> {
     // A dry run passes admission like any request, and leaves the disk of etcd out of the figures.
     const create = (n: number) => api.create('/api/v1/namespaces/shop/pods?dryRun=All', podOf(n))
     const rows = [
-      ...(await measure('webhook, directly', size.direct, direct)),
-      ...(await measure('API server without it', size.throughApi, create)),
+      ...(await measure(webhook.pid, 'webhook, directly', size.direct, direct)),
+      ...(await measure(webhook.pid, 'API server without it', size.throughApi, create)),
     ]
     await registerWebhook(api, webhook)
-    rows.push(...(await measure('API server with it', size.throughApi, create)))
+    rows.push(...(await measure(webhook.pid, 'API server with it', size.throughApi, create)))
     progress('')
     const facts = { cores, approvals: size.approvals, memoryMiB: residentMiB(webhook.pid) }
     if (flags.json === true) console.log(JSON.stringify({ ...facts, rows }))
@@ -85,6 +87,7 @@ function usualPod(image: string): object {
 
 /** In rounds that are sent at one moment. A tenth more comes first, to open connections and warm the code up. */
 async function measure(
+  webhookPid: number,
   what: string,
   requests: number,
   send: (n: number) => Promise<unknown>,
@@ -106,11 +109,13 @@ async function measure(
     progress(`${what}, ${width} at once`)
     await run(requests / 10, width)
     const beganMs = performance.now()
+    const usedSeconds = cpuSeconds(webhookPid)
     const times = await run(requests, width)
     rows.push({
       ...{ what, atOnce: width, requests },
       ...{ p50Ms: percentile(times, 0.5), p99Ms: percentile(times, 0.99) },
       perSecond: (requests * 1000) / (performance.now() - beganMs),
+      webhookMs: ((cpuSeconds(webhookPid) - usedSeconds) * 1000) / requests,
     })
   }
   return rows
@@ -125,10 +130,12 @@ function print(
   console.log(
     `Admission of a pod with 3 containers; ${facts.approvals} approvals, ${facts.cores} cores`,
   )
-  line('', 'at once', 'requests', 'p50 ms', 'p99 ms', 'a second')
+  line('', 'at once', 'requests', 'p50 ms', 'p99 ms', 'cpu ms', 'a second')
   for (const row of rows) {
-    const times = [row.p50Ms, row.p99Ms].map((ms) => ms.toFixed(2))
+    const times = [row.p50Ms, row.p99Ms, row.webhookMs].map((ms) => ms.toFixed(2))
     line(row.what, row.atOnce, row.requests, ...times, Math.round(row.perSecond))
   }
-  console.log(`The webhook has ${Math.round(facts.memoryMiB)} MiB of memory.`)
+  console.log(
+    `cpu: of the webhook, for one request. It has ${Math.round(facts.memoryMiB)} MiB of memory.`,
+  )
 }
