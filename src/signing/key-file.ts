@@ -18,7 +18,7 @@ import type { Signer } from './envelope.js'
 import { keyIdOf } from './verify.js'
 import { sealedLabel, type ScryptCost } from './sealed-container.js'
 import { openKey, sealKey } from './sealed-key.js'
-import { openOpenSshKey, openSshHeader, readOpenSshKey } from './ssh/private-key.js'
+import { openOpenSshKey, openSshHeader, readOpenSshKey } from './ssh/index.js'
 
 /** An encrypted PKCS#8 Ed25519 key has about 400 bytes; anything much larger is another file. */
 export const keyFileBytesMax = 16 * 1024

@@ -15,7 +15,7 @@ import { needsPassphrase } from '../../signing/key-file.js'
 import { fingerprintOf, readOpenSshKey, readPublicKeyLine } from '../../signing/ssh/index.js'
 import { badInput, usage } from '../failures.js'
 import { nextWithoutPerson, peekKeyFile, peopleWithKeys, readSigner } from '../read-material.js'
-import type { Session } from '../session.js'
+import type { SharedOptions } from '../shared-options.js'
 import { escapeLine, shortPath } from '../terminal-text.js'
 import {
   agentPrefix,
@@ -26,7 +26,16 @@ import {
   registered,
   sshKeyText,
   type AgentKey,
+  type Terminal,
 } from './ssh-keys.js'
+
+/** What a session has for finding a key. */
+interface KeyContext extends Terminal {
+  readonly directory: string
+  readonly options: SharedOptions
+  readonly person: () => string | undefined
+  readonly resolve: (file: string) => string
+}
 
 interface Signatory {
   readonly person: string
@@ -35,13 +44,13 @@ interface Signatory {
 
 /** Opened once, so that a passphrase is asked for once. */
 export class OwnKey {
-  readonly #session: Session
+  readonly #session: KeyContext
   readonly #dial: (how: Partial<ConnectOptions>) => Promise<CountersignClient>
   #signatory: Promise<Signatory> | undefined
   #foundInAgent: Promise<Signatory | undefined> | undefined
 
   constructor(
-    session: Session,
+    session: KeyContext,
     dial: (how: Partial<ConnectOptions>) => Promise<CountersignClient>,
   ) {
     this.#session = session
@@ -152,7 +161,7 @@ export class OwnKey {
   }
 }
 
-export function usualKeyFile({ directory }: Session, person: string): string {
+export function usualKeyFile({ directory }: KeyContext, person: string): string {
   if (!isId(person)) {
     throw badInput(`"${person}" is not a valid id. Use lower-case letters, digits and "-".`)
   }
@@ -169,7 +178,7 @@ interface NamedKey {
 
 /** `named` is what `--key` takes. `option` is how another key of the agent would be named on this command line. */
 export async function openNamedKey(
-  session: Session,
+  session: KeyContext,
   named: string,
   {
     person,
@@ -194,7 +203,7 @@ export async function openNamedKey(
 
 /** Undefined for a file that has to be opened. As with `ssh -i`, a file may stand for its key in the agent. */
 async function agentKeysNamed(
-  session: Session,
+  session: KeyContext,
   named: string,
 ): Promise<readonly AgentKey[] | undefined> {
   const file = fileNamed(session, named)
@@ -210,7 +219,7 @@ async function agentKeysNamed(
   return loaded.length > 0 ? loaded : undefined
 }
 
-function fileNamed({ resolve, environment }: Session, named: string): string {
+function fileNamed({ resolve, environment }: KeyContext, named: string): string {
   if (!named.startsWith(agentPrefix)) return resolve(named)
   // The shell expands `~` only at the start of a word.
   const home = environment.variables['HOME'] ?? '~'
