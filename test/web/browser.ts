@@ -79,7 +79,12 @@ export async function scene(t: Test, options: SceneOptions = {}): Promise<Scene>
     if (isComplaint) complaints.push(message.text())
   })
   page.on('pageerror', (error) => complaints.push(String(error)))
-  page.on('requestfailed', (request) => complaints.push(`failed: ${request.url()}`))
+  page.on('requestfailed', (request) => {
+    // The page gives up a list or a search that is under way when the reader goes on.
+    const isList = /\/(changes|search|waiting|rollbacks|deployments|values)\?/.test(request.url())
+    const isGivenUp = isList && request.failure()?.errorText === 'net::ERR_ABORTED'
+    if (!isGivenUp) complaints.push(`failed: ${request.url()}`)
+  })
   await page.setViewportSize({ width: options.width ?? 1200, height: 900 })
   await page.emulateMedia({ colorScheme: options.dark === true ? 'dark' : 'light' })
   await page.goto(`${status.url}/#${view}`)
