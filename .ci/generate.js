@@ -32,7 +32,7 @@ async function makePages() {
     receipt: await built('audit/receipt/limits.js'),
     federation: { proofAgeMaxMs },
     json: { valueDepthMax, documentDepthMax },
-    keys: { signatureBytes, assertionBytesMax, originsMax },
+    keys: { signatureBytes, assertionLengthMax: assertionBytesMax, originsMax },
     api: await built('server/grpc/limits.js'),
     wire: await built('wire/limits.js'),
     node: await built('node/limits.js'),

@@ -152,7 +152,7 @@ const sections = [
     values: ({ keys }) => keys,
     rows: {
       signatureBytes: ['a plain signature, exactly', '`BAD_SIGNATURE`'],
-      assertionBytesMax: ['a signature of a passkey or security key', '`BAD_SIGNATURE`'],
+      assertionLengthMax: ['bytes in a signature of a passkey or security key', '`BAD_SIGNATURE`'],
       originsMax: ['origins of a passkey', invalid],
     },
   },

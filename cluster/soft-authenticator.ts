@@ -8,6 +8,7 @@ import {
   encodeAssertion,
   isEs256,
   isWebAuthn,
+  p256SpkiOf,
   sha256,
   toBase64,
   type Authenticator,
@@ -16,7 +17,6 @@ import {
   type Signer,
 } from '../src/signing/index.js'
 import { signerFromSeed } from '../src/signing/key-file.js'
-import { p256SpkiOf } from '../src/signing/p256.js'
 
 export const softOrigin = 'https://ops.example.com'
 

@@ -146,6 +146,10 @@ function refusalText({ code, message, details }: CountersignError): OwnText | un
       return {
         next: 'Run `countersign key request`: it says what a colleague has to do with your key. If that is done, its change still waits for approval.',
       }
+    case 'KEY_NOT_DEVICE_BOUND':
+      return {
+        next: 'Approve with your security key (add --key ssh:), or with a device-bound passkey on the web page. To register one, see docs/operating.md#passkeys-and-security-keys.',
+      }
     case 'KEY_TOO_NEW': {
       const { countsFrom } = details
       const after = typeof countsFrom === 'number' ? timeText(countsFrom) : 'its cool-off'

@@ -25,6 +25,29 @@ export type AuthenticatorAlgorithm = (typeof authenticatorAlgorithms)[number]
 export const isWebAuthn = (algorithm: string): boolean => algorithm.startsWith('webauthn-')
 export const isEs256 = (algorithm: string): boolean => algorithm.endsWith('-es256')
 
+export type KeyAlgorithm = 'ed25519' | AuthenticatorAlgorithm
+
+export interface Authenticator {
+  /** The relying party: a domain for a passkey, the application (`ssh:...`) for an ssh key. */
+  readonly rpId: string
+  /** `yes`: the authenticator says that the key cannot be copied, and says so again in each signature. */
+  readonly deviceBound: 'yes' | 'no'
+  /** Of a passkey: the pages on which it signs, sorted. */
+  readonly origins?: readonly string[]
+  /** Of a passkey: how the browser asks for it, in base64. */
+  readonly credentialId?: string
+}
+
+/** What a key document says of the key itself. */
+export interface KeyDescription {
+  /** Absent: `ed25519`. */
+  readonly algorithm?: KeyAlgorithm
+  /** SPKI DER in base64. */
+  readonly publicKey: string
+  /** Exactly for other algorithms than `ed25519`. */
+  readonly authenticator?: Authenticator
+}
+
 /** A registered key with all that its signatures are held against; made by `decodePersonKey`. */
 export interface AuthenticatorKey {
   readonly algorithm: AuthenticatorAlgorithm

@@ -47,17 +47,13 @@ export {
   isEs256,
   isWebAuthn,
   whyAssertionMisfits,
-  type AuthenticatorAlgorithm,
-} from './assertion.js'
-export { p256SignatureFromDer } from './p256.js'
-export {
-  decodePersonKey,
-  descriptionOf,
-  originsMax,
   type Authenticator,
+  type AuthenticatorAlgorithm,
   type KeyAlgorithm,
   type KeyDescription,
-} from './person-key.js'
+} from './assertion.js'
+export { p256SignatureFromDer, p256SpkiOf } from './p256.js'
+export { decodePersonKey, descriptionOf, isOriginUnder, originsMax } from './person-key.js'
 export {
   canonicalText,
   decodeCanonical,

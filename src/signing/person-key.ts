@@ -8,6 +8,7 @@ import {
   isEs256,
   isWebAuthn,
   type AuthenticatorAlgorithm,
+  type KeyDescription,
 } from './assertion.js'
 import { fromBase64 } from './base64.js'
 import { encodeCanonical } from './canonical-json.js'
@@ -15,29 +16,6 @@ import { messageDigest } from './envelope.js'
 import { compareCodeUnits, type Json } from './json.js'
 import { isP256Key } from './p256.js'
 import { decodePublicKey, type PublicKey } from './verify.js'
-
-export type KeyAlgorithm = 'ed25519' | AuthenticatorAlgorithm
-
-export interface Authenticator {
-  /** The relying party: a domain for a passkey, the application (`ssh:...`) for an ssh key. */
-  readonly rpId: string
-  /** `yes`: the authenticator says that the key cannot be copied, and says so again in each signature. */
-  readonly deviceBound: 'yes' | 'no'
-  /** Of a passkey: the pages on which it signs, sorted. */
-  readonly origins?: readonly string[]
-  /** Of a passkey: how the browser asks for it, in base64. */
-  readonly credentialId?: string
-}
-
-/** What a key document says of the key itself. */
-export interface KeyDescription {
-  /** Absent: `ed25519`. */
-  readonly algorithm?: KeyAlgorithm
-  /** SPKI DER in base64. */
-  readonly publicKey: string
-  /** Exactly for other algorithms than `ed25519`. */
-  readonly authenticator?: Authenticator
-}
 
 export type DecodedPersonKey =
   | { readonly kind: 'ok'; readonly publicKey: PublicKey; readonly keyId: string }
@@ -141,7 +119,7 @@ function originsFault(origins: unknown, rpId: string): string | null {
 }
 
 /** As a browser writes it: no path, and no port where that is the usual one. */
-function isOriginUnder(origin: string, rpId: string): boolean {
+export function isOriginUnder(origin: string, rpId: string): boolean {
   const [scheme, authority = '', ...more] = origin.split('://')
   const [host = '', port, ...others] = authority.split(':')
   if (more.length > 0 || others.length > 0 || !isDomain(host) || !isUnder(host, rpId)) return false

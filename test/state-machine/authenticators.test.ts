@@ -281,12 +281,12 @@ await t.test('nobody is locked out by a rule that asks for keys that too few hav
   for (const by of quorum) register(few, by, new SoftAuthenticator('sk-ssh-ed25519', by))
   t.match(
     said(few.propose({ by: 'alice', set: vaultPolicy })),
-    /^POLICY_UNSATISFIABLE: .*when bob is the author.*counts only people with a device-bound key/,
+    'POLICY_UNSATISFIABLE: Rule vault/vault needs device-bound keys. Too few people in operators have one to satisfy rule vault/vault when bob proposes.',
   )
   const narrow = policy({ id: 'keys', paths: ['/sys/keys/*'], ...deviceBound })
   t.match(
     said(few.propose({ by: 'alice', set: { '/sys/policies/keys': json(narrow) } })),
-    /^POLICY_UNSATISFIABLE: rule governance\/governance.*rule keys\/keys counts only/,
+    /^POLICY_UNSATISFIABLE: Rule keys\/keys needs .* rule governance\/governance/,
     'also where the approvals are those of another rule',
   )
 

@@ -79,7 +79,9 @@ function checkDeviceBound(inspection: Inspection): Refusal | null {
     if (cause === undefined) continue
     const fault = checkSeats(narrowed, effective) ?? checkOrigins(narrowed, effective)
     if (fault === null) continue
-    const message = `${fault.message}; rule ${cause.policy}/${cause.rule.id} counts only people with a device-bound key`
+    const { group = '', without } = fault.details as Readonly<Partial<Record<string, Id>>>
+    const when = without === undefined ? '' : ` when ${without} proposes`
+    const message = `Rule ${cause.policy}/${cause.rule.id} needs device-bound keys. Too few people in ${group} have one to satisfy rule ${effective.policy}/${effective.rule.id}${when}.`
     return refusal(fault.code, message, { ...fault.details, keys: 'device-bound' })
   }
   return null

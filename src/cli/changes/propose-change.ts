@@ -51,8 +51,12 @@ async function agree(
   let news: readonly string[] = []
   for (;;) {
     refuseUnchanged(shown.reviewed.diff)
-    // Beside --json nobody reads remarks.
-    const preview = output.json ? undefined : await previewIfAnswered(client, shown, signer)
+    // Beside --json nobody reads remarks. With --yes they decide nothing, and are not worth a touch.
+    const needsTouch = signer.description !== undefined
+    const isUnread = output.json || (needsTouch && !asks)
+    if (needsTouch && !isUnread)
+      output.note('Touch your key for the preview. Nothing is proposed yet.')
+    const preview = isUnread ? undefined : await previewIfAnswered(client, shown, signer)
     if (asks && preview?.result.kind === 'refused') {
       output.note(...news)
       throw CountersignError.fromRefusal(preview.result.refusal)

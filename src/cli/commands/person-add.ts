@@ -10,7 +10,7 @@ import { keyDocument, type KeyRequest } from '../people/key-request.js'
 import { countOption, gather, addTextOptions, type TextOptions } from '../shared-options.js'
 import { groupNamed, putKey, putPerson, withMember } from '../people/propose-identity.js'
 import { nameOf, refuseKnownKey } from '../people/find-person.js'
-import { compareCodeText, readKeyRequest } from '../people/new-key.js'
+import { acknowledgeText, compareCodeText, readKeyRequest } from '../people/new-key.js'
 import { proposeChange } from '../changes/propose-change.js'
 
 interface Options extends TextOptions {
@@ -84,7 +84,9 @@ export function define(command: Command, open: OpenSession): void {
     session.output.note(
       isOfNode(request, options)
         ? 'When the change is active, the node starts to use the key automatically.'
-        : `When the change is active, ${id} runs: countersign key ack --as ${id}`,
+        : request.authenticator?.origins === undefined
+          ? `When the change is active, ${id} runs: countersign key ack --as ${id}`
+          : acknowledgeText(request),
     )
   })
 }

@@ -4,7 +4,7 @@ import { stringify } from 'yaml'
 import { isId, isSystemPath, parseDuration, parseGlob } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { listIn, normalizeSigns } from '../../base/text.js'
-import { shortCode, type Json } from '../../signing/index.js'
+import { descriptionOf, shortCode, type Json, type KeyDescription } from '../../signing/index.js'
 import { badInput, cancelled } from '../failures.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
@@ -171,10 +171,8 @@ function wordsIn(text: string): readonly string[] {
  * What founders decide when they write no genesis file. The document that is made of it is one: `--draft` writes
  * it down, and it is read like any other.
  */
-export interface Founder {
+export interface Founder extends KeyDescription {
   readonly id: string
-  /** SPKI DER in base64. */
-  readonly publicKey: string
   /** To compare with what its owner sees. */
   readonly keyCode: string
   /** Where the key came from, as it was typed. */
@@ -210,7 +208,7 @@ export function genesisDocument({ name, founders, approvals, coolOff, paths }: A
   return {
     name,
     people: ids.map((id) => ({ id, kind: 'human' })),
-    keys: founders.map(({ id, publicKey }) => ({ person: id, publicKey })),
+    keys: founders.map((one) => ({ person: one.id, ...(descriptionOf(one) as object) })),
     groups: [{ name: group, purpose: 'Propose and approve changes', members: ids }],
     policies: {
       config: { format: 1, rules: [rule('config', paths)] },
@@ -230,7 +228,7 @@ export function genesisFileText(answers: Answers): string {
 
 /** The request of a person who is to approve. `file` is the resolved path, `typed` the path as entered. */
 export async function readFounder(file: string, typed: string): Promise<Founder> {
-  const { request, publicKey, keyId } = await readHandedKey(file)
+  const { request, keyId, ...key } = await readHandedKey(file)
   if (request === undefined) {
     throw badInput(
       `${typed} does not say whose key it is.`,
@@ -247,7 +245,7 @@ export async function readFounder(file: string, typed: string): Promise<Founder>
   if (person === analyserId || person.startsWith(detectorOf(''))) {
     throw badInput(`${person} is reserved for a service of the nodes.`, 'Choose another id.')
   }
-  return { id: person, publicKey, keyCode: shortCode(keyId), file: typed }
+  return { id: person, ...key, keyCode: shortCode(keyId), file: typed }
 }
 
 export function refuseTwice(founders: readonly Founder[]): void {

@@ -2,13 +2,21 @@
 import { createPublicKey } from 'node:crypto'
 import path from 'node:path'
 import type { Genesis, KeyUse, Person, PersonKey } from '../../approval/index.js'
-import { decodePublicKey, fromBase64, toBase64, type Json } from '../../signing/index.js'
+import {
+  decodePersonKey,
+  decodePublicKey,
+  descriptionOf,
+  fromBase64,
+  toBase64,
+  type Json,
+  type KeyDescription,
+} from '../../signing/index.js'
 import { Fields } from '../documents/fields.js'
 import { windowsInUtc } from '../documents/policy-windows.js'
 import { readDocument } from '../documents/read-document.js'
 import { readTextFile } from '../documents/read-text.js'
 import { badInput } from '../failures.js'
-import { decodeKeyRequest } from '../people/key-request.js'
+import { decodeKeyRequest, descriptionIn } from '../people/key-request.js'
 import type { Founding } from './genesis.js'
 
 export async function readFounding(file: string): Promise<Founding> {
@@ -92,15 +100,15 @@ async function key(
   const fields = new Fields(item, where)
   const owner = fields.text('person')
   const file = fields.textOrNone('publicKeyFile')
-  const text = file === undefined ? fields.text('publicKey') : undefined
+  const written = file === undefined ? descriptionIn(fields, fields.text('publicKey')) : undefined
   const listed = fields.texts('uses')
   fields.end()
   const handed = file === undefined ? undefined : await readHandedKey(path.resolve(folder, file))
   const maker = handed?.request?.person ?? owner
   if (maker !== owner)
     throw badInput(`${where}: ${file ?? ''} is a key of ${maker}, not of ${owner}.`)
-  const spki = handed?.publicKey ?? text ?? ''
-  const decoded = decodePublicKey(spki)
+  const described = handed ?? written ?? { publicKey: '' }
+  const decoded = decodePersonKey(described)
   if (decoded.kind === 'refused') throw badInput(`${where}: ${decoded.refusal.message}`)
   const human = people.find(({ id }) => id === owner)?.kind === 'human'
   const usual: readonly string[] = human ? ['approve', 'propose'] : ['propose']
@@ -109,7 +117,7 @@ async function key(
     keyId: decoded.keyId,
     person: owner,
     algorithm: 'ed25519',
-    publicKey: spki,
+    ...descriptionOf(described),
     // decodeGenesis refuses a use that does not exist.
     uses: [...uses].sort() as KeyUse[],
     status: 'active',
@@ -156,9 +164,7 @@ function oneOf<Word extends string>(fields: Fields, name: string, words: readonl
 }
 
 /** The public half of a key, as its owner hands it over: a request of `key new`, a PEM file, or bare base64. */
-interface HandedKey {
-  /** SPKI DER in base64. */
-  readonly publicKey: string
+interface HandedKey extends KeyDescription {
   readonly keyId: string
   /** Only a request says whose key it is, and proves that its owner has the private half. */
   readonly request?: { readonly person: string; readonly uses: readonly KeyUse[] }
@@ -175,8 +181,8 @@ export async function readHandedKey(file: string): Promise<HandedKey> {
     )
   }
   if (text.trimStart().startsWith('{')) {
-    const { person, publicKey, keyId, uses } = decodeKeyRequest(await readDocument(file), file)
-    return { publicKey, keyId, request: { person, uses } }
+    const { person, keyId, uses, ...key } = decodeKeyRequest(await readDocument(file), file)
+    return { ...descriptionOf(key), keyId, request: { person, uses } }
   }
   const publicKey = text.includes('BEGIN PUBLIC KEY') ? fromPem(text, file) : text.trim()
   if (fromBase64(publicKey) === null) {

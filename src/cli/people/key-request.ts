@@ -15,7 +15,8 @@ import {
 import { listIn } from '../../base/text.js'
 import { composeAck, signAsync, type ClusterDirectory } from '../../client/index.js'
 import {
-  decodePublicKey,
+  decodePersonKey,
+  descriptionOf,
   envelopeFromJson,
   envelopeToJson,
   shortCode,
@@ -23,6 +24,7 @@ import {
   verifyEnvelope,
   type Json,
   type AsyncSigner,
+  type KeyDescription,
 } from '../../signing/index.js'
 import { Fields } from '../documents/fields.js'
 import { badInput, usage } from '../failures.js'
@@ -31,12 +33,11 @@ import type { Session } from '../session.js'
 import { shellWord, shortPath } from '../terminal-text.js'
 import { agentPrefix } from './ssh-keys.js'
 
-export interface KeyRequest {
+/** `algorithm` and `authenticator` only for a passkey or security key. */
+export interface KeyRequest extends KeyDescription {
   readonly format: 1
   readonly person: string
   readonly keyId: string
-  /** SPKI DER in base64. */
-  readonly publicKey: string
   readonly uses: readonly KeyUse[]
   /** DSSE envelope of the `ack`. */
   readonly proof: Json
@@ -58,7 +59,7 @@ export async function makeKeyRequest(
     format: 1,
     person,
     keyId: signer.keyId,
-    publicKey: toBase64(signer.publicKeySpki),
+    ...(signer.description ?? { publicKey: toBase64(signer.publicKeySpki) }),
     uses: [...uses].sort(),
     proof: envelopeToJson((await signAsync(ack, signer)).envelope),
   }
@@ -77,13 +78,13 @@ export function decodeKeyRequest(document: Json, file: string): KeyRequest {
     format: 1,
     person: fields.text('person'),
     keyId: fields.text('keyId'),
-    publicKey: fields.text('publicKey'),
+    ...descriptionIn(fields, fields.text('publicKey')),
     // The nodes refuse a use that does not exist, or does not suit the person's kind.
     uses: fields.texts('uses') as KeyUse[],
     proof: fields.any('proof') ?? null,
   }
   fields.end()
-  const key = decodePublicKey(request.publicKey)
+  const key = decodePersonKey(request)
   if (key.kind === 'refused') throw badInput(`${file}: ${key.refusal.message}`)
   if (key.keyId !== request.keyId) throw badInput(`${file}: keyId does not match publicKey.`)
   const proof = envelopeFromJson(request.proof)
@@ -92,6 +93,16 @@ export function decodeKeyRequest(document: Json, file: string): KeyRequest {
     throw badInput(`${file}: the proof was not signed with this key.`)
   }
   return request
+}
+
+/** Unchecked: `decodePersonKey` takes any JSON in these fields. */
+export function descriptionIn(fields: Fields, publicKey: string): KeyDescription {
+  const [algorithm, authenticator] = [fields.any('algorithm'), fields.any('authenticator')]
+  return {
+    ...(algorithm !== undefined && { algorithm }),
+    publicKey,
+    ...(authenticator !== undefined && { authenticator }),
+  } as unknown as KeyDescription
 }
 
 /** Nodes refuse a proof that was made for another cluster; this says so with what to do. */
@@ -116,7 +127,7 @@ export function keyDocument(request: KeyRequest): PersonKey {
     keyId: request.keyId,
     person: request.person,
     algorithm: 'ed25519',
-    publicKey: request.publicKey,
+    ...descriptionOf(request),
     uses: request.uses,
     proof: request.proof,
     status: 'active',
@@ -218,7 +229,7 @@ export async function writeKeyRequest(
     {
       person,
       keyId: signer.keyId,
-      publicKey: toBase64(signer.publicKeySpki),
+      ...descriptionOf(request),
       uses: request.uses,
       keyFile,
       requestFile,

@@ -43,16 +43,22 @@ export async function planNewKey(
     ops: [putKey(key), ...old.map(revokeKey)],
     title: `New key of ${id}${gone}`,
     remarks: [compareCodeText(request)],
-    next: [
-      `When the change is active, ${id} runs this with the new key: countersign key ack --as ${id}`,
-    ],
+    next: [acknowledgeText(request)],
     json: { person: id, keyId: key.keyId, revokedKeys: old.map(({ keyId }) => keyId) },
   }
 }
 
+/** A passkey signs only in the browser. */
+export function acknowledgeText({ person, authenticator }: KeyRequest): string {
+  return authenticator?.origins === undefined
+    ? `When the change is active, ${person} runs this with the new key: countersign key ack --as ${person}`
+    : `When the change is active, ${person} acknowledges the passkey on the web page, under "Your key".`
+}
+
 /** A request that was swapped on its way has another short code. */
-export function compareCodeText({ person, keyId }: KeyRequest): string {
-  return `Ask ${person} whether \`key new\` showed the short code ${shortCode(keyId)}.`
+export function compareCodeText({ person, keyId, authenticator }: KeyRequest): string {
+  const where = authenticator?.origins === undefined ? '`key new`' : 'the web page'
+  return `Ask ${person} whether ${where} showed the short code ${shortCode(keyId)}.`
 }
 
 /**

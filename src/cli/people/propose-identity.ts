@@ -166,7 +166,13 @@ function refuseDeadEnd(
   const after = overlay(governed, documents)
   const refused = checkAfterState(after, floor, 'identity', featureLevelMax)
   if (refused?.code !== 'WOULD_STRAND_QUORUM') return
-  const { group, policy, rule, without } = refused.details ?? {}
+  const { group, policy, rule, without, keys } = refused.details ?? {}
+  if (keys !== undefined) {
+    const next = 'First register a security key or a device-bound passkey of one more person.'
+    throw new CountersignError(refused.code, refused.message, {
+      details: { ...refused.details, next },
+    })
+  }
   const namesGroup =
     typeof group === 'string' && typeof rule === 'string' && typeof policy === 'string'
   const author = typeof without === 'string' ? ` when ${without} proposes` : ''

@@ -76,7 +76,10 @@ export async function keysInAgent(
   const found = usable(agent, matching)
   if (found.length > 0) return found
   const types = [...new Set(matching.map(({ type }) => escapeLine(type)))].join(' or ')
-  throw failure(`A key of type ${types} cannot sign here. It must be Ed25519.`, create)
+  throw failure(
+    `A key of type ${types} cannot sign here. It must be Ed25519, or a security key whose application begins with ssh:.`,
+    create,
+  )
 }
 
 function matches(key: SshKey, wanted: SshKey | string): boolean {

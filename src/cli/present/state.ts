@@ -1,4 +1,4 @@
-import type { ChangeState } from '../../approval/index.js'
+import { asksForDeviceBound, type ChangeState } from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
 import { groupSeats, lacksApprovals, plainWords, rejectersOf } from '../../client/review/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
@@ -63,12 +63,15 @@ export function explanationLines(
   }
   const { blocked } = explanation
   const approvals = approvalLines(explanation, style, 'approve', rejectersOf(change))
+  const keys = change.rules.some(asksForDeviceBound)
+    ? ['  Only approvals with device-bound keys count.']
+    : []
   return [
     ...(blocked.some(lacksApprovals) ? [] : ['It has all its approvals:', ...approvals]),
     ...blocked.flatMap((obstacle) => [
       `${style.yellow('blocked')}: ${reasonText(obstacle, style)}`,
       ...(lacksApprovals(obstacle)
-        ? [...approvals, approverLine(change, obstacle)]
+        ? [...approvals, ...keys, approverLine(change, obstacle)]
         : obstacleLines(change, obstacle, options)),
     ]),
     ...nextEventLines(change, options),

@@ -71,6 +71,7 @@ export function needText(rule: Rule, tier: Tier | undefined): string {
     const beside = count === otherwise ? '' : ` (${String(otherwise)} at ${otherTier} risk)`
     return `${String(count)} of ${escapeLine(group)}${beside}`
   })
+  if (rule.keys !== undefined) parts.push('only with device-bound keys')
   return parts.length === 0 ? 'no approvals' : parts.join(', ')
 }
 

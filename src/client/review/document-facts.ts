@@ -3,7 +3,14 @@
  * such a document gets no facts, and is shown as it is.
  */
 import { membersOf } from '../../base/unknown-json.js'
-import { canonicalText, decodePublicKey, shortCode, type Json } from '../../signing/index.js'
+import {
+  canonicalText,
+  decodePersonKey,
+  isWebAuthn,
+  shortCode,
+  type Json,
+  type KeyDescription,
+} from '../../signing/index.js'
 import { deploymentAt, judgeEntry } from '../deployments/index.js'
 import type { Written } from './content.js'
 import { escapeLine } from './escape.js'
@@ -21,6 +28,7 @@ interface ShownKey {
   /** Computed from the public key: a key request that was swapped on its way has another one. */
   readonly code: string
   readonly uses: readonly string[]
+  readonly description: KeyDescription
   readonly others: Readonly<Record<string, Json>>
 }
 
@@ -29,13 +37,43 @@ function keyIn(path: string, content: Written | undefined): ShownKey | undefined
     return undefined
   const document = membersOf(content.value) as Readonly<Record<string, Json>>
   // The code stands for the public key and its id. The proof is a signature, which the nodes check.
-  const { person, publicKey, keyId, uses, proof: _proof, ...others } = document
+  const {
+    person,
+    publicKey,
+    keyId,
+    uses,
+    proof: _proof,
+    authenticator: _authenticator,
+    ...others
+  } = document
   if (typeof person !== 'string' || typeof publicKey !== 'string' || !isTexts(uses))
     return undefined
-  const decoded = decodePublicKey(publicKey)
+  const description = document as unknown as KeyDescription
+  const decoded = decodePersonKey(description)
   if (decoded.kind === 'refused') return undefined
   if (decoded.keyId !== keyId || path !== keysPrefix + decoded.keyId) return undefined
-  return { owner: escapeLine(person), code: shortCode(decoded.keyId), uses, others }
+  return { owner: escapeLine(person), code: shortCode(decoded.keyId), uses, description, others }
+}
+
+/** `passkey, device-bound`; undefined for a plain key. */
+export function keyKindText({
+  algorithm = 'ed25519',
+  authenticator,
+}: KeyDescription): string | undefined {
+  if (authenticator === undefined) return undefined
+  const kind = isWebAuthn(algorithm) ? 'passkey' : 'security key'
+  return `${kind}, ${authenticator.deviceBound === 'yes' ? 'device-bound' : 'can be copied'}`
+}
+
+/** The id of a passkey's credential says nothing to a reader, and the code covers it. */
+function authenticatorFacts(description: KeyDescription): readonly Fact[] {
+  if (description.authenticator === undefined) return []
+  const { rpId, origins } = description.authenticator
+  return [
+    fact('kind', keyKindText(description) ?? ''),
+    fact(origins === undefined ? 'application' : 'domain', rpId),
+    ...(origins === undefined ? [] : [fact('signs on', origins.join(', '))]),
+  ]
 }
 
 function isTexts(value: Json | undefined): value is readonly string[] {
@@ -50,6 +88,7 @@ export function keyFacts(path: string, content: Written | undefined): readonly F
     { name: 'key of', text: key.owner },
     { name: 'key code', text: key.code },
     fact('can', key.uses.join(', ')),
+    ...authenticatorFacts(key.description),
     ...Object.entries(key.others).map(([name, value]) =>
       fact(name, typeof value === 'string' ? value : canonicalText(value)),
     ),
@@ -63,13 +102,18 @@ export function newKeyCheck(
 ): (Pick<ShownKey, 'owner' | 'code'> & { readonly check: string }) | undefined {
   const key = keyIn(path, content)
   if (key === undefined) return undefined
-  const { owner, code, uses } = key
+  const { owner, code, uses, description } = key
+  const { origins, deviceBound } = description.authenticator ?? {}
   // A node creates the key of its own service, and nobody runs `key new` for it.
   const mayBeOfNode = !uses.includes('approve') && !uses.includes('propose')
   const check = mayBeOfNode
     ? 'If `key new` created it, check that it showed the same.'
-    : `Ask ${owner} whether \`key new\` showed the same.`
-  return { owner, code, check }
+    : `Ask ${owner} whether ${origins === undefined ? '`key new`' : 'the web page'} showed the same.`
+  const claim =
+    deviceBound === 'yes'
+      ? ' It claims to be device-bound. Nothing proves that, so ask which device holds it.'
+      : ''
+  return { owner, code, check: check + claim }
 }
 
 /** Only of a value that a gate would take as an approval. */

@@ -27,7 +27,7 @@ export {
   type Standing,
   type Word,
 } from './possible-words.js'
-export { deploymentFacts, keyFacts, newKeyCheck, type Fact } from './document-facts.js'
+export { deploymentFacts, keyFacts, keyKindText, newKeyCheck, type Fact } from './document-facts.js'
 export { placeFindings, type AnnotatedLine, type PlacedFindings } from './place-findings.js'
 export { plainReason } from './plain-reason.js'
 export { plainWords } from './plain-words.js'

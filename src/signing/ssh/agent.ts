@@ -1,14 +1,18 @@
 /**
  * Signing through an ssh-agent (draft-ietf-sshm-ssh-agent). For an Ed25519 key the agent signs exactly the bytes that
  * it is given, so its signature is an ordinary one. It is of no use for a login: what SSH signs begins with a length,
- * and what we sign with `DSSEv1`, which as a length is a gigabyte.
+ * and what we sign with `DSSEv1`, which as a length is a gigabyte. A security key signs their digest: security-key.ts.
  */
 import { connect } from 'node:net'
 import { CountersignError } from '../../base/errors.js'
+import { whyAssertionMisfits } from '../assertion.js'
+import { toBase64 } from '../base64.js'
 import type { AsyncSigner } from '../envelope.js'
-import { keyIdOf, rawPublicKey, verifyStrict } from '../verify.js'
+import { decodePersonKey } from '../person-key.js'
+import { verifyStrict } from '../verify.js'
 import { decodeSsh, sshString, uint32, type SshReader } from './encoding.js'
 import { fingerprintOf, spkiOfSshKey, sshKeyOf, type SshKey } from './public-key.js'
+import { assertionOf, securityKeyOf } from './security-key.js'
 
 const numbers = { requestIdentities: 11, identities: 12, requestSignature: 13, signature: 14 }
 
@@ -43,20 +47,33 @@ export async function listAgentKeys(agent: AgentOptions): Promise<readonly SshKe
 
 /** Null for a kind of key that cannot sign here. `sign` rejects with SSH_AGENT. */
 export function agentSigner(agent: AgentOptions, key: SshKey): AsyncSigner | null {
-  const publicKeySpki = spkiOfSshKey(key)
-  const publicKey = publicKeySpki && rawPublicKey(publicKeySpki)
-  if (publicKeySpki === null || publicKey === null) return null
+  const securityKey = securityKeyOf(key)
+  const described = securityKey ?? { publicKey: toBase64(spkiOfSshKey(key) ?? new Uint8Array()) }
+  const decoded = decodePersonKey(described)
+  if (decoded.kind === 'refused') return null
+  const { keyId, publicKey } = decoded
   return {
-    keyId: keyIdOf(publicKeySpki),
-    publicKeySpki,
+    keyId,
+    publicKeySpki: new Uint8Array(Buffer.from(described.publicKey, 'base64')),
     mayAskOwner: true,
+    ...(securityKey && { description: securityKey }),
     async sign(message) {
       const blob = await signatureBlob(agent, key, message)
-      const signature = decodeSsh(blob, (reader) =>
-        reader.text() === key.type ? new Uint8Array(reader.string()) : null,
-      )
+      const signature = decodeSsh(blob, (reader) => {
+        if (reader.text() !== key.type) return null
+        return securityKey
+          ? assertionOf(securityKey, reader.rest())
+          : new Uint8Array(reader.string())
+      })
       // Otherwise the nodes would refuse it, and nobody would suspect the agent.
       if (signature !== null && verifyStrict(publicKey, message, signature)) return signature
+      const misfit = signature && whyAssertionMisfits(publicKey, signature)
+      if (misfit !== null) {
+        throw failure(
+          `The signature of ${fingerprintOf(key)} does not count here: ${misfit}.`,
+          'Create a key on a hardware token with `ssh-keygen -t ed25519-sk`, without `-O no-touch-required`.',
+        )
+      }
       throw failure(
         `The ssh-agent made an invalid signature with ${fingerprintOf(key)}.`,
         'Test the agent with `ssh-add -T FILE.pub`. It may sign logins only.',

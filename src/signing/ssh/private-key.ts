@@ -3,6 +3,7 @@ import { createDecipheriv, type DecipherGCM } from 'node:crypto'
 import { fromBase64 } from '../base64.js'
 import { decodeSsh, SshReader } from './encoding.js'
 import { ed25519Type, sshKeyOf, type SshKey } from './public-key.js'
+import { isSecurityKey } from './security-key.js'
 
 export const openSshHeader = '-----BEGIN OPENSSH PRIVATE KEY-----'
 const footer = '-----END OPENSSH PRIVATE KEY-----'
@@ -57,6 +58,10 @@ export function readOpenSshKey(text: string): OpenSshKey | null {
 /** The 32-byte secret of an Ed25519 key. */
 export async function openOpenSshKey(key: OpenSshKey, passphrase = ''): Promise<OpenedSshKey> {
   const { type } = key.publicKey
+  if (isSecurityKey(key.publicKey)) {
+    const why = 'it stands for a security key; load it with `ssh-add`, and run the command again'
+    return { kind: 'unusable', why }
+  }
   if (type !== ed25519Type) {
     return { kind: 'unusable', why: `it holds a key of type ${JSON.stringify(type)}, not Ed25519` }
   }

@@ -33,7 +33,7 @@ export function fingerprintOf({ blob }: SshKey): string {
   return `SHA256:${toBase64(sha256(blob)).replace(/=+$/, '')}`
 }
 
-/** The key as a cluster registers it; null for a kind that cannot sign here. */
+/** A plain Ed25519 key as a cluster registers it; null for any other kind. */
 export function spkiOfSshKey({ blob }: SshKey): Uint8Array | null {
   return decodeSsh(blob, (reader) => {
     if (reader.text() !== ed25519Type) return null

@@ -7,6 +7,7 @@ import {
   isMember,
   checkAuthor,
   later,
+  levelOfAuthenticators,
   linesAt,
   matchRules,
   membersOf,
@@ -219,6 +220,7 @@ function nextOf(context: ReadContext, change: ChangeRow): Explanation['next'] {
  * and from when, is looked up at the moment of the answer.
  */
 export function explainRefusal(context: ReadContext, command: Command, refusal: Refusal): Refusal {
+  if (isTooEarly(context, refusal)) return withLevel(context, refusal)
   const isUncovered =
     refusal.code === 'AUTHOR_NOT_ALLOWED' && refusal.message.startsWith('no rule lets anybody')
   // Check 12 has the floor that was missed; policies that nobody could satisfy are another matter.
@@ -255,6 +257,24 @@ export function explainRefusal(context: ReadContext, command: Command, refusal: 
     ...refusal,
     message: `${who} can approve this now, and ${String(need)} ${need === 1 ? 'is' : 'are'} needed.${bound}${ages.join('')}`,
     details: { ...refusal.details, canApprove: able, keysCountFrom: waiting, next },
+  }
+}
+
+/** Below their level these are unknown fields, as they were for the builds of that time. */
+function isTooEarly({ state }: ReadContext, { code, message }: Refusal): boolean {
+  if (code !== 'BODY_INVALID' || state.governance.featureLevel >= levelOfAuthenticators)
+    return false
+  const fields = ['.authenticator', '].algorithm', '].keys']
+  return fields.some((field) => message.endsWith(`${field} is not a known field`))
+}
+
+function withLevel({ state }: ReadContext, refusal: Refusal): Refusal {
+  const needed = String(levelOfAuthenticators)
+  const next = `Upgrade all nodes and edges, then propose /sys/cluster/featureLevel=${needed}.`
+  return {
+    ...refusal,
+    message: `Passkeys, security keys and rules with \`keys\` need feature level ${needed}. This cluster is at level ${String(state.governance.featureLevel)}.`,
+    details: { ...refusal.details, next },
   }
 }
 
