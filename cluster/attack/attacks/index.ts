@@ -1,5 +1,6 @@
 /** All attacks by name, in the order in which they run when none is named. */
 import type { Attack } from '../attack.js'
+import { copiedKey, otherKind, otherOrigin, replayedPasskey } from './authenticators.js'
 import { damagedSnapshot } from './damaged-snapshot.js'
 import { editedRecord } from './edited-record.js'
 import { filteredExport } from './filtered-export.js'
@@ -18,6 +19,10 @@ import { twoFacedLeader } from './two-faced-leader.js'
 const all: readonly Attack[] = [
   swappedDiff,
   replayedApproval,
+  replayedPasskey,
+  otherOrigin,
+  copiedKey,
+  otherKind,
   loneLeader,
   splitView,
   rewrittenHistory,
