@@ -1,6 +1,7 @@
 /** The key that is open: its code, what the cluster says of it, and how to take it elsewhere. */
 import { useState } from 'preact/hooks'
 import { composeAck, notAfterBy } from '../../client/in-browser.js'
+import { keyKindText } from '../../client/review/index.js'
 import type { CurrentAnswer } from '../../server/admin/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { KeyStanding } from '../../state-machine/index.js'
@@ -13,7 +14,7 @@ import { Age } from '../parts/time.js'
 import { saveFile } from '../save-file.js'
 import { useLive } from '../store.js'
 import { requestText } from './key-request.js'
-import { forgetSigner, keepSigner, send, takeSigner, type Signer } from './signer.js'
+import { failureOf, forgetSigner, keepSigner, send, takeSigner, type Signer } from './signer.js'
 
 export function HeldKey({ signer }: { readonly signer: Signer }) {
   const revision = useLive(({ heard }) => heard?.revision ?? 0)
@@ -22,6 +23,7 @@ export function HeldKey({ signer }: { readonly signer: Signer }) {
     revision,
   )
   const entry = answer.kind === 'ready' ? answer.value.entry : undefined
+  const { passkey } = signer
   const remove = (): void => {
     if (signer.isMadeHere !== true || confirm(removeQuestion)) void forgetSigner()
   }
@@ -43,6 +45,8 @@ export function HeldKey({ signer }: { readonly signer: Signer }) {
               </>,
             ],
             ['Key id', <Id of={signer.keyId} />],
+            passkey === undefined ? null : ['Kind', keyKindText(passkey)],
+            passkey === undefined ? null : ['Signs on', passkey.authenticator.origins?.join(', ')],
             entry === undefined ? null : ['State', <Standing of={entry?.key} />],
           ]}
         />
@@ -119,7 +123,15 @@ function Acknowledge({ signer, isDue }: { readonly signer: Signer; readonly isDu
 function Register({ signer }: { readonly signer: Signer }) {
   const { person } = signer
   const file = `${person}.key-request.json`
-  const save = async (): Promise<void> => saveFile(file, await requestText(signer))
+  const [failure, setFailure] = useState<Failure | null>(null)
+  const save = async (): Promise<void> => {
+    setFailure(null)
+    try {
+      saveFile(file, await requestText(signer))
+    } catch (thrown) {
+      setFailure(failureOf(thrown))
+    }
+  }
   return (
     <Panel title="Register the key">
       <ol class="key-steps">
@@ -128,6 +140,8 @@ function Register({ signer }: { readonly signer: Signer }) {
             Save the request
           </button>
           . It contains no secret.
+          {signer.passkey !== undefined && ' Your passkey signs it, so it takes a touch.'}
+          {failure !== null && <FailureNote failure={failure} />}
         </li>
         <li>
           Send it to a colleague who can add people. They run

@@ -7,12 +7,12 @@ import { signed, type Signer } from './signer.js'
 const proofLifetimeMs = 29 * 86_400_000
 
 export async function requestText(signer: Signer): Promise<string> {
-  const { person, keyId, publicKeySpki } = signer
+  const { person, keyId } = signer
   const proof = await signed(
     composeAck({ ...signer, notAfter: Date.now() + proofLifetimeMs }),
     signer,
   )
-  const publicKey = toBase64(publicKeySpki)
-  const request = { format: 1, person, keyId, publicKey, uses: ['approve', 'propose'], proof }
+  const key = signer.passkey ?? { publicKey: toBase64(signer.publicKeySpki) }
+  const request = { format: 1, person, keyId, ...key, uses: ['approve', 'propose'], proof }
   return `${JSON.stringify(request, null, 2)}\n`
 }

@@ -1,18 +1,31 @@
 /** Whose key this browser signs with. The private key is one that no script can read. */
+import { CountersignError } from '../../base/errors.js'
 import type { Composed } from '../../client/in-browser.js'
 import type { PreviewAnswer } from '../../server/admin/index.js'
 import { envelopeToJson, pae, previewBytes, toBase64, type Json } from '../../signing/index.js'
-import { ask, type Settled } from '../http.js'
+import { ask, type Failure, type Settled } from '../http.js'
 import { createState } from '../state.js'
+import { signWithPasskey, type Passkey } from './passkey.js'
 
-export interface Signer {
-  readonly person: string
-  /** Lower-case hex SHA-256 of `publicKeySpki`. */
-  readonly keyId: string
+export type Signer = Holder & (BrowserKey | AuthenticatorKey)
+
+interface BrowserKey {
   readonly publicKeySpki: Uint8Array
+  readonly privateKey: CryptoKey
+  readonly passkey?: undefined
+}
+
+/** Each signature costs a touch. */
+interface AuthenticatorKey {
+  readonly passkey: Passkey
+  readonly privateKey?: undefined
+}
+
+interface Holder {
+  readonly person: string
+  readonly keyId: string
   /** It signs for this cluster only, whatever a node says later. */
   readonly clusterId: string
-  readonly privateKey: CryptoKey
   /** There may be no other copy of it. */
   readonly isMadeHere?: boolean
   /** For an export: its key file, which was encrypted when the key was made. */
@@ -80,20 +93,23 @@ export interface Submitted {
   readonly activatedAt?: number
 }
 
-/** `coveredBy`: what is signed in place of the message. */
+/** `coveredBy`: what is signed in place of the message. Rejects when a passkey is not touched. */
 export async function signed(
   { type, bytes }: Pick<Composed<object>, 'type' | 'bytes'>,
-  { privateKey, keyId }: Pick<Signer, 'privateKey' | 'keyId'>,
+  { privateKey, passkey, keyId }: Signer,
   coveredBy = (message: Uint8Array): Uint8Array => message,
 ): Promise<Json> {
-  const covered = coveredBy(pae(type, bytes)) as BufferSource
-  const signature = new Uint8Array(await crypto.subtle.sign('Ed25519', privateKey, covered))
+  const covered = coveredBy(pae(type, bytes))
+  const signature =
+    passkey === undefined
+      ? new Uint8Array(await crypto.subtle.sign('Ed25519', privateKey, covered as BufferSource))
+      : await signWithPasskey(passkey, covered)
   return envelopeToJson({ type, body: bytes, signature, keyId })
 }
 
 /** Signs what was composed and hands it to the node: the private key stays where it is. */
 export async function send(message: Composed<object>, signer: Signer): Promise<Settled<Submitted>> {
-  return post('/messages', await signed(message, signer), message)
+  return post('/messages', signed(message, signer), message)
 }
 
 /** The person has not agreed yet, so the signature is one that no node takes for anything but a preview. */
@@ -101,17 +117,29 @@ export async function preview(
   message: Composed<object>,
   signer: Signer,
 ): Promise<Settled<PreviewAnswer>> {
-  return post('/previews', await signed(message, signer, previewBytes), message)
+  return post('/previews', signed(message, signer, previewBytes), message)
 }
 
-function post<T>(
+async function post<T>(
   route: string,
-  envelope: Json,
+  signing: Promise<Json>,
   { detached }: Composed<object>,
 ): Promise<Settled<T>> {
+  let envelope: Json
+  try {
+    envelope = await signing
+  } catch (thrown) {
+    return { kind: 'failed', failure: failureOf(thrown) }
+  }
   return ask<T>(route, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify({ envelope, detached: detached.map(toBase64) }),
   })
+}
+
+/** Of what {@link signed} rejects with. */
+export function failureOf(thrown: unknown): Failure {
+  const { code, message } = CountersignError.from(thrown)
+  return { code, message, retryable: false }
 }

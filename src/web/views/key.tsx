@@ -1,7 +1,8 @@
-/** The key that this browser signs with: opened from a file, or made here. */
+/** The key that this browser signs with: opened from a file, made here, or a passkey. */
 import { HeldKey } from '../keys/held-key.js'
 import { MakeKey } from '../keys/make-key.js'
 import { OpenKeyFile } from '../keys/open-key-file.js'
+import { UsePasskey } from '../keys/passkey-form.js'
 import { useSigner } from '../keys/signer.js'
 import { Notice, PageHeader } from '../parts/layout.js'
 import { useLive } from '../store.js'
@@ -22,6 +23,7 @@ export function Key() {
       {isSecureContext && signer === null && clusterId !== undefined && (
         <div class="key-ways">
           <OpenKeyFile clusterId={clusterId} />
+          <UsePasskey />
           <MakeKey clusterId={clusterId} />
         </div>
       )}

@@ -271,7 +271,7 @@ export class FakeNode implements NodePort {
       machine: {
         clusterId: this.clusterId,
         clusterName: 'example',
-        featureLevel: 1,
+        featureLevel: this.machine?.reads.status().featureLevel ?? 1,
         logTime: this.machine?.logTime ?? openedAt,
         appliedIndex: this.raft.appliedIndex,
         stateDigest: 'ab12'.repeat(16),

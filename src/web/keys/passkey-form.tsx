@@ -1,0 +1,140 @@
+/** Use a passkey that the cluster knows, or create one. */
+import { useState } from 'preact/hooks'
+import { levelOfAuthenticators, type PersonKey } from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { descriptionOf } from '../../signing/index.js'
+import { ask } from '../http.js'
+import { pageOf } from '../nodes/other-pages.js'
+import { Field, Notice, Panel } from '../parts/layout.js'
+import { useLive, type StatusView } from '../store.js'
+import { byName, otherOrigins, scopeOf, takesPasskeys } from './passkey-origins.js'
+import { createPasskey, decoded, pickPasskey, type Passkey } from './passkey.js'
+import { keepSigner, takeSigner } from './signer.js'
+
+export function UsePasskey() {
+  const status = useLive(({ heard }) => heard?.status)
+  if (status === undefined) return null
+  return (
+    <Panel title="Passkey or security key">
+      {obstacleOf(status) ?? <PasskeyForm status={status} />}
+    </Panel>
+  )
+}
+
+function obstacleOf({ cluster: { featureLevel } }: StatusView) {
+  const here = new URL(location.href)
+  if (featureLevel < levelOfAuthenticators) {
+    return (
+      <p>
+        Passkeys need feature level {levelOfAuthenticators}. This cluster is at level {featureLevel}
+        .
+      </p>
+    )
+  }
+  if (!('PublicKeyCredential' in window)) return <p>This browser does not support passkeys.</p>
+  if (takesPasskeys(here)) return null
+  const named = byName(here)
+  return (
+    <p>
+      Passkeys do not work at an IP address. Open this page{' '}
+      {takesPasskeys(named) ? <a href={named.href}>at {named.host}</a> : 'by its host name'}.
+    </p>
+  )
+}
+
+function PasskeyForm({ status: { cluster, peers } }: { readonly status: StatusView }) {
+  const here = new URL(location.href)
+  const [others, setOthers] = useState<string | null>(null)
+  const [why, setWhy] = useState<string | null>(null)
+  const [isWaiting, setWaiting] = useState(false)
+  const pages = peers.flatMap((peer) => pageOf(peer, here) ?? [])
+  const addresses = others ?? otherOrigins(here, pages).join('\n')
+  const create = (person: string): Promise<Passkey> => {
+    const scope = scopeOf(here, addresses.split(/[\s,]+/).filter(Boolean))
+    if (scope.kind === 'refused') throw new CountersignError('INPUT_INVALID', scope.why)
+    return createPasskey({ person, clusterName: cluster.name, ...scope.value })
+  }
+  const take = async (given: FormData): Promise<void> => {
+    const person = given.get('person')
+    if (typeof person !== 'string') return
+    setWhy(null)
+    setWaiting(true)
+    try {
+      const passkey = await (given.has('create') ? create(person) : registeredPasskey(person))
+      const signer = { person, keyId: decoded(passkey).keyId, clusterId: cluster.id, passkey }
+      await keepSigner(signer)
+      takeSigner(signer)
+    } catch (thrown) {
+      setWhy(CountersignError.from(thrown).message)
+      setWaiting(false)
+    }
+  }
+  return (
+    <form
+      class="stack"
+      onSubmit={(event) => {
+        event.preventDefault()
+        if (!isWaiting) void take(new FormData(event.currentTarget, event.submitter))
+      }}
+    >
+      <p class="quiet">You sign with a touch. A colleague has to register a new passkey.</p>
+      <Field label="Your id">
+        <input
+          name="person"
+          required
+          pattern="[a-z0-9][a-z0-9\-]{0,62}"
+          spellcheck={false}
+          autocomplete="username"
+          autocapitalize="off"
+        />
+      </Field>
+      <Field
+        label="Other addresses for a new passkey"
+        hint="The pages of the other nodes, one a line. They cannot be changed later."
+      >
+        <textarea
+          rows={2}
+          spellcheck={false}
+          value={addresses}
+          onInput={(event) => setOthers(event.currentTarget.value)}
+        />
+      </Field>
+      {why !== null && <Notice tone="bad">{why}</Notice>}
+      <p class="buttons">
+        <button type="submit">Use my passkey</button>
+        <button type="submit" name="create">
+          Create a passkey
+        </button>
+      </p>
+    </form>
+  )
+}
+
+/** One that signs on this page. Only a person with several is asked to touch one. */
+async function registeredPasskey(person: string): Promise<Passkey> {
+  const own = (await allKeys()).filter((key) => key.person === person && key.status === 'active')
+  const originsOf = ({ authenticator }: PersonKey) => authenticator?.origins ?? []
+  const fitting = own.filter((key) => originsOf(key).includes(location.origin))
+  const passkeys = fitting.map((key) => descriptionOf(key) as Passkey)
+  const [first] = passkeys
+  if (first !== undefined) return passkeys.length === 1 ? first : pickPasskey(passkeys)
+  const elsewhere = [...new Set(own.flatMap(originsOf))]
+  throw new CountersignError(
+    'UNKNOWN_KEY',
+    elsewhere.length === 0
+      ? `No passkey of ${person} is registered. Create one.`
+      : `The passkeys of ${person} sign only on ${elsewhere.join(', ')}. Go there, or create another.`,
+  )
+}
+
+interface KeysPage {
+  readonly entries: readonly { readonly value: PersonKey }[]
+  readonly next: string | null
+}
+
+async function allKeys(after = ''): Promise<readonly PersonKey[]> {
+  const answer = await ask<KeysPage>(`/config/sys/keys/${after && `?after=${after}`}`)
+  if (answer.kind === 'failed') throw new CountersignError('UNKNOWN_KEY', answer.failure.message)
+  const { entries, next } = answer.value
+  return [...entries.map(({ value }) => value), ...(next === null ? [] : await allKeys(next))]
+}

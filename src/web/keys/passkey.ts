@@ -1,0 +1,138 @@
+/** Passkeys and security keys, through the browser's WebAuthn. Each call asks the person for a touch. */
+import { CountersignError } from '../../base/errors.js'
+import {
+  decodePersonKey,
+  encodeAssertion,
+  fromBase64,
+  isBackupEligible,
+  isEs256,
+  p256SignatureFromDer,
+  sha256,
+  toBase64,
+  whyAssertionMisfits,
+  type AuthenticatorAlgorithm,
+  type KeyDescription,
+} from '../../signing/index.js'
+
+/** Its public half, as it is registered. Nothing in it is secret. */
+export interface Passkey extends Required<KeyDescription> {
+  readonly algorithm: AuthenticatorAlgorithm
+}
+
+/** By their numbers in COSE, the better known first. */
+const algorithms = new Map<number, AuthenticatorAlgorithm>([
+  [-7, 'webauthn-es256'],
+  [-8, 'webauthn-ed25519'],
+])
+
+/** Nodes ask for a touch. Whether a PIN or a fingerprint is asked for too, the authenticator decides. */
+const userVerification = 'discouraged'
+
+interface NewPasskey {
+  readonly person: string
+  readonly clusterName: string
+  readonly rpId: string
+  /** Sorted. */
+  readonly origins: readonly string[]
+}
+
+/** Throws CANCELLED, KEY_USE. */
+export async function createPasskey(wanted: NewPasskey): Promise<Passkey> {
+  const { person, clusterName, rpId, origins } = wanted
+  const name = `${person} (Countersign ${clusterName})`
+  const credential = await asked(
+    navigator.credentials.create({
+      publicKey: {
+        rp: { id: rpId, name: 'Countersign' },
+        // With the id of an earlier passkey, the authenticator would overwrite that one.
+        user: { id: randomBytes(), name, displayName: name },
+        // Nobody checks this answer. The proof of possession is a signature of its own.
+        challenge: randomBytes(),
+        pubKeyCredParams: [...algorithms.keys()].map((alg) => ({ type: 'public-key', alg })),
+        // The cluster keeps the credential's id, so a security key need not spend a slot on it.
+        authenticatorSelection: { residentKey: 'discouraged', userVerification },
+      },
+    }),
+  )
+  const response = credential.response as AuthenticatorAttestationResponse
+  const algorithm = algorithms.get(response.getPublicKeyAlgorithm())
+  const spki = response.getPublicKey()
+  if (algorithm === undefined || spki === null) throw unusable(unsupported)
+  const canBeCopied = isBackupEligible(new Uint8Array(response.getAuthenticatorData()))
+  return {
+    algorithm,
+    publicKey: toBase64(new Uint8Array(spki)),
+    authenticator: {
+      ...{ rpId, origins, credentialId: toBase64(new Uint8Array(credential.rawId)) },
+      deviceBound: canBeCopied ? 'no' : 'yes',
+    },
+  }
+}
+
+/** `message`: the bytes that a plain key would sign. Throws CANCELLED, KEY_USE. */
+export async function signWithPasskey(passkey: Passkey, message: Uint8Array): Promise<Uint8Array> {
+  const { algorithm } = passkey
+  const credential = await touched([passkey], sha256(message))
+  const response = credential.response as AuthenticatorAssertionResponse
+  const given = new Uint8Array(response.signature)
+  const core = isEs256(algorithm) ? p256SignatureFromDer(given) : given
+  if (core?.length !== 64) throw unusable('The passkey made a malformed signature.')
+  const signature = encodeAssertion({
+    ...{ algorithm, core },
+    authenticatorData: new Uint8Array(response.authenticatorData),
+    clientData: new Uint8Array(response.clientDataJSON),
+  })
+  const misfit = whyAssertionMisfits(decoded(passkey).publicKey, signature)
+  if (misfit === null) return signature
+  throw unusable(`The nodes would refuse this signature: ${misfit}. Nothing was sent.`)
+}
+
+/** The one that the person has at hand. What it signs for that is random, and is dropped. */
+export async function pickPasskey(passkeys: readonly Passkey[]): Promise<Passkey> {
+  const id = toBase64(new Uint8Array((await touched(passkeys, randomBytes())).rawId))
+  const picked = passkeys.find(({ authenticator }) => authenticator.credentialId === id)
+  if (picked === undefined) throw unusable('The browser chose a passkey that is not registered.')
+  return picked
+}
+
+/** Throws KEY_USE for a key that no node would register. */
+export function decoded(passkey: Passkey) {
+  const key = decodePersonKey(passkey)
+  if (key.kind === 'ok') return key
+  throw unusable(`This passkey cannot be used: ${key.refusal.message}.`)
+}
+
+/** A browser asks for one relying party at a time: that of the first. */
+function touched(passkeys: readonly Passkey[], challenge: Uint8Array) {
+  const rpId = passkeys[0]?.authenticator.rpId ?? ''
+  const allowCredentials = passkeys.map(({ authenticator: { credentialId = '' } }) => ({
+    type: 'public-key' as const,
+    id: fromBase64(credentialId) as BufferSource,
+  }))
+  const publicKey = { rpId, allowCredentials, userVerification } as const
+  return asked(
+    navigator.credentials.get({
+      publicKey: { ...publicKey, challenge: challenge as BufferSource },
+    }),
+  )
+}
+
+const unsupported = 'This authenticator offers neither ES256 nor Ed25519. Try another one.'
+
+async function asked(answer: Promise<Credential | null>): Promise<PublicKeyCredential> {
+  const credential = await answer.catch((thrown: unknown) => {
+    const name = thrown instanceof Error ? thrown.name : ''
+    // Browsers have one error for a no, a timeout and a missing key, so that pages cannot probe for keys.
+    if (name === 'NotAllowedError' || name === 'AbortError') return null
+    if (name === 'NotSupportedError') throw unusable(unsupported)
+    const hint = name === 'SecurityError' ? ' All its addresses must be in one domain.' : ''
+    throw unusable(`The browser refused to use a passkey here.${hint} ${String(thrown)}`)
+  })
+  if (credential !== null) return credential as PublicKeyCredential
+  const message = 'The passkey was not used: you cancelled, or it is not at hand. Nothing was sent.'
+  throw new CountersignError('CANCELLED', message)
+}
+
+const randomBytes = () => crypto.getRandomValues(new Uint8Array(32))
+
+const unusable = (message: string): CountersignError => new CountersignError('KEY_USE', message)

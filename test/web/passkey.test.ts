@@ -1,0 +1,147 @@
+/** Passkeys in real Chromium, with its virtual authenticator, before a real state machine. */
+import { readFile } from 'node:fs/promises'
+import type { Page } from 'playwright-core'
+import t, { type Test } from 'tap'
+import { decodeKeyRequest, keyDocument } from '../../src/cli/people/key-request.js'
+import type { Json } from '../../src/signing/index.js'
+import { otherOrigins, scopeOf } from '../../src/web/keys/passkey-origins.js'
+import { json, World } from '../state-machine/world.js'
+import { faultsOf, picture } from './browser.js'
+import { sceneOf } from './signing-scene.js'
+
+const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true })
+
+/** On the key view, at an address that takes passkeys. */
+async function withAuthenticator(t: Test, options: object = {}) {
+  // The browser signs by its own clock.
+  const world = new World({ genesis: { createdAt: Date.now(), featureLevel: 10 } })
+  const here = await sceneOf(t, world, '/key')
+  const { page, node } = here
+  await page.getByText('Passkeys do not work at an IP address.').waitFor()
+  await page.getByRole('link', { name: /^at localhost:\d+$/ }).click()
+  await page.getByLabel('Your id', { exact: true }).fill('carol')
+  const devtools = await page.context().newCDPSession(page)
+  await devtools.send('WebAuthn.enable')
+  const { authenticatorId } = await devtools.send('WebAuthn.addVirtualAuthenticator', {
+    options: { protocol: 'ctap2', transport: 'usb', automaticPresenceSimulation: true, ...options },
+  })
+  const go = (view: string) => page.goto(new URL(`#${view}`, page.url()).href)
+
+  /** As a colleague would, with `key add`. */
+  async function register() {
+    await button(page, 'Create a passkey').click()
+    const download = page.waitForEvent('download')
+    await button(page, 'Save the request').click()
+    const text = await readFile(await (await download).path(), 'utf8')
+    const key = keyDocument(decodeKeyRequest(JSON.parse(text) as Json, 'the request'))
+    const set = { [`/sys/keys/${key.keyId}`]: json(key) }
+    world.carry({ by: 'alice', set }, ['bob', 'carol'])
+    world.tick()
+    await page.reload()
+    await button(page, 'Acknowledge new key').click()
+    await page.getByText('Key acknowledged').waitFor()
+    return key
+  }
+
+  /** A change that lacks only the approval of carol, up to her last click. */
+  async function approve(): Promise<string> {
+    const { changeId } = world.propose({ by: 'alice', set: { [`/prod/n${world.index}`]: 1 } })
+    node.applied(world.approve('bob', changeId).events)
+    await go(`/changes/${changeId}`)
+    await button(page, 'Approve').click()
+    await page.getByRole('button', { name: /^Sign/ }).click()
+    return changeId
+  }
+  return { ...here, devtools, authenticatorId, go, register, approve }
+}
+
+const signed = (page: Page) => page.getByRole('heading', { name: 'Approved by' }).waitFor()
+
+await t.test('a security key is created, registered, and approves with a touch', async (t) => {
+  const { page, world, register, approve, go, devtools, authenticatorId } =
+    await withAuthenticator(t)
+  t.strictSame(await faultsOf(page), [])
+  await picture(page, 'passkey-form')
+  const key = await register()
+  t.match(key, {
+    algorithm: 'webauthn-es256',
+    authenticator: { rpId: 'localhost', deviceBound: 'yes', origins: [new URL(page.url()).origin] },
+  })
+  await page.getByText('passkey, device-bound').waitFor()
+  t.strictSame(await faultsOf(page), [])
+  await picture(page, 'passkey-held')
+
+  // Another browser has nothing but the authenticator.
+  await button(page, 'Remove from this browser').click()
+  await page.getByLabel('Your id', { exact: true }).fill('bob')
+  await button(page, 'Use my passkey').click()
+  await page.getByText('No passkey of bob is registered.').waitFor()
+  await page.getByLabel('Your id', { exact: true }).fill('carol')
+  await button(page, 'Use my passkey').click()
+  await page.getByText('passkey, device-bound').waitFor()
+  await page.reload()
+
+  const touches = async (): Promise<number> =>
+    (await devtools.send('WebAuthn.getCredentials', { authenticatorId })).credentials[0]!.signCount
+  const before = await touches()
+  const changeId = await approve()
+  await signed(page)
+  t.match(world.change(changeId), { state: 'ACTIVE' })
+  t.equal(world.change(changeId).decisions.at(-1)?.envelope.keyId, key.keyId)
+  t.equal((await touches()) - before, 1, 'one touch')
+
+  await t.test('a copy of it with an older counter is refused', async (t) => {
+    const { credentials } = await devtools.send('WebAuthn.getCredentials', { authenticatorId })
+    await devtools.send('WebAuthn.clearCredentials', { authenticatorId })
+    const credential = { ...credentials[0]!, rpId: 'localhost', signCount: before }
+    await devtools.send('WebAuthn.addCredential', { authenticatorId, credential })
+    const other = await approve()
+    await page.getByText('KEY_COUNTER').waitFor()
+    t.equal(world.state(other), 'OPEN')
+  })
+
+  await t.test('without the key nothing is sent, and the page says so', async (t) => {
+    await devtools.send('WebAuthn.clearCredentials', { authenticatorId })
+    await go('/key')
+    const other = await approve()
+    await page.getByText('The passkey was not used').waitFor()
+    t.equal(world.change(other).decisions.length, 1)
+  })
+})
+
+await t.test('a synced passkey with Ed25519 is registered as one that can be copied', async (t) => {
+  const synced = { defaultBackupEligibility: true, defaultBackupState: true }
+  const { page, world, register, approve } = await withAuthenticator(t, synced)
+  // The virtual authenticator takes the first algorithm that it is offered.
+  await page.evaluate(`{
+    const create = navigator.credentials.create.bind(navigator.credentials)
+    navigator.credentials.create = (options) => (options.publicKey.pubKeyCredParams.reverse(), create(options))
+  }`)
+  const key = await register()
+  t.match(key, { algorithm: 'webauthn-ed25519', authenticator: { deviceBound: 'no' } })
+  await page.getByText('passkey, can be copied').waitFor()
+  const changeId = await approve()
+  await signed(page)
+  t.equal(world.state(changeId), 'ACTIVE')
+})
+
+await t.test('below feature level 10 the page names the level', async (t) => {
+  const { page } = await sceneOf(t, new World({ genesis: { featureLevel: 9 } }), '/key')
+  await t.resolves(page.getByText('Passkeys need feature level 10.').waitFor())
+})
+
+await t.test('a passkey is made for the pages of all nodes that share a domain', (t) => {
+  const here = new URL('https://a.ops.example.com/countersign/')
+  const pages = ['https://b.ops.example.com/x/', 'https://other.com/', 'http://10.0.0.2:7300/']
+  t.strictSame(otherOrigins(here, [...pages, here.href]), ['https://b.ops.example.com'])
+  t.strictSame(otherOrigins(new URL('http://localhost:7301'), ['http://127.0.0.1:7302/']), [
+    'http://localhost:7302',
+  ])
+  t.match(scopeOf(here, []), { value: { rpId: 'a.ops.example.com', origins: [here.origin] } })
+  t.match(scopeOf(here, ['https://b.ops.example.com']), { value: { rpId: 'ops.example.com' } })
+  t.match(scopeOf(here, ['https://other.com']), { why: /not in the same domain/ })
+  t.match(scopeOf(here, ['b.ops.example.com']), { why: /must begin with https/ })
+  const many = Array.from({ length: 16 }, (_, at) => `https://n${at}.example.com`)
+  t.match(scopeOf(here, many), { why: /at most 16/ })
+  t.end()
+})
