@@ -23,5 +23,6 @@ export {
   openReport,
   openRevision,
   openRisk,
+  readCurrent,
   type OpenedRevision,
 } from './raw.js'

@@ -23,10 +23,31 @@ const unreachable: Failure = {
   retryable: true,
 }
 
-export async function ask<T>(path: string, init: RequestInit = {}): Promise<Settled<T>> {
+let readToken = (): Promise<string | null> => Promise.resolve(null)
+
+/** From now on requests say who reads, so that restricted values reach their readers. */
+export function readWith(token: typeof readToken): void {
+  readToken = token
+}
+
+export function ask<T>(path: string, init: RequestInit = {}): Promise<Settled<T>> {
+  return request(path, init, (response) => response.json() as Promise<T>)
+}
+
+export function askBytes(path: string): Promise<Settled<ArrayBuffer>> {
+  return request(path, {}, (response) => response.arrayBuffer())
+}
+
+async function request<T>(
+  path: string,
+  init: RequestInit,
+  read: (response: Response) => Promise<T>,
+): Promise<Settled<T>> {
   try {
-    const response = await fetch(addressOf(path), init)
-    if (response.ok) return { kind: 'ready', value: (await response.json()) as T }
+    const [headers, token] = [new Headers(init.headers), await readToken()]
+    if (token !== null) headers.set('countersign-token', token)
+    const response = await fetch(addressOf(path), { ...init, headers })
+    if (response.ok) return { kind: 'ready', value: await read(response) }
     return { kind: 'failed', failure: await failureIn(response) }
   } catch {
     return { kind: 'failed', failure: unreachable }
@@ -47,7 +68,7 @@ async function failureIn(response: Response): Promise<Failure> {
   return { code: `HTTP_${status}`, message, retryable: false }
 }
 
-/** The page sends no token, so it is that of a proxy's login. */
+/** The page's own token has another header, so this one is that of a proxy's login. */
 const foreignToken =
   'A proxy passes its own Authorization header on to this node. Have the proxy remove it. In nginx: proxy_set_header Authorization "";'
 

@@ -4,9 +4,12 @@
  */
 import { render } from 'preact'
 import { watchLog } from './audit-log/watched-log.js'
+import { readWith } from './http.js'
 import { rememberPlaces } from './keep-place.js'
+import { readToken } from './keys/read-token.js'
 import { recallSigner } from './keys/signer.js'
 import { Empty } from './parts/answered.js'
+import { onDemand } from './parts/on-demand.js'
 import { useRoute, type Route } from './routes.js'
 import { Shell } from './shell.js'
 import { listen } from './store.js'
@@ -20,6 +23,11 @@ import { Node } from './views/node.js'
 import { Nodes } from './views/nodes.js'
 import { Overview } from './views/overview.js'
 import { Verify } from './views/verify.js'
+
+const Values = onDemand(async () => (await import('./values/values.js')).Values)
+const Value = onDemand(async () => (await import('./values/value.js')).Value)
+const Propose = onDemand(async () => (await import('./values/propose.js')).Propose)
+const Rollback = onDemand(async () => (await import('./values/rollback.js')).Rollback)
 
 function Page() {
   const route = useRoute()
@@ -38,6 +46,14 @@ function View({ route }: { readonly route: Route }) {
       return <Changes query={route.query} />
     case 'change':
       return <Change key={route.id} id={route.id} />
+    case 'values':
+      return <Values query={route.query} />
+    case 'value':
+      return <Value key={route.query['path']} query={route.query} />
+    case 'propose':
+      return <Propose key={location.hash} query={route.query} />
+    case 'rollback':
+      return <Rollback key={location.hash} query={route.query} />
     case 'nodes':
       return <Nodes />
     case 'node':
@@ -60,6 +76,7 @@ function View({ route }: { readonly route: Route }) {
 // The address that receipts and documents name.
 if (location.pathname.endsWith('/verify')) history.replaceState(null, '', './#/verify')
 void recallSigner().catch(() => undefined)
+readWith(readToken)
 rememberPlaces()
 listen()
 watchLog()

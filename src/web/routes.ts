@@ -6,7 +6,18 @@ export type Route =
   | { readonly view: 'change' | 'node' | 'incident'; readonly id: string; readonly query: Query }
   | { readonly view: 'unknown'; readonly path: string }
 
-type ListView = 'overview' | 'nodes' | 'changes' | 'incidents' | 'audit' | 'key' | 'verify'
+type ListView =
+  | 'overview'
+  | 'nodes'
+  | 'changes'
+  | 'values'
+  | 'value'
+  | 'propose'
+  | 'rollback'
+  | 'incidents'
+  | 'audit'
+  | 'key'
+  | 'verify'
 
 export type Query = Readonly<Record<string, string>>
 
@@ -14,6 +25,10 @@ const lists = new Map<string, ListView>([
   ['', 'overview'],
   ['nodes', 'nodes'],
   ['changes', 'changes'],
+  ['values', 'values'],
+  ['value', 'value'],
+  ['propose', 'propose'],
+  ['rollback', 'rollback'],
   ['incidents', 'incidents'],
   ['audit', 'audit'],
   ['key', 'key'],

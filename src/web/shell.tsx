@@ -13,7 +13,8 @@ import { useLive } from './store.js'
 
 const places = [
   { href: '#/', name: 'Overview', views: ['overview', 'nodes', 'node'] },
-  { href: '#/changes', name: 'Changes', views: ['changes', 'change'] },
+  { href: '#/changes', name: 'Changes', views: ['changes', 'change', 'rollback'] },
+  { href: '#/values', name: 'Values', views: ['values', 'value', 'propose'] },
   { href: '#/incidents', name: 'Incidents', views: ['incidents', 'incident'] },
   { href: '#/audit', name: 'Audit', views: ['audit', 'verify'] },
 ]

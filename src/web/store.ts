@@ -3,6 +3,7 @@
  * so traffic follows activity and not the size of the cluster. After a missed event the node sends a new snapshot
  * and needs no queue for a sleeping tab. An unchanged part stays the same object.
  */
+import { membersOf } from '../base/unknown-json.js'
 import type { IncidentSummary } from '../state-machine/index.js'
 import type { ChangeRow, OtherNode, StatusView } from '../server/admin/index.js'
 import { addressOf } from './addresses.js'
@@ -147,4 +148,10 @@ function speak(next: Live): void {
 function lose(): void {
   if (live.get().connection === 'lost') return
   live.set({ ...live.get(), connection: 'lost', lostSince: Date.now() })
+}
+
+/** Whom the node takes read tokens for. */
+export function currentAudience(): string {
+  const { audience } = membersOf(live.get().heard?.status.configuration['access'])
+  return typeof audience === 'string' ? audience : 'countersign'
 }

@@ -66,11 +66,18 @@ export async function scene(t: Test, options: SceneOptions = {}): Promise<Scene>
     ...(messages && { messages }),
     ...options.status,
   })
+  t.teardown(() => status.close())
+  return { node, status, ...(await visit(t, `${status.url}/#${view}`, options)) }
+}
+
+/** In a browser context of its own, as on somebody's own laptop. */
+export async function visit(
+  t: Test,
+  url: string,
+  options: Pick<SceneOptions, 'width' | 'dark'> = {},
+): Promise<Pick<Scene, 'page' | 'complaints'>> {
   const page = await browser.newPage()
-  t.teardown(async () => {
-    await page.close()
-    await status.close()
-  })
+  t.teardown(() => page.close())
   const complaints: string[] = []
   page.on('console', (message) => {
     // That a receipt is not there yet is an answer, and the browser notes it as an error.
@@ -87,9 +94,9 @@ export async function scene(t: Test, options: SceneOptions = {}): Promise<Scene>
   })
   await page.setViewportSize({ width: options.width ?? 1200, height: 900 })
   await page.emulateMedia({ colorScheme: options.dark === true ? 'dark' : 'light' })
-  await page.goto(`${status.url}/#${view}`)
+  await page.goto(url)
   await page.locator('[data-connection="live"]').waitFor()
-  return { node, status, page, complaints }
+  return { page, complaints }
 }
 
 /** What axe finds wrong with the page as it stands, as rule and place. */

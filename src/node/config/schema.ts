@@ -201,7 +201,7 @@ export const settings = {
     choices: configCallers,
     default: 'loopback',
     description:
-      'Who can submit signed decisions over HTTP at `listen.status`, as the [web page](web.md) does. Same values as `http.config`.',
+      'Who can submit signed messages over HTTP at `listen.status`, as the [web page](web.md) does. Same values as `http.config`.',
   },
   'access.audience': {
     type: 'string',

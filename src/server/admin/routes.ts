@@ -226,9 +226,9 @@ export function addRoutes(server: FastifyInstance, parts: RouteParts): void {
   server.get<{ Params: { changeId: string } }>(
     '/receipts/:changeId',
     { schema: { params: changeParams } },
-    async ({ params }, reply) => {
+    async (request, reply) => {
       const how = { level: 'certified', consistency: 'local' } as const
-      const receipt = await node.receipt(params.changeId, how)
+      const receipt = await parts.readerOf(request).node.receipt(request.params.changeId, how)
       return reply.type('application/json; charset=utf-8').send(Buffer.from(receipt))
     },
   )

@@ -4,6 +4,7 @@ import { listOf, membersOf } from '../../base/unknown-json.js'
 import { escapeLine, plainWords, stageText } from '../../client/review/index.js'
 import type { ChangeView, RolloutView } from '../../state-machine/index.js'
 import { Age } from '../parts/time.js'
+import { ReceiptButton } from '../values/receipt-button.js'
 import { Obstacles } from './approvals.js'
 import { ChangeLinks } from './conditions.js'
 import type { OpenedChange } from './open-answer.js'
@@ -37,6 +38,11 @@ export function Outcome({ shown }: { readonly shown: OpenedChange }) {
         </p>
       )}
       {activation !== undefined && <Proof change={change} />}
+      {activation !== undefined && (
+        <div>
+          <ReceiptButton changeId={change.changeId} />
+        </div>
+      )}
       {rollout !== undefined && <Rollout change={change} rollout={rollout} />}
     </section>
   )

@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'preact/hooks'
 import type { PageReport } from '../../audit/receipt/in-browser.js'
 import type { ChangeView } from '../../state-machine/index.js'
-import { addressOf } from '../addresses.js'
+import { askBytes } from '../http.js'
 import { Badge, Findings, type Tone } from '../parts/badge.js'
 import { useLive } from '../store.js'
 import { checkReceipt } from './ask-check-worker.js'
@@ -73,17 +73,11 @@ async function prove(change: ChangeView, clusterId: string): Promise<ReceiptChec
 async function receiptOf(
   changeId: string,
 ): Promise<{ readonly receipt: Uint8Array } | { readonly why: string; readonly isLater: boolean }> {
-  try {
-    const answer = await fetch(addressOf(`/receipts/${changeId}`))
-    if (answer.ok) return { receipt: new Uint8Array(await answer.arrayBuffer()) }
-    const { error } = (await answer.json()) as {
-      readonly error: { readonly code: string; readonly message: string; retryable: boolean }
-    }
-    const isLater = error.retryable || error.code === 'UNKNOWN_TILE'
-    return { why: `${error.message} (${error.code})`, isLater }
-  } catch {
-    return { why: 'the node does not answer', isLater: true }
-  }
+  const answer = await askBytes(`/receipts/${changeId}`)
+  if (answer.kind === 'ready') return { receipt: new Uint8Array(answer.value) }
+  const { code, message, retryable } = answer.failure
+  if (code === 'UNREACHABLE') return { why: 'the node does not answer', isLater: true }
+  return { why: `${message} (${code})`, isLater: retryable || code === 'UNKNOWN_TILE' }
 }
 
 /** The name of the first thing that differs from the receipt; null if nothing does. */

@@ -1,0 +1,29 @@
+/** The open key also says who reads, so that its owner sees the values that are restricted to them. */
+import { composeReadClaim, readTokenLifeMs } from '../../client/in-browser.js'
+import { encodeCanonical, payloadType, toBase64 } from '../../signing/index.js'
+import { currentAudience } from '../store.js'
+import { currentSigner, signed, type Signer } from './signer.js'
+
+let made: { signer: Signer; audience: string; atMs: number; token: Promise<string> } | undefined
+
+/** Null: the page reads what everybody may read. */
+export async function readToken(): Promise<string | null> {
+  const [signer, audience, nowMs] = [currentSigner(), currentAudience(), Date.now()]
+  // A key that asks its owner for a touch cannot sign for every request.
+  if (signer?.privateKey === undefined) return null
+  if (
+    made?.signer !== signer ||
+    made.audience !== audience ||
+    Math.abs(nowMs - made.atMs) > readTokenLifeMs / 2
+  ) {
+    made = { signer, audience, atMs: nowMs, token: tokenOf(signer, audience, nowMs) }
+  }
+  return made.token
+}
+
+async function tokenOf(signer: Signer, audience: string, nowMs: number): Promise<string> {
+  const bytes = encodeCanonical(composeReadClaim({ ...signer, audience }, nowMs))
+  const envelope = await signed({ type: payloadType('read'), bytes }, signer)
+  const base64 = toBase64(new TextEncoder().encode(JSON.stringify(envelope)))
+  return base64.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')
+}

@@ -1,0 +1,30 @@
+import type { ComponentType } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
+import { Notice } from './layout.js'
+
+/** A view whose code is fetched when it is first shown, so that the first paint does not wait for it. */
+export function onDemand<Props extends object>(
+  load: () => Promise<ComponentType<Props>>,
+): ComponentType<Props> {
+  let View: ComponentType<Props> | undefined
+  return function OnDemand(props: Props) {
+    const [outcome, setOutcome] = useState<'loading' | 'loaded' | 'failed'>('loading')
+    useEffect(() => {
+      if (View !== undefined) return
+      load().then(
+        (loaded) => {
+          View = loaded
+          setOutcome('loaded')
+        },
+        () => setOutcome('failed'),
+      )
+    }, [])
+    if (View !== undefined) return <View {...props} />
+    if (outcome !== 'failed') return null
+    return (
+      <Notice tone="bad">
+        This view could not be loaded. The node may be down, or was updated. Reload the page.
+      </Notice>
+    )
+  }
+}

@@ -1,0 +1,131 @@
+/** The fields for one path of a proposal. */
+import { escapeLine } from '../../client/review/index.js'
+import { Field, Notice } from '../parts/layout.js'
+import { inForm, type Edit, type EditForm, type Problems } from './edits.js'
+
+const forms: readonly (readonly [form: EditForm, name: string])[] = [
+  ['kept', 'Same secret'],
+  ['json', 'Number or JSON'],
+  ['text', 'Text'],
+  ['secret', 'Secret'],
+  ['delete', 'Delete'],
+]
+
+const rowsMax = 20
+
+interface EditProps {
+  readonly edit: Edit
+  readonly problems: Problems
+  readonly change: (edit: Edit) => void
+}
+
+/** `remove`: absent for the only path of a proposal. */
+export function EditFields({
+  remove,
+  ...props
+}: EditProps & { readonly remove: (() => void) | undefined }) {
+  const { edit, problems, change } = props
+  const { path, isNew, number, sealed } = edit
+  return (
+    <fieldset class="propose-edit">
+      <legend class={isNew ? 'unseen' : undefined}>
+        {isNew ? 'New path' : <code>{escapeLine(path)}</code>}
+      </legend>
+      {(isNew || problems.path !== undefined) && (
+        <Field label="Path" problem={problems.path}>
+          <input
+            class="code"
+            value={path}
+            required
+            spellcheck={false}
+            autocapitalize="off"
+            placeholder="/prod/payments/timeout_ms"
+            aria-invalid={problems.path !== undefined}
+            onInput={({ currentTarget }) =>
+              change({ ...edit, isNew: true, path: currentTarget.value.trim() })
+            }
+          />
+        </Field>
+      )}
+      <div class="row" role="radiogroup" aria-label="Kind of value">
+        {forms
+          .filter(([form]) => form !== 'kept' || sealed !== undefined)
+          .map(([form, name]) => (
+            <label key={form} class="choice">
+              <input
+                type="radio"
+                name={`form-${String(number)}`}
+                checked={edit.form === form}
+                onChange={() => change(inForm(edit, form))}
+              />{' '}
+              {name}
+            </label>
+          ))}
+        {remove !== undefined && (
+          <button type="button" class="plain" onClick={remove}>
+            Leave out
+          </button>
+        )}
+      </div>
+      {(edit.form === 'json' || edit.form === 'text') && <PlainValue {...props} />}
+      {edit.form === 'secret' && <Secret {...props} />}
+    </fieldset>
+  )
+}
+
+function PlainValue({ edit, problems, change }: EditProps) {
+  return (
+    <>
+      <Field label="New value" problem={problems.value}>
+        <textarea
+          class="code"
+          dir={edit.form === 'text' ? 'auto' : 'ltr'}
+          rows={Math.min(rowsMax, edit.text.split('\n').length + 1)}
+          value={edit.text}
+          spellcheck={false}
+          autocapitalize="off"
+          aria-invalid={problems.value !== undefined}
+          onInput={({ currentTarget }) => change({ ...edit, text: currentTarget.value })}
+        />
+      </Field>
+      {edit.services !== '' && (
+        <Notice tone="warn">
+          This value will not be sealed. It stays readable in the history for ever.
+        </Notice>
+      )}
+    </>
+  )
+}
+
+function Secret({ edit, change }: EditProps) {
+  return (
+    <>
+      <Field
+        label="New secret"
+        hint="It is sealed in this browser. Neither the nodes nor the approvers can read it."
+      >
+        <textarea
+          class="code propose-secret"
+          rows={2}
+          value={edit.secret}
+          required
+          spellcheck={false}
+          autocomplete="off"
+          autocapitalize="off"
+          onInput={({ currentTarget }) => change({ ...edit, secret: currentTarget.value })}
+        />
+      </Field>
+      <Field label="Services that can open it" hint="Their names, separated by commas.">
+        <input
+          class="code"
+          value={edit.services}
+          required
+          pattern="[\s,]*[a-z0-9][a-z0-9\-,\s]*"
+          spellcheck={false}
+          autocapitalize="off"
+          onInput={({ currentTarget }) => change({ ...edit, services: currentTarget.value })}
+        />
+      </Field>
+    </>
+  )
+}

@@ -1,0 +1,82 @@
+/** The values of this node, in the form in which the client's own code asks for them. */
+import { useEffect, useState } from 'preact/hooks'
+import { CountersignError } from '../../base/errors.js'
+import type { CountersignClient } from '../../client/index.js'
+import type { CurrentAnswer, HistoryAnswer } from '../../server/admin/index.js'
+import { ask, type Answer, type Failure, type Settled } from '../http.js'
+import { useSigner } from '../keys/signer.js'
+import { useLive } from '../store.js'
+
+/** What is undefined or empty in the query is left out. */
+export function routeWith(
+  route: string,
+  query: Readonly<Record<string, string | number | undefined>>,
+): string {
+  const given = Object.entries(query).flatMap(([name, value]) =>
+    value === undefined || value === '' ? [] : [[name, String(value)]],
+  )
+  return `${route}?${new URLSearchParams(given).toString()}`
+}
+
+export const nodeValues: Pick<CountersignClient, 'get' | 'history'> = {
+  async get(path) {
+    const { entry, revision } = valueIn(
+      await ask<CurrentAnswer>(routeWith('/values/current', { path })),
+    )
+    if (entry !== null) return { value: entry, revision }
+    throw new CountersignError('UNKNOWN_PATH', `Nothing is set at ${path}.`)
+  },
+  async history(path, { limit, before } = {}) {
+    const route = routeWith('/values/history', { path, limit, before })
+    const { writes, revision } = valueIn(await ask<HistoryAnswer>(route))
+    return { value: writes, revision }
+  },
+}
+
+/** A failed answer on its way through code that expects errors to be thrown. */
+class Failed extends Error {
+  readonly failure: Failure
+
+  constructor(failure: Failure) {
+    super(failure.message)
+    this.failure = failure
+  }
+}
+
+/** Throws what `settle` turns into the failure again. */
+export function valueIn<T>(answer: Settled<T>): T {
+  if (answer.kind === 'failed') throw new Failed(answer.failure)
+  return answer.value
+}
+
+export async function settle<T>(work: () => Promise<T>): Promise<Settled<T>> {
+  try {
+    return { kind: 'ready', value: await work() }
+  } catch (thrown) {
+    if (thrown instanceof Failed) return { kind: 'failed', failure: thrown.failure }
+    const { code, message } = CountersignError.from(thrown)
+    return { kind: 'failed', failure: { code, message, retryable: false } }
+  }
+}
+
+/** What `work` gives; it runs again when `version` changes, and what was there stays until then. */
+export function useSettled<T>(work: () => Promise<T>, version: string): Answer<T> {
+  const [answer, setAnswer] = useState<Answer<T>>({ kind: 'waiting' })
+  useEffect(() => {
+    let isWanted = true
+    void settle(work).then((settled) => {
+      if (isWanted) setAnswer(settled)
+    })
+    return () => {
+      isWanted = false
+    }
+  }, [version])
+  return answer
+}
+
+/** For `useAnswer`: another one when a value may have changed, or another person reads. */
+export function useValuesVersion(): string {
+  // The live stream is silent about restricted changes, but its revision counts them.
+  const version = useLive(({ heard }) => `${String(heard?.revision)} ${String(heard?.version)}`)
+  return `${version} ${useSigner()?.keyId ?? ''}`
+}

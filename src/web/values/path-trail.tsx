@@ -1,0 +1,20 @@
+import { escapeLine } from '../../client/review/index.js'
+import { linkTo } from '../routes.js'
+
+/** Links to the folders above a path, or above a folder. */
+export function PathTrail({ of: place }: { readonly of: string }) {
+  const names = place.replace(/\/$/, '').split('/').slice(1, -1)
+  return (
+    <span class="values-trail">
+      <a href={linkTo(['values'])}>Values</a>
+      {names.map((name, at) => (
+        <span key={at}>
+          {' / '}
+          <a href={linkTo(['values'], { prefix: `/${names.slice(0, at + 1).join('/')}/` })}>
+            {escapeLine(name)}
+          </a>
+        </span>
+      ))}
+    </span>
+  )
+}

@@ -1,0 +1,72 @@
+/** From a form to the bytes that its author will sign, and what the cluster would say to them. */
+import { CountersignError } from '../../base/errors.js'
+import {
+  composeProposal,
+  notAfterBy,
+  type Proposal,
+  type ProposalRequest,
+} from '../../client/in-browser.js'
+import { escapeLine, isSameWritten } from '../../client/review/index.js'
+import type { PreviewAnswer } from '../../server/admin/index.js'
+import { preview, type Signer } from '../keys/signer.js'
+import { opOf, type Edit } from './edits.js'
+import { nodeValues, valueIn } from './node-values.js'
+
+/** What a person fills in. */
+export interface Draft {
+  readonly edits: readonly Edit[]
+  readonly title: string
+  readonly reason: string
+  readonly isEmergency: boolean
+  readonly isManual: boolean
+}
+
+export interface Prepared extends Proposal {
+  readonly answer: PreviewAnswer
+  /** Who has written one of its paths since the form was opened, as sentences. */
+  readonly news: readonly string[]
+}
+
+/** `fixed`: what the form does not let anybody change, such as the stages of the change that it copies. */
+export async function prepare(
+  draft: Draft,
+  fixed: ProposalRequest,
+  { signer, logTimeMs }: { readonly signer: Signer; readonly logTimeMs: number },
+): Promise<Prepared> {
+  const { edits, isEmergency, isManual } = draft
+  const { reason: _reason, activate: _activate, ...terms } = fixed
+  const reason = draft.reason.trim()
+  const request = {
+    ...terms,
+    ops: [...fixed.ops, ...(await Promise.all(edits.map(opOf)))],
+    title: draft.title.trim(),
+    ...(reason !== '' && { reason }),
+    ...(isEmergency && { emergency: true as const }),
+    ...(isManual && { activate: 'manual' as const }),
+  }
+  const notAfter = () => Promise.resolve(notAfterBy(Date.now(), logTimeMs))
+  const { clusterId, person, keyId } = signer
+  const proposal = await composeProposal({ ...nodeValues, notAfter }, request, {
+    clusterId,
+    person,
+    keyId,
+  })
+  if (proposal.diff.every(({ before, after }) => isSameWritten(before, after))) {
+    throw new CountersignError(
+      'INPUT_INVALID',
+      'This changes nothing, so there is nothing to propose.',
+    )
+  }
+  const moved = proposal.diff.filter(({ path, modRevision }) => {
+    const seen = edits.find((edit) => edit.path === path)?.seenRevision
+    return seen !== undefined && seen !== modRevision
+  })
+  const news = await Promise.all(moved.map(({ path }) => newsOf(path)))
+  return { ...proposal, news, answer: valueIn(await preview(proposal.message, signer)) }
+}
+
+async function newsOf(path: string): Promise<string> {
+  const [last] = (await nodeValues.history(path, { limit: 1 })).value
+  const who = last === undefined || last.author === '' ? 'Somebody' : escapeLine(last.author)
+  return `${who} changed ${escapeLine(path)} while you were editing. The difference shows what you would overwrite.`
+}

@@ -1,0 +1,161 @@
+/** All that the signature of a proposal covers, what the cluster would make of it, and the button that signs it. */
+import { useEffect, useState } from 'preact/hooks'
+import { lengthInWords } from '../../approval/index.js'
+import { escapeLine, groupSeats, needText, plainWords } from '../../client/review/index.js'
+import { readReport, type RiskReport } from '../../risk/index.js'
+import { shortCode } from '../../signing/index.js'
+import type { RollbackView } from '../../state-machine/index.js'
+import { Conditions, originRows } from '../changes/conditions.js'
+import { Differences } from '../changes/differences.js'
+import { RiskSummary } from '../changes/risk.js'
+import type { Failure } from '../http.js'
+import { send, type Signer } from '../keys/signer.js'
+import { FailureNote } from '../parts/answered.js'
+import { Notice, Panel } from '../parts/layout.js'
+import { Facts } from '../parts/table.js'
+import { linkTo } from '../routes.js'
+import { useLive } from '../store.js'
+import { settle, valueIn } from './node-values.js'
+import type { Prepared } from './prepare.js'
+
+interface PreviewProps {
+  readonly prepared: Prepared
+  readonly signer: Signer
+  /** The cluster has the proposal. */
+  readonly sent: () => void
+}
+
+export function Preview(props: PreviewProps) {
+  const { message, diff, rollbackDiff, answer, news } = props.prepared
+  const report = readReport(answer.risk)
+  return (
+    <>
+      {answer.result.kind === 'refused' && (
+        <Notice tone="bad">
+          This would be refused. {escapeLine(plainWords(answer.result.refusal.message))}{' '}
+          <code>{answer.result.refusal.code}</code>
+        </Notice>
+      )}
+      {news.map((text) => (
+        <Notice key={text} tone="warn">
+          {text}
+        </Notice>
+      ))}
+      <Panel title="Difference">
+        <Differences diff={diff} findings={report?.findings ?? []} />
+      </Panel>
+      {rollbackDiff.length > 0 && (
+        <Panel title="A rollback would write">
+          <Differences diff={rollbackDiff} />
+        </Panel>
+      )}
+      {report !== null && <RiskSummary report={report} paths={diff.map(({ path }) => path)} />}
+      <Conditions body={message.body} />
+      {answer.result.kind === 'accepted' && (
+        <Panel title="When you sign">
+          <div class="stack">
+            <Terms prepared={props.prepared} report={report} />
+            <Sign {...props} />
+          </div>
+        </Panel>
+      )}
+    </>
+  )
+}
+
+function Terms({
+  prepared,
+  report,
+}: {
+  readonly prepared: Prepared
+  readonly report: RiskReport | null
+}) {
+  const { rules, explanation, wayBack } = prepared.answer
+  const { body, digest } = prepared.message
+  const needs = rules.map(({ policy, rule }) => (
+    <p key={`${policy}/${rule.id}`}>
+      {needText(rule, report?.tier)}{' '}
+      <span class="quiet small">{escapeLine(`${policy}/${rule.id}`)}</span>
+    </p>
+  ))
+  const able = new Set(groupSeats(explanation?.seats ?? []).flatMap(({ candidates }) => candidates))
+  const waits = (explanation?.blocked ?? []).filter(({ code }) => code !== 'NOT_APPROVED')
+  const isEmergency = body.kind === 'emergency'
+  return (
+    <Facts
+      label="Terms"
+      rows={[
+        ['Needs', needs],
+        isEmergency ? ['Emergency', 'It is rolled back unless it is ratified in time.'] : null,
+        able.size === 0 ? null : ['Can approve', [...able].map(escapeLine).join(', ')],
+        waits.length === 0
+          ? null
+          : [
+              'Waits',
+              waits.map(({ code, message }) => <p key={code}>{escapeLine(plainWords(message))}</p>),
+            ],
+        report === null ? ['Risk', 'No report yet.'] : null,
+        wayBack === undefined ? null : ['To undo it', undoText(wayBack)],
+        ...originRows(body),
+        ['Short code', <code>{shortCode(digest)}</code>],
+      ]}
+    />
+  )
+}
+
+function undoText({ state, forMs, people, stays }: RollbackView): string {
+  if (state !== 'planned' && state !== 'open') return 'A new change has to be approved.'
+  const who = people.length === 0 ? '' : ` Can ask for it: ${people.map(escapeLine).join(', ')}.`
+  const but = stays.length === 0 ? '' : ` It does not restore ${stays.map(escapeLine).join(', ')}.`
+  return `A rollback is approved with it, for ${lengthInWords(forMs)}.${who}${but}`
+}
+
+const movedCodes: ReadonlySet<string> = new Set(['STALE_BASE', 'ASSERT_FAILED'])
+
+function Sign({ prepared: { message }, signer, sent }: PreviewProps) {
+  const [isSending, setSending] = useState(false)
+  const [failure, setFailure] = useState<Failure | null>(null)
+  const [index, setIndex] = useState<number | null>(null)
+  const change = linkTo(['changes', message.body.changeId])
+  // The leader has answered, and this node may be a moment behind.
+  const isKnownHere = useLive(({ heard }) => index !== null && (heard?.revision ?? 0) >= index)
+  useEffect(() => {
+    if (isKnownHere) location.replace(change)
+  }, [isKnownHere])
+  // After a lost answer the same bytes go again, so a second click makes no second change.
+  const sign = async (): Promise<void> => {
+    setSending(true)
+    const answer = await settle(async () => valueIn(await send(message, signer)))
+    setSending(false)
+    setFailure(answer.kind === 'failed' ? answer.failure : null)
+    if (answer.kind === 'failed') return
+    sent()
+    setIndex(answer.value.index)
+  }
+  if (index !== null) {
+    return (
+      <p role="status">
+        Proposed. <a href={change}>Open the change</a>
+      </p>
+    )
+  }
+  if (failure !== null && movedCodes.has(failure.code)) {
+    return (
+      <Notice tone="bad">
+        Nothing was proposed. Somebody changed one of these values first. Preview again to see what
+        you would overwrite.
+      </Notice>
+    )
+  }
+  return (
+    <>
+      {failure !== null && <FailureNote failure={failure} />}
+      <p class="buttons">
+        <button type="button" class="first" disabled={isSending} onClick={() => void sign()}>
+          {isSending ? 'Signing …' : 'Sign and propose'}
+        </button>
+        <span class="quiet">You sign as {signer.person}. This is not an approval.</span>
+      </p>
+    </>
+  )
+}

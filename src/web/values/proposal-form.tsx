@@ -1,0 +1,233 @@
+/** Fill in, preview, sign. What is signed are the bytes of the preview: any edit takes the preview away. */
+import type { ComponentChildren } from 'preact'
+import { useEffect, useRef, useState } from 'preact/hooks'
+import { limits } from '../../approval/index.js'
+import type { ProposalRequest } from '../../client/in-browser.js'
+import type { Settled } from '../http.js'
+import { useSigner, type Signer } from '../keys/signer.js'
+import { FailureNote } from '../parts/answered.js'
+import { Field, Notice } from '../parts/layout.js'
+import { linkTo } from '../routes.js'
+import { useLive } from '../store.js'
+import { EditFields } from './edit-fields.js'
+import { newEdit, problemsOf, type Edit } from './edits.js'
+import { settle } from './node-values.js'
+import { prepare, type Draft, type Prepared } from './prepare.js'
+import { Preview } from './preview.js'
+
+/** By address, while the page is open: people look things up, or open their key, in the middle of writing. */
+const unsent = new Map<string, Draft>()
+
+interface Previewed {
+  readonly draft: Draft
+  readonly signer: Signer
+  readonly outcome: Settled<Prepared>
+}
+
+/** `fixed`: the request without `edits`. `children`: an introduction. `outlook`: shown until there is a preview. */
+export function ProposalForm({
+  fixed,
+  edits,
+  outlook,
+  children,
+}: {
+  readonly fixed: ProposalRequest
+  readonly edits: readonly Edit[]
+  readonly outlook?: ComponentChildren
+  readonly children?: ComponentChildren
+}) {
+  const signer = useSigner()
+  const logTimeMs = useLive(({ heard }) => heard?.status.logTimeMs ?? 0)
+  const [address] = useState(location.hash)
+  const { title = '', reason = '', activate } = fixed
+  const blank = { edits, title, reason, isEmergency: false, isManual: activate === 'manual' }
+  const [draft, setDraft] = useState(unsent.get(address) ?? blank)
+  const [isRestored, setRestored] = useState(unsent.has(address))
+  const [isChecked, setChecked] = useState(false)
+  const [isAsking, setAsking] = useState(false)
+  const [previewed, setPreviewed] = useState<Previewed | null>(null)
+  const outcome =
+    previewed?.draft === draft && previewed.signer === signer ? previewed.outcome : null
+  const result = useRef<HTMLDivElement>(null)
+  useEffect(() => {
+    if (outcome !== null) result.current?.focus()
+  }, [outcome])
+
+  const change = (more: Partial<Draft>): void => {
+    const next = { ...draft, ...more }
+    setDraft(next)
+    unsent.set(address, { ...next, edits: next.edits.map((edit) => ({ ...edit, secret: '' })) })
+  }
+  const ask = async (): Promise<void> => {
+    setChecked(true)
+    if (signer === null || isAsking || !isSound(draft)) return
+    setAsking(true)
+    setPreviewed(null)
+    setPreviewed({
+      draft,
+      signer,
+      outcome: await settle(() => prepare(draft, fixed, { signer, logTimeMs })),
+    })
+    setAsking(false)
+  }
+  const isRollback = fixed.target !== undefined
+  const isReady = outcome?.kind === 'ready' && outcome.value.answer.result.kind === 'accepted'
+  return (
+    <div class="propose">
+      <form
+        class="panel stack"
+        onSubmit={(event) => {
+          event.preventDefault()
+          void ask()
+        }}
+      >
+        {signer === null && (
+          <Notice>
+            <a href={linkTo(['key'])}>Open your key</a> to propose. What you type here is kept until
+            you come back.
+          </Notice>
+        )}
+        {isRestored && (
+          <Notice>
+            This is what you typed earlier.{' '}
+            <button
+              type="button"
+              class="plain"
+              onClick={() => {
+                unsent.delete(address)
+                setDraft(blank)
+                setRestored(false)
+              }}
+            >
+              Start over
+            </button>
+          </Notice>
+        )}
+        {children}
+        {!isRollback && <Edits {...{ draft, change, isChecked }} />}
+        <Explanation {...{ draft, change, isChecked, isRollback }} />
+        <p class="buttons">
+          <button type="submit" class={isReady ? undefined : 'first'} disabled={signer === null}>
+            {isAsking ? 'Checking …' : 'Preview'}
+          </button>
+        </p>
+      </form>
+      <div ref={result} class="stack propose-result" tabIndex={-1}>
+        {outcome === null && outlook}
+        {outcome === null && (
+          <p class="propose-pending">
+            The preview shows the difference, its risk, and who has to approve. Nothing is proposed
+            until you sign.
+          </p>
+        )}
+        {outcome?.kind === 'failed' && <FailureNote failure={outcome.failure} />}
+        {outcome?.kind === 'ready' && signer !== null && (
+          <Preview prepared={outcome.value} signer={signer} sent={() => unsent.delete(address)} />
+        )}
+      </div>
+    </div>
+  )
+}
+
+function isSound({ edits, title }: Draft): boolean {
+  const isFine = (edit: Edit): boolean => Object.keys(problemsOf(edit, edits)).length === 0
+  return edits.every(isFine) && titleProblem(title) === null
+}
+
+function titleProblem(title: string): string | null {
+  const over = new TextEncoder().encode(title.trim()).length - limits.titleBytesMax
+  if (over > 0)
+    return `The title is ${String(over)} bytes too long. Move the details to the reason.`
+  return title.trim() === '' ? 'Say in one line what this change does.' : null
+}
+
+interface Part {
+  readonly draft: Draft
+  readonly change: (more: Partial<Draft>) => void
+  /** Problems are named only once the person has asked for a preview. */
+  readonly isChecked: boolean
+}
+
+function Edits({ draft: { edits }, change, isChecked }: Part) {
+  const folder = edits.at(-1)?.path.replace(/[^/]*$/, '') ?? '/'
+  return (
+    <>
+      {edits.map((edit) => (
+        <EditFields
+          key={edit.number}
+          edit={edit}
+          problems={isChecked ? problemsOf(edit, edits) : {}}
+          change={(next) => change({ edits: edits.map((each) => (each === edit ? next : each)) })}
+          remove={
+            edits.length === 1
+              ? undefined
+              : () => change({ edits: edits.filter((each) => each !== edit) })
+          }
+        />
+      ))}
+      {edits.length < limits.opsMax && (
+        <p>
+          <button
+            type="button"
+            class="plain"
+            onClick={() => change({ edits: [...edits, newEdit(folder)] })}
+          >
+            Add another path
+          </button>
+        </p>
+      )}
+    </>
+  )
+}
+
+function Explanation({
+  draft,
+  change,
+  isChecked,
+  isRollback,
+}: Part & { readonly isRollback: boolean }) {
+  const { title, reason, isEmergency, isManual } = draft
+  const problem = isChecked ? titleProblem(title) : null
+  return (
+    <>
+      <Field label="Title" problem={problem}>
+        <input
+          dir="auto"
+          value={title}
+          aria-required
+          aria-invalid={problem !== null}
+          onInput={({ currentTarget }) => change({ title: currentTarget.value })}
+        />
+      </Field>
+      <Field label={isEmergency ? 'Reason' : 'Reason (optional)'}>
+        <textarea
+          dir="auto"
+          rows={3}
+          value={reason}
+          required={isEmergency}
+          onInput={({ currentTarget }) => change({ reason: currentTarget.value })}
+        />
+      </Field>
+      {!isRollback && (
+        <div>
+          <label class="choice propose-choice">
+            <input
+              type="checkbox"
+              checked={isManual}
+              onChange={() => change({ isManual: !isManual })}
+            />{' '}
+            Activate by hand <span class="quiet">after it is approved</span>
+          </label>
+          <label class="choice propose-choice">
+            <input
+              type="checkbox"
+              checked={isEmergency}
+              onChange={() => change({ isEmergency: !isEmergency })}
+            />{' '}
+            Emergency <span class="quiet">needs fewer approvals, and must be ratified later</span>
+          </label>
+        </div>
+      )}
+    </>
+  )
+}

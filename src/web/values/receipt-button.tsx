@@ -1,0 +1,23 @@
+/** Saves the receipt of a change byte for byte, as `countersign audit verify` takes it. */
+import { useState } from 'preact/hooks'
+import { askBytes, type Failure } from '../http.js'
+import { FailureNote } from '../parts/answered.js'
+import { saveFile } from '../save-file.js'
+
+export function ReceiptButton({ changeId }: { readonly changeId: string }) {
+  const [failure, setFailure] = useState<Failure | null>(null)
+  // Not a link: a refusal would be saved as if it were the receipt.
+  const save = async (): Promise<void> => {
+    const answer = await askBytes(`/receipts/${changeId}`)
+    setFailure(answer.kind === 'failed' ? answer.failure : null)
+    if (answer.kind === 'ready') saveFile(`${changeId.slice(0, 8)}.receipt.json`, answer.value)
+  }
+  return (
+    <>
+      <button type="button" class="plain" onClick={() => void save()}>
+        Download receipt
+      </button>
+      {failure !== null && <FailureNote failure={failure} />}
+    </>
+  )
+}

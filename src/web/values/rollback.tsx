@@ -1,0 +1,276 @@
+/** Rolls a change back: at once if a rollback was approved with it and is still open, else by a new change. */
+import { useState } from 'preact/hooks'
+import {
+  diffWayBack,
+  readCurrent,
+  requestOfInverse,
+  type ProposedOp,
+} from '../../client/in-browser.js'
+import { consequenceOf, escapeLine, plainWords } from '../../client/review/index.js'
+import type { ChangeAnswer } from '../../server/admin/index.js'
+import type { DiffView, EntryContent, RollbackView } from '../../state-machine/index.js'
+import { Differences } from '../changes/differences.js'
+import { changePath, openAnswer, type OpenedChange } from '../changes/open-answer.js'
+import { signShown } from '../changes/sign-shown.js'
+import { RollbackNotice } from '../find/rollback-notice.js'
+import { useAnswer, type Failure } from '../http.js'
+import { useSigner, type Signer } from '../keys/signer.js'
+import { Answered, FailureNote } from '../parts/answered.js'
+import { Field, Notice, PageHeader, Panel } from '../parts/layout.js'
+import { momentText } from '../parts/moments.js'
+import { Age } from '../parts/time.js'
+import { UserText } from '../parts/user-text.js'
+import { linkTo, type Query } from '../routes.js'
+import { useLive } from '../store.js'
+import { nodeValues, useSettled, useValuesVersion } from './node-values.js'
+import { ProposalForm } from './proposal-form.js'
+
+export function Rollback({ query }: { readonly query: Query }) {
+  const { change: changeId = '' } = query
+  const clusterId = useLive(({ heard }) => heard?.status.cluster.id)
+  const signer = useSigner()
+  const route = changePath(encodeURIComponent(changeId), signer?.person)
+  const answer = useAnswer<ChangeAnswer>(clusterId === undefined ? null : route, useValuesVersion())
+  const found =
+    answer.kind === 'ready'
+      ? openAnswer(answer.value, { changeId, clusterId: clusterId ?? '' })
+      : null
+  return (
+    <>
+      <PageHeader title="Roll back">
+        {found?.kind === 'opened' && (
+          <a href={linkTo(['changes', changeId])}>
+            <UserText of={found.value.opened.body.title} />
+          </a>
+        )}
+      </PageHeader>
+      <Answered answer={answer}>
+        {() => (
+          <>
+            {found?.kind === 'refused' && <FailureNote failure={found.failure} />}
+            {found?.kind === 'opened' && (
+              <Ways shown={found.value} signer={signer} isProposed={'propose' in query} />
+            )}
+          </>
+        )}
+      </Answered>
+    </>
+  )
+}
+
+function Ways({
+  shown,
+  signer,
+  isProposed,
+}: {
+  readonly shown: OpenedChange
+  readonly signer: Signer | null
+  /** The person has chosen a new change, though the approved rollback is open. */
+  readonly isProposed: boolean
+}) {
+  const { changeId, state, wayBack, activation } = shown.change
+  if (state === 'ROLLED_BACK') {
+    return (
+      <div class="stack" role="status">
+        <Notice tone="good">This change is rolled back.</Notice>
+        <RollbackNotice changeId={changeId} />
+      </div>
+    )
+  }
+  if (activation === undefined)
+    return <Notice>This change has not taken effect, so there is nothing to roll back.</Notice>
+  if (wayBack?.state === 'open' && !isProposed) return <ByGrant {...{ shown, signer, wayBack }} />
+  return <ByChange shown={shown} />
+}
+
+/** What stands at these paths now, against what the rollback writes there. */
+async function against(
+  writes: readonly { path: string; after: EntryContent | undefined }[],
+): Promise<readonly DiffView[]> {
+  const { entries } = await readCurrent(
+    nodeValues,
+    writes.map(({ path }) => path),
+  )
+  return writes.map(({ path, after }) => {
+    const entry = entries.get(path)
+    return {
+      path,
+      modRevision: entry?.modRevision ?? 0,
+      ...(entry && { before: entry.content }),
+      ...(after && { after }),
+    }
+  })
+}
+
+function ByGrant({
+  shown,
+  signer,
+  wayBack,
+}: {
+  readonly shown: OpenedChange
+  readonly signer: Signer | null
+  readonly wayBack: RollbackView
+}) {
+  const { steps, stays, until, by, people, asked } = wayBack
+  const diff = useSettled(() => {
+    const planned = new Map(diffWayBack(shown.opened).map(({ path, after }) => [path, after]))
+    const earlier = new Map(shown.diff.map(({ path, before }) => [path, before]))
+    const sources = { writes: planned, restores: earlier, deletes: null }
+    return against(steps.map(({ path, does }) => ({ path, after: sources[does]?.get(path) })))
+  }, JSON.stringify(steps))
+  const needs = by.map(({ lines }) =>
+    lines.map(({ count, group }) => `${String(count)} from ${group}`).join(' or '),
+  )
+  const mayAsk = signer !== null && people.includes(signer.person)
+  const hasAsked = signer !== null && asked.includes(signer.person)
+  return (
+    <div class="propose">
+      <Panel title="The rollback writes">
+        <Answered answer={diff}>{(items) => <Differences diff={items} />}</Answered>
+        <Stays paths={stays} />
+      </Panel>
+      <Panel title="No new approvals needed">
+        <div class="stack">
+          <p>
+            This rollback was approved with the change. It needs {escapeLine(needs.join(', and '))}{' '}
+            to ask for it.{' '}
+            {until !== undefined && (
+              <>
+                It closes <Age ms={until} />.
+              </>
+            )}
+          </p>
+          <p role="status" hidden={asked.length === 0}>
+            Asked so far: {asked.map(escapeLine).join(', ')}. More have to ask.
+          </p>
+          {signer === null && (
+            <Notice>
+              <a href={linkTo(['key'])}>Open your key</a> to roll it back.
+            </Notice>
+          )}
+          {!mayAsk && (
+            <p>Can ask for it: {people.map(escapeLine).join(', ') || 'nobody at the moment'}.</p>
+          )}
+          {mayAsk && !hasAsked && diff.kind === 'ready' && <Ask shown={shown} signer={signer} />}
+          <p>
+            <a href={linkTo(['rollback'], { change: shown.change.changeId, propose: 1 })}>
+              Propose it as a new change instead
+            </a>
+          </p>
+        </div>
+      </Panel>
+    </div>
+  )
+}
+
+function Ask({ shown, signer }: { readonly shown: OpenedChange; readonly signer: Signer }) {
+  const logTimeMs = useLive(({ heard }) => heard?.status.logTimeMs ?? 0)
+  const [comment, setComment] = useState('')
+  const [step, setStep] = useState<'asked' | 'sending' | 'moved' | 'signed'>('asked')
+  const [failure, setFailure] = useState<Failure | null>(null)
+  const { effect, text } = consequenceOf('rollback', shown, signer.person, momentText)
+  const sign = async (): Promise<void> => {
+    setStep('sending')
+    const signed = await signShown({
+      word: 'rollback',
+      shown,
+      signer,
+      comment: comment.trim(),
+      logTimeMs,
+      effect,
+    })
+    setFailure(signed.kind === 'failed' ? signed.failure : null)
+    setStep(signed.kind === 'failed' ? 'asked' : signed.kind)
+  }
+  return (
+    <form
+      class="stack"
+      onSubmit={(event) => {
+        event.preventDefault()
+        void sign()
+      }}
+    >
+      <p>
+        <strong>{text}</strong>
+      </p>
+      <Field label="Reason (optional)">
+        <textarea
+          dir="auto"
+          rows={2}
+          value={comment}
+          onInput={({ currentTarget }) => setComment(currentTarget.value)}
+        />
+      </Field>
+      {failure !== null && <FailureNote failure={failure} />}
+      {step === 'moved' && (
+        <Notice tone="bad">Nothing was signed. The change has moved on, so check it again.</Notice>
+      )}
+      <p class="buttons">
+        <button type="submit" class="first" disabled={step === 'sending' || step === 'signed'}>
+          {step === 'sending' ? 'Signing …' : 'Sign and roll back'}
+        </button>
+        <span class="quiet">You sign as {signer.person}.</span>
+      </p>
+    </form>
+  )
+}
+
+function ByChange({ shown: { change } }: { readonly shown: OpenedChange }) {
+  const { wayBack, changeId } = change
+  const inverse = useSettled(async () => {
+    const request = await requestOfInverse(nodeValues, change)
+    return {
+      request,
+      diff: await against(request.ops.map((op) => ({ path: op.path, after: contentOf(op) }))),
+    }
+  }, changeId)
+  const isOver = wayBack?.state === 'closed' && wayBack.forMs > 0
+  return (
+    <Answered answer={inverse}>
+      {({ request, diff }) => (
+        <ProposalForm
+          fixed={request}
+          edits={[]}
+          outlook={
+            <Panel title="Difference">
+              <Differences diff={diff} />
+            </Panel>
+          }
+        >
+          <p>
+            This proposes the previous values as a new change, which has to be approved.{' '}
+            {isOver && escapeLine(plainWords(wayBack.why))}
+          </p>
+          {wayBack !== undefined && wayBack.first.length > 0 && (
+            <Notice tone="warn">
+              Later changes build on this one. Roll them back first:{' '}
+              {wayBack.first.map((later) => (
+                <span key={later}>
+                  <a href={linkTo(['rollback'], { change: later })}>
+                    <code>{later.slice(0, 8)}</code>
+                  </a>{' '}
+                </span>
+              ))}
+            </Notice>
+          )}
+          <Stays paths={wayBack?.stays ?? []} />
+        </ProposalForm>
+      )}
+    </Answered>
+  )
+}
+
+function contentOf(op: ProposedOp): EntryContent | undefined {
+  if ('sealed' in op) return { kind: 'sealed', ...op.sealed }
+  return 'value' in op ? { kind: 'value', value: op.value } : undefined
+}
+
+function Stays({ paths }: { readonly paths: readonly string[] }) {
+  if (paths.length === 0) return null
+  return (
+    <Notice tone="warn">
+      It does not restore {paths.map(escapeLine).join(', ')}. These are one-way, or were changed
+      again since.
+    </Notice>
+  )
+}

@@ -1,0 +1,234 @@
+/** One value: what it is now, what is proposed for it, and every write with the people who approved it. */
+import { restoreId } from '../../approval/index.js'
+import { escapeLine, sealedReaders, valueLines } from '../../client/review/index.js'
+import type { ChangesView, HistoryAnswer } from '../../server/admin/index.js'
+import type { HistoryView } from '../../state-machine/index.js'
+import { Pages } from '../find/pages.js'
+import { RollbackNotice } from '../find/rollback-notice.js'
+import { useAnswer } from '../http.js'
+import { Answered, Empty } from '../parts/answered.js'
+import { Notice, PageHeader, Panel } from '../parts/layout.js'
+import { Age } from '../parts/time.js'
+import { UserText } from '../parts/user-text.js'
+import { ValueDiff } from '../parts/value-diff.js'
+import { linkTo, type Query } from '../routes.js'
+import { routeWith, useValuesVersion } from './node-values.js'
+import { PathTrail } from './path-trail.js'
+import { ReceiptButton } from './receipt-button.js'
+
+/** One more is asked for: the oldest write of a page is compared with it. */
+const pageLength = 20
+
+export function Value({ query: { path = '', before } }: { readonly query: Query }) {
+  const version = useValuesVersion()
+  const route = (from?: string) =>
+    routeWith('/values/history', { path, limit: pageLength + 1, before: from })
+  const newest = useAnswer<HistoryAnswer>(route(), version)
+  const older = useAnswer<HistoryAnswer>(before === undefined ? null : route(before), version)
+  const latest = newest.kind === 'ready' ? newest.value.writes[0] : undefined
+  const isSet = latest !== undefined && latest.content.kind !== 'deleted'
+  return (
+    <>
+      <PageHeader
+        title={escapeLine(path)}
+        trail={<PathTrail of={path} />}
+        actions={
+          newest.kind === 'ready' && (
+            <>
+              {isSet && (
+                <a class="button" href={linkTo(['propose'], { path, delete: 1 })}>
+                  Propose to delete
+                </a>
+              )}
+              <a class="button first" href={linkTo(['propose'], { path })}>
+                {isSet ? 'Propose a change' : 'Propose a value'}
+              </a>
+            </>
+          )
+        }
+      />
+      <Answered answer={newest}>
+        {() => (
+          <div class="stack">
+            <RollbackNotice path={path} />
+            <Proposed path={path} version={version} />
+            <Panel title="Current value">
+              <Current path={path} latest={latest} />
+            </Panel>
+            {latest !== undefined && (
+              <Panel title="History">
+                <Answered answer={before === undefined ? newest : older}>
+                  {(history) => <History {...history} latest={latest} before={before} />}
+                </Answered>
+              </Panel>
+            )}
+          </div>
+        )}
+      </Answered>
+    </>
+  )
+}
+
+function Current({
+  path,
+  latest,
+}: {
+  readonly path: string
+  readonly latest?: HistoryView | undefined
+}) {
+  if (latest === undefined) {
+    return (
+      <Empty>
+        Nothing was ever set here.{' '}
+        <a href={linkTo(['values'], { prefix: `${path}/` })}>Look under this path</a>
+      </Empty>
+    )
+  }
+  const { content, rollout } = latest
+  return (
+    <div class="stack">
+      {content.kind === 'deleted' && <p class="quiet">It was deleted.</p>}
+      {content.kind === 'sealed' && (
+        <p>
+          A sealed secret. Only {sealedReaders(content.keyReference)} can open it. The nodes and
+          this page cannot.
+        </p>
+      )}
+      {'value' in content && (
+        <pre class="value-content" tabIndex={0} aria-label="Current value">
+          {valueLines(content.value).join('\n')}
+        </pre>
+      )}
+      {rollout !== undefined && (
+        <Notice>
+          Not all units have this yet.{' '}
+          <a href={linkTo(['changes', rollout.changeId])}>
+            The rollout is at stage {rollout.stage + 1} of {rollout.stages}
+          </a>
+          .
+        </Notice>
+      )}
+    </div>
+  )
+}
+
+/** Before proposing the same again, one should know of these. */
+function Proposed({ path, version }: { readonly path: string; readonly version: string }) {
+  const open = useAnswer<ChangesView>(
+    routeWith('/changes', { prefix: path, state: 'open,approved' }),
+    version,
+  )
+  const changes = (open.kind === 'ready' ? open.value.changes : []).filter(
+    ({ paths, pathCount }) => paths.includes(path) || pathCount > paths.length,
+  )
+  if (changes.length === 0) return null
+  return (
+    <Notice>
+      {changes.map(({ changeId, title, author, openedAtMs }) => (
+        <p key={changeId}>
+          {escapeLine(author)} proposed{' '}
+          <a href={linkTo(['changes', changeId])}>
+            <UserText of={title} />
+          </a>{' '}
+          <Age ms={openedAtMs} />. It is not active yet.
+        </p>
+      ))}
+    </Notice>
+  )
+}
+
+function History({
+  writes,
+  next,
+  latest,
+  before,
+}: HistoryAnswer & { readonly latest: HistoryView; readonly before: string | undefined }) {
+  const shown = next === null ? writes : writes.slice(0, -1)
+  return (
+    <>
+      <ol class="value-history">
+        {shown.map((write, at) => (
+          <Write
+            key={write.modRevision}
+            write={write}
+            earlier={writes[at + 1]}
+            isLatest={write.modRevision === latest.modRevision}
+          />
+        ))}
+      </ol>
+      <Pages
+        before={before}
+        next={next === null ? null : (shown.at(-1)?.modRevision ?? null)}
+        linkFor={(from) => linkTo(['value'], { path: latest.path, before: from })}
+      />
+    </>
+  )
+}
+
+function Write({
+  write,
+  earlier,
+  isLatest,
+}: {
+  readonly write: HistoryView
+  readonly earlier: HistoryView | undefined
+  readonly isLatest: boolean
+}) {
+  const { path, changeId, title, at, author, content, modRevision } = write
+  const isOfChange = changeId !== '' && changeId !== restoreId
+  // A rollback is written in the name of the change that it undoes.
+  const isActivation = isOfChange && author !== ''
+  return (
+    <li>
+      <div class="value-write">
+        <h3>
+          {isOfChange && (
+            <a href={linkTo(['changes', changeId])}>
+              <UserText of={title} />
+            </a>
+          )}
+          {!isOfChange && (changeId === '' ? 'Set at genesis' : 'Written by a restore')}
+        </h3>
+        <p class="quiet">
+          {changeId !== '' && <Age ms={at} />}
+          {isActivation && ` by ${escapeLine(author)}`}
+        </p>
+      </div>
+      <ValueDiff
+        path={path}
+        {...(earlier !== undefined &&
+          earlier.content.kind !== 'deleted' && { before: earlier.content })}
+        {...(content.kind !== 'deleted' && { after: content })}
+      />
+      <div class="value-write">
+        {isOfChange && <Signers {...write} />}
+        <div class="row">
+          {isActivation && <ReceiptButton changeId={changeId} />}
+          {isActivation && isLatest && (
+            <a href={linkTo(['rollback'], { change: changeId })}>Roll back</a>
+          )}
+          {!isLatest && content.kind !== 'deleted' && (
+            <a href={linkTo(['propose'], { path, from: modRevision })}>Propose this value</a>
+          )}
+        </div>
+      </div>
+    </li>
+  )
+}
+
+function Signers({ author, approvers }: HistoryView) {
+  if (approvers.length === 0) return author === '' ? <p class="quiet">Done automatically</p> : null
+  const what = author === '' ? 'Asked for by' : 'Approved by'
+  return (
+    <div class="row">
+      <span class="quiet">{what}</span>
+      <ul class="signatures" aria-label={what}>
+        {approvers.map((person) => (
+          <li key={person} class="signed">
+            {escapeLine(person)}
+          </li>
+        ))}
+      </ul>
+    </div>
+  )
+}

@@ -1,0 +1,206 @@
+/** The configuration, folder by folder, or what a search finds in it. All that is chosen stands in the address. */
+import { useEffect, useRef, useState } from 'preact/hooks'
+import { escapeLine } from '../../client/review/index.js'
+import type { FolderRow, ValueRow, ValuesAnswer } from '../../server/admin/index.js'
+import { RollbackNotice } from '../find/rollback-notice.js'
+import { SearchField } from '../find/search-field.js'
+import { ask, useAnswer, type Answer } from '../http.js'
+import { useSigner } from '../keys/signer.js'
+import { Answered, Empty } from '../parts/answered.js'
+import { PageHeader } from '../parts/layout.js'
+import { Table, type Column } from '../parts/table.js'
+import { Age } from '../parts/time.js'
+import { linkTo, type Query } from '../routes.js'
+import { routeWith, useValuesVersion } from './node-values.js'
+import { PathTrail } from './path-trail.js'
+
+const pageLength = 50
+
+interface Chosen extends Query {
+  readonly prefix: string
+  readonly q: string
+  readonly in: string
+  readonly after: string
+}
+
+export function Values({ query }: { readonly query: Query }) {
+  const { prefix: given = '', q = '', in: within = '', after = '' } = query
+  const prefix = given.endsWith('/') ? given : `${given}/`
+  const chosen = { prefix, q, in: within, after }
+  const { answer, isSearching } = useListing(chosen)
+  const isRoot = prefix === '/'
+  return (
+    <>
+      <PageHeader
+        title={isRoot ? 'Values' : escapeLine(prefix)}
+        trail={isRoot ? undefined : <PathTrail of={prefix} />}
+        actions={
+          <a class="button" href={linkTo(['propose'], { prefix })}>
+            Propose a new value
+          </a>
+        }
+      />
+      <div class="stack">
+        <RollbackNotice path={prefix} />
+        <Search key={prefix} chosen={chosen} />
+        <Answered answer={answer}>
+          {(listing) => <Listing {...{ listing, chosen, isSearching }} />}
+        </Answered>
+      </div>
+    </>
+  )
+}
+
+function Search({ chosen }: { readonly chosen: Chosen }) {
+  const isRoot = chosen.prefix === '/'
+  const isInside = chosen.in === 'values'
+  const linkFor = (more: Query): string =>
+    linkTo(['values'], { ...chosen, ...(isRoot && { prefix: '' }), after: '', ...more })
+  return (
+    <div class="values-search">
+      <SearchField
+        label="Search paths"
+        placeholder={isRoot ? 'Search paths' : 'Search in this folder'}
+        text={chosen.q}
+        linkFor={(q) => linkFor({ q })}
+      />
+      <label class="choice">
+        <input
+          type="checkbox"
+          checked={isInside}
+          onChange={() => location.replace(linkFor({ in: isInside ? '' : 'values' }))}
+        />{' '}
+        Search inside values too
+      </label>
+    </div>
+  )
+}
+
+/** The node bounds each search, so one page of results may take several requests. */
+function useListing(chosen: Chosen): { answer: Answer<ValuesAnswer>; isSearching: boolean } {
+  const version = useValuesVersion()
+  const keyId = useSigner()?.keyId ?? ''
+  // A search is work for the node: it is not repeated with every change.
+  const first = useAnswer<ValuesAnswer>(
+    routeWith('/values', { ...chosen, limit: pageLength }),
+    chosen.q === '' ? version : keyId,
+  )
+  const start = first.kind === 'ready' ? first.value : null
+  const [more, setMore] = useState<{ of: ValuesAnswer; answer: Answer<ValuesAnswer> }>()
+  const answer = more?.of === start ? more.answer : first
+  const found = answer.kind === 'ready' ? answer.value : null
+  const isShort = chosen.q !== '' && found?.next != null && found.values.length < pageLength
+  useEffect(() => {
+    if (!isShort || start === null) return
+    const gone = new AbortController()
+    const rest = { after: found.next ?? '', limit: pageLength - found.values.length }
+    const route = routeWith('/values', { ...chosen, ...rest })
+    void ask<ValuesAnswer>(route, { signal: gone.signal }).then((got) => {
+      if (gone.signal.aborted) return
+      if (got.kind === 'failed') return setMore({ of: start, answer: got })
+      const value = { ...got.value, values: [...found.values, ...got.value.values] }
+      setMore({ of: start, answer: { kind: 'ready', value } })
+    })
+    return () => gone.abort()
+  }, [found])
+  // While somebody types, the last result stays.
+  const last = useRef(answer)
+  if (answer.kind !== 'waiting' || chosen.q === '') last.current = answer
+  return { answer: last.current, isSearching: isShort || answer.kind === 'waiting' }
+}
+
+type Row = FolderRow | ValueRow
+
+const placeOf = (row: Row): string => ('path' in row ? row.path : row.prefix)
+
+function Listing({
+  listing: { folders, values, next },
+  chosen,
+  isSearching,
+}: {
+  readonly listing: ValuesAnswer
+  readonly chosen: Chosen
+  readonly isSearching: boolean
+}) {
+  const rows = [...folders, ...values].sort((a, b) => (placeOf(a) < placeOf(b) ? -1 : 1))
+  const columns: readonly Column<Row>[] = [
+    { title: 'Path', of: (row) => <Place row={row} under={chosen.prefix} /> },
+    { title: 'Value', of: (row) => <Content row={row} /> },
+    { title: 'Changed', of: (row) => 'path' in row && <Changed row={row} /> },
+  ]
+  const count = `${String(rows.length)}${next === null ? '' : ' or more'}`
+  return (
+    <div class="panel values-list">
+      {rows.length > 0 && <Table label="Values" columns={columns} rows={rows} keyOf={placeOf} />}
+      {rows.length === 0 && !isSearching && <Empty>{nothingText(chosen)}</Empty>}
+      <p role="status" class={isSearching ? 'empty' : 'unseen'}>
+        {isSearching ? 'Searching …' : chosen.q !== '' && `${count} found`}
+      </p>
+      {!isSearching && (next !== null || chosen.after !== '') && (
+        <p class="buttons">
+          {chosen.after !== '' && (
+            <a class="button" href={linkTo(['values'], { ...chosen, after: '' })}>
+              First page
+            </a>
+          )}
+          {next !== null && (
+            <a class="button" href={linkTo(['values'], { ...chosen, after: next })}>
+              Next page
+            </a>
+          )}
+        </p>
+      )}
+    </div>
+  )
+}
+
+function nothingText({ q, in: within, after }: Chosen): string {
+  if (after !== '') return 'There are no more values.'
+  if (q === '') return 'There are no values here that you can read.'
+  return `No ${within === 'values' ? 'path or value' : 'path'} that you can read contains all of these words.`
+}
+
+/** The last name stands out: the folders before it are mostly those of the row above. */
+function Place({ row, under }: { readonly row: Row; readonly under: string }) {
+  const place = placeOf(row)
+  const shown = escapeLine(
+    under !== '/' && place.startsWith(under) ? place.slice(under.length) : place,
+  )
+  const nameAt = shown.lastIndexOf('/', shown.length - 2) + 1
+  const href =
+    'path' in row ? linkTo(['value'], { path: place }) : linkTo(['values'], { prefix: place })
+  return (
+    <a href={href}>
+      <code>
+        <span class="quiet">{shown.slice(0, nameAt)}</span>
+        {shown.slice(nameAt)}
+      </code>
+    </a>
+  )
+}
+
+function Content({ row }: { readonly row: Row }) {
+  if ('prefix' in row) {
+    const { prefix, count, hasMore } = row
+    const many = `${hasMore ? 'over ' : ''}${String(count)} value${count === 1 ? '' : 's'}`
+    return (
+      <span class="quiet">{prefix === '/sys/' ? `${many}: people, policies, nodes` : many}</span>
+    )
+  }
+  return (
+    <span class="values-excerpt">
+      {row.isSealed ? <span class="quiet">{row.excerpt}</span> : <code>{row.excerpt}</code>}
+      {row.rollout !== undefined && <span class="tag">rolling out</span>}
+    </span>
+  )
+}
+
+function Changed({ row: { at, author, changeId } }: { readonly row: ValueRow }) {
+  if (changeId === '') return <span class="quiet">at genesis</span>
+  return (
+    <span class="quiet">
+      <Age ms={at} />
+      {author !== '' && ` by ${escapeLine(author)}`}
+    </span>
+  )
+}

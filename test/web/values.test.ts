@@ -1,0 +1,263 @@
+/** Browsing the configuration, and proposing from it. */
+import type { Page } from 'playwright-core'
+import t, { type Test } from 'tap'
+import { generateIdentity, openSealed } from '../../src/client/index.js'
+import { shortCode, type Json } from '../../src/signing/index.js'
+import { AuditedWorld } from '../state-machine/audited-world.js'
+import { badChange, watchedWorld } from '../state-machine/watched-world.js'
+import { json, minute, World } from '../state-machine/world.js'
+import { faultsOf, picture } from './browser.js'
+import { oncall, openKey, plain, sceneOf } from './signing-scene.js'
+
+t.setTimeout(300_000)
+
+const write = (world: World, set: Record<string, Json>, title = 'Set it') =>
+  world.carry({ by: 'alice', title, set }, ['bob', 'carol'])
+
+const go = (page: Page, view: string) => page.goto(new URL(`/#${view}`, page.url()).href)
+
+/** With the key of carol, or of dave, who is on call. */
+async function signedIn<W extends World>(t: Test, world: W, view: string, key = plain) {
+  const here = await sceneOf(t, world, '/key')
+  // The browser signs by its own clock.
+  await here.page.clock.setFixedTime(world.machine.logTime)
+  await openKey(here.page, key)
+  await here.page.getByText('This browser signs as').waitFor()
+  await go(here.page, view)
+  return here
+}
+
+const preview = (page: Page) => page.getByRole('button', { name: 'Preview' }).click()
+
+/** Signs what the preview shows, and gives the change that came of it. */
+async function propose(page: Page, world: World) {
+  await page.getByRole('button', { name: 'Sign and propose' }).click()
+  await page.waitForURL(/#\/changes\//)
+  return world.change(page.url().slice(-32))
+}
+
+async function checkLook(t: Test, page: Page, name: string): Promise<void> {
+  for (const [width, colorScheme] of [
+    [360, 'dark'],
+    [1280, 'light'],
+  ] as const) {
+    await page.setViewportSize({ width, height: 900 })
+    await page.emulateMedia({ colorScheme })
+    await picture(page, `${name}-${String(width)}`)
+    t.strictSame(await faultsOf(page), [], `${name} at ${String(width)}`)
+    t.equal(await page.evaluate<number>('document.documentElement.scrollWidth'), width)
+  }
+}
+
+await t.test('folders, pages, search, and the history of a value', async (t) => {
+  const world = new World()
+  write(
+    world,
+    Object.fromEntries(
+      Array.from({ length: 60 }, (_, n) => [`/prod/flags/f${String(n + 10)}`, n % 2 === 0]),
+    ),
+  )
+  write(world, {
+    '/prod/shop/banner': '<img src=x> \u202eSale',
+    '/prod/shop/db': { host: 'db-3.internal', pool: 10, options: 'sslmode=require '.repeat(20) },
+  })
+  for (let n = 1; n <= 22; n++)
+    write(world, { '/prod/shop/timeout_ms': 100 * n }, `Wait ${String(100 * n)} ms`)
+  const { page, node, complaints } = await sceneOf(t, world, '/values')
+  const link = (name: string) => page.getByRole('main').getByRole('link', { name, exact: true })
+  await link('/prod/').click()
+  await link('flags/').click()
+  await link('Next page').click()
+  await link('f69').waitFor()
+  t.equal(await page.locator('tbody tr').count(), 10)
+
+  await link('Values').click()
+  await link('/prod/').waitFor()
+  await page.getByRole('searchbox').fill('DB-3')
+  await page.getByText('No path that you can read contains').waitFor()
+  await page.getByLabel('Search inside values too').check()
+  await link('/prod/shop/db').waitFor()
+  t.match(page.url(), '#/values?q=DB-3&in=values')
+  await page.getByRole('searchbox').fill('shop')
+  await page.getByText('"<img src=x> \\u{202e}Sale"').waitFor()
+  await checkLook(t, page, 'values')
+
+  await link('/prod/shop/timeout_ms').click()
+  const writes = page.locator('.value-history > li')
+  t.match(
+    await writes.first().innerText(),
+    /Wait 2200 ms.*by alice.*2100 → 2200\s+Approved by\s+bob\s+carol/s,
+  )
+  node.applied(write(world, { '/prod/shop/timeout_ms': 5 }).events)
+  node.raft = { ...node.raft, appliedIndex: node.raft.commitIndex }
+  await page.getByLabel('Current value').getByText('5', { exact: true }).waitFor()
+  t.equal(await writes.count(), 20)
+  await page.getByRole('button', { name: 'Download receipt' }).first().click()
+  await page.getByText('NOT_CERTIFIED').waitFor()
+  await link('Older').click()
+  await link('Wait 100 ms').waitFor()
+  t.equal(await writes.count(), 3, 'no write is left out between two pages')
+  await checkLook(t, page, 'value')
+  t.strictSame(
+    complaints.filter((text) => !text.startsWith('failed: ')),
+    [],
+  )
+})
+
+await t.test('what is signed is what the preview showed', async (t) => {
+  const world = new World()
+  write(world, { '/prod/pool': 10, '/prod/old': 'x' })
+  const { page } = await signedIn(t, world, '/value?path=/prod/pool')
+  await page.getByRole('link', { name: 'Propose a change' }).click()
+  const value = page.getByLabel('New value')
+  t.equal(await value.inputValue(), '10')
+  await page.getByLabel('Title').fill('More connections')
+  await preview(page)
+  await page.getByText('This changes nothing').waitFor()
+  await value.fill('forty')
+  await preview(page)
+  await page.getByText('For anything else, choose Text.').waitFor()
+
+  await value.fill('40')
+  await page.getByRole('button', { name: 'Add another path' }).click()
+  const added = page.getByRole('group', { name: 'New path' })
+  await added.getByLabel('Path').fill('/other/name')
+  await added.getByLabel('Text').check()
+  await added.getByLabel('New value').fill('007')
+  await preview(page)
+  await page.getByText('This would be refused.').waitFor()
+  t.equal(await page.getByRole('button', { name: 'Sign and propose' }).count(), 0)
+
+  await go(page, '/values')
+  await page.getByRole('heading', { name: 'Values' }).waitFor()
+  await page.goBack()
+  await page.getByText('This is what you typed earlier.').waitFor()
+  await added.getByLabel('Path').fill('/prod/name')
+  await page.getByLabel('Reason').fill('The pool is full.')
+  await preview(page)
+  await page.getByText('2 of operators').waitFor()
+  await page.getByLabel('Title').fill('More connections, and a name')
+  t.equal(
+    await page.getByRole('button', { name: 'Sign and propose' }).count(),
+    0,
+    'an edit ends the preview',
+  )
+
+  await preview(page)
+  await page.getByText('2 of operators').waitFor()
+  write(world, { '/prod/pool': 20 })
+  await page.getByRole('button', { name: 'Sign and propose' }).click()
+  await page.getByText('Nothing was proposed. Somebody changed').waitFor()
+  await preview(page)
+  await page.getByText('alice changed /prod/pool while you were editing.').waitFor()
+  await checkLook(t, page, 'propose')
+  const shown = await page.locator('.propose-result').innerText()
+  t.strictSame(
+    world.machine.reads.changes({ limit: 1, states: ['OPEN'] }),
+    [],
+    'previews write nothing',
+  )
+  const change = await propose(page, world)
+  t.match(change, { author: 'carol', title: 'More connections, and a name', state: 'OPEN' })
+  t.match(shown, shortCode(change.contentDigest))
+  for (const person of ['alice', 'bob']) world.approve(person, change.changeId)
+  t.strictSame([world.value('/prod/pool'), world.value('/prod/name')], [40, '007'])
+
+  await go(page, '/value?path=/prod/old')
+  await page.getByRole('link', { name: 'Propose to delete' }).click()
+  await page.getByLabel('Title').fill('Tidy up')
+  await preview(page)
+  const deletion = await propose(page, world)
+  for (const person of ['alice', 'bob']) world.approve(person, deletion.changeId)
+  t.equal(world.machine.reads.get('/prod/old'), undefined)
+})
+
+await t.test('a stale change is proposed again, and an active one rolled back', async (t) => {
+  const world = watchedWorld()
+  const stale = world.propose({
+    by: 'alice',
+    title: 'Seven',
+    set: { '/prod/a': 7 },
+    activate: 'manual',
+    open: '2h',
+  })
+  const first = badChange(world, 2)
+  t.equal(world.change(stale.changeId).state, 'STALE')
+  const { page } = await signedIn(t, world, `/rollback?change=${first}`, oncall)
+  await page.getByText('This rolls back 1 value at once').waitFor()
+  await checkLook(t, page, 'rollback')
+  await page.getByRole('button', { name: 'Sign and roll back' }).click()
+  await page.getByText('This change is rolled back.').waitFor()
+  t.equal(world.value('/prod/a'), 1, 'by the rollback that was approved with it')
+
+  const second = badChange(world, 3)
+  world.tick(20 * minute)
+  await page.clock.setFixedTime(world.machine.logTime)
+  await go(page, `/changes/${second}`)
+  await page.getByRole('link', { name: /^Roll back/ }).click()
+  await page.getByText('This proposes the previous values as a new change').waitFor()
+  await preview(page)
+  await page.getByText('Short code').waitFor()
+  await checkLook(t, page, 'rollback-proposed')
+  const back = await propose(page, world)
+  t.match(back, { kind: 'rollback', author: 'dave', title: /^Roll back: / })
+  for (const person of ['bob', 'carol']) world.approve(person, back.changeId)
+  t.equal(world.value('/prod/a'), 1, 'by a change, once that time is over')
+
+  await go(page, `/changes/${stale.changeId}`)
+  await page.getByRole('link', { name: 'Propose again' }).click()
+  await preview(page)
+  await page.getByText('2h to collect approvals').waitFor()
+  const again = await propose(page, world)
+  t.match(again, { title: 'Seven', state: 'OPEN', paths: ['/prod/a'] })
+  t.match(
+    Buffer.from(again.revisions[0]!.envelope.body).toString(),
+    /"activate":"manual".*"value":7/,
+  )
+})
+
+await t.test('a secret is sealed in the browser, and never sent or shown', async (t) => {
+  const world = new AuditedWorld({}, 8)
+  world.tick(minute)
+  const { recipient, secret: identity } = await generateIdentity()
+  const set = { '/sys/services/shop': json({ name: 'shop', reads: [], calls: [], recipient }) }
+  world.carry({ by: 'alice', set, kind: 'policy' }, ['bob', 'carol'])
+  const { page, node } = await signedIn(t, world, '/values?prefix=/prod/')
+  const sent: string[] = []
+  page.on('request', (request) => sent.push(request.postData() ?? ''))
+  await page.getByRole('link', { name: 'Propose a new value' }).click()
+  await page.getByLabel('Path', { exact: true }).fill('/prod/token')
+  await page.getByLabel('Secret', { exact: true }).check()
+  await page.getByLabel('New secret').fill('hunter2')
+  await page.getByLabel('Services that can open it').fill('shoe')
+  await page.getByLabel('Title').fill('The token of the shop')
+  await preview(page)
+  await page.getByText('There is no service shoe.').waitFor()
+  await page.getByLabel('Services that can open it').fill('shop')
+  await preview(page)
+  const { changeId } = await propose(page, world)
+  for (const person of ['alice', 'bob']) node.applied(world.approve(person, changeId).events)
+  const { content } = world.machine.reads.get('/prod/token')!
+  const opened = content.kind === 'sealed' && (await openSealed('/prod/token', content, identity))
+  t.equal(Buffer.from(opened || []).toString(), 'hunter2')
+  const bodies = sent.filter(Boolean).map((text) => {
+    const { envelope, detached } = JSON.parse(text) as {
+      envelope: { payload: string }
+      detached: string[]
+    }
+    return [envelope.payload, ...detached]
+      .map((part) => Buffer.from(part, 'base64').toString())
+      .join()
+  })
+  t.equal(bodies.length, 2, 'a preview and a proposal')
+  t.notMatch(bodies.join(), 'hunter2')
+
+  await go(page, '/value?path=/prod/token')
+  await page.getByText('A sealed secret. Only shop can open it.').waitFor()
+  await page.getByRole('link', { name: 'Propose a change' }).click()
+  t.equal(await page.getByLabel('Services that can open it').inputValue(), 'shop')
+  await page.getByLabel('New secret').fill('hunter3')
+  await page.getByLabel('Text', { exact: true }).check()
+  await page.getByText('This value will not be sealed.').waitFor()
+  t.equal(await page.getByLabel('New value').inputValue(), '', 'no click makes a secret plain')
+})
