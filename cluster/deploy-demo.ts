@@ -1,0 +1,94 @@
+/**
+ * `npm run deploy-demo`: a pipeline waits for two people, and a real Kubernetes API server admits only what they
+ * approved. Exit code 0 only when everything came out so; 2 when a program that it needs is missing.
+ */
+import { mkdtemp, rm } from 'node:fs/promises'
+import os from 'node:os'
+import path from 'node:path'
+import { startWebhook } from './admission-webhook.js'
+import { admissionPolicy, namespace, playScenes, type Play } from './deploy/scenes.js'
+import { findOpenSsh, startSshAgent } from './deploy/ssh-agent.js'
+import { findProgram, KubernetesApi } from './kubernetes-api.js'
+import { Narrator } from './narrator.js'
+import { Stage } from './stage.js'
+
+// Whole digests would fill the screen.
+const narrator = new Narrator(
+  (line) => {
+    console.log(line.replace(/\b([0-9a-f]{12})[0-9a-f]{52}\b/g, '$1...'))
+  },
+  process.stdout.isTTY,
+  'DEPLOYMENT_NOT_APPROVED'.length,
+)
+
+const messageOf = (error: unknown): string =>
+  error instanceof Error ? error.message : String(error)
+
+/** Stops what was started, the newest first. */
+const stops: (() => Promise<unknown>)[] = []
+
+async function stopAll(): Promise<void> {
+  for (let stop = stops.pop(); stop !== undefined; stop = stops.pop()) {
+    await stop().catch((error: unknown) => {
+      narrator.fail(messageOf(error))
+    })
+  }
+}
+
+/** Ctrl-C must leave neither processes nor keys behind, so the step that is running ends first. */
+const interrupt = new AbortController()
+
+function started<T>(part: T, stop: (part: T) => Promise<unknown>): T {
+  stops.push(() => stop(part))
+  interrupt.signal.throwIfAborted()
+  return part
+}
+
+async function setUp(): Promise<Play> {
+  narrator.scene('three nodes, and a Kubernetes API server that asks the webhook')
+  const folder = started(await mkdtemp(path.join(os.tmpdir(), 'countersign-deploy-')), (made) =>
+    rm(made, { recursive: true, force: true }),
+  )
+  const agent = started(await startSshAgent(folder), (it) => it.stop())
+  // No command of the demo may reach the agent of the person who runs it.
+  process.env['SSH_AUTH_SOCK'] = agent.socket
+  const typed = (command: string): void => {
+    narrator.typed(command.replaceAll(`${folder}${path.sep}`, ''))
+  }
+  const stage = started(await Stage.open({ typed }), (it) => it.close())
+  narrator.report(`${await stage.leader()} leads`)
+  const api = started(await KubernetesApi.start(), (it) => it.stop())
+  narrator.report(`kube-apiserver is at ${api.url}; it has no kubelet, so pods are only stored`)
+  await api.create('/api/v1/namespaces', { metadata: { name: namespace } })
+  await stage.carry('Admit only approved images', admissionPolicy)
+  const webhook = started(await startWebhook(api, stage.directory), (it) => it.stop())
+  narrator.report(`countersign admission is at ${webhook.url}`)
+  return { narrator, stage, api, webhook, agent, folder, started }
+}
+
+async function play(): Promise<number> {
+  try {
+    findProgram('kube-apiserver')
+    findProgram('etcd')
+    await findOpenSsh()
+  } catch (error) {
+    console.log(`The demo did not run: ${messageOf(error)}`)
+    return 2
+  }
+  for (const signal of ['SIGINT', 'SIGTERM']) {
+    process.once(signal, () => {
+      interrupt.abort()
+    })
+  }
+  try {
+    await playScenes(await setUp(), interrupt.signal)
+  } catch (error) {
+    narrator.fail(interrupt.signal.aborted ? 'interrupted' : messageOf(error))
+  }
+  await stopAll()
+  narrator.sumUp()
+  if (interrupt.signal.aborted) return 130
+  return narrator.allHeld ? 0 : 1
+}
+
+process.exitCode = await play()
