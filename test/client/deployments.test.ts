@@ -77,7 +77,7 @@ await t.test('the reader takes exactly the form that is written', async (t) => {
   const refused: Json[] = [
     ...[null, true, digest, [value], wanted],
     ...[{ until: 'friday' }, { digest: hex }, { target: '/prod' }, { source: 'git' }].map(
-      (edit) => ({ ...value, ...edit }) as Json,
+      (edit) => ({ ...value, ...edit }),
     ),
     ...['', 'a\nb', 'a\u202Eb', `${longest}x`, 1].map((artifact) => ({ ...value, artifact })),
     { ...value, source: { branch: 'main' } },

@@ -1,6 +1,6 @@
 /** Deployments on three real nodes: the gate as a process, its receipt offline, the record, and the snippets. */
 import { createHash } from 'node:crypto'
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
@@ -106,6 +106,19 @@ await t.test('the receipt gives the same answer offline, for this digest and tar
   }
 })
 
+await t.test('with a trust policy the gate trusts its keys, not those of genesis', async (t) => {
+  const exitWith = async (folder: string) => {
+    const genesis = path.join(folder, 'genesis.json')
+    const { stdout } = await run(['audit', 'policy', '--genesis', genesis], {
+      workingDirectory: cwd,
+    })
+    await writeFile(path.join(cwd, 'policy'), stdout)
+    return (await cs('gate', 'app.tar', '--for', target, '--policy', 'policy')).exit
+  }
+  t.equal(await exitWith(stage.directory), 0)
+  t.equal(await exitWith('other'), 10)
+})
+
 await t.test('a closed pipe does not turn a no into 0', async (t) => {
   const line = `"$0" "$1" verify-artifact other.tar --for ${target} --dir "$2" --json | :`
   const words = ['-o', 'pipefail', '-c', line, process.execPath, programPath, stage.directory]
@@ -178,7 +191,7 @@ interface Snippet {
 
 const snippetOf = (name: string) => readRepositoryFile(`cluster/pipelines/${name}`)
 const keyFile = path.join(stage.directory, 'people', 'pipeline.key.pem')
-const key = await readFile(keyFile, 'utf8')
+const key = readFileSync(keyFile, 'utf8')
 
 function githubActions(): Snippet {
   interface Step {

@@ -115,7 +115,7 @@ export class Gate {
       const message = 'Other changes keep taking the id or the path of this deployment.'
       throw this.#failure('DEPLOYMENT_STALE', message, 'See who proposes them: countersign changes')
     }
-    const changeId = changeIdFor(deployment, standing, this.#racesLost)
+    const changeId = changeIdFor(this.#around.clusterId, deployment, standing, this.#racesLost)
     if (await proposeDeployment(this.#around, this.#request, { changeId, standing })) {
       await this.#follow(changeId, 'Proposed', '.')
     } else this.#racesLost += 1

@@ -1,5 +1,5 @@
 /** The change that asks for a deployment. */
-import type { Hex16 } from '../../approval/index.js'
+import type { Hex16, Hex32 } from '../../approval/index.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
 import {
   deploymentPath,
@@ -34,8 +34,13 @@ const overtaken: ReadonlySet<ErrorCode> = new Set(['WRONG_REVISION', 'NOT_OPEN',
  * Jobs that see the same history derive the same id, so the cluster takes one proposal and refuses the others.
  * `taken` counts such refusals: a change on other paths may hold an id too.
  */
-export function changeIdFor(deployment: Deployment, { newest }: Unasked, taken: number): Hex16 {
-  const named = ['countersign gate', deploymentValue(deployment), newest, taken]
+export function changeIdFor(
+  clusterId: Hex32,
+  deployment: Deployment,
+  { newest }: Unasked,
+  taken: number,
+): Hex16 {
+  const named = ['countersign gate', clusterId, deploymentValue(deployment), newest, taken]
   return sha256Hex(encodeCanonical(named)).slice(0, 32)
 }
 
