@@ -28,6 +28,7 @@ const Values = onDemand(async () => (await import('./values/values.js')).Values)
 const Value = onDemand(async () => (await import('./values/value.js')).Value)
 const Propose = onDemand(async () => (await import('./values/propose.js')).Propose)
 const Rollback = onDemand(async () => (await import('./values/rollback.js')).Rollback)
+const Deployments = onDemand(async () => (await import('./views/deployments.js')).Deployments)
 
 function Page() {
   const route = useRoute()
@@ -54,6 +55,8 @@ function View({ route }: { readonly route: Route }) {
       return <Propose key={location.hash} query={route.query} />
     case 'rollback':
       return <Rollback key={location.hash} query={route.query} />
+    case 'deployments':
+      return <Deployments query={route.query} />
     case 'nodes':
       return <Nodes />
     case 'node':

@@ -14,6 +14,7 @@ type ListView =
   | 'value'
   | 'propose'
   | 'rollback'
+  | 'deployments'
   | 'incidents'
   | 'audit'
   | 'key'
@@ -29,6 +30,7 @@ const lists = new Map<string, ListView>([
   ['value', 'value'],
   ['propose', 'propose'],
   ['rollback', 'rollback'],
+  ['deployments', 'deployments'],
   ['incidents', 'incidents'],
   ['audit', 'audit'],
   ['key', 'key'],

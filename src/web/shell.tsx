@@ -15,6 +15,7 @@ const places = [
   { href: '#/', name: 'Overview', views: ['overview', 'nodes', 'node'] },
   { href: '#/changes', name: 'Changes', views: ['changes', 'change', 'rollback'] },
   { href: '#/values', name: 'Values', views: ['values', 'value', 'propose'] },
+  { href: '#/deployments', name: 'Deployments', views: ['deployments'] },
   { href: '#/incidents', name: 'Incidents', views: ['incidents', 'incident'] },
   { href: '#/audit', name: 'Audit', views: ['audit', 'verify'] },
 ]

@@ -1,39 +1,15 @@
 /** The overview, the search and the notice of a rollback, in a real browser and of a real state machine. */
 import type { Page } from 'playwright-core'
-import t, { type Test } from 'tap'
+import t from 'tap'
 import { json, signerOf, World } from '../state-machine/world.js'
-import { faultsOf, picture } from './browser.js'
 import { busyWorld } from './busy-world.js'
+import { looksRight, shows } from './lists.js'
 import { openKey, plain, sceneOf } from './signing-scene.js'
 
 t.setTimeout(300_000)
 
 const titlesIn = (page: Page, name: string): Promise<string[]> =>
   page.getByRole('table', { name, exact: true }).locator('tbody th a').allInnerTexts()
-
-/** Waits until the table has these rows, in this order. */
-async function shows(page: Page, name: string, titles: readonly string[]): Promise<void> {
-  let table = page.getByRole('table', { name, exact: true })
-  for (const [at, hasText] of titles.entries()) {
-    const isLast = at === titles.length - 1 ? ':last-child' : ''
-    const has = page.locator(`tbody tr:nth-child(${String(at + 1)})${isLast} th a`, { hasText })
-    table = table.filter({ has })
-  }
-  await table.waitFor()
-}
-
-async function looksRight(t: Test, page: Page, name: string): Promise<void> {
-  for (const [width, colorScheme] of [
-    [390, 'dark'],
-    [1280, 'light'],
-  ] as const) {
-    await page.setViewportSize({ width, height: 900 })
-    await page.emulateMedia({ colorScheme })
-    await picture(page, `${name}-${String(width)}`)
-    const scrolled = await page.evaluate<number>('document.documentElement.scrollWidth')
-    t.same([await faultsOf(page), scrolled], [[], width], `${name} ${String(width)}`)
-  }
-}
 
 await t.test('the overview begins with what waits for me, the most urgent first', async (t) => {
   const { world, propose, fieldsOf } = busyWorld()
@@ -86,10 +62,7 @@ await t.test('a rollback is announced with its cause, and leads to its incident'
   await page.getByRole('heading', { name: 'Lower the checkout timeout', level: 1 }).waitFor()
   await page.goto(new URL('/#/incidents/0000', page.url()).href)
   await page.getByText('No incident has an id that begins with 0000.').waitFor()
-  t.strictSame(
-    complaints.filter((text) => !text.startsWith('failed')),
-    [],
-  )
+  t.strictSame(complaints, [])
 })
 
 await t.test('Ctrl-K finds by title, path, person, id and day, by keyboard alone', async (t) => {

@@ -1,11 +1,14 @@
-/** What people look for: changes by any word, what waits for them, what was rolled back. No value leaves here. */
+/** What people look for: changes by any word, what waits for them, what was rolled back, what was deployed. */
 import type { FastifyInstance } from 'fastify'
+import { deploymentLimits, deploymentsPrefix } from '../../client/deployments/index.js'
+import type { ConfigCallers } from '../../node/config/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import type { ChangeSearch, RolledBack } from '../../state-machine/index.js'
 import type { NodeReads } from '../access/index.js'
-import type { RouteRow } from '../http/index.js'
+import { admit, type RouteRow } from '../http/index.js'
 import { behindOf, changeFilters, cursorOf, cursorSchema, statesIn } from './change-filters.js'
 import { changeRowOf, type ChangeRow } from './changes-view.js'
+import { deploymentsView, type DeploymentsAnswer } from './deployments-view.js'
 import { rollbackNoticeMs, rollbacksShownMax, searchLengthMax } from './limits.js'
 import type { ReaderOf } from './page-reader.js'
 import type { ViewClock } from './status-view.js'
@@ -20,6 +23,10 @@ export const findRoutes: readonly RouteRow[] = [
   {
     path: '/rollbacks',
     what: 'what was rolled back in the last hours, and why; query: path, change',
+  },
+  {
+    path: '/deployments',
+    what: 'approved deployments, for callers with read access; query: target, q, from, to, author, limit, cursor',
   },
 ]
 
@@ -59,15 +66,15 @@ const queryOf = (properties: object) => ({
 
 const moment = { type: 'integer', minimum: 0, maximum: Number.MAX_SAFE_INTEGER } as const
 
-const searchSchema = queryOf({
-  ...changeFilters,
+const searching = {
+  limit: changeFilters.limit,
+  author: changeFilters.author,
   q: { type: 'string', maxLength: searchLengthMax },
   from: moment,
   to: moment,
   dated: { type: 'string', minLength: 1, maxLength: searchLengthMax },
-  order: { type: 'string', enum: ['opened', 'decided'] },
   cursor: cursorSchema,
-})
+} as const
 
 export function addFindRoutes(
   server: FastifyInstance,
@@ -76,7 +83,11 @@ export function addFindRoutes(
 ): void {
   server.get<{ Querystring: SearchQuery }>(
     '/search',
-    searchSchema,
+    queryOf({
+      ...changeFilters,
+      ...searching,
+      order: { type: 'string', enum: ['opened', 'decided'] },
+    }),
     async (request): Promise<SearchAnswer> => {
       const { node } = readerOf(request)
       const search = searchOf(node, request.query)
@@ -103,6 +114,30 @@ export function addFindRoutes(
         reads.rollbacks({ ...which, ...where, limit: rollbacksShownMax }),
       )
       return { rollbacks: value, revision }
+    },
+  )
+}
+
+/** It shows values, so it is for those who may read the configuration here. */
+export function addDeploymentsRoute(
+  server: FastifyInstance,
+  readerOf: ReaderOf,
+  callers: ConfigCallers,
+): void {
+  const target = { type: 'string', maxLength: deploymentLimits.targetBytesMax } as const
+  server.get<{ Querystring: SearchQuery & { readonly target?: string } }>(
+    '/deployments',
+    queryOf({ ...searching, target }),
+    async (request): Promise<DeploymentsAnswer> => {
+      admit(request, callers)
+      const { node } = readerOf(request)
+      const { target: under = '', ...query } = request.query
+      const prefix = `${deploymentsPrefix}${under}`.replace(/\/?$/, '/')
+      const search = { ...searchOf(node, query), prefix }
+      const { value, revision } = await node.read('local', (reads) =>
+        deploymentsView(reads, search),
+      )
+      return { ...value, revision }
     },
   )
 }

@@ -8,8 +8,8 @@ export type {
   PreviewAnswer,
 } from './signing-routes.js'
 export type { ChangeRow, ChangesView } from './changes-view.js'
+export type { DeploymentsAnswer } from './deployments-view.js'
 export type { RollbacksAnswer, SearchAnswer } from './find-routes.js'
-export type { Due } from './urgency.js'
 export type { WaitingAnswer, WaitingList, WaitingRow } from './waiting-view.js'
 export type { IncidentAnswer, IncidentSignals, SignalAround, StepBefore } from './incident-view.js'
 export type { OtherNode } from './live.js'

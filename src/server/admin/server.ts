@@ -32,6 +32,7 @@ import {
   requestIdFor,
   securityHeaders,
 } from '../http/index.js'
+import { addDeploymentsRoute } from './find-routes.js'
 import { Live, LiveUpdates, Others, touchedBy, type AskNode } from './live.js'
 import { createMetrics } from './metrics.js'
 import { pageReaders } from './page-reader.js'
@@ -141,6 +142,7 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
   })
   const readers = { callers: options.config ?? 'loopback', of: pageReaders(options.node, callers) }
   addChangeRoute(server, readers.of, readers.callers)
+  addDeploymentsRoute(server, readers.of, readers.callers)
   addValueRoutes(server, readers.of, readers.callers)
   if (options.messages !== undefined) addMessageRoutes(server, node, options.messages, readers)
   addRoutes(server, { node, readerOf: readers.of, signals, response, metrics, live, clock })

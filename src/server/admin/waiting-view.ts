@@ -28,9 +28,11 @@ export interface WaitingRow extends ChangeRow {
 }
 
 /** Changes between two turns of the event loop. */
-const portion = 100
-/** Times the work of a pass: however many pages ask, passes take a fifth of the node's time at most. */
-const restFactor = 4
+const portion = 50
+/** However many pages ask, passes take this share of the node's time at most. */
+const timeShare = 0.2
+/** Of a quiet time this much is saved up, so that a page that has just been opened does not wait. */
+const savedMsMax = 10_000
 
 export class WaitingChanges {
   /**
@@ -39,7 +41,7 @@ export class WaitingChanges {
    */
   readonly #queued = new Map<string, Promise<readonly WaitingChange[]>>()
   #latest: Promise<unknown> = Promise.resolve()
-  #restsUntilMs = 0
+  #restsUntilMs = -Infinity
 
   async answer(
     reader: PageReader,
@@ -90,7 +92,8 @@ export class WaitingChanges {
       after = value.next
       await setImmediate()
     }
-    this.#restsUntilMs = performance.now() + workedMs * restFactor
+    this.#restsUntilMs =
+      Math.max(this.#restsUntilMs, performance.now() - savedMsMax) + workedMs / timeShare
     return changes
   }
 }

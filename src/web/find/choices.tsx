@@ -28,6 +28,8 @@ interface Choices {
 
 const changesMax = 7
 const valuesMax = 4
+/** Every pause in typing starts a search. The list of changes looks further. */
+const stepsMax = 10
 
 const views = [
   ['Overview', ''],
@@ -44,7 +46,7 @@ const views = [
 export function useChoices(text: string): Choices {
   const latest = useLive(({ heard }) => heard?.changes) ?? []
   const members = useLive(({ heard }) => heard?.status.cluster.members) ?? []
-  const found = useSearch(text === '' ? null : { text, limit: changesMax })
+  const found = useSearch(text === '' ? null : { text, limit: changesMax, stepsMax })
   const { words, days, author } = readTyped(text, Date.now())
   const isForValues = words.length > 0 && days === undefined && author === undefined
   const valuesQuery = new URLSearchParams({ q: words.join(' '), limit: String(valuesMax) })

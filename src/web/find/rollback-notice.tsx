@@ -2,6 +2,7 @@
 import { escapeLine } from '../../client/review/index.js'
 import type { RollbacksAnswer } from '../../server/admin/index.js'
 import { useAnswer } from '../http.js'
+import { useSigner } from '../keys/signer.js'
 import { Notice } from '../parts/layout.js'
 import { Time, useNow } from '../parts/time.js'
 import { UserText } from '../parts/user-text.js'
@@ -26,12 +27,16 @@ export function RollbackNotice({
     const undone = heard?.incidents.filter(({ state }) => state === 'rolled-back')
     return [heard?.status.changes.byState['ROLLED_BACK'], undone?.[0]?.changeId].join()
   })
+  const reader = useSigner()?.keyId
   const beat = useNow((nowMs) => Math.floor(nowMs / askAgainMs))
   const query = new URLSearchParams({
     ...(changeId !== undefined && { change: changeId }),
     ...(path !== undefined && { path }),
   })
-  const answer = useAnswer<RollbacksAnswer>(`/rollbacks?${query.toString()}`, `${news} ${beat}`)
+  const answer = useAnswer<RollbacksAnswer>(
+    `/rollbacks?${query.toString()}`,
+    [news, beat, reader].join(),
+  )
   const rollbacks = answer.kind === 'ready' ? answer.value.rollbacks : []
   if (rollbacks.length === 0) return null
   return (

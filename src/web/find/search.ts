@@ -15,6 +15,7 @@ export interface Question {
   readonly filters?: Readonly<Partial<Record<'state' | 'prefix' | 'author', string>>>
   readonly order?: 'opened' | 'decided'
   readonly cursor?: string
+  readonly stepsMax?: number
 }
 
 export interface Found {
@@ -38,12 +39,12 @@ export function queryFor(text: string, more: Given): Readonly<Record<string, str
 }
 
 export function useSearch(question: Question | null, version: number | string = 0): Found {
-  const { text = '', limit = 1, order, cursor } = question ?? {}
+  const { text = '', limit = 1, order, cursor, stepsMax } = question ?? {}
   const filters = given(question?.filters ?? {})
   const query = queryFor(text, { ...filters, order, cursor })
   const { steps, isCurrent, isRunning, failure } = useSteps<SearchAnswer>(
     question && { route: '/search', query },
-    { limit, version, countOf: ({ changes }) => changes.length },
+    { limit, version, stepsMax, countOf: ({ changes }) => changes.length },
   )
   // An id is looked up directly: its change comes first and at once, however old it is.
   const { id } = readTyped(text, Date.now())

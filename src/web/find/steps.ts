@@ -1,6 +1,7 @@
 /** A list that the node gives in bounded steps: asks on until the page is full or everything has been looked at. */
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ask, useAnswer, type Failure } from '../http.js'
+import { useSigner } from '../keys/signer.js'
 
 interface Step {
   /** Null: there is no more. */
@@ -16,23 +17,23 @@ export interface Steps<S> {
   readonly failure: Failure | null
 }
 
-/** Then the reader decides whether to go on. */
-const stepsMax = 100
-
 export function useSteps<S extends Step>(
   /** Null asks for nothing. */
   question: { readonly route: string; readonly query: Readonly<Record<string, string>> } | null,
   how: {
     readonly limit: number
     readonly countOf: (step: S) => number
+    /** Then the reader decides whether to go on. */
+    readonly stepsMax?: number | undefined
     readonly version?: number | string
   },
 ): Steps<S> {
-  const { limit, countOf, version } = how
+  const { limit, countOf, version, stepsMax = 100 } = how
   const pathOf = (more: Readonly<Record<string, string>>): string =>
     `${question?.route ?? ''}?${new URLSearchParams({ ...question?.query, ...more }).toString()}`
   const path = question && pathOf({ limit: String(limit) })
-  const answer = useAnswer<S>(path, version)
+  // What is restricted is found with the key of a reader, which may be opened after the first answer.
+  const answer = useAnswer<S>(path, `${version ?? 0} ${useSigner()?.keyId ?? ''}`)
   const first = answer.kind === 'ready' ? answer.value : null
   const [later, setLater] = useState<{ path: string | null; steps: S[]; failure?: Failure }>()
   const missingAfter = (steps: readonly S[]): number =>

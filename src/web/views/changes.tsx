@@ -42,9 +42,7 @@ export function Changes({ query }: { readonly query: Query }) {
   const tab = tabs.find(({ name }) => name === show) ?? all
   const isFiltered = q + prefix + author !== ''
   // The plain first page takes in what is new. A search or a later page stays as it is while somebody reads it.
-  const news = useLive(({ heard }) =>
-    tab === all ? heard?.changes[0]?.openedIndex : heard?.version,
-  )
+  const news = `${useLive(({ heard }) => heard?.changes[0]?.openedIndex) ?? 0} ${countOf(tab)}`
   const found = useSearch(
     {
       ...{ text: q, limit: rowsOfPage, order: tab.order },

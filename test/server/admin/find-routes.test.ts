@@ -2,14 +2,28 @@
 import t, { type Test } from 'tap'
 import { windowEnd, type EffectiveRule, type Window } from '../../../src/approval/index.js'
 import { composeReadToken } from '../../../src/client/index.js'
-import type { ChangesView, RollbacksAnswer } from '../../../src/server/admin/index.js'
+import { deploymentPath, deploymentValue } from '../../../src/client/deployments/index.js'
+import type {
+  ChangesView,
+  DeploymentsAnswer,
+  RollbacksAnswer,
+} from '../../../src/server/admin/index.js'
 import type { SearchAnswer, WaitingAnswer } from '../../../src/server/admin/index.js'
 import { rollbackNoticeMs, searchLengthMax } from '../../../src/server/admin/limits.js'
 import { createStatusServer } from '../../../src/server/admin/server.js'
 import { AuditedWorld } from '../../state-machine/audited-world.js'
 import { broken, emergency, worldOf } from '../../state-machine/emergency-world.js'
 import { badChange, quorum, watchedWorld } from '../../state-machine/watched-world.js'
-import { day, hour, json, minute, monday, rule, signerOf } from '../../state-machine/world.js'
+import {
+  day,
+  hour,
+  json,
+  minute,
+  monday,
+  policy,
+  rule,
+  signerOf,
+} from '../../state-machine/world.js'
 import { World } from '../../state-machine/world.js'
 import { FakeNode } from './fake-node.js'
 
@@ -204,3 +218,39 @@ await t.test('nothing is told of a change that is closed to those who look on', 
     t.strictSame(isTold, [true, false], `${url}: only to a named reader`)
   }
 })
+
+await t.test(
+  'deployments are values: closed to a proxy, and where they are restricted',
+  async (t) => {
+    const rollback = { plan: 'inverse', by: [{ count: 1, group: 'operators' }] } as const
+    const document = policy(rule('all', ['/deployments/**'], { bake: { for: '1m' }, rollback }))
+    const world = new AuditedWorld({ policies: [{ name: 'deployments', document }] }, 8)
+    const write = (target: string, isRevoked = false) => {
+      const deployment = { artifact: 'app', digest: `sha256:${'a'.repeat(64)}`, target }
+      const set = { [deploymentPath(deployment)]: isRevoked ? null : deploymentValue(deployment) }
+      const { changeId } = world.carry({ by: 'alice', set }, quorum)
+      world.tick()
+      return changeId
+    }
+    const closed = { paths: ['/deployments/secret/**'], people: ['alice'], groups: [] }
+    world.carry(
+      { by: 'alice', set: { '/sys/readers/secret': json(closed) }, kind: 'policy' },
+      quorum,
+    )
+    for (const target of ['secret', 'prod', 'production']) write(target)
+    world.tick(hour)
+    world.askBack('bob', write('prod', true))
+    const { get } = portOf(t, world)
+    const listed = async (query: string) =>
+      (await get<DeploymentsAnswer>(`/deployments${query}`)).deployments.map(
+        ({ target, state, author }) => [target, state, author],
+      )
+    const [restored, revoked] = [
+      ['prod', 'active', null],
+      ['prod', 'revoked', 'alice'],
+    ]
+    t.strictSame(await listed(''), [restored, ['production', 'active', 'alice'], revoked])
+    t.strictSame(await listed('?target=prod'), [restored, revoked])
+    t.match(await get('/deployments', { via: 'proxy' }), { error: { code: 'CALLER_REFUSED' } })
+  },
+)

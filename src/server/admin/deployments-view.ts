@@ -1,0 +1,47 @@
+/** Who asked for which deployment, who approved it, and what became of the approval: as `countersign deployments`. */
+import type { Path } from '../../approval/index.js'
+import { recordOf, type RecordedDeployment } from '../../client/deployments/index.js'
+import type { ConfigReads } from '../../node/ports/index.js'
+import type { ChangeSearch, HistoryView } from '../../state-machine/index.js'
+import { cursorOf } from './change-filters.js'
+
+export interface DeploymentsAnswer {
+  /** The latest first. Fewer than `limit`, or none, do not mean the end: only `next` does. */
+  readonly deployments: readonly RecordedDeployment[]
+  /** Pass as `cursor` to go on; null when every change has been looked at. */
+  readonly next: string | null
+  readonly revision: number
+}
+
+/** `search.limit` counts changes. One may approve several deployments, or revoke one. */
+export function deploymentsView(
+  reads: ConfigReads,
+  search: ChangeSearch & { readonly prefix: Path },
+): Omit<DeploymentsAnswer, 'revision'> {
+  const states = ['ACTIVE', 'ROLLED_BACK'] as const
+  const { changeIds, next } = reads.search({ ...search, states, order: 'decided' })
+  const deployments = changeIds.flatMap((changeId) => {
+    const { index = 0, written = [] } = reads.change(changeId)?.activation ?? {}
+    return written
+      .filter(({ path }) => path.startsWith(search.prefix))
+      .flatMap(({ path }) => {
+        const writes = writesSince(reads, path, index)
+        // Its rollback writes in its name too, and may bring an approval back.
+        return writes.flatMap((write, at) =>
+          write.changeId === changeId ? (recordOf(write, writes[at - 1]) ?? []) : [],
+        )
+      })
+  })
+  return { deployments: deployments.sort((a, b) => b.revision - a.revision), next: cursorOf(next) }
+}
+
+/** Newest first. A path names one digest for one target, so it is written once or twice. */
+function writesSince(reads: ConfigReads, path: Path, revision: number): readonly HistoryView[] {
+  const writes: HistoryView[] = []
+  let [write] = reads.history(path, { limit: 1 })
+  while (write !== undefined && write.modRevision >= revision) {
+    writes.push(write)
+    ;[write] = reads.history(path, { limit: 1, before: write.modRevision })
+  }
+  return writes
+}

@@ -1,0 +1,180 @@
+/** Who deployed what, where and when, approved by whom, and the receipt that proves it. */
+import { deploymentsPrefix, readReference, shortDigest } from '../../client/deployments/index.js'
+import type { RecordedDeployment } from '../../client/deployments/index.js'
+import { escapeLine } from '../../client/review/index.js'
+import type { DeploymentsAnswer } from '../../server/admin/index.js'
+import { ChangeTable, opened, Signatures, walk } from '../changes/change-table.js'
+import { Filter, SearchField } from '../find/search-field.js'
+import { Pages } from '../find/pages.js'
+import { queryFor, useSearch } from '../find/search.js'
+import { useSteps } from '../find/steps.js'
+import { Empty, FailureNote } from '../parts/answered.js'
+import { Badge } from '../parts/badge.js'
+import { PageHeader, Panel } from '../parts/layout.js'
+import { Table, type Column } from '../parts/table.js'
+import { Age } from '../parts/time.js'
+import { linkTo, type Query } from '../routes.js'
+import { useLive, type Live } from '../store.js'
+import { ReceiptButton } from '../values/receipt-button.js'
+
+const rowsOfPage = 30
+const waitingShown = 5
+
+export function Deployments({ query }: { readonly query: Query }) {
+  const { q = '', target = '', before } = query
+  const text = q.split(/\s+/).map(asInChange).join(' ')
+  const prefix = `${deploymentsPrefix}${target}`.replace(/\/?$/, '/')
+  const news = useLive(newsOf)
+  const waiting = useSearch(
+    before === undefined
+      ? { text, limit: waitingShown, filters: { prefix, state: 'OPEN,APPROVED' } }
+      : null,
+    news,
+  )
+  const { steps, isCurrent, isRunning, failure } = useSteps<DeploymentsAnswer>(
+    { route: '/deployments', query: queryFor(text, { target, cursor: before }) },
+    { limit: rowsOfPage, countOf: ({ deployments }) => deployments.length, version: news },
+  )
+  const rows = steps.flatMap(({ deployments }) => deployments)
+  const next = steps.at(-1)?.next ?? null
+  const linkWith = (other: Query): string => linkTo(['deployments'], { q, target, ...other })
+  return (
+    <>
+      <PageHeader title="Deployments">
+        Each approval is for one digest on one target. Its receipt proves that offline.
+      </PageHeader>
+      <div class="changes-filters">
+        {target !== '' && <Filter text={`to ${target}`} without={linkWith({ target: '' })} />}
+        <SearchField
+          label="Search deployments"
+          placeholder="Artifact, digest, target, person or date"
+          text={q}
+          linkFor={(typed) => linkWith({ q: typed })}
+        />
+      </div>
+      <div class="stack" aria-busy={!isCurrent}>
+        {waiting.changes.length > 0 && (
+          <Panel
+            title="Waiting for approval"
+            actions={
+              waiting.next !== null && (
+                <a href={linkTo(['changes'], { show: 'Open', prefix, q: text })}>See all</a>
+              )
+            }
+          >
+            <ChangeTable label="Waiting for approval" changes={waiting.changes} time={opened} />
+          </Panel>
+        )}
+        <Panel title="Approved" class="deployments">
+          {rows.length > 0 && (
+            <div onKeyDown={walk}>
+              <Table label="Deployments" columns={columns} rows={rows} keyOf={keyOf} />
+            </div>
+          )}
+          {failure !== null && <FailureNote failure={failure} />}
+          {rows.length === 0 && failure === null && (
+            <Nothing isRunning={isRunning} isEnd={next === null} isFiltered={q + target !== ''} />
+          )}
+        </Panel>
+      </div>
+      <Pages
+        before={before}
+        next={isRunning ? null : next}
+        linkFor={(cursor) => linkWith({ before: cursor })}
+      />
+    </>
+  )
+}
+
+/**
+ * The node searches titles and paths. The path of an approval has the digest, with a dash. The title that the gate
+ * gives has the image without its registry and folders.
+ */
+function asInChange(word: string): string {
+  const reference = readReference(word)
+  const named = reference.kind === 'digest' ? reference.digest : word
+  return named.replace(/^sha256:/, 'sha256-').replace(/^[^/]*[.:][^/]*\/(.*\/)?(?=.)/, '')
+}
+
+/** Another text when something has happened to a deployment, and not with every other change. */
+function newsOf({ heard }: Live): string {
+  const latest = heard?.changes.filter(({ paths }) =>
+    paths.some((path) => path.startsWith(deploymentsPrefix)),
+  )
+  const updatedIndex = Math.max(0, ...(latest ?? []).map((change) => change.updatedIndex))
+  return [heard?.snapshotVersion, heard?.status.changes.byState['ROLLED_BACK'], updatedIndex].join()
+}
+
+const keyOf = ({ path, revision }: RecordedDeployment): string => `${path} ${revision}`
+
+const columns: readonly Column<RecordedDeployment>[] = [
+  {
+    title: 'Artifact',
+    of: ({ changeId, artifact, digest, source: { commit, repository } }) => (
+      <>
+        <span class="changes-title">
+          <a href={linkTo(['changes', changeId])}>{escapeLine(artifact)}</a>
+        </span>
+        <span class="changes-facts">
+          <code title={digest}>{shortDigest(digest)}</code>{' '}
+          {commit !== undefined && (
+            <span class="changes-path" title={escapeLine(`${repository ?? ''} ${commit}`.trim())}>
+              commit <code>{escapeLine(commit.replace(/^([0-9a-f]{8})[0-9a-f]+$/, '$1'))}</code>
+            </span>
+          )}
+        </span>
+      </>
+    ),
+  },
+  {
+    title: 'Target',
+    of: ({ target }) => <a href={linkTo(['deployments'], { target })}>{target}</a>,
+  },
+  {
+    title: 'Proposed by',
+    of: ({ author }) => (author === null ? 'a rollback' : escapeLine(author)),
+  },
+  { title: 'Approved by', of: ({ approvers }) => <Signatures signed={approvers} missing={[]} /> },
+  { title: 'When', of: ({ at }) => <Age ms={at} /> },
+  { title: 'State', of: (deployment) => <Standing deployment={deployment} /> },
+  { title: 'Receipt', of: ({ changeId }) => <ReceiptButton changeId={changeId} /> },
+]
+
+function Standing({ deployment: { state, ended } }: { readonly deployment: RecordedDeployment }) {
+  if (ended === null) return <Badge tone="good">{state}</Badge>
+  return (
+    <span>
+      <Badge>{state}</Badge>{' '}
+      <a class="deployments-ended" href={linkTo(['changes', ended.changeId])}>
+        <Age ms={ended.at} />
+        {ended.by.length > 0 && ` by ${escapeLine(ended.by.join(', '))}`}
+      </a>
+    </span>
+  )
+}
+
+function Nothing({
+  isRunning,
+  isEnd,
+  isFiltered,
+}: {
+  readonly isRunning: boolean
+  readonly isEnd: boolean
+  readonly isFiltered: boolean
+}) {
+  if (isRunning) {
+    return (
+      <p class="empty" aria-busy="true">
+        Loading …
+      </p>
+    )
+  }
+  if (!isEnd) return <Empty>None among the latest changes. “Older” goes on from there.</Empty>
+  if (isFiltered) return <Empty>No approved deployment matches.</Empty>
+  return (
+    <Empty>
+      No deployment has been approved yet. A pipeline asks for one with{' '}
+      <code>countersign gate IMAGE@sha256:… --for TARGET</code>.
+    </Empty>
+  )
+}

@@ -1,0 +1,67 @@
+/** Who deployed what, where, when and approved by whom: in a real browser, of a real state machine. */
+import { readFileSync } from 'node:fs'
+import t from 'tap'
+import { deploymentPath, deploymentValue } from '../../src/client/deployments/index.js'
+import { sha256Hex } from '../../src/signing/index.js'
+import { minute } from '../state-machine/world.js'
+import { busyWorld } from './busy-world.js'
+import { looksRight, shows } from './lists.js'
+import { sceneOf } from './signing-scene.js'
+
+t.setTimeout(300_000)
+
+const hashOf = (text: string): string => sha256Hex(new TextEncoder().encode(text))
+
+await t.test(
+  'approvals with what became of them, by target and digest, with receipts',
+  async (t) => {
+    const { world, propose, fieldsOf } = busyWorld()
+    const deploy = (name: string, target: string, approvers: readonly string[]) => {
+      const artifact = `registry.example/shop/${name}`
+      const source = { repository: 'git.example/shop', commit: hashOf(artifact).slice(0, 40) }
+      const deployment = { artifact, target, source, digest: `sha256:${hashOf(name)}` }
+      const path = deploymentPath(deployment)
+      const set = { [path]: deploymentValue(deployment) }
+      world.tick(minute)
+      const changeId = propose(fieldsOf('alice', `Deploy ${name} to ${target}`, set), approvers)
+      return { ...deployment, path, changeId }
+    }
+    const bad = deploy('payments:1.4.1', 'prod/payments', ['bob', 'carol'])
+    const staged = deploy('payments:1.4.2', 'staging/payments', ['bob', 'erin'])
+    const good = deploy('payments:1.4.2', 'prod/payments', ['carol', 'dave'])
+    propose(fieldsOf('dave', 'Revoke payments:1.4.1', { [bad.path]: null }), ['bob', 'erin'])
+    propose(fieldsOf('dave', 'Not an approval', { [bad.path.replace('prod', 'x')]: 1 }), [
+      'bob',
+      'erin',
+    ])
+    const waiting = deploy('checkout:7.0.0', 'prod/checkout', ['bob'])
+    const { page, node, complaints } = await sceneOf(t, world, '/deployments')
+    await shows(page, 'Waiting for approval', ['Deploy checkout:7.0.0 to prod/checkout'])
+    await shows(page, 'Deployments', [good.artifact, staged.artifact, bad.artifact])
+    const rows = page.getByRole('table', { name: 'Deployments' }).locator('tbody tr')
+    t.match(await rows.allInnerTexts(), [
+      /sha256:\w{12}\s+commit \w{8}\s+prod\/payments\s+alice\s+carol\s+dave\s+\d+ min ago\s+active/,
+      /staging\/payments/,
+      /revoked\s+\d+ min ago by dave, bob, erin/,
+    ])
+    await looksRight(t, page, 'deployments')
+
+    node.receipts.set(good.changeId, Buffer.from('{"the":"receipt"}'))
+    const [download] = await Promise.all([
+      page.waitForEvent('download'),
+      rows.first().getByRole('button', { name: 'Download receipt' }).click(),
+    ])
+    t.equal(readFileSync(await download.path(), 'utf8'), '{"the":"receipt"}')
+
+    node.applied(world.approve('carol', waiting.changeId).events)
+    await rows.first().getByText(waiting.artifact).waitFor()
+    await page.getByRole('searchbox').fill(bad.artifact)
+  await shows(page, 'Deployments', [bad.artifact])
+  await page.getByRole('searchbox').fill(`${good.artifact}@${good.digest}`)
+    await shows(page, 'Deployments', [good.artifact, staged.artifact])
+    await page.getByRole('link', { name: 'prod/payments' }).click()
+    await shows(page, 'Deployments', [good.artifact, bad.artifact])
+    t.equal(new URL(page.url()).hash, '#/deployments?target=prod%2Fpayments')
+    t.strictSame(complaints, [])
+  },
+)

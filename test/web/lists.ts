@@ -1,0 +1,29 @@
+/** What tests ask of a view with lists. */
+import type { Page } from 'playwright-core'
+import type { Test } from 'tap'
+import { faultsOf, picture } from './browser.js'
+
+/** Waits until the table has these rows, in this order. */
+export async function shows(page: Page, name: string, titles: readonly string[]): Promise<void> {
+  let table = page.getByRole('table', { name, exact: true })
+  for (const [at, hasText] of titles.entries()) {
+    const isLast = at === titles.length - 1 ? ':last-child' : ''
+    const has = page.locator(`tbody tr:nth-child(${String(at + 1)})${isLast} th a`, { hasText })
+    table = table.filter({ has })
+  }
+  await table.waitFor()
+}
+
+/** On a phone in the dark and on a desk: axe finds nothing, and nothing is wider than the screen. */
+export async function looksRight(t: Test, page: Page, name: string): Promise<void> {
+  for (const [width, colorScheme] of [
+    [390, 'dark'],
+    [1280, 'light'],
+  ] as const) {
+    await page.setViewportSize({ width, height: 900 })
+    await page.emulateMedia({ colorScheme })
+    await picture(page, `${name}-${String(width)}`)
+    const scrolled = await page.evaluate<number>('document.documentElement.scrollWidth')
+    t.same([await faultsOf(page), scrolled], [[], width], `${name} ${String(width)}`)
+  }
+}
