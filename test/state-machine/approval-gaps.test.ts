@@ -1,8 +1,10 @@
 /** With a cool-off for new keys people are told before they sign for how long a change locks them out. */
 import t from 'tap'
+import { SoftAuthenticator } from '../../cluster/soft-authenticator.js'
 import type { ApprovalGap } from '../../src/approval/index.js'
 import { findApprovalGaps } from '../../src/risk/index.js'
 import type { Json } from '../../src/signing/index.js'
+import { register, vaultPolicy } from './authenticator-world.js'
 import { day, group, hour, json, minute, monday, person, signerOf, World } from './world.js'
 
 const coolOff = { genesis: { coolOff: '24h' } }
@@ -161,5 +163,23 @@ await t.test('no approver to spare', (t) => {
 await t.test('changes of values are not looked at', (t) => {
   const world = new World(coolOff)
   t.same(foreseen(world, { '/prod/a': 1 }), { gaps: [], findings: [] })
+  t.end()
+})
+
+await t.test('a rule that asks for device-bound keys waits for their cool-off', (t) => {
+  const world = new World({ genesis: { coolOff: '24h', featureLevel: 10 } })
+  for (const by of ['alice', 'bob', 'carol']) {
+    register(world, by, new SoftAuthenticator('sk-ssh-ed25519', by))
+  }
+  const { gaps } = foreseen(world, vaultPolicy)
+  t.equal(gaps.length, 1, 'other rules go on with the key files')
+  t.match(gaps, [
+    { policy: 'vault', kind: 'blocked', authors: 'everybody', until: world.now + day },
+  ])
+  world.carry({ by: 'alice', set: vaultPolicy }, ['bob', 'carol'])
+  const command = world.proposeCommand({ by: 'alice', set: { '/vault/a': 1 } })
+  t.match(world.machine.reads.preview(command).result, {
+    refusal: { message: /Only device-bound keys count here. The new key of bob counts from/ },
+  })
   t.end()
 })

@@ -1,6 +1,7 @@
 /** The page believes no node: it judges the receipts itself, with the code of `audit verify`. */
 import t from 'tap'
 import { encodeCanonical, type Json } from '../../src/signing/index.js'
+import { approve, keyedWorld } from '../state-machine/authenticator-world.js'
 import { minute } from '../state-machine/world.js'
 import { ReceiptWorld } from '../audit/receipt/receipt-world.js'
 import { FakeNode } from '../server/admin/fake-node.js'
@@ -35,6 +36,18 @@ await t.test('a change is verified when its receipt proves what is shown', async
   await proof.getByText('proposed by alice, approved by bob, carol').waitFor()
   await picture(page, 'proof')
   t.strictSame(complaints, [])
+})
+
+await t.test('signatures of passkeys and security keys are verified here too', async (t) => {
+  const { world, alice, bob, synced } = keyedWorld()
+  const { changeId } = world.propose({ by: 'alice', signer: alice })
+  approve(world, 'bob', changeId, bob)
+  approve(world, 'carol', changeId, synced)
+  world.certify()
+  const node = Object.assign(new FakeNode(), { machine: world.machine, clusterId: world.clusterId })
+  node.receipts.set(changeId, await world.receiptBytes(changeId))
+  const { page } = await scene(t, { node, view: `/changes/${changeId}` })
+  await t.resolves(page.locator('[data-proof="valid"]').waitFor())
 })
 
 await t.test('what is not proven is never called verified', async (t) => {
