@@ -110,7 +110,7 @@ function originsFault(origins: unknown, rpId: string): string | null {
   let previous = ''
   for (const origin of origins as readonly unknown[]) {
     if (typeof origin !== 'string' || !isOriginUnder(origin, rpId)) {
-      return `.origins must be https://host or https://host:port under ${rpId}; http only for localhost`
+      return `.origins must be HTTPS origins under ${rpId}, without a path; HTTP only for localhost`
     }
     if (compareCodeUnits(previous, origin) >= 0) return '.origins must be sorted, each once'
     previous = origin

@@ -140,7 +140,7 @@ await t.test('a passkey is made for the pages of all nodes that share a domain',
   t.match(scopeOf(here, []), { value: { rpId: 'a.ops.example.com', origins: [here.origin] } })
   t.match(scopeOf(here, ['https://b.ops.example.com']), { value: { rpId: 'ops.example.com' } })
   t.match(scopeOf(here, ['https://other.com']), { why: /not in the same domain/ })
-  t.match(scopeOf(here, ['b.ops.example.com']), { why: /must begin with https/ })
+  t.match(scopeOf(here, ['b.ops.example.com']), { why: /must be an HTTPS address/ })
   const many = Array.from({ length: 16 }, (_, at) => `https://n${at}.example.com`)
   t.match(scopeOf(here, many), { why: /at most 16/ })
   t.end()

@@ -32,7 +32,7 @@ export function scopeOf(here: URL, others: readonly string[]): Parsed<Scope> {
   for (const typed of others) {
     const page = URL.canParse(typed) ? new URL(typed) : null
     if (page === null || !takesPasskeys(page)) {
-      return malformed(`${typed} must begin with https:// and a host name, or http://localhost.`)
+      return malformed(`${typed} must be an HTTPS address with a host name, or one at localhost.`)
     }
     while (labels.length > 0 && !isOriginUnder(page.origin, labels.join('.')))
       labels = labels.slice(1)
