@@ -11,6 +11,8 @@ import { askForTransfer } from '../node/transport/index.js'
 import { openStores, type Successor } from '../storage/index.js'
 import { identityOf } from './compose-parts.js'
 
+export type { Successor }
+
 /** As a person who holds the files of the node of this configuration. */
 export async function composeTransfer(
   config: NodeConfig,
