@@ -21,7 +21,7 @@ import type { Refusal } from '../../base/errors.js'
 import type { TimeText } from './compare-revisions.js'
 import { lackingText } from './approvals.js'
 import { escapeLine } from './escape.js'
-import { plainWords } from './plain-words.js'
+import { obstacleText } from './obstacle-text.js'
 import { lacksApprovals, rejectersOf, type Standing, type Word } from './possible-words.js'
 import { stageText } from './rollout-texts.js'
 
@@ -44,6 +44,8 @@ export interface Consequence {
     | 'resumes'
   /** Sentences, the most important first. Safe to print. */
   readonly text: string
+  /** What the change will wait for after its last approval. Goes after `text`. */
+  readonly waitsFor?: string
 }
 
 interface Asked extends Standing {
@@ -101,22 +103,14 @@ function ofApproval(asked: Asked): Consequence {
   }
   const last = 'Yours is the last approval needed.'
   const obstacles = blocked.filter((one) => !lacksApprovals(one))
-  const why = [...obstacles.map((one) => obstacleText(one, asked)), ...again]
-  if (opened.body.activate === 'manual') {
-    return said(
-      'approves',
-      last,
-      'The change takes effect only when somebody activates it.',
-      ...why,
-    )
-  }
-  if (obstacles.length > 0) {
-    return said(
-      'approves',
-      last,
-      'The change takes effect by itself as soon as nothing blocks it.',
-      ...why,
-    )
+  const why = [...obstacles.map((one) => waitText(one, asked)), ...again]
+  const isManual = opened.body.activate === 'manual'
+  if (isManual || obstacles.length > 0) {
+    const when = isManual
+      ? 'only when somebody activates it'
+      : 'by itself as soon as nothing blocks it'
+    const told = said('approves', last, `The change takes effect ${when}.`)
+    return why.length === 0 ? told : { ...told, waitsFor: why.join(' ') }
   }
   const delayMs = weakeningDelayMs(asked)
   if (delayMs === 0) return said('activates', last, ...activation(asked))
@@ -135,9 +129,9 @@ function weakeningDelayMs({ change: { rules, paths } }: Asked): number {
   return Math.max(0, ...rules.map(({ rule }) => durationMs(rule.weakeningDelay ?? '0s')))
 }
 
-function obstacleText({ message, details }: Refusal, { timeText }: Asked): string {
-  const until = details?.['next']
-  const text = escapeLine(plainWords(message))
+function waitText(obstacle: Refusal, { timeText }: Asked): string {
+  const until = obstacle.details?.['next']
+  const text = obstacleText(obstacle)
   return typeof until === 'number' ? `${text.replace(/\.$/, '')} (until ${timeText(until)}).` : text
 }
 

@@ -29,6 +29,7 @@ export {
 } from './possible-words.js'
 export { deploymentFacts, keyFacts, keyKindText, newKeyCheck, type Fact } from './document-facts.js'
 export { placeFindings, type AnnotatedLine, type PlacedFindings } from './place-findings.js'
+export { awaitedChanges, obstacleText } from './obstacle-text.js'
 export { plainReason } from './plain-reason.js'
 export { plainWords } from './plain-words.js'
 export { groupSeats, missingApprovals, needText, lackingText, type SeatGroup } from './approvals.js'

@@ -2,12 +2,13 @@
 import type { ComponentChildren } from 'preact'
 import { asksForDeviceBound } from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
-import { listOf, membersOf, textOf } from '../../base/unknown-json.js'
 import {
+  awaitedChanges,
   escapeLine,
   groupSeats,
   lacksApprovals,
   lackingText,
+  obstacleText,
   plainWords,
   rejectersOf,
 } from '../../client/review/index.js'
@@ -142,13 +143,14 @@ export function Obstacles({
 }) {
   const expiresAt =
     state === 'APPROVED' && explanation.next?.what === 'expires' ? explanation.next.at : Infinity
-  return obstacles.map(({ code, message, details }) => {
+  return obstacles.map((obstacle) => {
+    const { code, message, details } = obstacle
     const until = details?.['next']
     const isTooLate = typeof until === 'number' && until >= expiresAt
-    const waitsFor = listOf(details?.['changes']).map((one) => textOf(membersOf(one)['changeId']))
+    const waitsFor = awaitedChanges(obstacle)
     return (
       <Notice key={code + message} tone={isTooLate ? 'warn' : undefined}>
-        {escapeLine(plainWords(message))}{' '}
+        {obstacleText(obstacle)}{' '}
         {typeof until === 'number' && (
           <>
             The wait ends at <Time ms={until} isShort />.{' '}

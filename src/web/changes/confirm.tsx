@@ -111,6 +111,7 @@ export function Confirm({ word, shown, latest, signer, comment, close, look }: C
             <p>The change has moved on while you were reading. You have not signed yet.</p>
           )}
           <p class="change-consequence">{told.current.text}</p>
+          {told.current.waitsFor !== undefined && <p>{told.current.waitsFor}</p>}
         </div>
         <Warnings {...{ word, shown, logTimeMs }} />
         <Field

@@ -99,6 +99,16 @@ const grant = {
 } as const
 const last = 'Yours is the last approval needed.'
 
+function behindBake(): Scene {
+  const [world] = proposed(['bob', 'carol'], grant, { set: { '/prod/a': 1, '/prod/b': 1 } })
+  const set = { '/prod/a': 2, '/prod/b': 2 }
+  return then(
+    within(world, () => world.propose({ by: 'alice', set }).changeId),
+    'approve',
+    'bob',
+  )
+}
+
 // prettier-ignore
 const table: readonly (readonly [name: string, () => Scene, Word, person: string, text: string])[] = [
   ['the first of two', () => proposed([]), 'approve', 'bob',
@@ -110,6 +120,8 @@ const table: readonly (readonly [name: string, () => Scene, Word, person: string
     `${last} The change takes effect only when somebody activates it.`],
   ['scheduled', () => proposed(['bob'], {}, { schedule: { notBefore: monday + 5 * hour } }), 'approve', 'carol',
     `${last} The change takes effect by itself as soon as nothing blocks it. The change is scheduled for later (until 01-05T05:00).`],
+  ['an earlier change bakes', behindBake, 'approve', 'carol',
+    `${last} The change takes effect by itself as soon as nothing blocks it. It waits for the bake time of 00000000 (until 01-05T00:16).`],
   ['in stages', () => proposed(['bob'], grant, { stages: plan }), 'approve', 'carol',
     `${last} The change takes effect at once, first for 10 % of the units.`],
   ['an emergency', () => within(worldOf(), (world) => world.propose(emergency({ '/prod/a': 2 })).changeId), 'approve', 'bob',
@@ -154,7 +166,8 @@ for (const [name, scene, word, person, text] of table) {
     const [world, changeId] = scene()
     t.ok(wordsFor(standingOf(world, changeId), person).includes(word), 'it is offered')
     const { told, happened } = tried(world, word, person, changeId)
-    t.same(told, { text, effect: happened })
+    t.equal([told.text, told.waitsFor ?? []].flat().join(' '), text)
+    t.equal(told.effect, happened)
   })
 }
 

@@ -1,0 +1,22 @@
+/** What blocks a change, in one short sentence. The nodes name every path, and commands for a terminal. */
+import type { Refusal } from '../../base/errors.js'
+import { listOf, membersOf, textOf } from '../../base/unknown-json.js'
+import { escapeLine } from './escape.js'
+import { plainWords } from './plain-words.js'
+
+export function obstacleText({ message, details = {} }: Refusal): string {
+  const baking = namedIn(details['bakes'], 'change').map((id) => id.slice(0, 8))
+  const freezes = namedIn(details['freezes'], 'freeze').map((name) => `/sys/freezes/${name}`)
+  if (baking.length > 0) return escapeLine(`It waits for the bake time of ${baking.join(', ')}.`)
+  if (freezes.length > 0) return escapeLine(`It is frozen by ${freezes.join(', ')}.`)
+  return escapeLine(plainWords(message))
+}
+
+/** The ids of the changes that it waits for. */
+export function awaitedChanges({ details = {} }: Refusal): readonly string[] {
+  return [...namedIn(details['bakes'], 'change'), ...namedIn(details['changes'], 'changeId')]
+}
+
+function namedIn(list: unknown, member: string): readonly string[] {
+  return [...new Set(listOf(list).map((item) => textOf(membersOf(item)[member])))]
+}
