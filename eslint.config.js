@@ -13,6 +13,7 @@ const pureFiles = [
 ]
 const signingDoors = [
   ...['src/signing/key-file.ts', 'src/signing/sealed-key.ts', 'src/signing/ssh/*.ts'],
+  'src/signing/async-signer.ts',
   // In a browser it stands for a module of Node that gives randomness too.
   'src/signing/in-browser/crypto.ts',
 ]

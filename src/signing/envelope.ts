@@ -1,6 +1,6 @@
 /** DSSE v1.0.2 envelopes: what exactly is signed, and the JSON form for files. */
 import { refusal, type Refusal } from '../base/errors.js'
-import { assertionBytesMax, assertionBytesMin, type KeyDescription } from './assertion.js'
+import { assertionBytesMax, assertionBytesMin } from './assertion.js'
 import { fromBase64, fromHex, toBase64 } from './base64.js'
 import { decodeCanonical, encodeCanonical, valueDepthMax } from './canonical-json.js'
 import { sha256Hex } from './hash.js'
@@ -30,15 +30,6 @@ export interface Signer {
   readonly publicKeySpki: Uint8Array
   /** 64 bytes, Ed25519. */
   sign(message: Uint8Array): Uint8Array
-}
-
-/** A {@link Signer}, or a key in another process, whose signature has to be waited for. */
-export interface AsyncSigner extends Omit<Signer, 'sign'> {
-  /** Each signature may cost its owner a touch or a click, so none is asked for that is not needed. */
-  readonly mayAskOwner?: boolean
-  /** Of a security key. Its id covers this, and its signatures are assertions. */
-  readonly description?: Required<KeyDescription>
-  sign(message: Uint8Array): Uint8Array | Promise<Uint8Array>
 }
 
 /** The signature alone; whether the key may sign this is for the caller to check. */

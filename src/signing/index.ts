@@ -1,4 +1,5 @@
 /** Keys, DSSE envelopes, canonical JSON. Pure and synchronous; files and workers have side doors. */
+export type { AsyncSigner } from './async-signer.js'
 export { malformed, parsed, type Malformed, type Parsed } from './parsed.js'
 export {
   decodeDetached,
@@ -20,7 +21,6 @@ export {
   verifyEnvelope,
   verifyPreview,
   withSignatures,
-  type AsyncSigner,
   type Detached,
   type Envelope,
   type JointEnvelope,

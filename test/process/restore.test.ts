@@ -120,7 +120,7 @@ await t.test('from the one node that survives: all that it had', onlyThorough, a
   await Promise.all(stage.cluster.nodes.map((node) => node.kill()))
   const [survivor, ...others] = stage.cluster.file.nodes.toReversed()
   for (const lost of others) {
-    await rm(path.join(path.dirname(lost.config ?? ''), 'data'), { recursive: true })
+    await rm(path.join(path.dirname(lost.config), 'data'), { recursive: true })
   }
   const config = survivor?.config ?? ''
   const cluster = await restored(t, stage, ['--survivor', config])
