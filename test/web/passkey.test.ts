@@ -111,7 +111,7 @@ await t.test('a security key is created, registered, and approves with a touch',
 
 await t.test('a synced passkey with Ed25519 is registered as one that can be copied', async (t) => {
   const synced = { defaultBackupEligibility: true, defaultBackupState: true }
-  const { page, world, register, approve } = await withAuthenticator(t, synced)
+  const { page, node, world, register, approve } = await withAuthenticator(t, synced)
   // The virtual authenticator takes the first algorithm that it is offered.
   await page.evaluate(`{
     const create = navigator.credentials.create.bind(navigator.credentials)
@@ -123,6 +123,21 @@ await t.test('a synced passkey with Ed25519 is registered as one that can be cop
   const changeId = await approve()
   await signed(page)
   t.equal(world.state(changeId), 'ACTIVE')
+
+  await t.test('it shows restricted values after a touch', async (t) => {
+    const readers = { paths: ['/prod/**'], people: ['carol'], groups: [] }
+    world.carry({ by: 'alice', kind: 'policy', set: { '/sys/readers/prod': readers } }, [
+      'bob',
+      'carol',
+    ])
+    Object.assign(node.present, world.machine.reads)
+    await page.reload()
+    await page.getByRole('link', { name: 'Show it with your key.' }).click()
+    await button(page, 'Show restricted values').click()
+    await page.getByText('Restricted values are shown until').waitFor()
+    await page.goBack()
+    await t.resolves(signed(page))
+  })
 })
 
 await t.test('below feature level 10 the page names the level', async (t) => {

@@ -14,6 +14,7 @@ import { Age } from '../parts/time.js'
 import { saveFile } from '../save-file.js'
 import { useLive } from '../store.js'
 import { requestText } from './key-request.js'
+import { UnlockReading } from './passkey-reading.js'
 import { failureOf, forgetSigner, keepSigner, send, takeSigner, type Signer } from './signer.js'
 
 export function HeldKey({ signer }: { readonly signer: Signer }) {
@@ -61,6 +62,7 @@ export function HeldKey({ signer }: { readonly signer: Signer }) {
           </button>
         </p>
       </div>
+      {passkey !== undefined && entry != null && <UnlockReading signer={signer} />}
       {entry === null && <Register signer={signer} />}
       {signer.sealedFile !== undefined && <Export signer={signer} />}
     </div>

@@ -5,12 +5,26 @@ import { currentAudience } from '../store.js'
 import { currentSigner, signed, type Signer } from './signer.js'
 
 let made: { signer: Signer; audience: string; atMs: number; token: Promise<string> } | undefined
+let touched: { signer: Signer; untilMs: number; token: string } | undefined
+
+/** So that no request arrives with a token that has just expired. */
+const marginMs = 15_000
+
+/** One touch of a passkey, for a few minutes. Returns until when; rejects when it is not touched. */
+export async function unlockReading(signer: Signer): Promise<number> {
+  const nowMs = Date.now()
+  const token = await tokenOf(signer, currentAudience(), nowMs)
+  touched = { signer, token, untilMs: nowMs + readTokenLifeMs - marginMs }
+  return touched.untilMs
+}
 
 /** Null: the page reads what everybody may read. */
 export async function readToken(): Promise<string | null> {
   const [signer, audience, nowMs] = [currentSigner(), currentAudience(), Date.now()]
   // A key that asks its owner for a touch cannot sign for every request.
-  if (signer?.privateKey === undefined) return null
+  if (signer?.privateKey === undefined) {
+    return touched?.signer === signer && nowMs < touched.untilMs ? touched.token : null
+  }
   if (
     made?.signer !== signer ||
     made.audience !== audience ||

@@ -1,12 +1,19 @@
 import type { ComponentChildren } from 'preact'
 import { plainWords } from '../../client/review/index.js'
 import type { Answer, Failure } from '../http.js'
+import { linkTo } from '../routes.js'
 
 /** What went wrong, followed by the code that docs/errors.md explains. */
 export function FailureNote({ failure }: { readonly failure: Failure }) {
   return (
     <p class="failure" role="alert">
       {plainWords(failure.message)} <code>{failure.code}</code>
+      {failure.code === 'TOKEN_NEEDED' && (
+        <>
+          {' '}
+          <a href={linkTo(['key'])}>Show it with your key.</a>
+        </>
+      )}
     </p>
   )
 }
