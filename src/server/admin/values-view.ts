@@ -100,7 +100,7 @@ interface Search extends Page {
 /** A portion takes a few milliseconds. */
 const efforts = {
   paths: { portion: 1000, most: pathsSearchedMax },
-  values: { portion: 100, most: valuesSearchedMax },
+  values: { portion: 25, most: valuesSearchedMax },
 } as const
 const portionBytes = 256 * 1024
 
