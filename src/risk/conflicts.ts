@@ -206,7 +206,7 @@ function bakesBeside(
           change,
           same,
           'wrote this path',
-          'This change waits for the end of that bake. You need not do anything.',
+          'This change waits for the end of that bake, unless it is an emergency.',
         ),
       ]
     }
