@@ -73,7 +73,7 @@ t.before(async () => {
     },
   })
   runShop().catch((error: unknown) => {
-    if (!stopShop.signal.aborted) t.error(error as Error)
+    if (!stopShop.signal.aborted) t.error(error)
   })
 })
 

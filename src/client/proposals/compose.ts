@@ -32,7 +32,9 @@ export async function composeProposal(
   author: Author,
 ): Promise<Proposal> {
   const paths = request.ops.map((op) => op.path)
-  const bad = [...paths, ...request.asserts.map((each) => each.path)].find((text) => !isPath(text))
+  const bad = [...paths, ...request.asserts.map((each) => each.path)].find(
+    (text): boolean => !isPath(text),
+  )
   if (bad !== undefined) {
     throw failure(
       'INPUT_INVALID',

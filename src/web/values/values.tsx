@@ -93,7 +93,7 @@ function useListing(chosen: Chosen): { answer: Answer<ValuesAnswer>; isSearching
   useEffect(() => {
     if (!isShort || start === null) return
     const gone = new AbortController()
-    const rest = { after: found.next ?? '', limit: pageLength - found.values.length }
+    const rest = { after: found.next, limit: pageLength - found.values.length }
     const route = routeWith('/values', { ...chosen, ...rest })
     void ask<ValuesAnswer>(route, { signal: gone.signal }).then((got) => {
       if (gone.signal.aborted) return

@@ -10,7 +10,7 @@ import { AuditedWorld } from '../../state-machine/audited-world.js'
 import { json, signerOf, World } from '../../state-machine/world.js'
 import { FakeNode } from './fake-node.js'
 
-function scene<W extends World>(t: Test, world: W, more: Partial<StatusOptions> = {}) {
+function scene(t: Test, world: World, more: Partial<StatusOptions> = {}) {
   const node = Object.assign(new FakeNode(), { machine: world.machine })
   const present = { clusterId: () => world.clusterId, ...world.machine.reads }
   Object.defineProperty(node, 'present', { value: present })
@@ -98,7 +98,10 @@ await t.test('one search reads a bounded number of values, and says where to go 
     ...world.machine.reads,
     paths: (_prefix, { limit, after = nameOf(0) }) =>
       Array.from({ length: limit }, (_, n) => nameOf(Number(after.slice(-9)) + n + 1)),
-    get: () => void read++,
+    get: () => {
+      read += 1
+      return undefined
+    },
   }
   Object.assign(node, { machine: { reads, logTime: 0 } })
   t.match(await get('/values?q=nothing&in=values'), { next: nameOf(valuesSearchedMax) })
