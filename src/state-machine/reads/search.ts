@@ -104,8 +104,9 @@ function mayFit(line: ListedChange, { states, prefix, author, during, words }: W
   if (states?.includes(line.state) === false) return false
   if (author !== undefined && line.author !== author) return false
   if (prefix !== undefined && !mayTouch(line, prefix)) return false
-  const isOutside = during && (line.openedAt >= during.to || line.settledBy < during.from)
-  if (isOutside === true && !names(line.title, during?.text)) return false
+  const isOutside =
+    during !== undefined && (line.openedAt >= during.to || line.settledBy < during.from)
+  if (isOutside && !names(line.title, during.text)) return false
   if (words.length === 0 || line.paths === null) return true
   const has = finderIn({ ...line, paths: line.paths })
   return words.every(({ text, isPerson }) => isPerson || has(text))

@@ -50,7 +50,10 @@ export function useSteps<S extends Step>(
       const more = { limit: String(missing), cursor: steps.at(-1)?.next ?? '' }
       const next = await ask<S>(pathOf(more), { signal: gone.signal })
       if (gone.signal.aborted) return
-      if (next.kind === 'failed') return setLater({ path, steps, failure: next.failure })
+      if (next.kind === 'failed') {
+        setLater({ path, steps, failure: next.failure })
+        return
+      }
       setLater({ path, steps: [...steps, next.value] })
       return goOn([...steps, next.value])
     }
