@@ -23,7 +23,7 @@ const waiting = [
 const computing = [
   { folders: ['simulation', 'scenarios'] },
   { folders: ['state-machine'] },
-  { folders: ['audit', 'signing', 'fuzz'] },
+  { folders: ['audit', 'signing', 'fuzz', 'clients'] },
   { folders: ['raft', 'approval', 'incidents', 'drill', 'risk', 'evaluate'] },
 ]
 

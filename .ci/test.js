@@ -1,8 +1,8 @@
 /**
  * `npm test`: every test file, as the build compiled it. It leaves out the tests that need more than
- * Node: test/web (a browser), test/install (npm), test/python (Python with gRPC) and test/kubernetes
- * (kube-apiserver and etcd). It also leaves out test/house and test/tidy.test.ts, which belong to
- * `npm run check` and run there.
+ * Node: test/web (a browser), test/install (npm), test/python and test/go (the clients) and
+ * test/kubernetes (kube-apiserver and etcd). It also leaves out test/house and test/tidy.test.ts, which
+ * belong to `npm run check` and run there.
  * `npm test -- raft client` takes the files with one of these words in their path. With `--all`, or
  * TEST_ALL=1, slow tests leave nothing out (test/thorough.ts).
  *
@@ -40,7 +40,7 @@ const files = readdirSync(path.join(root, 'test'), { recursive: true })
   .map((name) => name.split(path.sep).join('/'))
   .filter((name) => name.endsWith('.test.ts'))
   .filter((name) =>
-    ['web', 'install', 'python', 'kubernetes'].every(
+    ['web', 'install', 'python', 'go', 'kubernetes'].every(
       (folder) =>
         !name.startsWith(`${folder}/`) || words.some((word) => word.startsWith(`test/${folder}`)),
     ),

@@ -36,7 +36,7 @@ function sourceDigest(root) {
   const single = ['package-lock.json', 'tsconfig.json', ...made]
   const sources = ['proto', 'src', 'cluster', 'test']
     .flatMap((folder) => filesBelow(root, folder))
-    .filter((file) => !/^(test\/fixtures|src\/wire\/generated)\//.test(file))
+    .filter((file) => !/^(proto\/clients|test\/fixtures|src\/wire\/generated)\//.test(file))
   for (const file of [...single, ...sources]) {
     hash.update(`${file}\0`)
     hash.update(readFileSync(path.join(root, file)))

@@ -27,7 +27,7 @@ const flags = [
 export function makeWire(root) {
   const proto = path.join(root, 'proto')
   const names = readdirSync(proto, { recursive: true })
-    .filter((name) => name.endsWith('.proto'))
+    .filter((name) => name.endsWith('.proto') && !name.startsWith(`clients${path.sep}`))
     .sort()
   const hash = createHash('sha256')
   const sources = [

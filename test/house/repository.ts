@@ -20,6 +20,9 @@ const made = new Set([
   '.countersign',
 ])
 
+/** What Python and pip leave beside the client. */
+const madeByPython = /^proto\/clients\/python\/(.*\/)?(__pycache__|build|\.?venv|[^/]*\.egg-info)\//
+
 /** Every file of the repository, made ones left out, by its path with `/`. */
 export function repositoryFiles(): readonly string[] {
   return readdirSync(repositoryRoot, { withFileTypes: true })
@@ -35,6 +38,7 @@ export function repositoryFiles(): readonly string[] {
         : [entry.name],
     )
     .map((name) => name.split(path.sep).join('/'))
+    .filter((name) => !madeByPython.test(name))
     .sort()
 }
 

@@ -54,6 +54,12 @@ await t.test('npm installs one package and warns of nothing', (t) => {
   t.end()
 })
 
+await t.test('it has the protos, and not the clients in other languages', (t) => {
+  t.ok(existsSync(path.join(installed, 'proto/countersign/v1/changes.proto')))
+  t.notOk(existsSync(path.join(installed, 'proto/clients')))
+  t.end()
+})
+
 await t.test('a strict program compiles against it, and runs', async (t) => {
   writeFileSync(
     path.join(folder, 'service.ts'),

@@ -5,16 +5,17 @@
 import {
   cosign,
   leafHash,
+  nodeHash,
   parseProofFile,
   recordHashHex,
   renderCheckpoint,
+  renderProofFile,
   StateMap,
 } from '../../../src/audit/index.js'
 import type { Receipt } from '../../../src/audit/receipt/index.js'
 import {
   encodeCanonical,
   fromHex,
-  renderNote,
   signNote,
   toHex,
   type JsonObject,
@@ -45,7 +46,11 @@ export function certifiedLie(receipt: Receipt, lie: Lie): Receipt {
   const leaf = { ...receipt.leaf, ...lie.leaf, post, body: { ...body, ...lie.body } }
   const hash = leafHash(encodeCanonical(leaf))
   const origin = receipt.proof.checkpoint.origin
-  const text = renderCheckpoint({ origin, size: 1n, root: hash })
+  // The leaf of a rollback is the second of the tree.
+  const takenBack = receipt.takenBack && { ...receipt.takenBack, index: 1, path: [hash] }
+  const path = takenBack === null ? [] : [leafHash(encodeCanonical(takenBack.leaf))]
+  const root = path.reduce((left, right) => nodeHash(left, right), hash)
+  const text = renderCheckpoint({ origin, size: BigInt(1 + path.length), root })
   const signatures = [
     signNote(text, origin, signerOf('node-1 log')),
     ...['node-1', 'node-2'].map((node) =>
@@ -55,9 +60,9 @@ export function certifiedLie(receipt: Receipt, lie: Lie): Receipt {
       }),
     ),
   ]
-  const file = `c2sp.org/tlog-proof@v1\nindex 0\n\n${renderNote({ text, signatures })}`
+  const file = renderProofFile({ index: 0n, path, note: { text, signatures } })
   const proof = parseProofFile(new TextEncoder().encode(file))
   if (proof.kind === 'refused') throw new Error(proof.why)
-  const state = { leaf, index: 0, path: [], records, nodes: map.extract(Object.keys(records)) }
-  return { ...receipt, leaf, proof: proof.value, state }
+  const state = { leaf, index: 0, path, records, nodes: map.extract(Object.keys(records)) }
+  return { ...receipt, leaf, proof: proof.value, state, takenBack }
 }

@@ -1,0 +1,203 @@
+// Package countersign proposes, approves, reads and verifies changes of a Countersign cluster.
+package countersign
+
+//go:generate ../generate.sh go
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/base64"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/metadata"
+
+	pb "example.com/countersign/countersignv1"
+)
+
+const readTokenLife = 5 * time.Minute
+
+var errClosed = refuse("CANCELLED", "The client is closed.")
+
+// Config says how to reach a cluster.
+type Config struct {
+	// Addresses are the client addresses of the nodes, as host:port.
+	Addresses []string
+	// CA is the content of ca.pem.
+	CA        []byte
+	ClusterID string
+	// Timeout is how long each request is retried. The default is 30 seconds.
+	Timeout time.Duration
+	// ReadAs signs read tokens, for paths with restricted read access.
+	ReadAs *Signer
+	// Reader is the name of this process in staged rollouts. Without one, new values arrive with the last stage.
+	Reader string
+	// OnResume is told why a watch goes on with another node.
+	OnResume func(error)
+}
+
+// LoadConfig reads cluster.json and ca.pem of a folder such as .countersign.
+func LoadConfig(directory string) (Config, error) {
+	var config Config
+	var cluster struct {
+		ClusterID string
+		Nodes     []struct{ Client string }
+	}
+	data, err := os.ReadFile(filepath.Join(directory, "cluster.json"))
+	if err == nil {
+		err = json.Unmarshal(data, &cluster)
+	}
+	if err == nil {
+		config.CA, err = os.ReadFile(filepath.Join(directory, "ca.pem"))
+	}
+	if err != nil {
+		return Config{}, refuse("INPUT_INVALID", "%s needs the cluster.json and ca.pem of a cluster: %v.", directory, err)
+	}
+	config.ClusterID = cluster.ClusterID
+	for _, node := range cluster.Nodes {
+		config.Addresses = append(config.Addresses, node.Client)
+	}
+	return config, nil
+}
+
+// Client finds the leader and retries requests. Goroutines can share one.
+type Client struct {
+	config      Config
+	credentials credentials.TransportCredentials
+	reader      *pb.Reader
+	leader      atomic.Value
+	closed      context.Context
+	close       context.CancelFunc
+
+	mutex       sync.Mutex
+	connections map[string]*grpc.ClientConn
+}
+
+// New connects to a node only when it is needed.
+func New(config Config) (*Client, error) {
+	roots := x509.NewCertPool()
+	if len(config.Addresses) == 0 || !roots.AppendCertsFromPEM(config.CA) || !hex32(config.ClusterID) {
+		return nil, refuse("INPUT_INVALID", "The configuration needs Addresses, a CA in PEM, and a ClusterID of 64 hex digits.")
+	}
+	if config.Timeout == 0 {
+		config.Timeout = 30 * time.Second
+	}
+	c := &Client{
+		config:      config,
+		credentials: credentials.NewTLS(&tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}),
+		connections: map[string]*grpc.ClientConn{},
+	}
+	if config.Reader != "" {
+		c.reader = &pb.Reader{Unit: config.Reader}
+	}
+	c.leader.Store(config.Addresses[0])
+	c.closed, c.close = context.WithCancel(context.Background())
+	return c, nil
+}
+
+// Close also ends all watches.
+func (c *Client) Close() {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	c.close()
+	for _, conn := range c.connections {
+		conn.Close()
+	}
+}
+
+// Entry is the content of a path. It is Deleted only in a Batch.
+type Entry struct {
+	Write
+	// ModRevision is the log index of the write.
+	ModRevision uint64
+	// ChangeID is empty for what genesis wrote.
+	ChangeID string
+}
+
+// Get returns the current value, as the leader says. It fails with UNKNOWN_PATH.
+func (c *Client) Get(ctx context.Context, path string) (Entry, error) {
+	var response pb.GetEntryResponse
+	if err := c.call(ctx, "Config/Get", &pb.GetEntryRequest{Path: path, Reader: c.reader}, &response); err != nil {
+		return Entry{}, err
+	}
+	return entryOf(response.Entry, response.Entry.GetChangeId())
+}
+
+// List returns the values under a prefix. Watch after the revision to miss nothing.
+func (c *Client) List(ctx context.Context, prefix string) (entries []Entry, revision uint64, err error) {
+	request := &pb.ListEntriesRequest{Prefix: prefix, Reader: c.reader}
+	for {
+		var page pb.ListEntriesResponse
+		if err := c.call(ctx, "Config/List", request, &page); err != nil {
+			return nil, 0, err
+		}
+		if request.After == "" {
+			revision = page.Revision
+		}
+		for _, each := range page.Entries {
+			entry, err := entryOf(each, each.ChangeId)
+			if err != nil {
+				return nil, 0, err
+			}
+			entries = append(entries, entry)
+		}
+		if request.After = page.Next; page.Next == "" {
+			return entries, revision, nil
+		}
+	}
+}
+
+// Receipt returns the receipt of an active change. It is not verified yet: pass it to VerifyReceipt.
+func (c *Client) Receipt(ctx context.Context, changeID string) ([]byte, error) {
+	var response pb.GetReceiptResponse
+	err := c.call(ctx, "Audit/GetReceipt", &pb.GetReceiptRequest{ChangeId: changeID}, &response)
+	return response.Receipt, err
+}
+
+type writtenPath interface {
+	GetPath() string
+	GetModRevision() uint64
+	GetContent() *pb.EntryContent
+}
+
+func entryOf(written writtenPath, changeID string) (Entry, error) {
+	write := Write{Path: written.GetPath()}
+	switch content := written.GetContent().GetContent().(type) {
+	case *pb.EntryContent_ValueJson:
+		write.Value = content.ValueJson
+	case *pb.EntryContent_Detached:
+		write.Value = content.Detached.GetValueJson()
+	case *pb.EntryContent_Sealed:
+		write.Sealed = &Sealed{content.Sealed.GetCiphertext(), content.Sealed.GetKeyReference()}
+	case *pb.EntryContent_Deleted:
+		write.Deleted = true
+	default:
+		return Entry{}, refuse("VERSION_UNKNOWN", "This version cannot read the value of %s. Update the client.", write.Path)
+	}
+	return Entry{write, written.GetModRevision(), changeID}, nil
+}
+
+func (c *Client) withReadToken(ctx context.Context) (context.Context, error) {
+	if c.config.ReadAs == nil {
+		return ctx, nil
+	}
+	envelope, err := c.config.ReadAs.sign("read", object{
+		"clusterId": c.config.ClusterID, "audience": "countersign", "notAfter": time.Now().Add(readTokenLife).UnixMilli(),
+	})
+	if err != nil {
+		return nil, err
+	}
+	// encoding/json writes bytes in base64, as DSSE has them.
+	token, err := json.Marshal(object{
+		"payload": envelope.Body, "payloadType": envelope.PayloadType,
+		"signatures": []object{{"keyid": envelope.KeyId, "sig": envelope.Signature}},
+	})
+	return metadata.AppendToOutgoingContext(ctx, "authorization", "Bearer "+base64.RawURLEncoding.EncodeToString(token)), err
+}

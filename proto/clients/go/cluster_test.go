@@ -1,0 +1,228 @@
+package countersign
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	pb "example.com/countersign/countersignv1"
+)
+
+const waitMax = 90 * time.Second
+
+// cluster is the one that `npm run test:go` starts (test/clients/test-cluster.ts).
+type cluster struct {
+	*Client
+	t                 *testing.T
+	ctx               context.Context
+	alice, bob, carol *Signer
+}
+
+func newCluster(t *testing.T) *cluster {
+	if os.Getenv("COUNTERSIGN_FAULTS") == "" {
+		t.Skip("needs the cluster of `npm run test:go`")
+	}
+	signer := func(person string) *Signer {
+		return must(LoadSigner(person, filepath.Join(os.Getenv("COUNTERSIGN_DIR"), "people", person+".key.pem")))
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), 2*waitMax)
+	t.Cleanup(cancel)
+	return &cluster{connect(t, func(*Config) {}), t, ctx, signer("alice"), signer("bob"), signer("carol")}
+}
+
+func connect(t *testing.T, adjust func(*Config)) *Client {
+	config := must(LoadConfig(os.Getenv("COUNTERSIGN_DIR")))
+	config.Timeout = waitMax
+	adjust(&config)
+	client := must(New(config))
+	t.Cleanup(client.Close)
+	return client
+}
+
+func (c *cluster) fault(name string) {
+	response := must((&http.Client{Timeout: waitMax}).Post(os.Getenv("COUNTERSIGN_FAULTS")+"/"+name, "", nil))
+	defer response.Body.Close()
+	equal(c.t, name, response.StatusCode, http.StatusOK)
+}
+
+// proposed returns the review of a new proposal, once its risk is known. A sealed value gets no report.
+func (c *cluster) proposed(proposal Proposal) *Review {
+	proposal.Title = "Try it"
+	isSealed := func(write Write) bool { return write.Sealed != nil }
+	changeID := must(c.Propose(c.ctx, c.alice, proposal)).ChangeID
+	for ; ; time.Sleep(50 * time.Millisecond) {
+		if review := must(c.Review(c.ctx, changeID)); review.Risk != "" || some(review.Writes, isSealed) {
+			return review
+		}
+	}
+}
+
+func (c *cluster) activated(proposal Proposal) string {
+	changeID := c.proposed(proposal).ChangeID
+	states := mapped([]*Signer{c.bob, c.carol}, func(signer *Signer) string {
+		return must(c.Approve(c.ctx, signer, must(c.Review(c.ctx, changeID)), "")).State
+	})
+	equal(c.t, "states", states, []string{"OPEN", "ACTIVE"})
+	return changeID
+}
+
+func (c *cluster) firstWrite(client *Client, prefix string, after uint64) (write Write) {
+	// It ends the watch, although a watch goes on after such a refusal of a node.
+	enough := refuse("BUSY", "Enough.")
+	equal(c.t, "the end of the watch", client.Watch(c.ctx, prefix, after, func(batch Batch) error {
+		write = batch.Entries[0].Write
+		return enough
+	}), enough)
+	return write
+}
+
+func setting(path string, value any) Proposal { return Proposal{Set: map[string]any{path: value}} }
+
+func TestClusterValuesOfEveryKindArriveAsTheyWereProposed(t *testing.T) {
+	c, long := newCluster(t), strings.Repeat("x", 50_000)
+	changeID := c.activated(Proposal{Set: map[string]any{
+		"/prod/kinds/json": struct {
+			Z float64
+			A string
+		}{1e-7, "<é>"},
+		"/prod/kinds/long":   long,
+		"/prod/kinds/null":   nil,
+		"/prod/kinds/sealed": &Sealed{"AAAA", "vault"},
+	}})
+	writes := []Write{
+		{Path: "/prod/kinds/json", Value: []byte(`{"A":"<é>","Z":1e-7}`)},
+		{Path: "/prod/kinds/long", Value: []byte(`"` + long + `"`)},
+		{Path: "/prod/kinds/null", Value: []byte("null")},
+		{Path: "/prod/kinds/sealed", Sealed: &Sealed{"AAAA", "vault"}},
+	}
+	equal(t, "review", must(c.Review(c.ctx, changeID)).Writes, writes)
+	entries, _, err := c.List(c.ctx, "/prod/kinds/")
+	equal(t, "list", mapped(must(entries, err), func(each Entry) Write { return each.Write }), writes)
+	verified := must(VerifyReceipt(must(c.Receipt(c.ctx, changeID)), c.config.ClusterID))
+	equal(t, "receipt", verified.Writes, writes)
+	equal(t, "get", must(c.Get(c.ctx, writes[1].Path)), Entry{writes[1], verified.Index, changeID})
+}
+
+func TestClusterADeletionAndAStaleBase(t *testing.T) {
+	c, path := newCluster(t), "/prod/gone"
+	c.activated(setting(path, 1))
+	entry := must(c.Get(c.ctx, path))
+	late := Proposal{Title: "Late", Delete: []string{path}, Base: map[string]uint64{path: 0}}
+	equal(t, "a stale base", codeOf(c.Propose(c.ctx, c.alice, late)), "STALE_BASE")
+	c.activated(Proposal{Delete: []string{path}})
+	equal(t, "watch", c.firstWrite(c.Client, path, entry.ModRevision), Write{Path: path, Deleted: true})
+	equal(t, "get", codeOf(c.Get(c.ctx, path)), "UNKNOWN_PATH")
+}
+
+func TestClusterAnApprovalCoversOnlyWhatWasReviewed(t *testing.T) {
+	c := newCluster(t)
+	first, revised := c.proposed(setting("/prod/revised", 1)), setting("/prod/revised", 1000)
+	equal(t, "the author", codeOf(c.Approve(c.ctx, c.alice, first, "")), "SELF_APPROVAL")
+	equal(t, "no review", codeOf(c.Approve(c.ctx, c.bob, &Review{ChangeID: first.ChangeID}, "")), "INPUT_INVALID")
+	revised.Fields = map[string]any{"changeId": first.ChangeID, "revision": 2, "previousDigest": first.ContentDigest()}
+	second := c.proposed(revised)
+	equal(t, "an old review", codeOf(c.Approve(c.ctx, c.bob, first, "")), "WRONG_REVISION")
+	equal(t, "the new one", must(c.Approve(c.ctx, c.carol, second, "Fine")), Result{first.ChangeID, 2, "OPEN"})
+}
+
+func TestClusterReasonsAndRejections(t *testing.T) {
+	c := newCluster(t)
+	review := c.proposed(Proposal{Set: map[string]any{"/prod/rejected": 1}, Reason: "Why not"})
+	equal(t, "reason", review.Reason, "Why not")
+	must(c.Reject(c.ctx, c.bob, review, "Too high"))
+	equal(t, "rejections", must(c.Review(c.ctx, review.ChangeID)).Rejections, map[string]string{"bob": "Too high"})
+	equal(t, "state", must(c.Withdraw(c.ctx, c.alice, review, "Bob is right")).State, "WITHDRAWN")
+	equal(t, "a closed change", codeOf(c.Approve(c.ctx, c.carol, review, "")), "NOT_OPEN")
+}
+
+func TestClusterANodeThatLiesGetsNoReview(t *testing.T) {
+	c, long := newCluster(t), strings.Repeat("x", 10_000)
+	changeID, otherID := c.proposed(setting("/prod/lie/1", long)).ChangeID, c.proposed(setting("/prod/lie/2", long)).ChangeID
+	other := must(c.change(c.ctx, otherID, ""))
+	replace := func(data *[]byte, old, new string) { *data = bytes.ReplaceAll(*data, []byte(old), []byte(new)) }
+	for code, lies := range map[string][]func(*pb.Change){
+		"CONTENT_MISMATCH": {
+			func(change *pb.Change) { change.Summary, change.Revisions = other.Summary, other.Revisions },
+			func(change *pb.Change) { change.Revisions = nil },
+			func(change *pb.Change) { change.Revisions[0].Message = nil },
+			func(change *pb.Change) { replace(&change.Revisions[0].Message.Envelope.Body, "Try", "Fry") },
+			func(change *pb.Change) { change.Revisions[0].Message.Detached = nil },
+		},
+		"RULES_CHANGED": {func(change *pb.Change) { replace(&change.RulesJson, `"count":2`, `"count":9`) }},
+		"RISK_CHANGED": {
+			func(change *pb.Change) { change.Reports = nil },
+			func(change *pb.Change) { change.Reports, change.RiskDigest = other.Reports, other.RiskDigest },
+		},
+	} {
+		for _, lie := range lies {
+			change := must(c.change(c.ctx, changeID, ""))
+			lie(change)
+			equal(t, "a lie", codeOf(reviewOf(change, c.config.ClusterID, changeID)), code)
+		}
+	}
+	equal(t, "another cluster", codeOf(reviewOf(other, strings.Repeat("ab", 32), otherID)), "WRONG_CLUSTER")
+}
+
+func TestClusterRestrictedPathsNeedAReader(t *testing.T) {
+	c, want := newCluster(t), Write{Path: "/prod/closed/a", Value: []byte("1")}
+	c.activated(setting(want.Path, 1))
+	c.activated(setting("/sys/readers/closed", object{"paths": []string{"/prod/closed/**"}, "people": []string{"bob"}, "groups": []string{}}))
+	equal(t, "without a token", codeOf(c.Get(c.ctx, want.Path)), "TOKEN_NEEDED")
+	asBob := connect(t, func(config *Config) { config.ReadAs, config.Reader = c.bob, "shop-1" })
+	equal(t, "get", must(asBob.Get(c.ctx, want.Path)).Write, want)
+	equal(t, "watch", c.firstWrite(asBob, "/prod/closed/", 0), want)
+}
+
+func TestClusterOneAddressLeadsToTheLeaderAndNoneIsAnError(t *testing.T) {
+	c, path := newCluster(t), "/sys/people/bob"
+	for _, address := range c.config.Addresses {
+		client := connect(t, func(config *Config) { config.Addresses = []string{address} })
+		equal(t, address, must(client.Get(c.ctx, path)).Path, path)
+		client.Close()
+		equal(t, "closed", codeOf(client.Get(c.ctx, path)), "CANCELLED")
+	}
+	noNode := must(net.Listen("tcp", "127.0.0.1:0"))
+	defer noNode.Close()
+	go func() {
+		for conn, err := noNode.Accept(); err == nil; conn, err = noNode.Accept() {
+			conn.Close()
+		}
+	}()
+	client := connect(t, func(config *Config) {
+		config.Addresses, config.Timeout = []string{noNode.Addr().String()}, 200*time.Millisecond
+	})
+	_, err := client.Get(c.ctx, path)
+	equal(t, "get", CodeOf(err), "UNREACHABLE")
+	equal(t, "its cause", errors.Is(err, context.DeadlineExceeded), true)
+	equal(t, "watch", CodeOf(client.Watch(c.ctx, "/", FromNow, nil)), "UNREACHABLE")
+}
+
+func TestClusterWritesAndAWatchGoOnWhileNodesFail(t *testing.T) {
+	c, seen, ended := newCluster(t), make(chan string, 10), make(chan error, 1)
+	silenceMax = 4 * time.Second
+	_, revision, err := c.List(c.ctx, "/prod/failing/")
+	watcher := connect(t, func(*Config) {})
+	go func() {
+		defer close(seen)
+		ended <- watcher.Watch(c.ctx, "/prod/failing/", must(revision, err), func(batch Batch) error {
+			seen <- batch.ChangeID
+			return nil
+		})
+	}()
+	for _, name := range []string{"kill-watched", "kill-leader", "freeze-watched"} {
+		c.fault(name)
+		changeID := c.activated(setting("/prod/failing/"+name, 1))
+		equal(t, name, <-seen, changeID)
+		c.fault("heal")
+	}
+	watcher.Close()
+	equal(t, "the end of the watch", CodeOf(<-ended), "CANCELLED")
+	equal(t, "more changes", len(seen), 0)
+}

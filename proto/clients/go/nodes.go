@@ -1,0 +1,159 @@
+package countersign
+
+import (
+	"context"
+	"encoding/json"
+	"math/rand"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+
+	pb "example.com/countersign/countersignv1"
+)
+
+// A node that hangs refuses nothing, so another one is tried after this long.
+const attemptTimeout = 5 * time.Second
+
+// isPassing says whether another node, or the same one a little later, may answer.
+func isPassing(err error) bool {
+	switch CodeOf(err) {
+	case "UNREACHABLE", "NOT_LEADER", "NODE_ISOLATED", "NO_QUORUM", "UNKNOWN_OUTCOME", "NODE_STOPPING", "NODE_STARTING",
+		"BUSY", "RATE_LIMITED", "SLOW_WATCHER", "NOT_CERTIFIED":
+		return true
+	}
+	return false
+}
+
+// call finds the leader, and sends the same bytes again until a node answers
+// (docs/protocol.md#retries). When ctx ends, it returns the last failure, which wraps ctx.Err().
+func (c *Client) call(ctx context.Context, method string, request, response proto.Message) error {
+	ctx, cancel := context.WithTimeout(ctx, c.config.Timeout)
+	defer cancel()
+	address, next := c.leader.Load().(string), c.inTurn()
+	for failures := 0; ; failures++ {
+		trailer, err := c.attempt(ctx, address, method, request, response)
+		if err == nil {
+			c.leader.Store(address)
+		}
+		if !isPassing(err) {
+			return err
+		}
+		if !pause(ctx, failures) {
+			return &Error{Code: CodeOf(err), Message: err.(*Error).Message, cause: ctx.Err()}
+		}
+		if address = first(trailer, "countersign-leader"); address == "" {
+			address = next()
+		}
+	}
+}
+
+func (c *Client) attempt(ctx context.Context, address, method string, request, response proto.Message) (trailer metadata.MD, err error) {
+	conn, err := c.connection(address)
+	if err != nil {
+		return nil, err
+	}
+	if ctx, err = c.withReadToken(ctx); err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	defer cancel()
+	if err := conn.Invoke(ctx, "/countersign.v1."+method, request, response, grpc.Trailer(&trailer)); err != nil {
+		return trailer, errorOf(err, trailer, address)
+	}
+	return nil, nil
+}
+
+func (c *Client) connection(address string) (*grpc.ClientConn, error) {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	if c.closed.Err() != nil {
+		return nil, errClosed
+	}
+	if c.connections[address] == nil {
+		conn, err := c.dial(address)
+		if err != nil {
+			return nil, err
+		}
+		c.connections[address] = conn
+	}
+	return c.connections[address], nil
+}
+
+func (c *Client) dial(address string) (*grpc.ClientConn, error) {
+	reconnect := backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 2, Jitter: 0.2, MaxDelay: time.Second}
+	conn, err := grpc.Dial(address,
+		grpc.WithTransportCredentials(c.credentials),
+		grpc.WithConnectParams(grpc.ConnectParams{Backoff: reconnect, MinConnectTimeout: attemptTimeout}),
+		grpc.WithDefaultCallOptions(grpc.ForceCodec(codec{}), grpc.MaxCallRecvMsgSize(8<<20)),
+	)
+	if err != nil {
+		return nil, refuse("UNREACHABLE", "%q is not the address of a node: %v.", address, err)
+	}
+	return conn, nil
+}
+
+// inTurn gives the addresses one after another, for ever. Clients start at different ones.
+func (c *Client) inTurn() func() string {
+	turn := time.Now().Nanosecond() / 1000
+	return func() string {
+		turn++
+		return c.config.Addresses[turn%len(c.config.Addresses)]
+	}
+}
+
+// pause returns false if ctx ended first. The first failures only find the leader, so it starts short.
+func pause(ctx context.Context, failures int) bool {
+	if failures > 8 {
+		failures = 8
+	}
+	longest := 5 * time.Millisecond << failures
+	timer := time.NewTimer(longest - time.Duration(rand.Int63n(int64(longest/2))))
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return ctx.Err() == nil
+	case <-ctx.Done():
+		return false
+	}
+}
+
+func errorOf(err error, trailer metadata.MD, address string) error {
+	var refusal pb.Refusal
+	if proto.Unmarshal([]byte(first(trailer, "countersign-refusal-bin")), &refusal) == nil && refusal.Code != "" {
+		refused := &Error{Code: refusal.Code, Message: refusal.Message}
+		// Most refusals have no details.
+		_ = json.Unmarshal([]byte(refusal.DetailsJson), &refused.Details)
+		return refused
+	}
+	switch failure := status.Convert(err); failure.Code() {
+	case codes.ResourceExhausted:
+		return refuse("TOO_LARGE", "%s: %s", address, failure.Message())
+	case codes.Unimplemented:
+		return refuse("MALFORMED_REQUEST", "%s does not support this call.", address)
+	default:
+		return refuse("UNREACHABLE", "%s did not answer. Check the addresses and the CA: %s", address, failure.Message())
+	}
+}
+
+func first(trailer metadata.MD, name string) string {
+	if values := trailer.Get(name); len(values) > 0 {
+		return values[0]
+	}
+	return ""
+}
+
+// codec is for old versions of grpc, whose own does not know google.golang.org/protobuf.
+type codec struct{}
+
+func (codec) Name() string { return "proto" }
+
+func (codec) Marshal(message any) ([]byte, error) { return proto.Marshal(message.(proto.Message)) }
+
+func (codec) Unmarshal(data []byte, message any) error {
+	return proto.Unmarshal(data, message.(proto.Message))
+}

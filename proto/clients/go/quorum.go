@@ -1,0 +1,105 @@
+package countersign
+
+import (
+	"regexp"
+	"strings"
+)
+
+// What the rules of a change require (docs/protocol.md#when-an-approval-counts).
+
+// A seat is one required approval, as the approvers who could give it.
+type seat []string
+
+// hasQuorum says whether different people fill the lines of each rule, and at least minimum of
+// the approvers are in a required group.
+func hasQuorum(rules []object, tier string, approvers []string, members func(group string) []string, minimum uint64) bool {
+	var together []seat
+	inGroups := map[string]bool{}
+	for _, rule := range rules {
+		var own []seat
+		for group, count := range countsOf(rule, tier) {
+			var able seat
+			for _, person := range members(group) {
+				if contains(approvers, person) {
+					able, inGroups[person] = append(able, person), true
+				}
+			}
+			for ; count > 0; count-- {
+				own = append(own, able)
+			}
+		}
+		if !canFill(own) {
+			return false
+		}
+		together = append(together, own...)
+	}
+	isGlobal := some(rules, func(rule object) bool { return rule.text("distinct") == "global" })
+	return (!isGlobal || canFill(together)) && uint64(len(inGroups)) >= minimum
+}
+
+// countsOf has, for each group, the largest count of all tiers up to this one.
+func countsOf(rule object, tier string) map[string]uint64 {
+	lines := rule.objects("need")
+	for _, name := range map[string][]string{"medium": {"medium"}, "high": {"medium", "high"}}[tier] {
+		lines = append(lines, rule.object("risk").object(name).objects("need")...)
+	}
+	counts := map[string]uint64{}
+	for _, line := range lines {
+		if group, count := line.text("group"), line.number("count"); count > counts[group] {
+			counts[group] = count
+		}
+	}
+	return counts
+}
+
+// canFill is a bipartite matching: somebody who is in two groups is moved to where they are needed.
+func canFill(seats []seat) bool {
+	seatOf := map[string]seat{}
+	var fill func(seat, map[string]bool) bool
+	fill = func(empty seat, tried map[string]bool) bool {
+		for _, person := range empty {
+			if tried[person] {
+				continue
+			}
+			tried[person] = true
+			if current, isSeated := seatOf[person]; !isSeated || fill(current, tried) {
+				seatOf[person] = empty
+				return true
+			}
+		}
+		return false
+	}
+	return every(seats, func(each seat) bool { return fill(each, map[string]bool{}) })
+}
+
+func minimumApprovals(floor, proposal object, isByHuman bool) uint64 {
+	paths := proposal.column("ops", "path")
+	isLowRisk := func(path string) bool {
+		return some(floor.texts("lowRisk"), func(glob string) bool { return globMatches(glob, path) })
+	}
+	switch {
+	case proposal.text("kind") == "emergency":
+		return 1
+	case some(paths, func(path string) bool { return kindOf(path) != "config" }):
+		return floor.number("sys")
+	case isByHuman && every(paths, isLowRisk):
+		return 1
+	}
+	return floor.number("config")
+}
+
+var wildcards = strings.NewReplacer(`/\*\*`, `(/[^/]+)*`, `\*`, `[^/]*`)
+
+func globMatches(glob, path string) bool {
+	return regexp.MustCompile("^" + wildcards.Replace(regexp.QuoteMeta(glob)) + "$").MatchString(path)
+}
+
+// coversRollback says whether the approvals of a change also approved its rollback (docs/protocol.md#rollback).
+func coversRollback(rules []object, proposal object) bool {
+	own, stages := proposal.object("rollback"), proposal.column("stages", "bake")
+	plans := mapped(rules, func(rule object) string { return rule.object("rollback").text("plan") })
+	bakes := some(rules, func(rule object) bool { return durationMs(rule.object("bake").text("for")) > 0 }) ||
+		len(stages) > 0 && durationMs(stages[len(stages)-1]) > 0
+	return bakes && contains(plans, "inverse") && !contains(plans, "none") &&
+		own.text("plan") != "none" && (!own.has("until") || durationMs(own.text("until")) > 0)
+}

@@ -1,0 +1,450 @@
+package countersign
+
+import (
+	"bytes"
+	"encoding/hex"
+	"encoding/json"
+	"strings"
+	"time"
+
+	pb "example.com/countersign/countersignv1"
+)
+
+const (
+	receiptBytesMax = 4<<20 - 1024
+	receiptDepthMax = 48
+	useTheVerifier  = " Use `countersign audit verify`."
+)
+
+// VerifiedChange is what a valid receipt proves. It does not prove that the values are still current.
+type VerifiedChange struct {
+	ChangeID string
+	// Kind is config, policy, emergency and so on.
+	Kind      string
+	Title     string
+	Author    string
+	Approvers []string
+	// Index is the log index of the activation: the ModRevision of what it wrote.
+	Index  uint64
+	At     time.Time
+	Writes []Write
+	// Proposal is the whole signed body (docs/protocol.md#message-bodies).
+	Proposal json.RawMessage
+	// RatifiedBy is empty until enough people have ratified an emergency.
+	RatifiedBy []string
+	// Rollback is nil unless the receipt shows that the change was rolled back.
+	Rollback *Rollback
+}
+
+// Rollback has the values that the paths of a change got back.
+type Rollback struct {
+	Index  uint64
+	At     time.Time
+	Writes []Write
+}
+
+// VerifyReceipt verifies a receipt offline, by the steps of docs/audit.md#receipts. It fails with
+// PROOF_MALFORMED, PROOF_INVALID or PROOF_UNDECIDED at the first step that does not hold.
+//
+// All trust comes from clusterID. Compute it with ClusterIDOf from a genesis.json that you trust.
+func VerifyReceipt(receipt []byte, clusterID string) (*VerifiedChange, error) {
+	file, err := decodeReceipt(receipt)
+	if err != nil {
+		return nil, err
+	}
+	v := &verifier{file: file, clusterID: clusterID, facts: file.object("leaf").object("body")}
+	if v.proof, err = parseProof(file.text("proof")); err != nil {
+		return nil, err
+	}
+	for _, step := range []func() error{
+		v.checkCluster, v.checkLog, v.checkContent, v.checkState, v.checkSignatures, v.checkRules, v.checkRollback,
+	} {
+		err := step()
+		if v.past.err != nil {
+			return nil, v.past.err
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	change := &VerifiedChange{
+		ChangeID:  v.proposal.text("changeId"),
+		Kind:      v.proposal.text("kind"),
+		Title:     v.proposal.text("title"),
+		Author:    v.proposal.text("person"),
+		Approvers: v.facts.column("counted", "person"),
+		Index:     v.facts.number("index"),
+		At:        time.UnixMilli(int64(v.facts.number("at"))),
+		Writes:    v.writes,
+		Proposal:  envelopeIn(file.object("revision")).Body,
+		Rollback:  v.rollback,
+	}
+	ratifiers := v.past.change(change.ChangeID).object("review").object("ratified").column("by", "person")
+	if change.Kind == "emergency" && !contains(ratifiers, "") {
+		change.RatifiedBy = ratifiers
+	}
+	return change, nil
+}
+
+// verifier follows src/audit/receipt/. Each step fills in what the later ones use.
+type verifier struct {
+	file, facts       object
+	clusterID, origin string
+	proof             *proof
+	proposal          object
+	writes            []Write
+	past              pastState
+	rules             []object
+	rollback          *Rollback
+}
+
+// decodeReceipt reads canonical JSON, but for white space.
+func decodeReceipt(receipt []byte) (object, error) {
+	if len(receipt) > receiptBytesMax {
+		return nil, refuse("PROOF_MALFORMED", "The receipt is larger than 4 MiB.")
+	}
+	var dense bytes.Buffer
+	if json.Compact(&dense, receipt) == nil {
+		file, ok := decodeCanonical(dense.Bytes(), receiptDepthMax)
+		if ok && receiptForm(file) {
+			return asObject(file), nil
+		}
+		if ok && oneOf("countersign.promise.v1", "countersign.stood.v1")(asObject(file)["format"]) {
+			return nil, undecided("This client cannot verify promises, or values from before a restore." + useTheVerifier)
+		}
+	}
+	return nil, refuse("PROOF_MALFORMED", "The file is not a receipt.")
+}
+
+func (v *verifier) checkCluster() error {
+	switch {
+	case digest("genesis", encode(v.file["genesis"])) != v.clusterID:
+		return invalid("The receipt belongs to another cluster.")
+	case !genesisForm(v.file["genesis"]):
+		return undecided("This version cannot read the genesis of the cluster." + useTheVerifier)
+	case v.file.has("epoch"):
+		return undecided("This client cannot verify receipts of a restored cluster." + useTheVerifier)
+	}
+	v.origin = v.file.object("genesis").text("name") + "/" + v.clusterID
+	return nil
+}
+
+// checkLog follows the nodes from genesis to today. A majority of the previous nodes has cosigned
+// each change of them, and a majority of today's the tree of the receipt.
+func (v *verifier) checkLog() error {
+	before, steps := v.file.object("genesis").objects("nodes"), v.file.objects("members")
+	nodes := object{}
+	for _, node := range before {
+		nodes[node.text("id")] = map[string]any(node)
+	}
+	var firstAllowed uint64
+	for i, step := range steps {
+		proof, err := parseProof(step.text("proof"))
+		if err != nil {
+			return err
+		}
+		if err := v.applyToNodes(step, nodes); err != nil {
+			return err
+		}
+		documents := mapped(sortedNames(nodes), func(name string) any { return nodes[name] })
+		after, leaf := mapped(documents, asObject), step.object("leaf")
+		// A node that has just come may lead. What counts is who has cosigned.
+		if err := proof.check(step["leaf"], v.origin, append(mapped(documents, asObject), before...), before); err != nil {
+			return err
+		}
+		if proof.index < firstAllowed {
+			return invalid("The changes of the nodes are out of order.")
+		}
+		firstAllowed = proof.index + 1
+		// A leaf names the nodes after its whole entry, which may have activated the next step as well.
+		if leaf.object("body").text("nodes") == hex.EncodeToString(sum(encode(documents))) {
+			before = after
+		} else if i+1 == len(steps) || !leaf.agrees(steps[i+1].object("leaf"), "ri") {
+			return undecided("A change of the nodes is not in the receipt.")
+		}
+	}
+	return v.proof.check(v.file["leaf"], v.origin, before, before)
+}
+
+func (v *verifier) applyToNodes(step, nodes object) error {
+	proposal, _, err := v.contentOf(step)
+	if err != nil {
+		return err
+	}
+	for _, op := range proposal.objects("ops") {
+		name := strings.TrimPrefix(op.text("path"), "/sys/nodes/")
+		switch {
+		case name == op.text("path"):
+		case op.text("action") == "delete":
+			delete(nodes, name)
+		case nodeForm(op["value"]) && op.object("value").text("id") == name:
+			nodes[name] = op["value"]
+		default:
+			return undecided("This version cannot read the node %s.", name)
+		}
+	}
+	return nil
+}
+
+func (v *verifier) checkContent() (err error) {
+	v.proposal, v.writes, err = v.contentOf(v.file)
+	return err
+}
+
+// contentOf returns the proposal that the leaf of an activation names, and what it writes.
+func (v *verifier) contentOf(activation object) (object, []Write, error) {
+	leaf, revision := activation.object("leaf"), envelopeIn(activation.object("revision"))
+	facts, proposal := leaf.object("body"), bodyOf(revision, "propose")
+	parts := openParts(mapped(activation.texts("parts"), decodeBase64))
+	named := mapped(proposal.objects("ops"), func(op object) string { return op.object("detached").text("digest") })
+	writes, isComplete := writesOf(proposal.objects("ops"), parts)
+	switch {
+	case !activationLeaf(activation["leaf"]) || leaf.text("origin") != v.origin:
+		return nil, nil, invalid("The leaf is not an activation in this log.")
+	case digestOf(revision) != facts.text("contentDigest"):
+		return nil, nil, invalid("The proposal does not match the fingerprint in the leaf.")
+	case proposal == nil:
+		return nil, nil, unreadable("propose")
+	case !proposal.agrees(facts, "changeId", "revision") || proposal.text("clusterId") != v.clusterID:
+		return nil, nil, invalid("The leaf and the proposal are for different changes.")
+	case len(parts) != len(activation.list("parts")) || some(sortedNames(parts), func(part string) bool { return !contains(named, part) }):
+		return nil, nil, invalid("A detached part does not belong to the proposal.")
+	case !isComplete:
+		return nil, nil, undecided("A detached value is not in the receipt.")
+	}
+	return proposal, writes, nil
+}
+
+func (v *verifier) checkState() error {
+	state := v.file.object("state")
+	leaf := state.object("leaf")
+	switch {
+	case !v.isInLog(state) || !hex32(leaf["post"]):
+		return invalid("The leaf with the state root is not in the log.")
+	case state.number("index") < v.proof.index:
+		return invalid("The records are older than the activation.")
+	case !mapHolds(fromHex(leaf.text("post")), mapped(state.texts("nodes"), decodeBase64), state.object("records")):
+		return invalid("A record is not in the state of the cluster.")
+	}
+	v.past = pastState{records: state.object("records"), index: v.facts.number("index")}
+	return nil
+}
+
+func (v *verifier) isInLog(placed object) bool {
+	return placed.object("leaf").text("origin") == v.origin && v.proof.includes(placed["leaf"], placed.number("index"), placed.texts("path"))
+}
+
+func (v *verifier) checkSignatures() error {
+	change := v.past.change(v.proposal.text("changeId"))
+	authors := append(change.texts("authorSet"), v.proposal.text("person"))
+	if v.proposal.has("sponsor") {
+		authors = append(authors, v.proposal.text("sponsor"))
+	}
+	authors = append(authors, mapped(authors, func(author string) string { return v.past.person(author).text("sponsor") })...)
+	if _, err := v.keyThatSigned(envelopeIn(v.file.object("revision")), v.proposal.text("person")); err != nil {
+		return err
+	}
+	if times := v.past.keyTimes(v.proposal.text("keyId")); times.has("revokedAt") && times.number("revokedAt") < change.number("openedAt") {
+		return invalid("The key of the author was revoked before the change was proposed.")
+	}
+
+	given, approvals := v.file.objects("approvals"), map[string]*pb.Envelope{}
+	for _, envelope := range mapped(given, envelopeIn) {
+		approvals[digestOf(envelope)] = envelope
+	}
+	if len(approvals) < len(given) || len(given) > len(v.facts.list("counted")) {
+		return invalid("The receipt holds an approval that was not counted.")
+	}
+	for _, counted := range v.facts.objects("counted") {
+		if err := v.checkApproval(approvals[counted.text("messageDigest")], counted, authors, change.number("openedAt")); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (v *verifier) checkApproval(envelope *pb.Envelope, counted object, authors []string, openedAt uint64) error {
+	name, approval := counted.text("person"), bodyOf(envelope, "approve")
+	switch {
+	case envelope == nil:
+		return undecided("The approval of %s is not in the receipt.", name)
+	case approval == nil:
+		return unreadable("approve")
+	case !approval.agrees(counted, "person", "keyId"),
+		!approval.agrees(v.proposal, "clusterId", "changeId", "revision"),
+		!approval.agrees(v.facts, "contentDigest"),
+		!approval.agrees(v.file.object("leaf"), "rulesDigest"),
+		// Where no rule asks for the risk, the report that was shown decides nothing.
+		v.facts.text("tier") != "none" && !approval.agrees(v.facts, "riskDigest"):
+		return invalid("%s approved something else.", name)
+	}
+	key, err := v.keyThatSigned(envelope, name)
+	if err != nil {
+		return err
+	}
+	person, times := v.past.person(name), v.past.keyTimes(envelope.KeyId)
+	coolOff := durationMs(v.file.object("genesis").text("coolOff"))
+	switch {
+	case person.text("kind") != "human" || person.text("status") != "active":
+		return invalid("%s was not an active human.", name)
+	case contains(authors, name):
+		return invalid("%s is an author or sponsor of the change.", name)
+	case key.text("status") != "active" || !contains(key.texts("uses"), "approve"):
+		return invalid("The key of %s could not approve.", name)
+	case !times.has("acknowledgedAt") || times.number("acknowledgedAt") > v.facts.number("at"):
+		return invalid("The key of %s was still pending.", name)
+	case !times.has("registeredAt") || times.number("registeredAt")+coolOff > openedAt:
+		return invalid("The key of %s was too new.", name)
+	}
+	return nil
+}
+
+// keyThatSigned returns the document of the key, if it is the person's and the signature is valid.
+func (v *verifier) keyThatSigned(envelope *pb.Envelope, person string) (object, error) {
+	key := v.past.key(envelope.KeyId)
+	if key.text("person") != person {
+		return nil, invalid("%s signed with a key of %s.", person, key.text("person"))
+	}
+	if !isSignedBy(key, pae(envelope.PayloadType, envelope.Body), envelope.Signature) {
+		return nil, invalid("The signature of %s is not valid.", person)
+	}
+	return key, nil
+}
+
+func (v *verifier) checkRules() error {
+	if digest("rules", encode(v.file["rules"])) != v.file.object("leaf").text("rulesDigest") {
+		return invalid("The rules do not match the leaf.")
+	}
+	if !rulesForm(v.file["rules"]) {
+		return undecided("This version cannot read the rules of the change." + useTheVerifier)
+	}
+	v.rules = mapped(v.file.objects("rules"), func(each object) object { return each.object("rule") })
+	if v.anyRuleHas("keys") && !every(mapped(v.facts.column("counted", "keyId"), v.past.key), isDeviceBound) {
+		return invalid("The rules require device-bound keys, and an approver used another.")
+	}
+	if err := v.checkTier(); err != nil {
+		return err
+	}
+	isByHuman := v.past.person(v.proposal.text("person")).text("kind") == "human"
+	minimum := minimumApprovals(v.file.object("genesis").object("floor"), v.proposal, isByHuman)
+	if !hasQuorum(v.rules, v.facts.text("tier"), v.facts.column("counted", "person"), v.past.members, minimum) {
+		return invalid("The change lacks required approvals.")
+	}
+	return nil
+}
+
+func (v *verifier) anyRuleHas(field string) bool {
+	return some(v.rules, func(rule object) bool { return rule.has(field) })
+}
+
+// checkTier checks the risk tier at which the leaf says that the rules applied.
+func (v *verifier) checkTier() error {
+	tier, named, isAsked := v.facts.text("tier"), v.facts.text("riskDigest"), v.anyRuleHas("risk")
+	switch {
+	// If no analyser reported in time, the highest tier applies.
+	case named == "none" && (isAsked && tier == "high" || !isAsked && tier == "none"):
+		return nil
+	case named == "none" || !isAsked:
+		return invalid("The risk tier does not match the rules.")
+	case !v.file.has("risk"):
+		return undecided("The risk report is not in the receipt.")
+	}
+	envelope := envelopeIn(v.file.object("risk"))
+	report := bodyOf(envelope, "risk")
+	switch {
+	case digestOf(envelope) != named:
+		return invalid("The risk report does not match the leaf.")
+	case report == nil:
+		return unreadable("risk")
+	case !report.agrees(v.facts, "changeId", "contentDigest"):
+		return invalid("The risk report is for another change.")
+	// No report can ask for more than the highest tier, so that needs no analyser.
+	case tier == "high":
+		return nil
+	case report.text("tier") != tier:
+		return invalid("The risk report names another tier.")
+	}
+	key, err := v.keyThatSigned(envelope, report.text("person"))
+	if err == nil && !contains(key.texts("uses"), "analyse") {
+		return invalid("No analyser has signed the risk report.")
+	}
+	return err
+}
+
+func (v *verifier) checkRollback() error {
+	placed := v.file.object("takenBack")
+	rollback := placed.object("leaf").object("body")
+	isUnratified := v.proposal.text("kind") == "emergency" && len(rollback.list("counted")) == 0
+	switch {
+	case placed == nil:
+		return nil
+	case !v.isInLog(placed):
+		return invalid("The leaf of the rollback is not in the log.")
+	case !rollbackLeaf(placed["leaf"]) || !rollback.agrees(v.facts, "changeId", "contentDigest"):
+		return invalid("The leaf is not a rollback of this change.")
+	case !isUnratified && !coversRollback(v.rules, v.proposal):
+		return invalid("The approvals did not include a rollback.")
+	}
+	v.rollback = &Rollback{Index: rollback.number("index"), At: time.UnixMilli(int64(rollback.number("at")))}
+	for _, path := range rollback.column("written", "path") {
+		base, planned := withPath(v.proposal.objects("base"), path), withPath(v.proposal.object("rollback").objects("ops"), path)
+		if base == nil {
+			return invalid("The rollback wrote a path that the change did not write.")
+		}
+		revision := base.number("modRevision")
+		if planned != nil {
+			revision = v.rollback.Index
+		}
+		content := v.past.content(path, revision)
+		if planned != nil && !isWrittenBy(planned, content) {
+			return invalid("%s got another value than the change names.", path)
+		}
+		write := Write{Path: path, Deleted: content.text("kind") == "deleted"}
+		if content.has("value") {
+			write.Value = encode(content["value"])
+		} else if !write.Deleted {
+			write.Sealed = sealedIn(content)
+		}
+		v.rollback.Writes = append(v.rollback.Writes, write)
+	}
+	return nil
+}
+
+func withPath(list []object, path string) object {
+	for _, each := range list {
+		if each.text("path") == path {
+			return each
+		}
+	}
+	return nil
+}
+
+func isWrittenBy(op, content object) bool {
+	switch {
+	case op.has("value"):
+		return content.text("kind") == "value" && bytes.Equal(encode(op["value"]), encode(content["value"]))
+	case op.has("sealed"):
+		return op.object("sealed").agrees(content, "ciphertext")
+	case op.has("detached"):
+		return op.object("detached").agrees(content, "digest")
+	}
+	return content.text("kind") == "deleted"
+}
+
+// envelopeIn reads the DSSE JSON form, after envelopeForm has passed it.
+func envelopeIn(dsse object) *pb.Envelope {
+	signature := dsse.objects("signatures")[0]
+	return &pb.Envelope{
+		PayloadType: dsse.text("payloadType"),
+		Body:        decodeBase64(dsse.text("payload")),
+		Signature:   decodeBase64(signature.text("sig")),
+		KeyId:       signature.text("keyid"),
+	}
+}
+
+func invalid(format string, args ...any) error   { return refuse("PROOF_INVALID", format, args...) }
+func undecided(format string, args ...any) error { return refuse("PROOF_UNDECIDED", format, args...) }
+
+func unreadable(word string) error {
+	return undecided("This version cannot read a message of type %s in the receipt."+useTheVerifier, word)
+}

@@ -1,0 +1,106 @@
+"""Signed messages (DSSE), their digests, and the keys that sign them (docs/protocol.md#signing)."""
+import base64
+import hashlib
+import os
+import re
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from cryptography.exceptions import InvalidTag, UnsupportedAlgorithm
+from cryptography.hazmat.primitives import serialization
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+from cryptography.hazmat.primitives.ciphers.aead import AESGCM
+from cryptography.hazmat.primitives.kdf.scrypt import Scrypt
+
+from ._canonical import VALUE_DEPTH_MAX, canonical_json
+from ._errors import CountersignError, require
+
+
+def payload_type(word: str) -> str:
+    return f'application/vnd.countersign.{word}.v1+json'
+
+
+def pae(type_: str, body: bytes) -> bytes:
+    """The bytes that are signed and hashed."""
+    return b'DSSEv1 %d %s %d %s' % (len(type_.encode()), type_.encode(), len(body), body)
+
+
+def digest(word: str, body: bytes) -> str:
+    return hashlib.sha256(pae(payload_type(word), body)).hexdigest()
+
+
+def cluster_id_of(genesis: bytes) -> str:
+    """The id of the cluster that this genesis.json founded."""
+    return digest('genesis', genesis.removeprefix(b'\xef\xbb\xbf').strip())
+
+
+def detached_part(value: Any) -> bytes:
+    """A value that travels beside the envelope. The salt keeps a short one from being guessed from its digest."""
+    return canonical_json({'salt': os.urandom(16).hex(), 'value': value}, VALUE_DEPTH_MAX + 1)
+
+
+@dataclass(frozen=True)
+class Envelope:
+    payload_type: str
+    body: bytes
+    signature: bytes
+    key_id: str
+
+    @property
+    def signed_bytes(self) -> bytes:
+        return pae(self.payload_type, self.body)
+
+    @property
+    def digest(self) -> str:
+        return hashlib.sha256(self.signed_bytes).hexdigest()
+
+    def to_json(self) -> bytes:
+        return canonical_json({
+            'payload': base64.b64encode(self.body).decode(),
+            'payloadType': self.payload_type,
+            'signatures': [{'keyid': self.key_id, 'sig': base64.b64encode(self.signature).decode()}],
+        })
+
+
+class Signer:
+    """A person with one of their Ed25519 keys."""
+
+    def __init__(self, person: str, key: Ed25519PrivateKey):
+        require(isinstance(key, Ed25519PrivateKey), 'KEY_FILE', f'The key of {person} is not an Ed25519 key.')
+        spki = key.public_key().public_bytes(serialization.Encoding.DER, serialization.PublicFormat.SubjectPublicKeyInfo)
+        self.person = person
+        self.key_id = hashlib.sha256(spki).hexdigest()
+        self._key = key
+
+    @classmethod
+    def from_file(cls, person: str, path: str | os.PathLike[str], passphrase: str | None = None) -> 'Signer':
+        """Reads a file of `countersign key new`. Raises KEY_FILE."""
+        try:
+            is_private = os.name == 'nt' or os.stat(path).st_mode & 0o077 == 0
+            require(is_private, 'KEY_FILE', f'Other users can access {path}. Run `chmod 600` on it.')
+            return cls(person, _open_key(Path(path).read_bytes(), None if passphrase is None else passphrase.encode()))
+        except InvalidTag:
+            raise CountersignError('KEY_FILE', f'The passphrase does not open {path}.') from None
+        except (OSError, TypeError, ValueError, UnsupportedAlgorithm) as error:
+            raise CountersignError('KEY_FILE', f'{path} cannot be read as a private key: {error}') from None
+
+    def _sign(self, word: str, fields: dict[str, Any]) -> Envelope:
+        body = canonical_json({**fields, 'v': 1, 'person': self.person, 'keyId': self.key_id})
+        return Envelope(payload_type(word), body, self._key.sign(pae(payload_type(word), body)), self.key_id)
+
+
+def _open_key(pem: bytes, passphrase: bytes | None) -> Any:
+    """PKCS#8, or the sealed format of docs/protocol.md#key-files."""
+    sealed = re.search(rb'-----BEGIN COUNTERSIGN SEALED KEY-----([^-]*)-----END', pem)
+    if sealed is None:
+        return serialization.load_pem_private_key(pem, passphrase)
+    if passphrase is None:
+        raise ValueError('it needs a passphrase.')
+    data = base64.b64decode(sealed[1])
+    head, nonce, ciphertext = data[:23], data[23:35], data[35:]
+    # The bounds keep a file from taking all memory.
+    if not (head[:4] == b'CSK1' and ciphertext and 14 <= head[4] <= 20 and head[5] == 8 and 1 <= head[6] <= 4):
+        raise ValueError('it is damaged.')
+    secret = Scrypt(salt=head[7:], length=32, n=2 ** head[4], r=head[5], p=head[6]).derive(passphrase)
+    return serialization.load_der_private_key(AESGCM(secret).decrypt(nonce, ciphertext, head), None)

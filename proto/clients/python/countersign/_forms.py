@@ -1,0 +1,327 @@
+"""The forms of signed bodies and documents, as strict as in src/approval/.
+
+An unknown field is refused: it may change what a message means, so nothing with one is approved or called valid.
+"""
+import re
+from typing import Any
+
+from ._canonical import DOCUMENT_DEPTH_MAX, SAFE_INTEGER_MAX, decode_canonical
+from ._ed25519 import ed25519_key
+from ._envelope import Envelope, payload_type
+from ._keys import key_id_of
+from ._shapes import (
+    Form, any_value, base64_of, either, integer, list_of, matching, one_of, record, rises, set_of, text, unique_list_of,
+)
+
+FEATURE_LEVEL_MAX = 10
+_BODY_BYTES_MAX = 40 * 1024
+
+
+def decode(data: bytes, form: Form, depth_max: int = DOCUMENT_DEPTH_MAX) -> Any:
+    """The value of canonical JSON of this form, else None."""
+    try:
+        value = decode_canonical(data, depth_max)
+    except ValueError:
+        return None
+    return value if form(value) else None
+
+
+def body_of(envelope: Envelope, word: str) -> Any:
+    """The body of a well-formed message of this type, else None. Says nothing about the signature."""
+    if envelope.payload_type != payload_type(word) or len(envelope.body) > _BODY_BYTES_MAX:
+        return None
+    body = decode(envelope.body, _bodies[word])
+    return body if body is not None and body['keyId'] == envelope.key_id else None
+
+
+_ID = '[a-z0-9][a-z0-9-]{0,62}'
+_CHARACTER = '[A-Za-z0-9._~-]'
+_DURATION = '(?=.)' + ''.join(f'(?:(0|[1-9][0-9]{{0,4}}){unit})?' for unit in 'dhms')
+
+name = matching(_ID)
+hex16 = matching('[0-9a-f]{32}')
+hex32 = matching('[0-9a-f]{64}')
+hex32_or_none = either(hex32, one_of('none'))
+duration = matching(_DURATION)
+path = matching(rf'(/(?!\.\.?(/|\Z)){_CHARACTER}{{1,128}}){{1,32}}', 512)
+_starred_segment = matching(rf'{_CHARACTER}*\*{_CHARACTER}*', 128)
+
+
+def glob(value: Any) -> bool:
+    if not isinstance(value, str) or not value.startswith('/') or len(value) > 512:
+        return False
+    segments = value.split('/')[1:]
+    are_segments = all(each == '**' or _starred_segment(each) or path(f'/{each}') for each in segments)
+    return are_segments and len(segments) <= 32 and segments.count('**') <= 2
+
+
+def duration_ms(written: str) -> int:
+    counts = re.findall(f'^{_DURATION}', written)[0]
+    return sum(int(count or 0) * ms for count, ms in zip(counts, (86_400_000, 3_600_000, 60_000, 1000)))
+
+
+_SYSTEM_KINDS = {
+    'policy': f'(policies|services|signals|readers|federation)/{_ID}',
+    'identity': f'(people|groups)/{_ID}|keys/[0-9a-f]{{64}}',
+    'freeze': f'freezes/{_ID}',
+    'schema': f'schemas/{_ID}',
+    'node': f'nodes/{_ID}|cluster/(featureLevel|auditFrom|cosignQuorum|automation|autopilot|isolated|clock)',
+}
+
+
+def kind_of(written: str) -> str | None:
+    """The kind of a change that writes this path. None for a path under /sys/ that belongs to nothing."""
+    if written != '/sys' and not written.startswith('/sys/'):
+        return 'config'
+    return next((kind for kind, rest in _SYSTEM_KINDS.items() if re.fullmatch(f'/sys/({rest})', written)), None)
+
+
+# Signed bodies (docs/protocol.md#message-bodies)
+
+part = record({'salt': hex16, 'value': any_value})
+
+_put = {'action': one_of('put'), 'path': path}
+_ops = set_of(either(
+    record({**_put, 'value': any_value, 'schemaId?': name}),
+    record({**_put, 'detached': record({'digest': hex32, 'size': integer(1, 2**20)}), 'schemaId?': name}),
+    record({**_put, 'sealed': record({'ciphertext': base64_of(), 'keyReference': text(1, 200)})}),
+    record({'action': one_of('delete'), 'path': path}),
+), 1, 256, by='path')
+_revisions = set_of(record({'path': path, 'modRevision': integer()}), 1, 256, by='path')
+_stage = either(
+    record({'share': integer(1, 100), 'bake': duration}),
+    record({'labels': list_of(record({'name': text(1, 64), 'value': text(0, 64)}), 1, 8), 'bake': duration}),
+)
+_head = {
+    'v': integer(1, 1), 'clusterId': hex32, 'person': name, 'keyId': hex32, 'notAfter': integer(),
+    'changeId': hex16, 'revision': integer(1),
+}
+
+
+def _is_consistent(body: dict[str, Any]) -> bool:
+    """What no field of a proposal can say alone."""
+    kind, paths = body['kind'], [op['path'] for op in body['ops']]
+    kinds = {kind_of(each) for each in paths}
+    rollback_paths = {op['path'] for op in body.get('rollback', {}).get('ops', ())}
+    stages = body.get('stages', [{'share': 100}])
+    return all((
+        None not in kinds if kind == 'rollback' else kinds == {'config' if kind == 'emergency' else kind},
+        (body['revision'] > 1) == ('previousDigest' in body),
+        (kind == 'rollback') == ('target' in body),
+        kind != 'emergency' or ('rationaleDigest' in body and not rollback_paths),
+        body['changeId'] not in body.get('dependsOn', ()),
+        paths == [each['path'] for each in body['base']],
+        rollback_paths <= set(paths),
+        'stages' not in body or kind == 'config',
+        stages[-1].get('share') == 100 and rises([each['share'] for each in stages if 'share' in each]),
+        'origin' not in body or (
+            kind in ('config', 'rollback') and not rollback_paths
+            and any(each['path'] == f"/sys/federation/{body['origin']['from']}" for each in body.get('asserts', ()))
+        ),
+    ))
+
+
+_bodies = {
+    'propose': record({
+        **_head,
+        'previousDigest?': hex32,
+        'kind': one_of('config', 'policy', 'identity', 'schema', 'node', 'freeze', 'rollback', 'emergency'),
+        'target?': record({'changeId': hex16, 'contentDigest': hex32}),
+        'title': text(1, 200),
+        'ops': _ops,
+        'base': _revisions,
+        'asserts?': _revisions,
+        'deploy?': record({'repository': text(1, 200), 'from': text(0, 64), 'to': text(1, 64), 'artifact?': hex32}),
+        'stages?': list_of(_stage, 1, 8),
+        'dependsOn?': set_of(hex16, 1, 64),
+        'schedule?': record({'notBefore': integer()}),
+        'activate?': one_of('auto', 'manual'),
+        'open?': duration,
+        'use?': duration,
+        'rollback?': record(
+            {'plan': one_of('inverse', 'ops', 'none'), 'ops?': _ops, 'triggers?': set_of(name, 1, 32), 'until?': duration},
+            lambda rollback: (rollback['plan'] == 'ops') == ('ops' in rollback),
+        ),
+        'rationaleDigest?': hex32,
+        'origin?': record(
+            {'from': name, 'changeId': hex16, 'contentDigest': hex32, 'stood': duration, 'proofDigest': hex32}),
+        'sponsor?': name,
+        'provenance?': record({'model': text(1, 200), 'promptDigest': text(1, 200), 'tool': text(1, 200)}),
+    }, _is_consistent),
+    'approve': record({
+        **_head,
+        'decision': one_of('approve'),
+        'contentDigest': hex32,
+        'rulesDigest': hex32,
+        'riskDigest': hex32_or_none,
+        'seq': integer(0, SAFE_INTEGER_MAX - 1),
+        'seen': record({'size': integer(), 'root': hex32}),
+        'commentDigest?': hex32,
+    }),
+    'risk': record({
+        **_head, 'contentDigest': hex32, 'basedOn': integer(), 'tier': one_of('low', 'medium', 'high'),
+        'reportDigest': hex32,
+    }),
+}
+
+# Rules (docs/policies.md)
+
+_names = unique_list_of(name, 1, 32)
+_lines = unique_list_of(record({'count': integer(1, 16), 'group': name}), 1, 8, by='group')
+_window = record(
+    {'days': unique_list_of(one_of('mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'), 1, 7), 'from': duration, 'to': duration},
+    lambda window: duration_ms(window['from']) < duration_ms(window['to']) <= duration_ms('24h'),
+)
+
+
+def _fits_its_kind(rule: dict[str, Any]) -> bool:
+    if rule.get('kind') != 'emergency':
+        return rule.keys().isdisjoint({'ttl', 'ratify'})
+    return (
+        {'propose', 'need', 'ttl', 'ratify'} <= rule.keys()
+        and rule.keys().isdisjoint({'open', 'use', 'risk', 'windows', 'weakeningDelay', 'origins'})
+        and rule['propose'].get('agents') != 'sponsored'
+    )
+
+
+#: Without their notes, as they are signed.
+rules = list_of(record({'policy': text(), 'rule': record({
+    'id': name,
+    'kind?': one_of('ordinary', 'rollback', 'emergency'),
+    'paths': unique_list_of(glob, 1, 32),
+    'propose?': record({'groups': _names, 'agents?': one_of('never', 'sponsored')}),
+    'need?': _lines,
+    'veto?': _lines,
+    'keys?': one_of('device-bound'),
+    'distinct?': one_of('rule', 'global'),
+    'risk?': record({'medium?': record({'need': _lines}), 'high?': record({'need': _lines})}, bool),
+    'windows?': list_of(_window, 1, 16),
+    'open?': duration,
+    'use?': duration,
+    'weakeningDelay?': duration,
+    'bake?': record({'for': duration, 'watch?': _names}),
+    'rollback?': either(record({'plan': one_of('none')}), record({'plan': one_of('inverse'), 'by': _lines, 'freeze?': duration})),
+    'ttl?': duration,
+    'ratify?': record({'need': _lines, 'within': duration, 'else': one_of('inverse')}),
+    'origins?': list_of(record({'from': name, 'stood': duration, 'need': _lines}), 1, 8),
+}, _fits_its_kind)}), 0)
+
+# Documents under /sys/
+
+person = record(
+    {
+        'id': name,
+        'kind': one_of('human', 'agent', 'service'),
+        'displayName': text(0, 100),
+        'status': one_of('active', 'suspended', 'removed'),
+        'sponsor?': name,
+        'node?': name,
+        'scope?': set_of(glob, 1, 64),
+        'quota?': record({'open': integer(0, 1000), 'perDay': integer(0, 100_000)}),
+    },
+    lambda one: 'sponsor' in one if one['kind'] == 'agent' else one.keys().isdisjoint({'sponsor', 'scope', 'quota'}),
+    lambda one: one['kind'] == 'service' or 'node' not in one,
+)
+
+key = record(
+    {
+        'keyId': hex32,
+        'person': name,
+        'algorithm': text(),
+        'authenticator?': any_value,
+        'publicKey': base64_of(),
+        'uses': set_of(one_of('propose', 'approve', 'detect', 'analyse'), 1, 4),
+        'proof?': any_value,
+        'status': one_of('active', 'revoked'),
+    },
+    any_value,
+    lambda one: key_id_of(one) == one['keyId'],
+)
+
+group = record({'name': name, 'purpose': text(0, 200), 'members': set_of(name, 0, 1000)})
+
+
+def _node_key(value: Any) -> bool:
+    return ed25519_key(value) is not None
+
+
+node = record(
+    {
+        'id': name,
+        'owner': text(0, 100),
+        'address': matching(r'(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9][A-Za-z0-9.-]*):[1-9][0-9]{0,4}', 255),
+        'role': one_of('voter', 'learner'),
+        'incarnation': hex16,
+        'nodeKey': _node_key,
+        'logKey': _node_key,
+        'cosignerKey': _node_key,
+    },
+    lambda one: int(one['address'].rpartition(':')[2]) <= 65535,
+    lambda one: len({one['nodeKey'], one['logKey'], one['cosignerKey']}) == 3,
+)
+
+#: What the verifier reads of it. The caller trusts the whole by its hash.
+genesis = record({
+    'format': integer(1, 1),
+    'name': matching(rf'{_ID}(\.{_ID})*', 253),
+    'featureLevel': integer(1, FEATURE_LEVEL_MAX),
+    'coolOff': duration,
+    'floor': record({'config': integer(2, 16), 'sys': integer(2, 16), 'lowRisk': set_of(glob, 0, 32)}),
+    'nodes': set_of(record(
+        {'id': name, 'role': one_of('voter', 'learner'), 'logKey': _node_key, 'cosignerKey': _node_key}, is_open=True,
+    ), 1, 64, by='id'),
+}, is_open=True)
+
+# Receipts (docs/audit.md#files)
+
+
+def _leaf(type_: Form, body: dict[str, Form]) -> Form:
+    return record({
+        'v': integer(1, 1), 'origin': text(1), 'ri': integer(), 'rt': integer(), 'k': integer(), 'n': integer(1),
+        'type': type_, 'ts': integer(), 'actor': text(1), 'subj': text(1), 'subjSeq': integer(1),
+        'cmdHash': hex32_or_none, 'sigs': list_of(record({'keyId': hex32, 'sig': _signature}), 0),
+        'rulesDigest': hex32_or_none, 'post': hex32,
+        'body': record({
+            'changeId': hex16, 'contentDigest': hex32, 'index': integer(), 'at': integer(), **body,
+        }, lambda facts: 'digest' not in facts, is_open=True),
+    }, lambda leaf: leaf['k'] < leaf['n'])
+
+
+_signature = either(base64_of(64, 64), base64_of(104, 1603))
+_object = record({}, is_open=True)
+_envelope = record({
+    'payload': base64_of(), 'payloadType': text(),
+    'signatures': list_of(record({'keyid': hex32, 'sig': _signature}), 1, 1),
+})
+_activation = {'leaf': _object, 'proof': text(), 'revision': _envelope, 'parts': list_of(base64_of(), 0)}
+_placed_leaf = {'leaf': _object, 'index': integer(), 'path': list_of(base64_of(32, 32), 0, 64)}
+
+activation_leaf = _leaf(one_of('activated'), {
+    'revision': integer(1), 'riskDigest': hex32_or_none, 'tier': one_of('none', 'low', 'medium', 'high'),
+    'counted': list_of(record({'person': name, 'keyId': hex32, 'messageDigest': hex32}, is_open=True), 0),
+    'written': list_of(record({'path': text(), 'modRevision': integer()}, is_open=True), 0),
+})
+rollback_leaf = _leaf(one_of('rolled_back'), {
+    'counted': list_of(_object, 0), 'written': list_of(record({'path': text()}, is_open=True), 0),
+})
+receipt = record({
+    'format': one_of('countersign.receipt.v1'),
+    **_activation,
+    'approvals': list_of(_envelope, 0),
+    'rules': list_of(_object, 0),
+    'risk?': _envelope,
+    'state': record({**_placed_leaf, 'records': _object, 'nodes': list_of(base64_of(), 0)}),
+    'takenBack?': record(_placed_leaf),
+    'genesis': _object,
+    'epoch?': _object,
+    'members': list_of(record(_activation), 0),
+})
+
+stored_content = either(
+    record({'kind': one_of('deleted')}),
+    record({'kind': one_of('value'), 'value': any_value}),
+    record({'kind': one_of('detached'), 'digest': hex32, 'size': integer(), 'value': any_value}),
+    record({'kind': one_of('sealed'), 'ciphertext': text(), 'keyReference': text()}),
+)
+key_times = record({'registeredAt?': integer(), 'acknowledgedAt?': integer(), 'revokedAt?': integer()}, is_open=True)
+change_record = record({'openedAt': integer(), 'authorSet': list_of(name, 0)}, is_open=True)

@@ -1,0 +1,286 @@
+"""Verifies a receipt offline, by the steps of docs/audit.md#receipts. It follows src/audit/receipt/."""
+import base64
+import hashlib
+import re
+from dataclasses import dataclass
+from typing import Any
+
+from . import _forms as forms
+from ._canonical import canonical_json
+from ._envelope import Envelope, digest
+from ._errors import require
+from ._keys import is_device_bound, is_signed_by
+from ._log import Proof, map_holds
+from ._past_state import PastState, member
+from ._quorum import covers_rollback, has_quorum, minimum_approvals
+from ._shapes import list_of, record
+from ._values import DELETED, Sealed, open_parts, writes_of
+
+_RECEIPT_BYTES_MAX = 4 * 2**20 - 1024
+_RECEIPT_DEPTH_MAX = 48
+_STRING_OR_SPACE = re.compile(rb'("[^"\\]*(?:\\.[^"\\]*)*"?)|[ \t\r\n]+', re.DOTALL)
+_USE_THE_VERIFIER = 'Use `countersign audit verify`.'
+
+
+@dataclass(frozen=True)
+class Rollback:
+    index: int
+    at: int
+    #: Paths with the values that they got back.
+    writes: dict[str, Any]
+
+
+@dataclass(frozen=True)
+class VerifiedChange:
+    """What a valid receipt proves. It does not prove that the values are still current."""
+
+    change_id: str
+    title: str
+    author: str
+    approvers: list[str]
+    #: Log index of the activation: the `mod_revision` of what it wrote.
+    index: int
+    #: Log time of the activation, in milliseconds since the Unix epoch.
+    at: int
+    #: Paths with their values: JSON, Sealed or DELETED.
+    writes: dict[str, Any]
+    #: The whole signed body (docs/protocol.md#message-bodies). Its `kind` tells an emergency.
+    proposal: dict[str, Any]
+    #: Of an emergency. Empty until enough people have ratified it.
+    ratified_by: list[str]
+    #: None unless the receipt shows that the change was rolled back.
+    rollback: Rollback | None
+
+
+def verify_receipt(receipt: bytes, cluster_id: str) -> VerifiedChange:
+    """Raises PROOF_MALFORMED, PROOF_INVALID or PROOF_UNDECIDED at the first step that fails.
+
+    All trust comes from `cluster_id`. Compute it with `cluster_id_of` from a genesis.json that you trust.
+    """
+    file = _decode(receipt)
+    proof = Proof.parse(file['proof'])
+    genesis = file['genesis']
+    _valid(digest('genesis', canonical_json(genesis)) == cluster_id, 'The receipt belongs to another cluster.')
+    _known(forms.genesis(genesis), f'This version cannot read the genesis of the cluster. {_USE_THE_VERIFIER}')
+    _known('epoch' not in file, f'This client cannot verify receipts of a restored cluster. {_USE_THE_VERIFIER}')
+    origin = f"{genesis['name']}/{cluster_id}"
+
+    nodes = _follow_members(file['members'], genesis['nodes'], origin, cluster_id)
+    proof.check(file['leaf'], origin, nodes, nodes)
+    proposal, writes = _check_content(file, origin, cluster_id)
+    facts = file['leaf']['body']
+    past = _check_state(file['state'], proof, facts['index'])
+    _check_signatures(file, proposal, past)
+    rules = _check_rules(file, proposal, past)
+    return VerifiedChange(
+        change_id=proposal['changeId'],
+        title=proposal['title'],
+        author=proposal['person'],
+        approvers=[each['person'] for each in facts['counted']],
+        index=facts['index'],
+        at=facts['at'],
+        writes=writes,
+        proposal=proposal,
+        ratified_by=_ratified_by(proposal, past),
+        rollback=_check_rollback(file['takenBack'], proof, facts, proposal, rules, past) if 'takenBack' in file else None,
+    )
+
+
+def _decode(receipt: bytes) -> dict[str, Any]:
+    """Canonical JSON, but for white space."""
+    require(len(receipt) <= _RECEIPT_BYTES_MAX, 'PROOF_MALFORMED', 'The receipt is larger than 4 MiB.')
+    dense = b''.join(filter(None, _STRING_OR_SPACE.split(receipt)))
+    file = forms.decode(dense, lambda _: True, _RECEIPT_DEPTH_MAX)
+    is_other_proof = member(file, 'format') in ('countersign.promise.v1', 'countersign.stood.v1')
+    _known(not is_other_proof, f'This client cannot verify promises, or values from before a restore. {_USE_THE_VERIFIER}')
+    require(forms.receipt(file), 'PROOF_MALFORMED', 'The file is not a receipt.')
+    return file
+
+
+def _follow_members(steps: list[Any], founders: list[Any], origin: str, cluster_id: str) -> list[Any]:
+    """The nodes of today. A majority of the previous nodes has cosigned each change of them."""
+    nodes, before, last = {node['id']: node for node in founders}, founders, -1
+    for step, following in zip(steps, [*steps[1:], None]):
+        proof = Proof.parse(step['proof'])
+        proposal, _ = _check_content(step, origin, cluster_id)
+        for op in proposal['ops']:
+            folder, _, name = op['path'].rpartition('/')
+            if folder == '/sys/nodes' and op['action'] == 'delete':
+                nodes.pop(name, None)
+            elif folder == '/sys/nodes':
+                _known(forms.node(op.get('value')) and op['value']['id'] == name, f'This version cannot read the node {name}.')
+                nodes[name] = op['value']
+        after = [nodes[name] for name in sorted(nodes)]
+        # A node that has just come may lead. What counts is who has cosigned.
+        proof.check(step['leaf'], origin, before + after, before)
+        _valid(proof.index > last, 'The changes of the nodes are out of order.')
+        last = proof.index
+        # A leaf names the nodes after its whole entry, which may have activated the next step as well.
+        if step['leaf']['body'].get('nodes') == hashlib.sha256(canonical_json(after)).hexdigest():
+            before = after
+        else:
+            _known(member(following, 'leaf', 'ri') == step['leaf']['ri'], 'A change of the nodes is not in the receipt.')
+    return before
+
+
+def _check_content(activation: dict[str, Any], origin: str, cluster_id: str) -> tuple[dict[str, Any], dict[str, Any]]:
+    """The proposal that the leaf names, and what it writes."""
+    leaf, revision = activation['leaf'], _envelope(activation['revision'])
+    _valid(forms.activation_leaf(leaf) and leaf['origin'] == origin, 'The leaf is not an activation in this log.')
+    facts = leaf['body']
+    _valid(revision.digest == facts['contentDigest'], 'The proposal does not match the fingerprint in the leaf.')
+    proposal = _body(revision, 'propose')
+    is_this = _agree(proposal, facts, 'changeId', 'revision') and proposal['clusterId'] == cluster_id
+    _valid(is_this, 'The leaf and the proposal are for different changes.')
+    parts = open_parts(map(base64.b64decode, activation['parts']))
+    named = {op['detached']['digest'] for op in proposal['ops'] if 'detached' in op}
+    _valid(len(parts) == len(activation['parts']) and parts.keys() <= named, 'A detached part does not belong to the proposal.')
+    writes = writes_of(proposal['ops'], parts) or {}
+    _known(writes, 'A detached value is not in the receipt.')
+    return proposal, writes
+
+
+def _check_state(state: dict[str, Any], proof: Proof, index: int) -> PastState:
+    leaf = state['leaf']
+    is_in_log = leaf.get('origin') == proof.origin and proof.includes(leaf, state['index'], state['path'])
+    _valid(is_in_log and forms.hex32(leaf.get('post')), 'The leaf with the state root is not in the log.')
+    _valid(state['index'] >= proof.index, 'The records are older than the activation.')
+    nodes = map(base64.b64decode, state['nodes'])
+    _valid(map_holds(bytes.fromhex(leaf['post']), nodes, state['records']), 'A record is not in the state of the cluster.')
+    return PastState(state['records'], index)
+
+
+def _check_signatures(file: dict[str, Any], proposal: dict[str, Any], past: PastState) -> None:
+    facts, change = file['leaf']['body'], past.change(proposal['changeId'])
+    authors = {*change['authorSet'], proposal['person'], proposal.get('sponsor')} - {None}
+    authors |= {past.person(author).get('sponsor') for author in authors}
+    _check_signer(_envelope(file['revision']), proposal['person'], past)
+    revoked_at = past.key_times(proposal['keyId']).get('revokedAt', change['openedAt'])
+    _valid(revoked_at >= change['openedAt'], 'The key of the author was revoked before the change was proposed.')
+
+    approvals = {each.digest: each for each in map(_envelope, file['approvals'])}
+    _valid(len(approvals) == len(file['approvals']) <= len(facts['counted']), 'The receipt holds an approval that was not counted.')
+    cool_off_ms = forms.duration_ms(file['genesis']['coolOff'])
+    for counted in facts['counted']:
+        name = counted['person']
+        _known(counted['messageDigest'] in approvals, f'The approval of {name} is not in the receipt.')
+        envelope = approvals[counted['messageDigest']]
+        approval = _body(envelope, 'approve')
+        _valid(
+            _agree(approval, counted, 'person', 'keyId')
+            and _agree(approval, proposal, 'clusterId', 'changeId', 'revision')
+            and _agree(approval, facts, 'contentDigest')
+            and _agree(approval, file['leaf'], 'rulesDigest')
+            # Where no rule asks for the risk, the report that was shown decides nothing.
+            and (facts['tier'] == 'none' or _agree(approval, facts, 'riskDigest')),
+            f'{name} approved something else.',
+        )
+        key, times, person = _check_signer(envelope, name, past), past.key_times(envelope.key_id), past.person(name)
+        _valid((person['kind'], person['status']) == ('human', 'active'), f'{name} was not an active human.')
+        _valid(name not in authors, f'{name} is an author or sponsor of the change.')
+        _valid(key['status'] == 'active' and 'approve' in key['uses'], f'The key of {name} could not approve.')
+        _valid('acknowledgedAt' in times and times['acknowledgedAt'] <= facts['at'], f'The key of {name} was still pending.')
+        _valid('registeredAt' in times and times['registeredAt'] + cool_off_ms <= change['openedAt'], f'The key of {name} was too new.')
+
+
+def _check_signer(envelope: Envelope, person: str, past: PastState) -> dict[str, Any]:
+    """Returns the document of the key."""
+    key = past.key(envelope.key_id)
+    _valid(key['person'] == person, f"{person} signed with a key of {key['person']}.")
+    _valid(is_signed_by(key, envelope.signed_bytes, envelope.signature), f'The signature of {person} is not valid.')
+    return key
+
+
+def _check_rules(file: dict[str, Any], proposal: dict[str, Any], past: PastState) -> list[dict[str, Any]]:
+    _valid(digest('rules', canonical_json(file['rules'])) == file['leaf']['rulesDigest'], 'The rules do not match the leaf.')
+    _known(forms.rules(file['rules']), f'This version cannot read the rules of the change. {_USE_THE_VERIFIER}')
+    rules = [each['rule'] for each in file['rules']]
+    if any('keys' in rule for rule in rules):
+        keys = (past.key(each['keyId']) for each in file['leaf']['body']['counted'])
+        _valid(all(map(is_device_bound, keys)), 'The rules require device-bound keys, and an approver used another.')
+    approvers = {each['person'] for each in file['leaf']['body']['counted']}
+    minimum = minimum_approvals(file['genesis']['floor'], proposal, past.person(proposal['person'])['kind'] == 'human')
+    tier = _check_tier(file, rules, past)
+    _valid(has_quorum(rules, tier, approvers, past.members, minimum), 'The change lacks required approvals.')
+    return rules
+
+
+def _check_tier(file: dict[str, Any], rules: list[dict[str, Any]], past: PastState) -> str:
+    """The risk tier at which the rules apply."""
+    facts = file['leaf']['body']
+    tier, is_asked = facts['tier'], any('risk' in rule for rule in rules)
+    if not is_asked or facts['riskDigest'] == 'none':
+        # If no analyser reported in time, the highest tier applies.
+        _valid((tier, facts['riskDigest']) == ('high' if is_asked else 'none', 'none'), 'The risk tier does not match the rules.')
+        return 'high' if is_asked else 'low'
+    _known('risk' in file, 'The risk report is not in the receipt.')
+    envelope = _envelope(file['risk'])
+    _valid(envelope.digest == facts['riskDigest'], 'The risk report does not match the leaf.')
+    report = _body(envelope, 'risk')
+    _valid(_agree(report, facts, 'changeId', 'contentDigest'), 'The risk report is for another change.')
+    # No report can ask for more than the highest tier, so that needs no analyser.
+    if tier != 'high':
+        _valid(report['tier'] == tier, 'The risk report names another tier.')
+        _valid('analyse' in _check_signer(envelope, report['person'], past)['uses'], 'No analyser has signed the risk report.')
+    return tier
+
+
+def _ratified_by(proposal: dict[str, Any], past: PastState) -> list[str]:
+    by = member(past.change(proposal['changeId']), 'review', 'ratified', 'by')
+    is_ratified = proposal['kind'] == 'emergency' and list_of(record({'person': forms.name}, is_open=True), 1)(by)
+    return [each['person'] for each in by] if is_ratified else []
+
+
+def _check_rollback(
+    placed: dict[str, Any], proof: Proof, facts: dict[str, Any], proposal: dict[str, Any], rules: list[Any], past: PastState,
+) -> Rollback:
+    leaf = placed['leaf']
+    _valid(proof.includes(leaf, placed['index'], placed['path']), 'The leaf of the rollback is not in the log.')
+    is_this = forms.rollback_leaf(leaf) and leaf['origin'] == proof.origin and _agree(leaf['body'], facts, 'changeId', 'contentDigest')
+    _valid(is_this, 'The leaf is not a rollback of this change.')
+    rollback = leaf['body']
+    is_unratified = proposal['kind'] == 'emergency' and not rollback['counted']
+    _valid(is_unratified or covers_rollback(rules, proposal), 'The approvals did not include a rollback.')
+    base = {each['path']: each['modRevision'] for each in proposal['base']}
+    planned = {op['path']: op for op in proposal.get('rollback', {}).get('ops', ())}
+    writes = {}
+    for path in (each['path'] for each in rollback['written']):
+        _valid(path in base, 'The rollback wrote a path that the change did not write.')
+        content = past.content(path, rollback['index'] if path in planned else base[path])
+        _valid(path not in planned or _is_written_by(planned[path], content), f'{path} got another value than the change names.')
+        is_sealed = content['kind'] == 'sealed'
+        writes[path] = Sealed(content['ciphertext'], content['keyReference']) if is_sealed else content.get('value', DELETED)
+    return Rollback(rollback['index'], rollback['at'], writes)
+
+
+def _is_written_by(op: dict[str, Any], content: dict[str, Any]) -> bool:
+    if 'value' in op:
+        return content['kind'] == 'value' and canonical_json(op['value']) == canonical_json(content['value'])
+    if 'sealed' in op:
+        return op['sealed']['ciphertext'] == content.get('ciphertext')
+    if 'detached' in op:
+        return op['detached']['digest'] == content.get('digest')
+    return content['kind'] == 'deleted'
+
+
+def _envelope(dsse: dict[str, Any]) -> Envelope:
+    [signature] = dsse['signatures']
+    return Envelope(dsse['payloadType'], base64.b64decode(dsse['payload']), base64.b64decode(signature['sig']), signature['keyid'])
+
+
+def _body(envelope: Envelope, word: str) -> dict[str, Any]:
+    body = forms.body_of(envelope, word)
+    _known(body, f'This version cannot read a message of type {word} in the receipt. {_USE_THE_VERIFIER}')
+    return body
+
+
+def _agree(one: dict[str, Any], other: dict[str, Any], *fields: str) -> bool:
+    return all(one[field] == other[field] for field in fields)
+
+
+def _valid(holds: object, message: str) -> None:
+    require(holds, 'PROOF_INVALID', message)
+
+
+def _known(holds: object, message: str) -> None:
+    require(holds, 'PROOF_UNDECIDED', message)

@@ -1,0 +1,1 @@
+"""The protobuf messages of the API, made by proto/clients/generate.sh."""

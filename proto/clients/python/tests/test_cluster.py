@@ -1,0 +1,182 @@
+"""The client against the cluster that `npm run test:python` starts (test/clients/test-cluster.ts)."""
+import json
+import os
+import queue
+import socket
+import threading
+import time
+import unittest
+import urllib.request
+from contextlib import contextmanager
+from pathlib import Path
+from unittest import mock
+
+from countersign import DELETED, Client, CountersignError, Sealed, Signer, verify_receipt
+from countersign._review import review_of
+
+FOLDER, FAULTS = Path(os.environ.get('COUNTERSIGN_DIR', '')), os.environ.get('COUNTERSIGN_FAULTS')
+WAIT_SECONDS = 90
+
+
+def fault(name):
+    urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f'{FAULTS}/{name}', b'', WAIT_SECONDS).close()
+
+
+@unittest.skipUnless(FAULTS, 'needs the cluster of `npm run test:python`')
+class Cluster(unittest.TestCase):
+    def setUp(self):
+        self.client = self.connect()
+        self.alice, self.bob, self.carol = (
+            Signer.from_file(name, FOLDER / 'people' / f'{name}.key.pem') for name in ('alice', 'bob', 'carol'))
+
+    def connect(self, **options):
+        client = Client.from_directory(FOLDER, timeout=WAIT_SECONDS, **options)
+        self.addCleanup(client.close)
+        return client
+
+    def proposed(self, writes, **options):
+        """The review of a new proposal, once its risk is known. A sealed value gets no report."""
+        change_id = self.client.propose(self.alice, 'Try it', writes, **options).change_id
+        deadline = time.monotonic() + WAIT_SECONDS
+        is_sealed = any(isinstance(each, Sealed) for each in writes.values())
+        while (review := self.client.review(change_id)).risk is None and not is_sealed:
+            self.assertLess(time.monotonic(), deadline, 'no risk report')
+            time.sleep(0.05)
+        return review
+
+    def activated(self, writes):
+        change_id = self.proposed(writes).change_id
+        states = [self.client.approve(each, self.client.review(change_id)).state for each in (self.bob, self.carol)]
+        self.assertEqual(states, ['OPEN', 'ACTIVE'])
+        return change_id
+
+    @contextmanager
+    def refused(self, code):
+        with self.assertRaises(CountersignError) as caught:
+            yield caught
+        self.assertEqual(caught.exception.code, code, caught.exception)
+
+    def test_values_of_every_kind_arrive_as_they_were_proposed(self):
+        writes = {
+            '/prod/kinds/json': {'10': None, '9': [0.5, 1e-7, True], '\U0001f600': 'é\n', '\ufb33': 2**53 - 1},
+            '/prod/kinds/long': 'x' * 50_000,
+            '/prod/kinds/null': None,
+            '/prod/kinds/sealed': Sealed('AAAA', 'vault'),
+        }
+        change_id = self.activated(writes)
+        self.assertEqual(self.client.review(change_id).writes, writes)
+        self.assertEqual({each.path: each.value for each in self.client.list('/prod/kinds/').entries}, writes)
+        verified, entry = verify_receipt(self.client.receipt(change_id), self.client.cluster_id), self.client.get('/prod/kinds/long')
+        self.assertEqual((verified.writes, verified.approvers), (writes, ['bob', 'carol']))
+        self.assertEqual((entry.value, entry.change_id, entry.mod_revision), (writes[entry.path], change_id, verified.index))
+
+    def test_a_deletion_and_a_stale_base(self):
+        self.activated({'/prod/gone': 1})
+        entry = self.client.get('/prod/gone')
+        with self.refused('STALE_BASE'):
+            self.client.propose(self.alice, 'Late', {entry.path: 2}, base={entry.path: 0})
+        self.activated({entry.path: DELETED})
+        self.assertIs(next(self.client.watch(entry.path, entry.mod_revision)).entries[0].value, DELETED)
+        with self.refused('UNKNOWN_PATH'):
+            self.client.get(entry.path)
+
+    def test_an_approval_covers_only_what_was_reviewed(self):
+        first = self.proposed({'/prod/revised': 1})
+        with self.refused('SELF_APPROVAL'):
+            self.client.approve(self.alice, first)
+        with self.refused('INPUT_INVALID'):
+            self.client.approve(self.bob, first.change_id)
+        second = self.proposed(
+            {'/prod/revised': 1000}, fields={'changeId': first.change_id, 'revision': 2, 'previousDigest': first.content_digest})
+        with self.refused('WRONG_REVISION'):
+            self.client.approve(self.bob, first)
+        self.assertEqual(self.client.approve(self.carol, second).state, 'OPEN')
+
+    def test_reasons_and_rejections(self):
+        review = self.proposed({'/prod/rejected': 1}, reason='Why not')
+        self.assertEqual((review.author, review.reason), ('alice', 'Why not'))
+        self.client.reject(self.bob, review, 'Too high')
+        self.assertEqual(self.client.review(review.change_id).rejections, {'bob': 'Too high'})
+        self.assertEqual(self.client.withdraw(self.alice, review, 'Bob is right').state, 'WITHDRAWN')
+        with self.refused('NOT_OPEN'):
+            self.client.approve(self.carol, review)
+
+    def test_a_node_that_lies_gets_no_review(self):
+        change_id, other_id = (self.proposed({f'/prod/lie/{n}': 'x' * 10_000}).change_id for n in (1, 2))
+        other = self.client._change(other_id)
+
+        def replace(message, field, old, new):
+            setattr(message, field, getattr(message, field).replace(old, new))
+
+        for code, lie in (
+            ('CONTENT_MISMATCH', lambda change: change.CopyFrom(other)),
+            ('CONTENT_MISMATCH', lambda change: change.ClearField('revisions')),
+            ('CONTENT_MISMATCH', lambda change: replace(change.revisions[0].message.envelope, 'body', b'Try', b'Fry')),
+            ('CONTENT_MISMATCH', lambda change: change.revisions[0].message.ClearField('detached')),
+            ('RULES_CHANGED', lambda change: replace(change, 'rules_json', b'"count":2', b'"count":9')),
+            ('RISK_CHANGED', lambda change: change.ClearField('reports')),
+            ('RISK_CHANGED', lambda change: change.MergeFrom(type(other)(reports=other.reports, risk_digest=other.risk_digest))),
+        ):
+            change = self.client._change(change_id)
+            lie(change)
+            with self.refused(code):
+                review_of(change, self.client.cluster_id, change_id)
+        with self.refused('WRONG_CLUSTER'):
+            review_of(other, 'ab' * 32, other_id)
+
+    def test_restricted_paths_need_a_reader(self):
+        self.activated({'/prod/closed/a': 1})
+        self.activated({'/sys/readers/closed': {'paths': ['/prod/closed/**'], 'people': ['bob'], 'groups': []}})
+        with self.refused('TOKEN_NEEDED'):
+            self.client.get('/prod/closed/a')
+        as_bob = self.connect(read_as=self.bob, reader='shop-1')
+        self.assertEqual(as_bob.get('/prod/closed/a').value, 1)
+        self.assertEqual(next(as_bob.watch('/prod/closed/', 0)).entries[0].value, 1)
+
+    def test_one_address_leads_to_the_leader_and_none_is_an_error(self):
+        options = {'ca': (FOLDER / 'ca.pem').read_bytes(), 'cluster_id': self.client.cluster_id}
+        for node in json.loads((FOLDER / 'cluster.json').read_bytes())['nodes']:
+            with Client([node['client']], **options) as client:
+                self.assertEqual(client.get('/sys/people/bob').value['id'], 'bob')
+        with self.refused('CANCELLED'):
+            client.get('/sys/people/bob')
+        with socket.socket() as deaf:
+            deaf.bind(('127.0.0.1', 0))
+            with Client([f'127.0.0.1:{deaf.getsockname()[1]}'], timeout=0.2, **options) as client:
+                with self.refused('UNREACHABLE'):
+                    client.get('/sys/people/bob')
+                with self.refused('UNREACHABLE'):
+                    next(client.watch('/'))
+
+    def test_a_lost_answer_is_an_unknown_outcome(self):
+        call = self.client._nodes.call
+
+        def losing(method, *rest):
+            answer = call(method, *rest)
+            if method == 'Changes/Propose':
+                raise CountersignError('UNREACHABLE', 'No answer.')
+            return answer
+
+        with mock.patch.object(self.client._nodes, 'call', losing), self.refused('UNKNOWN_OUTCOME') as caught:
+            self.client.propose(self.alice, 'Lost', {'/prod/lost': 1})
+        self.assertEqual(self.client.review(caught.exception.details['changeId']).title, 'Lost')
+
+    @mock.patch('countersign._nodes._SILENCE_SECONDS', 4)
+    def test_writes_and_a_watch_go_on_while_nodes_fail(self):
+        watcher, seen = self.connect(), queue.Queue()
+        batches = watcher.watch('/prod/failing/', self.client.list('/prod/failing/').revision)
+        thread = threading.Thread(target=lambda: [seen.put(each.change_id) for each in batches], daemon=True)
+        thread.start()
+        for name in ('kill-watched', 'kill-leader', 'freeze-watched'):
+            fault(name)
+            try:
+                self.assertEqual(self.activated({f'/prod/failing/{name}': 1}), seen.get(timeout=WAIT_SECONDS), name)
+            finally:
+                fault('heal')
+        watcher.close()
+        thread.join(WAIT_SECONDS)
+        self.assertEqual((thread.is_alive(), seen.qsize()), (False, 0))
+
+
+if __name__ == '__main__':
+    unittest.main()
