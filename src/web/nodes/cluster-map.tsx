@@ -193,8 +193,9 @@ function Health({ isConnected, trouble, silentMs }: Member) {
   return <Badge tone="good">healthy</Badge>
 }
 
-function Track({ lag, holds, span, catchesUp }: Member & { readonly span: number }) {
+function Track({ lag, holds, span, catchesUp, isConnected }: Member & { readonly span: number }) {
   if (lag === null) return <span class="quiet">unknown</span>
+  if (!isConnected) return <span class="quiet">last at {holds ?? 'unknown'}</span>
   const share = Math.max(0, 1 - lag / span)
   const text = lag === 0 ? `up to date (${String(holds)})` : `${String(lag)} behind`
   return (
