@@ -3,7 +3,7 @@ import type { PageReport } from '../../audit/receipt/in-browser.js'
 import { escapeLine, plainReason } from '../../client/review/index.js'
 
 /** `good`: nothing to do. `open`: under way. `warn`: late or risky. `bad`: needs attention now. */
-export type Tone = 'good' | 'open' | 'warn' | 'wait' | 'bad' | 'plain'
+export type Tone = 'good' | 'open' | 'warn' | 'bad' | 'plain'
 
 /** A word for a state: never by colour alone. */
 export function Badge({
