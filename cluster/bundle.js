@@ -2,7 +2,7 @@
  * Makes the verifier of receipts that needs no installation out of the very sources that the command line
  * uses, the page that nodes show, and the program itself. Called by build.js with the folder that it writes.
  */
-import { appendFileSync, copyFileSync, writeFileSync } from 'node:fs'
+import { appendFileSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { build } from 'esbuild'
 import { bundleProgram } from './bundle-program.js'
@@ -84,9 +84,14 @@ await build({
   minify: true,
   sourcemap: true,
 })
-for (const name of ['index.html', 'icon.svg']) {
-  copyFileSync(path.join(root, page, name), path.join(out, 'web', name))
-}
+copyFileSync(path.join(root, page, 'icon.svg'), path.join(out, 'web', 'icon.svg'))
+writeFileSync(
+  path.join(out, 'web', 'index.html'),
+  readFileSync(path.join(root, page, 'index.html'), 'utf8').replace(
+    '</head>',
+    `${preloadsOf(ofPage)}$&`,
+  ),
+)
 
 const ofProgram = await bundleProgram(dist)
 copyOpenedFiles(ofProgram, path.join(dist, 'bundle', 'packages'))
@@ -94,6 +99,17 @@ writeFileSync(
   path.join(dist, 'bundle', 'third-party-licences.txt'),
   licencesOf([...ofProgram, ...filesOf(ofPage)], [path.join(root, page, 'fonts', 'LICENSE')]),
 )
+
+/** Without these a browser learns of the parts of main.js only when it has that file. */
+function preloadsOf({ metafile }) {
+  const [, main] = Object.entries(metafile.outputs).find(
+    ([file]) => path.basename(file) === 'main.js',
+  )
+  return main.imports
+    .filter(({ kind }) => kind === 'import-statement')
+    .map((part) => `  <link rel="modulepreload" href="page/${path.basename(part.path)}" />\n  `)
+    .join('')
+}
 
 /** The files of which something is left in what was written. */
 function filesOf({ metafile }) {

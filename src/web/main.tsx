@@ -13,17 +13,17 @@ import { onDemand } from './parts/on-demand.js'
 import { useRoute, type Route } from './routes.js'
 import { Shell } from './shell.js'
 import { listen } from './store.js'
-import { Audit } from './views/audit.js'
-import { Change } from './views/change.js'
 import { Changes } from './views/changes.js'
-import { Incident } from './views/incident.js'
 import { Incidents } from './views/incidents.js'
-import { Key } from './views/key.js'
 import { Node } from './views/node.js'
 import { Nodes } from './views/nodes.js'
 import { Overview } from './views/overview.js'
-import { Verify } from './views/verify.js'
 
+const Change = onDemand(async () => (await import('./views/change.js')).Change)
+const Incident = onDemand(async () => (await import('./views/incident.js')).Incident)
+const Audit = onDemand(async () => (await import('./views/audit.js')).Audit)
+const Key = onDemand(async () => (await import('./views/key.js')).Key)
+const Verify = onDemand(async () => (await import('./views/verify.js')).Verify)
 const Values = onDemand(async () => (await import('./values/values.js')).Values)
 const Value = onDemand(async () => (await import('./values/value.js')).Value)
 const Propose = onDemand(async () => (await import('./values/propose.js')).Propose)
