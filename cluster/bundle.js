@@ -2,9 +2,10 @@
  * Makes the verifier of receipts that needs no installation out of the very sources that the command line
  * uses, the page that nodes show, and the program itself. Called by build.js with the folder that it writes.
  */
-import { appendFileSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs'
+import { appendFileSync, copyFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { build } from 'esbuild'
+import { rolldown } from 'rolldown'
 import { bundleProgram } from './bundle-program.js'
 import { copyOpenedFiles, licencesOf } from './bundled-packages.js'
 
@@ -60,55 +61,55 @@ const inBrowser = {
 }
 
 const page = path.join('src', 'web')
-const ofPage = await build({
+const web = path.join(out, 'web')
+// Each by itself: the page would wait for what only a worker needs.
+const ofWorkersAndStyles = await build({
   ...inBrowser,
   metafile: true,
   entryPoints: [
-    { in: path.join(page, 'main.tsx'), out: 'main' },
     { in: path.join(page, 'changes', 'check-worker.ts'), out: 'judge' },
+    { in: path.join(page, 'audit-log', 'worker.ts'), out: 'worker' },
     { in: path.join(page, 'styles', 'page.css'), out: 'main' },
   ],
-  outdir: path.join(out, 'web'),
+  outdir: web,
   tsconfig: path.join(page, 'tsconfig.json'),
   loader: { '.woff2': 'file' },
-  splitting: true,
   minify: true,
   sourcemap: true,
 })
-// By itself: the page would wait for what only the worker needs.
-await build({
-  ...inBrowser,
-  entryPoints: [path.join(page, 'audit-log', 'worker.ts')],
-  outfile: path.join(out, 'web', 'worker.js'),
-  tsconfig: path.join(page, 'tsconfig.json'),
-  minify: true,
-  sourcemap: true,
-})
-copyFileSync(path.join(root, page, 'icon.svg'), path.join(out, 'web', 'icon.svg'))
-writeFileSync(
-  path.join(out, 'web', 'index.html'),
-  readFileSync(path.join(root, page, 'index.html'), 'utf8').replace(
-    '</head>',
-    `${preloadsOf(ofPage)}$&`,
-  ),
-)
+const ofPage = [...filesOf(ofWorkersAndStyles), ...(await bundleViews())]
+for (const name of ['index.html', 'icon.svg']) {
+  copyFileSync(path.join(root, page, name), path.join(web, name))
+}
 
 const ofProgram = await bundleProgram(dist)
 copyOpenedFiles(ofProgram, path.join(dist, 'bundle', 'packages'))
 writeFileSync(
   path.join(dist, 'bundle', 'third-party-licences.txt'),
-  licencesOf([...ofProgram, ...filesOf(ofPage)], [path.join(root, page, 'fonts', 'LICENSE')]),
+  licencesOf([...ofProgram, ...ofPage], [path.join(root, page, 'fonts', 'LICENSE')]),
 )
 
-/** Without these a browser learns of the parts of main.js only when it has that file. */
-function preloadsOf({ metafile }) {
-  const [, main] = Object.entries(metafile.outputs).find(
-    ([file]) => path.basename(file) === 'main.js',
-  )
-  return main.imports
-    .filter(({ kind }) => kind === 'import-statement')
-    .map((part) => `  <link rel="modulepreload" href="page/${path.basename(part.path)}" />\n  `)
-    .join('')
+/**
+ * main.js is one file with only what the first view needs. esbuild splits by imports and not by use, and made some twenty
+ * files of it. Returns the files that it was made from.
+ */
+async function bundleViews() {
+  const made = await rolldown({
+    cwd: root,
+    input: path.join(page, 'main.tsx'),
+    platform: 'browser',
+    tsconfig: path.join(page, 'tsconfig.json'),
+    resolve: { alias: inBrowser.alias },
+    transform: { target: inBrowser.target, inject: { Buffer: [inBrowser.inject[0], 'Buffer'] } },
+    treeshake: { moduleSideEffects: false },
+    preserveEntrySignatures: false,
+  })
+  const { output } = await made.write({
+    ...{ dir: web, minify: true, comments: false, sourcemap: true },
+    hashCharacters: 'hex',
+  })
+  await made.close()
+  return output.flatMap(({ moduleIds = [] }) => moduleIds)
 }
 
 /** The files of which something is left in what was written. */

@@ -14,13 +14,14 @@ import { useRoute, type Route } from './routes.js'
 import { Shell } from './shell.js'
 import { listen } from './store.js'
 import { Changes } from './views/changes.js'
-import { Incidents } from './views/incidents.js'
 import { Node } from './views/node.js'
 import { Nodes } from './views/nodes.js'
 import { Overview } from './views/overview.js'
 
+// Each is fetched when it is first shown: the first paint waits only for the lists.
 const Change = onDemand(async () => (await import('./views/change.js')).Change)
 const Incident = onDemand(async () => (await import('./views/incident.js')).Incident)
+const Incidents = onDemand(async () => (await import('./views/incidents.js')).Incidents)
 const Audit = onDemand(async () => (await import('./views/audit.js')).Audit)
 const Key = onDemand(async () => (await import('./views/key.js')).Key)
 const Verify = onDemand(async () => (await import('./views/verify.js')).Verify)

@@ -6,7 +6,7 @@ import type { FastifyInstance } from 'fastify'
 import { CountersignError } from '../../base/errors.js'
 
 /** Fonts and parts of the script: the build puts a hash of the content into their names. */
-const isNamedByContent = /-[A-Z0-9]{8}\.(js|woff2)$/
+const isNamedByContent = /-([A-Z0-9]{8}|[a-f0-9]{8})\.(js|woff2)$/
 const forever = 'private, max-age=31536000, immutable'
 
 export function addPageRoutes(server: FastifyInstance): void {

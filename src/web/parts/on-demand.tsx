@@ -1,5 +1,5 @@
 import type { ComponentType } from 'preact'
-import { useEffect, useState } from 'preact/hooks'
+import { useLayoutEffect, useState } from 'preact/hooks'
 import { Notice } from './layout.js'
 
 /** A view whose code is fetched when it is first shown, so that the first paint does not wait for it. */
@@ -9,7 +9,7 @@ export function onDemand<Props extends object>(
   let View: ComponentType<Props> | undefined
   return function OnDemand(props: Props) {
     const [outcome, setOutcome] = useState<'loading' | 'loaded' | 'failed'>('loading')
-    useEffect(() => {
+    useLayoutEffect(() => {
       if (View !== undefined) return
       load().then(
         (loaded) => {

@@ -348,9 +348,15 @@ await t.test('the page loads nothing from elsewhere and has no inline code', asy
     t.equal((await server.inject(`/${link}`)).statusCode, 200, link)
   }
   t.notMatch(page.body, /<script>|<style|\son[a-z]+=|style="/)
-  const script = await server.inject('/page/main.js')
-  t.match(script.headers['content-type'], /^text\/javascript/)
-  t.notMatch(script.body, /insertAdjacentHTML|document\.write|eval\(|new Function|https:/)
+  // The set grows while it is walked: by the parts that a script loads.
+  const scripts = new Set(['main.js'])
+  for (const name of scripts) {
+    const { headers, body } = await server.inject(`/page/${name}`)
+    t.match(headers['content-type'], /^text\/javascript/, name)
+    t.notOk(/insertAdjacentHTML|document\.write|eval\(|new Function|https:/.test(body), name)
+    for (const [, part = ''] of body.matchAll(/["`]\.\/([\w.-]+\.js)["`]/g)) scripts.add(part)
+  }
+  t.ok(scripts.size > 1)
   const css = await server.inject('/page/main.css')
   const font = /url\("\.\/([\w-]+\.woff2)"\)/g
   t.notMatch(css.body.replaceAll(font, ''), /url\(|@import/)
