@@ -84,6 +84,7 @@ readWith(readToken)
 rememberPlaces()
 listen()
 watchLog()
+document.body.replaceChildren()
 render(<Page />, document.body)
 
 function Unknown({ path }: { readonly path: string }) {
