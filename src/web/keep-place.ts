@@ -38,7 +38,7 @@ function markVisited(): void {
 }
 
 /** `view`: stays the same while only a filter or the page of a list changes. */
-export function useKeptPlace(main: RefObject<HTMLElement>, view: string): void {
+export function useKeptPlace(main: RefObject<HTMLElement | null>, view: string): void {
   const before = useRef<string | null>(null)
   useLayoutEffect(() => {
     const [isFirst, isSameView] = [before.current === null, before.current === view]

@@ -73,7 +73,10 @@ export function Shell({
 }
 
 /** Tabs and the browser's history are told apart by the heading of the view, which may come late. */
-function useTitle(main: RefObject<HTMLElement>, names: readonly (string | undefined)[]): void {
+function useTitle(
+  main: RefObject<HTMLElement | null>,
+  names: readonly (string | undefined)[],
+): void {
   useEffect(() => {
     const view = main.current
     if (view === null) return
