@@ -216,6 +216,6 @@ function unknownOutcome(why: string): CountersignError {
 function busy(): CountersignError {
   return new CountersignError(
     'BUSY',
-    'Too much data is waiting to be committed. Nothing was written. Retry in a moment.',
+    'Too much data is waiting to be committed, or the leader is handing over. Nothing was written. Retry in a moment.',
   )
 }
