@@ -1,4 +1,4 @@
-import type { Json } from '../../src/signing/index.js'
+import type { Json, JsonObject } from '../../src/signing/index.js'
 import { mutations, type Mutation } from '../audit/receipt/mutations.js'
 
 /** The whole with one thing in it changed, left out, added or of another type. */
@@ -16,7 +16,7 @@ function* misfits(value: Json, at: string): Generator<Mutation> {
     for (const { name, changed } of misfits(member, `${at}/${key}`)) {
       const whole = Array.isArray(value)
         ? (value as readonly Json[]).with(Number(key), changed)
-        : { ...value, [key]: changed }
+        : { ...(value as JsonObject), [key]: changed }
       yield { name, changed: whole }
     }
   }
@@ -28,7 +28,8 @@ function othersFor(value: Json): readonly (readonly [string, Json])[] {
   }
   if (typeof value === 'number') return Object.entries({ zero: 0, true: true, half: value + 0.5 })
   if (typeof value !== 'object' || value === null) return []
-  if (!Array.isArray(value)) return Object.entries({ null: null, more: { ...value, more: 1 } })
+  if (!Array.isArray(value))
+    return Object.entries({ null: null, more: { ...(value as JsonObject), more: 1 } })
   const list = value as readonly Json[]
   return Object.entries({ empty: [], twice: [...list, ...list], reversed: list.toReversed() })
 }
