@@ -1157,6 +1157,7 @@ export const errorTable = {
     retryable: false,
     sentence:
       'The ssh-agent is missing, lacks the key, or did not sign. Check it with `ssh-add -l`.',
+    runbook: 'the-ssh-agent-does-not-sign',
   },
   INPUT_INVALID: {
     grpc: 'INVALID_ARGUMENT',

@@ -19,7 +19,7 @@ function ci(t: Test, cases = ''): Ran {
   const root = t.testdir({
     '.ci': { run: readRepositoryFile('.ci/run') },
     bin: {
-      ...{ node: nothing, 'apt-get': nothing, sudo: nothing },
+      ...{ node: nothing, 'apt-get': nothing, micromamba: nothing, sudo: nothing },
       npm: `#!/bin/sh\nshift\necho "$*" >>calls\ncase "$*" in\n${cases}\nesac\n`,
     },
   })
