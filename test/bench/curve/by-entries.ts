@@ -1,7 +1,7 @@
 /**
  * Cost of a command by the number of entries that were applied before it. One node process is the
  * whole cluster: its raft, log, state machine and stores do for each entry what they do on each node
- * of a larger one, and a million entries are there in minutes.
+ * of a larger one, and a million entries are there in about an hour.
  */
 import path from 'node:path'
 import { startBenchCluster } from '../bench-cluster.js'
