@@ -41,6 +41,7 @@ interface Company {
 
 /** Load without a fault before the first and after the last one. */
 const quietMs = 500
+const firstActivationMsMax = 30_000
 const watchersCount = 2
 
 export async function runPhase(options: PhaseOptions): Promise<PhaseResult> {
@@ -70,7 +71,7 @@ async function underLoad(
   const direct = new DirectClients({ ...{ arena, people, keys, recorder }, random: random.fork() })
   let strikes = 0
   try {
-    await delay(quietMs)
+    await Promise.all([delay(quietMs), firstActivation(recorder, options.signal)])
     strikes = await strikeAgain(options)
     await arena.heal()
     arena.journal.note('heal', 'all faults ended')
@@ -89,6 +90,14 @@ async function underLoad(
     info: recorder.count('info'),
   }
   return { ...checked, nemesis: nemesis.name, strikes, kills: arena.kills, counts }
+}
+
+/** The faults need something to lose, however slow the machine is. Without it, the checks fail. */
+async function firstActivation(recorder: Recorder, signal: AbortSignal): Promise<void> {
+  const endMs = performance.now() + firstActivationMsMax
+  while (recorder.acknowledged.length === 0 && performance.now() < endMs && !signal.aborted) {
+    await delay(20)
+  }
 }
 
 async function strikeAgain(options: PhaseOptions): Promise<number> {
