@@ -125,7 +125,7 @@ await t.test('a receipt approves what its change, or the rollback of it, left', 
   const revocation = [{ path, modRevision: 7, content: deleted }]
   t.equal(judged({ written: revocation }).kind, 'revoked')
   t.strictSame(judged({ written: revocation, takenBack: rollbackTo(holding(value)) }), {
-    ...{ ...approval, revision: 9, signed: { ...signed, restoredAt: 2000 } },
+    ...{ ...approval, revision: 9, restoredAt: 2000, signed: null },
   })
 
   const stood = [{ path, changeId: change.changeId, modRevision: 7, content: holding(value) }]

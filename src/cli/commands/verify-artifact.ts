@@ -100,7 +100,7 @@ function refuseOld(
   if (signed !== null && nowMs - signed.at <= maxAgeMs) return
   const message =
     signed === null
-      ? 'The approval is from before the cluster was restored, so its age is not known.'
+      ? 'The age of the approval is not known: a rollback or a restore of the cluster brought it back.'
       : `The approval is older than --max-age: it was given ${distanceText(signed.at, nowMs)}.`
   throw new CountersignError('APPROVAL_TOO_OLD', message, { details: { changeId } })
 }

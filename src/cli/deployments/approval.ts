@@ -51,17 +51,17 @@ export function approvalIn(
 }
 
 export function approvalJson(approval: DeploymentApproval, receiptFile: string): object {
-  const { deployment, changeId, revision, signed } = approval
+  const { deployment, changeId, revision, signed, restoredAt = null } = approval
   return {
     ...{ ...deployment, source: deployment.source ?? {}, path: deploymentPath(deployment) },
     ...{ changeId, revision, author: signed?.author ?? null, approvers: signed?.approvers ?? [] },
     ...{ at: signed?.at ?? null, emergency: signed?.emergency ?? null },
-    ...{ restoredAt: signed?.restoredAt ?? null, receiptFile },
+    ...{ restoredAt, receiptFile },
   }
 }
 
 export function approvalLines(
-  { deployment, changeId, signed }: DeploymentApproval,
+  { deployment, changeId, signed, restoredAt }: DeploymentApproval,
   receiptFile: string,
   { style, nowMs }: { readonly style: Style; readonly nowMs: number },
 ): string[] {
@@ -74,14 +74,15 @@ export function approvalLines(
     ...(from === '' ? [] : fact('source', escapeLine(from))),
     ...fact('change', `${changeId.slice(0, 8)}${signed ? `, proposed by ${signed.author}` : ''}`),
   ]
-  if (signed === null) {
+  if (restoredAt !== undefined) {
+    lines.push(
+      ...fact('approved', `earlier; the rollback of that change restored it, ${when(restoredAt)}`),
+    )
+  } else if (signed === null) {
     lines.push(...fact('approved', 'before the cluster was restored; the signed restore has it'))
   } else {
-    const { approvers, at, emergency, restoredAt } = signed
+    const { approvers, at, emergency } = signed
     lines.push(...fact('approved', `by ${approvers.join(', ')}, ${when(at)}`))
-    if (restoredAt !== undefined) {
-      lines.push(...fact('restored', `by the rollback of that change, ${when(restoredAt)}`))
-    }
     if (emergency !== undefined) {
       const by = emergency.ratifiedBy.join(', ')
       lines.push(

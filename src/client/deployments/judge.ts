@@ -55,7 +55,9 @@ export interface DeploymentApproval {
   readonly changeId: Hex16
   /** Log index from which it holds. */
   readonly revision: number
-  /** Null for a value from before a restore: the people who signed the restore stand for it. */
+  /** The change had replaced or revoked this approval, and its rollback brought it back at this time. */
+  readonly restoredAt?: Ms
+  /** Null when the receipt does not have the change that gave it: after such a rollback, or a restore of the cluster. */
   readonly signed: {
     readonly author: Id
     readonly approvers: readonly Id[]
@@ -63,8 +65,6 @@ export interface DeploymentApproval {
     readonly at: Ms
     /** Absent unless it was an emergency. */
     readonly emergency?: { readonly ratifiedBy: readonly Id[] }
-    /** The change had replaced or revoked this approval, and its rollback brought it back at this time. */
-    readonly restoredAt?: Ms
   } | null
 }
 
@@ -96,15 +96,18 @@ export function judgeReceipt(
   const restored = at(takenBack?.written)
   const judged = judgeEntry(restored ?? at(change.written), wanted)
   if (judged.kind !== 'approved') return judged
-  const rollback = restored && takenBack
-  return {
-    ...{ ...judged, changeId, revision: rollback?.index ?? change.index },
-    signed: {
-      ...{ author, approvers, at: change.at },
-      ...(emergency && { emergency }),
-      ...(rollback && { restoredAt: rollback.at }),
-    },
+  // The people who signed this change have signed the opposite, and its time is not that of the approval.
+  if (restored !== undefined && takenBack != null) {
+    return {
+      ...judged,
+      changeId,
+      revision: takenBack.index,
+      restoredAt: takenBack.at,
+      signed: null,
+    }
   }
+  const signed = { author, approvers, at: change.at, ...(emergency && { emergency }) }
+  return { ...judged, changeId, revision: change.index, signed }
 }
 
 function isSame(one: DeploymentKey, other: DeploymentKey): boolean {
