@@ -65,7 +65,7 @@ function nextWithoutKey(environment: CliEnvironment, person: string, file: strin
     return putInPlace(environment, made, file)
   }
   const known = peopleWithKeys(path.dirname(file)).join(', ')
-  const make = `Create a key with \`countersign key new --as ${person}\`, or give its file with --key. For an ssh key, load it with \`ssh-add\`.`
+  const make = `Create a key with \`countersign key new --as ${person}\`, or give its file with --key. For a key in your ssh-agent, add \`--key ssh:\`.`
   return known === '' ? make : `There are keys for ${escapeLine(known)}. ${make}`
 }
 

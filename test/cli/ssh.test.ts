@@ -2,6 +2,7 @@
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
+import { CountersignError } from '../../src/base/errors.js'
 import { startAgent, withoutOpenSsh } from '../signing/ssh-agent.js'
 import { loneMachine, tick } from './lone-machine.js'
 import { run, type Ran, type TerminalOptions } from './terminal.js'
@@ -73,6 +74,17 @@ await t.test('with an ssh key', withoutOpenSsh, async (t) => {
       { error: { code: 'KEY_FILE' } },
       'not for others',
     )
+  })
+
+  await t.test('after an outage her key is looked for again', async (t) => {
+    let outages = 2
+    const get: typeof client.get = (path, options) =>
+      path.startsWith('/sys/keys/') && outages-- > 0
+        ? Promise.reject(new CountersignError('UNREACHABLE', 'No node answers.'))
+        : client.get(path, options)
+    const line = `gate sha256:${'ab'.repeat(32)} --for prod/a --as erin --wait 0 --yes`
+    const { stderr } = await cs(line, { client: { ...client, get } })
+    t.match(stderr, /reading without a key[^]*Proposed change/)
   })
 
   await t.test('her file works without an agent, also under a passphrase', async (t) => {

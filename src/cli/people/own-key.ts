@@ -58,7 +58,11 @@ export class OwnKey {
   }
 
   signatory(): Promise<Signatory> {
-    return (this.#signatory ??= this.#find())
+    return (this.#signatory ??= this.#find().catch((thrown: unknown) => {
+      // A command that waits out an outage asks again.
+      this.#signatory = undefined
+      throw thrown
+    }))
   }
 
   /** Undefined: the person has no key here and reads as everybody, or a touch would prove nothing that is asked for. */
@@ -68,7 +72,12 @@ export class OwnKey {
     if (!named.startsWith(agentPrefix) && !existsSync(session.resolve(named))) {
       if (session.options.key !== undefined) return undefined
       // Reading must work without it, as for a person who has no key at all.
-      const found = await this.#inAgent(reader.person).catch(() => undefined)
+      const found = await this.#inAgent(reader.person).catch(() => {
+        const why = 'The cluster did not say which key of the ssh-agent is yours.'
+        if (reader.isRequired === true)
+          session.output.warn(`reading without a key. ${why} Name it with --key.`)
+        return undefined
+      })
       if (found === undefined) return undefined
     }
     const { signer } = await this.signatory()
@@ -109,7 +118,10 @@ export class OwnKey {
   }
 
   #inAgent(person: string | undefined): Promise<Signatory | undefined> {
-    return (this.#foundInAgent ??= this.#lookInAgent(person))
+    return (this.#foundInAgent ??= this.#lookInAgent(person).catch((thrown: unknown) => {
+      this.#foundInAgent = undefined
+      throw thrown
+    }))
   }
 
   async #lookInAgent(person: string | undefined): Promise<Signatory | undefined> {

@@ -20,7 +20,7 @@ export interface AgentKey {
 
 export interface Terminal {
   readonly environment: CliEnvironment
-  readonly output: Pick<Output, 'note'>
+  readonly output: Pick<Output, 'note' | 'warn'>
 }
 
 /** Of `--key`, for a key in the agent. */
@@ -43,10 +43,15 @@ function usable(agent: AgentOptions, keys: readonly SshKey[]): readonly AgentKey
   })
 }
 
-/** For a guess: an agent that is not there has no keys. */
+/** Nobody has asked for the agent, and a forwarded one may hang for good. */
+const guessMsMax = 2000
+
+/** For a guess: an agent that is not there, or is silent, has no keys. */
 export async function keysInAgentIfAny(terminal: Terminal): Promise<readonly AgentKey[]> {
   const agent = agentOf(terminal)
-  return agent === undefined ? [] : usable(agent, await listAgentKeys(agent).catch(() => []))
+  if (agent === undefined) return []
+  const brief = { socket: agent.socket, timeoutMs: guessMsMax }
+  return usable(agent, await listAgentKeys(brief).catch(() => []))
 }
 
 export const isSameKey = (a: SshKey, b: SshKey): boolean => toHex(a.blob) === toHex(b.blob)
