@@ -23,7 +23,7 @@ export interface Heard {
   readonly revision: number
   /** As a version for `useAnswer`: another one whenever something has happened to a change. */
   readonly version: number
-  /** The version that began with all there is to see: before it, anything may have been missed. */
+  /** The latest version before which anything may have been missed: after a reconnect, or where paths are restricted. */
   readonly snapshotVersion: number
 }
 
@@ -41,6 +41,8 @@ interface News {
   readonly parts: Partial<StatusView & Pick<Heard, 'incidents' | 'others'>>
   readonly changes: readonly ChangeRow[]
   readonly revision: number
+  /** Some paths are restricted, and their changes are never among `changes`. */
+  readonly mayOmit?: true
 }
 
 /** The node speaks at least once a second; longer silence means that it does not answer. */
@@ -101,9 +103,12 @@ setInterval(() => {
   if (performance.now() - lastHeardMs > silentAfterMs) lose()
 }, 1000)
 
-function afterNews(heard: Heard, { parts, changes, revision }: News): Heard {
+function afterNews(heard: Heard, { parts, changes, revision, mayOmit }: News): Heard {
   const { incidents = heard.incidents, others = heard.others, ...status } = parts
   const isSame = Object.keys(status).length === 0
+  // The open key may be that of a reader, whose views then have to ask again.
+  const isPartial = mayOmit === true && revision !== heard.revision
+  const version = changes.length > 0 || isPartial ? versionAfter() : heard.version
   remember(changes)
   return {
     ...heard,
@@ -112,7 +117,8 @@ function afterNews(heard: Heard, { parts, changes, revision }: News): Heard {
     others,
     changes: changes.length === 0 ? heard.changes : merged(heard.changes, changes),
     revision,
-    version: changes.length === 0 ? heard.version : versionAfter(),
+    version,
+    snapshotVersion: isPartial ? version : heard.snapshotVersion,
   }
 }
 

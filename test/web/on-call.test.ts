@@ -221,5 +221,10 @@ await t.test(
     await alice.getByRole('heading', { name: 'Risk' }).waitFor()
     await alice.getByRole('button', { name: 'Sign and propose' }).click()
     await alice.getByRole('heading', { name: 'One more', level: 1 }).waitFor()
+    // The live stream says nothing of this change, and the view still follows it.
+    const changeId = /[0-9a-f]{32}/.exec(alice.url())?.[0] ?? ''
+    const withdrawn = ['withdraw', changeId, '--as', 'alice', '--comment', 'Not tonight']
+    t.match(await stage.countersign(...withdrawn), { ok: true })
+    await alice.getByText('Not tonight').first().waitFor()
   },
 )

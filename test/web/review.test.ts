@@ -150,6 +150,25 @@ await t.test('each question says what the click will do', async (t) => {
   t.equal(await button(page, 'Activate').count(), 0, 'it activates by itself')
 })
 
+await t.test('Activate appears when the wait is over', async (t) => {
+  const { page, world, node, visit } = await reviewing(t)
+  const terms = { activate: 'manual', schedule: { notBefore: Date.now() + hour } } as const
+  const { changeId } = world.propose({
+    by: 'alice',
+    title: 'Soon',
+    set: { '/prod/soon': 1 },
+    ...terms,
+  })
+  for (const person of ['bob', 'carol']) world.approve(person, changeId)
+  world.tick(second)
+  await visit(changeId, 'Soon')
+  await button(page, 'Revoke approval').waitFor()
+  t.equal(await button(page, 'Activate').count(), 0)
+  world.tick(terms.schedule.notBefore - world.machine.logTime + second)
+  node.applied()
+  await button(page, 'Activate').waitFor()
+})
+
 await t.test('a click that would do more than was said signs nothing', async (t) => {
   const { page, world, visit } = await reviewing(t)
   const changeId = world.deployment()

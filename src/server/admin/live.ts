@@ -204,8 +204,10 @@ export class LiveUpdates {
       incidents: reads.incidents({ limit: latestIncidents }),
       latest: isWholeWanted ? changesView(reads, { limit: latestChanges }).changes : null,
       changes: [...touched].flatMap((id) => rowIfOpen(reads, id) ?? []),
+      // Whether any path is restricted is public. Whether such a change was touched is not.
+      mayOmit: reads.list('/sys/readers/', { limit: 1 }).length > 0,
     }))
-    const { incidents, latest, changes } = value
+    const { incidents, latest, changes, mayOmit } = value
     const status = statusView(node.status(), clock(), { signals, response })
     const others = asked?.look(status.peers) ?? []
     const texts = new Map(
@@ -222,7 +224,7 @@ export class LiveUpdates {
         latest === null
           ? null
           : JSON.stringify({ status, incidents, others, changes: latest, revision }),
-      news: `{"parts":{${news.join(',')}},"changes":${JSON.stringify(changes)},"revision":${String(revision)}}`,
+      news: `{"parts":{${news.join(',')}},"changes":${JSON.stringify(changes)},"revision":${String(revision)}${mayOmit ? ',"mayOmit":true' : ''}}`,
     }
   }
 }

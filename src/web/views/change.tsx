@@ -1,5 +1,5 @@
 /** One change, as its signed bytes say, and the place to sign. */
-import { useEffect, useMemo, useState } from 'preact/hooks'
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { contentMove, escapeLine, writtenAt } from '../../client/review/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
 import { shortCode } from '../../signing/index.js'
@@ -38,8 +38,17 @@ function Asking({ id }: { readonly id: string }) {
   // Only what happens to this change asks for it again, or a reconnect, which may have hidden that.
   const updated = useLive(() => updatedIndexOf(id))
   const snapshot = useLive(({ heard }) => heard?.snapshotVersion) ?? 0
+  // No event names a change whose deadline was set, or whose wait is over. Both go by log time.
+  const logTimeMs = useLive(({ heard }) => heard?.status.logTimeMs)
+  const followed = useRef({ isOpen: true, logTimeMs })
+  if (followed.current.isOpen) followed.current.logTimeMs = logTimeMs
   const path = clusterId === undefined ? null : changePath(id, signer?.person)
-  const answer = useAnswer<ChangeAnswer>(path, `${String(updated)} ${String(snapshot)}`)
+  const answer = useAnswer<ChangeAnswer>(
+    path,
+    [updated, snapshot, followed.current.logTimeMs].join(),
+  )
+  followed.current.isOpen =
+    answer.kind !== 'ready' || ['OPEN', 'APPROVED'].includes(answer.value.change.state)
   if (clusterId === undefined) return null
   if (answer.kind === 'failed') return <NotFound given={id} failure={answer.failure} />
   const asked = { changeId: id, clusterId: signer?.clusterId ?? clusterId }
