@@ -175,7 +175,9 @@ await t.test('what is signed is what the preview showed', async (t) => {
 await t.test('a stale change is proposed again, and an active one rolled back', async (t) => {
   const world = watchedWorld()
   const stale = world.propose({
-    by: 'alice',
+    by: 'agent',
+    sponsor: 'alice',
+    provenance: { model: 'example-model', promptDigest: '00'.repeat(32), tool: 'mcp' },
     title: 'Seven',
     set: { '/prod/a': 7 },
     activate: 'manual',
@@ -209,6 +211,7 @@ await t.test('a stale change is proposed again, and an active one rolled back', 
   await preview(page)
   await page.getByText('2h to collect approvals').waitFor()
   const again = await propose(page, world)
+  t.notMatch(Buffer.from(again.revisions[0]!.envelope.body).toString(), /sponsor|provenance/)
   t.match(again, { title: 'Seven', state: 'OPEN', paths: ['/prod/a'] })
   t.match(
     Buffer.from(again.revisions[0]!.envelope.body).toString(),

@@ -21,6 +21,8 @@ import type { Prepared } from './prepare.js'
 interface PreviewProps {
   readonly prepared: Prepared
   readonly signer: Signer
+  /** True from the click on; false again if nothing was proposed. */
+  readonly signing: (isSigning: boolean) => void
   /** The cluster has the proposal. */
   readonly sent: () => void
 }
@@ -112,7 +114,7 @@ function undoText({ state, forMs, people, stays }: RollbackView): string {
 
 const movedCodes: ReadonlySet<string> = new Set(['STALE_BASE', 'ASSERT_FAILED'])
 
-function Sign({ prepared: { message }, signer, sent }: PreviewProps) {
+function Sign({ prepared: { message }, signer, signing, sent }: PreviewProps) {
   const [isSending, setSending] = useState(false)
   const [failure, setFailure] = useState<Failure | null>(null)
   const [index, setIndex] = useState<number | null>(null)
@@ -125,8 +127,10 @@ function Sign({ prepared: { message }, signer, sent }: PreviewProps) {
   // After a lost answer the same bytes go again, so a second click makes no second change.
   const sign = async (): Promise<void> => {
     setSending(true)
+    signing(true)
     const answer = await settle(async () => valueIn(await send(message, signer)))
     setSending(false)
+    signing(answer.kind !== 'failed')
     setFailure(answer.kind === 'failed' ? answer.failure : null)
     if (answer.kind === 'failed') return
     sent()

@@ -45,6 +45,8 @@ export function ProposalForm({
   const [isRestored, setRestored] = useState(unsent.has(address))
   const [isChecked, setChecked] = useState(false)
   const [isAsking, setAsking] = useState(false)
+  // An edit takes the preview away, and with it the news that the proposal was taken.
+  const [isSigning, setSigning] = useState(false)
   const [previewed, setPreviewed] = useState<Previewed | null>(null)
   const outcome =
     previewed?.draft === draft && previewed.signer === signer ? previewed.outcome : null
@@ -76,6 +78,7 @@ export function ProposalForm({
     <div class="propose">
       <form
         class="panel stack"
+        inert={isSigning}
         onSubmit={(event) => {
           event.preventDefault()
           void ask()
@@ -83,8 +86,8 @@ export function ProposalForm({
       >
         {signer === null && (
           <Notice>
-            <a href={linkTo(['key'])}>Open your key</a> to propose. What you type here is kept until
-            you come back.
+            <a href={linkTo(['key'])}>Open your key</a> to propose. What you type here, except
+            secrets, is kept until you come back.
           </Notice>
         )}
         {isRestored && (
@@ -122,7 +125,12 @@ export function ProposalForm({
         )}
         {outcome?.kind === 'failed' && <FailureNote failure={outcome.failure} />}
         {outcome?.kind === 'ready' && signer !== null && (
-          <Preview prepared={outcome.value} signer={signer} sent={() => unsent.delete(address)} />
+          <Preview
+            prepared={outcome.value}
+            signer={signer}
+            signing={setSigning}
+            sent={() => unsent.delete(address)}
+          />
         )}
       </div>
     </div>

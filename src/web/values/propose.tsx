@@ -101,7 +101,8 @@ async function startLike(changeId: string, clusterId: string): Promise<Start> {
       ? { kind: 'ready', value: found.value }
       : { kind: 'failed', failure: found.failure },
   )
-  const request = requestOf(opened, false)
+  // The new change is that of the person who signs it, and not of an agent or its sponsor.
+  const { sponsor: _sponsor, provenance: _provenance, ...request } = requestOf(opened, false)
   // The values of a rollback follow from the change that it undoes.
   if (request.target !== undefined) return { fixed: request, edits: [], like: change }
   return { fixed: { ...request, ops: [] }, edits: request.ops.map(editOf), like: change }
