@@ -2,7 +2,7 @@
 import { accessSync, constants } from 'node:fs'
 import path from 'node:path'
 import axe from 'axe-core'
-import { chromium, type Browser, type Page } from 'playwright-core'
+import { chromium, type Browser, type Page, type Request } from 'playwright-core'
 import t, { type Test } from 'tap'
 import {
   startStatus,
@@ -86,11 +86,17 @@ export async function visit(
     if (isComplaint) complaints.push(message.text())
   })
   page.on('pageerror', (error) => complaints.push(String(error)))
-  page.on('requestfailed', (request) => {
-    // The page gives up a list or a search that is under way when the reader goes on.
+  // The page gives up what is under way when the reader leaves a view, and a search when they type on.
+  const ofThisView = new Set<Request>()
+  page.on('framenavigated', () => ofThisView.clear())
+  page.on('request', (request) => {
+    if (request.isNavigationRequest()) ofThisView.clear()
     const isList = /\/(changes|search|waiting|rollbacks|deployments|values)\?/.test(request.url())
-    const isGivenUp = isList && request.failure()?.errorText === 'net::ERR_ABORTED'
-    if (!isGivenUp) complaints.push(`failed: ${request.url()}`)
+    if (!isList) ofThisView.add(request)
+  })
+  page.on('requestfailed', (request) => {
+    const isAborted = request.failure()?.errorText === 'net::ERR_ABORTED'
+    if (!isAborted || ofThisView.has(request)) complaints.push(`failed: ${request.url()}`)
   })
   await page.setViewportSize({ width: options.width ?? 1200, height: 900 })
   await page.emulateMedia({ colorScheme: options.dark === true ? 'dark' : 'light' })

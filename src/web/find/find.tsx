@@ -93,7 +93,8 @@ function FindDialog({ onClose }: { readonly onClose: () => void }) {
       ref={dialog}
       class="find-dialog"
       aria-label="Search"
-      onClose={onClose}
+      // The event comes late: by then this dialog may be gone, and the next one open.
+      onClose={() => dialog.current !== null && onClose()}
       onClick={({ target }) => target === dialog.current && close()}
     >
       <div class="find-field">
