@@ -35,6 +35,7 @@ export async function unsyncedBuild({ directory }: Plan): Promise<string> {
 }
 
 const levelFile = 'src/approval/bodies/features.ts'
+const builtFrom = ['src', 'cluster', 'proto', 'test', '*.json']
 
 /**
  * `dist/` of the last commit with a lower feature level, built when it is asked for first; undefined
@@ -49,7 +50,7 @@ export async function olderBuild(): Promise<string | undefined> {
   const making = `${folder}.${String(process.pid)}`
   await mkdir(making, { recursive: true })
   try {
-    const archive = git('archive', '--format=tar', commit, '--', 'src', 'cluster', 'test', '*.json')
+    const archive = git('archive', '--format=tar', commit, '--', ...builtFrom)
     execFileSync('tar', ['-x', '-C', making], { input: archive })
     await symlink(path.join(root, 'node_modules'), path.join(making, 'node_modules'))
     execFileSync(process.execPath, ['cluster/build.js'], { cwd: making, stdio: 'pipe' })
