@@ -210,6 +210,12 @@ const rulesForAll = [
     },
   },
   {
+    name: 'only-the-agent-has-a-socket',
+    comment: 'signing/ runs inside apply. Only ssh/agent.ts talks to another process.',
+    from: { path: '^src/signing/', pathNot: '^src/signing/ssh/agent\\.ts$' },
+    to: { path: builtinsOf(['net']) },
+  },
+  {
     name: 'only-up-launches',
     comment:
       'Only `countersign up` starts several nodes; src/ knows nothing of cluster/ and test/.',

@@ -50,7 +50,7 @@ const packageRules: Readonly<Record<string, string>> = {
 const builtinRules: Readonly<Record<string, string>> = {
   base: 'node:net',
   raft: 'node:crypto',
-  signing: 'node:net',
+  signing: 'node:http',
   approval: 'node:fs',
   audit: 'node:path',
   risk: 'node:os',
@@ -79,6 +79,11 @@ const rulesForAll: readonly Violation[] = [
   { rule: 'cluster-folders', file: 'cluster/deep.ts', content: value('../src/raft/index.js') },
   // The image is built without test/.
   { rule: 'cluster-folders', file: 'cluster/tested.ts', content: value('../test/helper.js') },
+  {
+    rule: 'only-the-agent-has-a-socket',
+    file: 'src/signing/socket.ts',
+    content: value('node:net'),
+  },
   { rule: 'only-up-launches', file: 'src/node/tested.ts', content: value('../../test/helper.js') },
   { rule: 'only-up-launches', file: 'src/cli/down.ts', content: value('../../cluster/launch.js') },
   {
