@@ -13,6 +13,8 @@ import { cores, cpuSeconds, percentile, residentMiB } from '../cost.js'
 const full = { approvals: 1000, direct: 5000, throughApi: 2000 }
 const quick = { approvals: 100, direct: 2000, throughApi: 300 }
 const approvalsOfChange = 100
+/** Digests are padded with the digit `a`, so 0xa0 would be the image 0. From here on all have four digits. */
+const firstImage = 0x1000
 const atOnce = 100
 
 interface Row {
@@ -40,7 +42,7 @@ export async function runAdmission(flags: BenchFlags): Promise<number> {
     await webhook.caughtUp(revision)
     await api.create('/api/v1/namespaces', { metadata: { name: 'shop' } })
 
-    const podOf = (n: number) => usualPod(imageOf(n % size.approvals))
+    const podOf = (n: number) => usualPod(imageOf(firstImage + (n % size.approvals)))
     const agent = new https.Agent({ ca: api.ca, keepAlive: true })
     const direct = async (n: number): Promise<void> => {
       const { response } = await post(webhook.url, reviewBody(podOf(n)), { agent })
@@ -68,7 +70,7 @@ export async function runAdmission(flags: BenchFlags): Promise<number> {
 async function approve(stage: Stage, count: number): Promise<number> {
   for (let first = 0; first < count; first += approvalsOfChange) {
     progress(`${first} of ${count} approvals`)
-    const numbers = Array.from({ length: approvalsOfChange }, (_, n) => first + n)
+    const numbers = Array.from({ length: approvalsOfChange }, (_, n) => firstImage + first + n)
     await stage.carry('Approve images', approvalsOf(numbers))
   }
   const policy = { format: 1, namespaces: { shop: 'prod/shop' } }
