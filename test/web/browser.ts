@@ -88,9 +88,16 @@ export async function visit(
   page.on('pageerror', (error) => complaints.push(String(error)))
   // The page gives up what is under way when the reader leaves a view, and a search when they type on.
   const ofThisView = new Set<Request>()
-  page.on('framenavigated', () => ofThisView.clear())
+  let isLeaving = false
+  const leave = (isUnderWay: boolean): void => {
+    isLeaving = isUnderWay
+    ofThisView.clear()
+  }
+  page.on('framenavigated', () => leave(false))
   page.on('request', (request) => {
-    if (request.isNavigationRequest()) ofThisView.clear()
+    if (request.isNavigationRequest()) leave(true)
+    // The browser itself asks for the icon at each new address, and gives that up as it likes.
+    if (isLeaving || request.url().endsWith('/icon.svg')) return
     const isList = /\/(changes|search|waiting|rollbacks|deployments|values)\?/.test(request.url())
     if (!isList) ofThisView.add(request)
   })
