@@ -35,6 +35,7 @@ const sections = [
       stageShareMax: ['`share` of a stage, in percent', invalid],
       stageLabelsMax: ['labels of a stage', invalid],
       stageLabelBytesMax: ['name or value of such a label', invalid],
+      requestersMax: ['accounts in `requestedBy`', invalid],
       provenanceBytesMax: ['`model`, `promptDigest` and `tool` of `provenance`, each', invalid],
       notAfterAheadMs: ['how far `notAfter` can be ahead of log time', invalid],
       keptMessagesMax: [
@@ -76,6 +77,8 @@ const sections = [
       noteCharactersMax: ['`note` of a rule, in characters', invalid],
       groupMembersMax: ['members of a group', invalid],
       groupPurposeBytesMax: ['`purpose` of a group', invalid],
+      accountBytesMax: ['an account, such as `github:bob`', invalid],
+      accountsMax: ['`accounts` of a person', invalid],
       displayNameBytesMax: ['`displayName` of a person', invalid],
       scopeGlobsMax: ["globs in an agent's `scope`", invalid],
       quotaPerDayMax: ["`perDay` of an agent's quota", invalid],

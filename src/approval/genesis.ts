@@ -11,7 +11,12 @@ import {
   payloadType,
   type Json,
 } from '../signing/index.js'
-import { featureLevelMax, featureLevelPath, levelOfAuthenticators } from './bodies/features.js'
+import {
+  featureLevelMax,
+  featureLevelPath,
+  levelOfAuthenticators,
+  levelOfSafeguards,
+} from './bodies/features.js'
 import { group } from './documents/group.js'
 import { checkUses, key } from './documents/key.js'
 import { foundingNode, node, nodeKeyFields } from './documents/node.js'
@@ -131,6 +136,10 @@ function checkLevel(genesis: Genesis): Refusal | null {
   }
   if (genesis.featureLevel < levelOfAuthenticators && usesAuthenticators(genesis)) {
     const message = `genesis: passkeys, security keys and rules with \`keys\` need feature level ${levelOfAuthenticators}`
+    return refusal('GENESIS_INVALID', message, { field: 'featureLevel' })
+  }
+  if (genesis.featureLevel < levelOfSafeguards && genesis.people.some((one) => one.accounts)) {
+    const message = `genesis: accounts of people need feature level ${levelOfSafeguards}`
     return refusal('GENESIS_INVALID', message, { field: 'featureLevel' })
   }
   if (genesis.schemas.length === 0 || genesis.featureLevel >= 5) return null

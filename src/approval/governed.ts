@@ -118,6 +118,15 @@ export function isActiveHuman(person: Person | undefined): person is Person {
   return person?.kind === 'human' && person.status === 'active'
 }
 
+/** The people who have one of these accounts. */
+export function ownersOf(governed: Pick<Governed, 'people'>, accounts: readonly string[]): Id[] {
+  if (accounts.length === 0) return []
+  const owners = [...governed.people()].filter((person) =>
+    person.accounts?.some((account) => accounts.includes(account)),
+  )
+  return sortedIds(owners.map(({ id }) => id))
+}
+
 const memberSets = new WeakMap<Group, ReadonlySet<Id>>()
 
 /** Judged live; an unknown group has no members. */

@@ -7,6 +7,7 @@ export type { Freeze } from './documents/freeze.js'
 export { limits, defaultChangeLimits } from './limits.js'
 
 // Signed bodies.
+export { isAccount } from './forms/account.js'
 export { decodeBody, type SignedBody } from './bodies/decode-body.js'
 export { decodeReadToken, decodeSamples } from './bodies/unlogged.js'
 export {
@@ -17,6 +18,7 @@ export {
   levelOfClock,
   levelOfGuardedWatch,
   levelOfHealing,
+  levelOfSafeguards,
   levelOfSealing,
   signatureFormsAt,
 } from './bodies/features.js'
@@ -49,6 +51,7 @@ export {
   isDeviceBound,
   isMember,
   membersOf,
+  ownersOf,
   possibleApprovers,
   type Governed,
   type NamedPolicy,

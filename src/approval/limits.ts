@@ -26,6 +26,8 @@ export const limits = {
   stageLabelBytesMax: 64,
   /** Each of `model`, `promptDigest` and `tool`. */
   provenanceBytesMax: 200,
+  /** Accounts in `requestedBy`. */
+  requestersMax: 4,
   /** How far ahead of log time `notAfter` may lie. */
   notAfterAheadMs: 30 * 24 * 60 * 60 * 1000,
   /** Messages that are remembered past their `notAfter`, so that they do not come again when log time is set back. */
@@ -64,6 +66,9 @@ export const limits = {
   groupMembersMax: 1000,
   groupPurposeBytesMax: 200,
   displayNameBytesMax: 100,
+  accountBytesMax: 128,
+  /** Of one person. */
+  accountsMax: 16,
   scopeGlobsMax: 64,
   /** Of one agent, so that a quota is a bound at all. */
   quotaPerDayMax: 100_000,

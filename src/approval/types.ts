@@ -101,6 +101,8 @@ export interface ProposeBody extends Head {
   readonly rationaleDigest?: Hex32
   readonly origin?: Origin
   readonly sponsor?: Id
+  /** The accounts that started the proposer's job, as the proposer claims. Their owners count as authors. */
+  readonly requestedBy?: readonly string[]
   readonly provenance?: {
     readonly model: string
     readonly promptDigest: string

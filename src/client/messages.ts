@@ -111,6 +111,8 @@ export interface ProposeInput extends Signatory {
   /** Another cluster proves the change (docs/operating.md#federation); from feature level 8 on. */
   readonly origin?: Omit<Origin, 'proofDigest'> & { readonly proof: Json }
   readonly sponsor?: Id
+  /** Accounts of those who started the job, such as `github:bob`; from feature level 11 on. */
+  readonly requestedBy?: readonly string[]
   readonly provenance?: ProposeBody['provenance']
 }
 
@@ -158,6 +160,7 @@ export function composePropose(input: ProposeInput): Composed<ProposeBody> {
   if (base.length !== ops.length || base.some((item, i) => item.path !== ops[i]?.path)) {
     throw invalid('base must name exactly the paths of the ops')
   }
+  const requesters = [...new Set(input.requestedBy)].sort(compareCodeUnits)
   const body: ProposeBody = {
     ...headOf(input),
     changeId: input.changeId ?? randomBytes(16).toString('hex'),
@@ -180,6 +183,7 @@ export function composePropose(input: ProposeInput): Composed<ProposeBody> {
     ...given('rationaleDigest', detach(input.rationale, detached)),
     ...given('origin', originOf(input.origin, detached)),
     ...given('sponsor', input.sponsor),
+    ...given('requestedBy', requesters.length === 0 ? undefined : requesters),
     ...given('provenance', input.provenance),
   }
   return composed('propose', body, detached)

@@ -5,7 +5,7 @@
 import type { Refusal } from '../base/errors.js'
 import { refusal } from '../base/errors.js'
 import type { ProposeBody } from '../approval/index.js'
-import { epochPath, later } from '../approval/index.js'
+import { epochPath, later, ownersOf } from '../approval/index.js'
 import { checkAfterState, checkDeletions } from './after-state.js'
 import { closingOf } from './lifecycle.js'
 import { isOpen } from './state/change-index.js'
@@ -162,7 +162,11 @@ function rowOf(
   body: ProposeBody,
   proven: Extract<OriginCheck, { kind: 'proven' }> | undefined,
 ): ChangeRow {
-  const earlier = [...(before?.authorSet ?? []), ...(proven?.authors ?? [])]
+  const earlier = [
+    ...(before?.authorSet ?? []),
+    ...(proven?.authors ?? []),
+    ...ownersOf(state.governance, body.requestedBy ?? []),
+  ]
   return {
     changeId: body.changeId,
     kind: body.kind,

@@ -17,7 +17,7 @@ export const featureLevelPath = '/sys/cluster/featureLevel'
 export const clockPath = '/sys/cluster/clock'
 
 /** The highest level that this build knows. */
-export const featureLevelMax = 10
+export const featureLevelMax = 11
 
 /** Changes of kind `emergency`, with their ratification. */
 export const levelOfEmergencies = 6
@@ -46,6 +46,9 @@ export const levelOfClock = 9
 /** Humans sign with passkeys and security keys, and a rule can ask for keys that cannot be copied. */
 export const levelOfAuthenticators = 10
 
+/** One key can neither get around the quorum nor block it, and people have accounts in other systems. */
+export const levelOfSafeguards = 11
+
 /** Which signatures apply reads in proofs. What it says of a longer one is recorded, so it stays as it was. */
 export function signatureFormsAt(level: number): SignatureForms {
   return level < levelOfAuthenticators ? 'plain' : 'any'
@@ -71,6 +74,7 @@ const levelOfProposeField: Readonly<Record<string, number>> = {
   target: 5,
   stages: 7,
   origin: levelOfFederation,
+  requestedBy: levelOfSafeguards,
 }
 
 const levelOfOpField: Readonly<Record<string, number>> = { schemaId: 5 }

@@ -1,6 +1,7 @@
 /** The body of a change's revision, type `propose`. */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { compareCodeUnits, depthOf, valueDepthMax, type Json } from '../../signing/index.js'
+import { account } from '../forms/account.js'
 import { duration } from '../forms/duration.js'
 import { path } from '../forms/path.js'
 import {
@@ -180,6 +181,7 @@ const fields: FieldsOf<ProposeBody> = {
     }),
   ),
   sponsor: optional(id),
+  requestedBy: optional(setOfStrings(account, { min: 1, max: limits.requestersMax })),
   provenance: optional(
     object<NonNullable<ProposeBody['provenance']>>({
       model: required(text(limits.provenanceBytesMax, { min: 1 })),

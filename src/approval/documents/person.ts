@@ -1,5 +1,7 @@
 /** People, agents and services, at `/sys/people/<id>` and in genesis. They are never deleted. */
 import type { Refusal } from '../../base/errors.js'
+import { levelOfSafeguards } from '../bodies/features.js'
+import { account } from '../forms/account.js'
 import { glob, globCovers, parseGlob } from '../forms/path.js'
 import {
   id,
@@ -12,6 +14,7 @@ import {
   setOfStrings,
   text,
   within,
+  type FieldsOf,
 } from '../forms/shape.js'
 import { sortedIds } from '../governed.js'
 import { limits } from '../limits.js'
@@ -19,43 +22,56 @@ import type { Person } from './types.js'
 import type { Glob } from '../types.js'
 import type { DocumentKind, Succession } from './document-kind.js'
 
+const plainFields: FieldsOf<Omit<Person, 'accounts'>> = {
+  id: required(id),
+  kind: required(oneOf('human', 'agent', 'service')),
+  displayName: required(text(limits.displayNameBytesMax)),
+  status: required(oneOf('active', 'suspended', 'removed')),
+  sponsor: optional(id),
+  node: optional(id),
+  scope: optional(setOfStrings(glob, { min: 1, max: limits.scopeGlobsMax })),
+  quota: optional(
+    object<NonNullable<Person['quota']>>({
+      open: required(integer({ max: limits.openChangesPerPersonMax })),
+      perDay: required(integer({ max: limits.quotaPerDayMax })),
+    }),
+  ),
+}
+
+/** The form below the feature level that brings accounts. */
+const plainPerson = object<Omit<Person, 'accounts'>>(plainFields, checkFieldsOfKind)
+
 export const person = object<Person>(
   {
-    id: required(id),
-    kind: required(oneOf('human', 'agent', 'service')),
-    displayName: required(text(limits.displayNameBytesMax)),
-    status: required(oneOf('active', 'suspended', 'removed')),
-    sponsor: optional(id),
-    node: optional(id),
-    scope: optional(setOfStrings(glob, { min: 1, max: limits.scopeGlobsMax })),
-    quota: optional(
-      object<NonNullable<Person['quota']>>({
-        open: required(integer({ max: limits.openChangesPerPersonMax })),
-        perDay: required(integer({ max: limits.quotaPerDayMax })),
-      }),
-    ),
+    ...plainFields,
+    accounts: optional(setOfStrings(account, { min: 1, max: limits.accountsMax })),
   },
-  (one, at) => {
-    if ((one.kind === 'agent') !== (one.sponsor !== undefined)) {
-      return invalid(within(at, 'sponsor'), 'stands there exactly for agents')
-    }
-    const forAgents = (['scope', 'quota'] as const).find((name) => one[name] !== undefined)
-    if (one.kind !== 'agent' && forAgents !== undefined) {
-      return invalid(within(at, forAgents), 'is for agents only')
-    }
-    if (one.kind !== 'service' && one.node !== undefined) {
-      return invalid(within(at, 'node'), 'is for services only')
-    }
-    return null
-  },
+  checkFieldsOfKind,
 )
+
+function checkFieldsOfKind(one: Person, at: string): Refusal | null {
+  if ((one.kind === 'agent') !== (one.sponsor !== undefined)) {
+    return invalid(within(at, 'sponsor'), 'stands there exactly for agents')
+  }
+  const forAgents = (['scope', 'quota'] as const).find((name) => one[name] !== undefined)
+  if (one.kind !== 'agent' && forAgents !== undefined) {
+    return invalid(within(at, forAgents), 'is for agents only')
+  }
+  if (one.kind !== 'service' && one.node !== undefined) {
+    return invalid(within(at, 'node'), 'is for services only')
+  }
+  if (one.kind !== 'human' && one.accounts !== undefined) {
+    return invalid(within(at, 'accounts'), 'is for humans only')
+  }
+  return null
+}
 
 export const personRow: DocumentKind<Person> = {
   path: '/sys/people/',
   nameField: 'id',
   change: 'identity',
   level: 1,
-  check: () => person,
+  check: (level) => (level < levelOfSafeguards ? plainPerson : person),
   mayDelete: false,
   mayFollow: (after, _id, input) => checkPerson(after, input),
   weakens: (after, name, { before }) => !isAsTight(before.person(name), after),
@@ -81,7 +97,7 @@ function checkPerson(one: Person, { before, after }: Succession): Refusal | null
   return invalid(`${at}.node`, `${other} runs beside ${one.node} already`)
 }
 
-/** Suspending and removing are never delayed; a new or returning person is more power. */
+/** Suspending and removing are never delayed; a new or returning person is more power, and so is a lost account. */
 function isAsTight(before: Person | undefined, after: Person): boolean {
   if (before === undefined) return false
   if (after.status !== 'active') return true
@@ -89,6 +105,7 @@ function isAsTight(before: Person | undefined, after: Person): boolean {
     before.status === 'active' &&
     before.sponsor === after.sponsor &&
     before.node === after.node &&
+    (before.accounts ?? []).every((name) => after.accounts?.includes(name)) &&
     isCovered(before.scope ?? [], after.scope ?? []) &&
     isSmallerQuota(before.quota, after.quota)
   )

@@ -16,6 +16,8 @@ export interface Person {
   readonly node?: Id
   readonly scope?: readonly Glob[]
   readonly quota?: { readonly open: number; readonly perDay: number }
+  /** A human's accounts in other systems, such as `github:bob`. */
+  readonly accounts?: readonly string[]
 }
 
 export type KeyUse = 'propose' | 'approve' | 'detect' | 'analyse'
