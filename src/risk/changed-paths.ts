@@ -31,6 +31,17 @@ export function checkExtent({ edits }: Pick<Subject, 'edits'>): readonly Finding
   return findings
 }
 
+/** A sealed value may be anything. The top tier keeps it from lowering the bar for the whole change. */
+export function findSealed({ sealed = [] }: Pick<Subject, 'sealed'>): readonly Finding[] {
+  return sealed.map((path) => ({
+    ruleId: 'values.sealed',
+    severity: 'high',
+    path,
+    message: 'the value is sealed, so nothing can check it',
+    advice: 'Ask the author what it holds. Put readable values into a separate change.',
+  }))
+}
+
 /** What became of earlier changes of the same paths: the latest that ended badly, for each path. */
 export function recallEarlierChanges({
   edits,

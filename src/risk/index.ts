@@ -7,6 +7,7 @@ export {
   type OpenChange,
   type Outcome,
   type PastChange,
+  type Plan,
   type Severity,
   type Subject,
 } from './subject.js'
@@ -21,5 +22,5 @@ export { previewRollback, planRollback } from './rollback.js'
 export { blastRadius, findImpact } from './impact/impact.js'
 export { readServices } from './impact/services.js'
 export { findApprovalGaps } from './approvers.js'
-export { checkExtent, recallEarlierChanges } from './changed-paths.js'
+export { checkExtent, findSealed, recallEarlierChanges } from './changed-paths.js'
 export { utcText } from './utc-text.js'

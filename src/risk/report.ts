@@ -1,6 +1,7 @@
 /** Everything that the analyses find in a change, as one report with one tier (docs/risk.md). */
 import { listOf, membersOf, textOf } from '../base/unknown-json.js'
 import { compareCodeUnits, type Json } from '../signing/index.js'
+import { planFindings, planSubjects } from './own-plan.js'
 import { severities, type Finding, type Severity, type Subject } from './subject.js'
 
 /** What a model has learned from past changes about this one. */
@@ -54,26 +55,50 @@ const labelsMin = 100
 
 const findingsMax = 100
 
-export function assess(subject: Subject, analyses: Analyses, analyser: string): RiskReport {
-  const found = analyses.find.flatMap((find) => find(subject)).sort(byGravity)
+/** The score is that of the change, or of its own rollback plan where that is higher. */
+export function assess(
+  subject: Subject,
+  analyses: Analyses,
+  analyser: string,
+  analysesOfPlan: Analyses = analyses,
+): RiskReport {
+  const own = rate(subject, analyses)
+  const planned = planSubjects(subject).map((each) => rate(each, analysesOfPlan))
+  const found = [...own.found, ...planFindings(planned.map((each) => each.found))].sort(byGravity)
   const findings = found.slice(0, findingsMax)
-  const outlook = analyses.predict?.(subject)
-  const learned = outlook !== undefined && outlook.labels >= labelsMin ? [outlook.chancePpm] : []
-  const scorePpm = together([...gravestOfEachRule(found), ...learned])
+  const { scorePpm, reasons } = planned.reduce((a, b) => (b.scorePpm > a.scorePpm ? b : a), own)
+  const { outlook } = own
   const stays = found.flatMap(({ ruleId, path }) =>
     ruleId.startsWith('way-back.') && path !== undefined ? [path] : [],
   )
+  const written = subject.edits.length + (subject.sealed?.length ?? 0)
   return {
     tier: tierOf(scorePpm),
     scorePpm,
     findings,
     omitted: found.length - findings.length,
-    // Reasons of a chance that counts for nothing would only be in the way.
-    reasons: learned.length === 0 ? [] : reasonsOf(outlook),
-    wayBack: { restores: subject.edits.length - new Set(stays).size, stays: [...new Set(stays)] },
+    reasons,
+    wayBack: { restores: written - new Set(stays).size, stays: [...new Set(stays)] },
     models: outlook === undefined ? [] : [{ name: 'changes', digest: outlook.modelDigest }],
     analyser,
   }
+}
+
+interface Rating {
+  /** The gravest first. */
+  readonly found: readonly Finding[]
+  readonly scorePpm: number
+  readonly outlook: Outlook | undefined
+  readonly reasons: readonly Reason[]
+}
+
+function rate(subject: Subject, analyses: Analyses): Rating {
+  const found = analyses.find.flatMap((find) => find(subject)).sort(byGravity)
+  const outlook = analyses.predict?.(subject)
+  const learned = outlook !== undefined && outlook.labels >= labelsMin ? [outlook.chancePpm] : []
+  const scorePpm = together([...gravestOfEachRule(found), ...learned])
+  // Reasons of a chance that counts for nothing would only be in the way.
+  return { found, scorePpm, outlook, reasons: learned.length === 0 ? [] : reasonsOf(outlook) }
 }
 
 function reasonsOf(outlook: Outlook | undefined): readonly Reason[] {

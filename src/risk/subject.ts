@@ -63,7 +63,21 @@ interface Approvals {
   readonly coolOff: string
 }
 
+/** What a change names for its own rollback. */
+export interface Plan {
+  /** `before` is the current value, as in the edits of the change. */
+  readonly edits: readonly Edit[]
+  /** Paths at which it writes a sealed value. Absent: none. */
+  readonly sealed?: readonly string[]
+  /** Of the change and its plan together. */
+  readonly approvals?: Approvals
+}
+
 export interface Subject extends OpenChange {
+  /** Paths at which it writes a sealed value. They have no edit. Absent: none. */
+  readonly sealed?: readonly string[]
+  /** Absent: a rollback restores the current values, or there is none. */
+  readonly plan?: Plan
   readonly author: string
   /** Log time, milliseconds since 1970. */
   readonly now: number

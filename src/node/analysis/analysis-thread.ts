@@ -33,7 +33,10 @@ export class AnalysisThread {
   assess(change: Subject): Promise<RiskReport> {
     const subject = dataOf(change)
     const report = this.#last.then(async () => {
-      const answer = await this.#ask(subject, await this.#secrets.scan(subject.edits))
+      const answer = await this.#ask(subject, {
+        secrets: await this.#secrets.scan(subject.edits),
+        secretsOfPlan: await this.#secrets.scan(subject.plan?.edits ?? []),
+      })
       if ('report' in answer) return answer.report
       throw new CountersignError('INTERNAL', `A change could not be analysed: ${answer.failure}`)
     })
@@ -51,13 +54,13 @@ export class AnalysisThread {
     await thread?.terminate()
   }
 
-  async #ask(subject: SubjectData, secrets: Question['secrets']): Promise<Answer> {
+  async #ask(subject: SubjectData, secrets: Omit<Question, 'subject'>): Promise<Answer> {
     this.#thread ??= await this.#open()
     const thread = this.#thread
     // It keeps the process alive only while somebody waits for it.
     thread.ref()
     try {
-      const question: Question = { subject: this.#sender.send(subject), secrets }
+      const question: Question = { subject: this.#sender.send(subject), ...secrets }
       thread.postMessage(question)
       const signal = AbortSignal.timeout(patienceMs)
       return ((await once(thread, 'message', { signal })) as [Answer])[0]

@@ -7,14 +7,16 @@ import { SubjectReceiver, type SubjectNews } from './subject-data.js'
 export interface Question {
   readonly subject: SubjectNews
   readonly secrets: readonly KnownSecret[]
+  readonly secretsOfPlan: readonly KnownSecret[]
 }
 
 const version = workerData as string
 const listener = new SubjectReceiver()
 
-parentPort?.on('message', ({ subject, secrets }: Question) => {
+parentPort?.on('message', ({ subject, secrets, secretsOfPlan }: Question) => {
   try {
-    const report = assess(listener.hear(subject), analysesBeside(secrets), version)
+    const [own, ofPlan] = [analysesBeside(secrets), analysesBeside(secretsOfPlan)]
+    const report = assess(listener.hear(subject), own, version, ofPlan)
     parentPort?.postMessage({ report })
   } catch (thrown) {
     parentPort?.postMessage({ failure: thrown instanceof Error ? thrown.stack : String(thrown) })

@@ -57,10 +57,13 @@ export function previewOf(context: ReadContext, command: Command, attempt: Attem
 export function proposalIn(context: ReadContext, command: Command): Proposal | undefined {
   const signed = signedBodyOf(context, command)
   if (signed?.word !== 'propose' || command.kind !== 'submit') return undefined
-  const { changeId, title, person: author, ops, dependsOn = [] } = signed.body
+  const { changeId, title, person: author, ops, rollback, dependsOn = [] } = signed.body
+  const planOps = rollback?.ops ?? []
   const parts = partsOf(command.detached)
-  const isWhole = ops.every((op) => !('detached' in op) || parts.has(op.detached.digest))
-  return isWhole ? { changeId, title, author, ops, dependsOn, parts } : undefined
+  const isWhole = [...ops, ...planOps].every(
+    (op) => !('detached' in op) || parts.has(op.detached.digest),
+  )
+  return isWhole ? { changeId, title, author, ops, planOps, dependsOn, parts } : undefined
 }
 
 /** Undefined for a Tick, and for what the decoder refuses: the checks say why. */

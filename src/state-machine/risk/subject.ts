@@ -15,6 +15,7 @@ import type {
   OpenChange,
   Outcome,
   PastChange,
+  Plan,
   Subject,
 } from '../../risk/index.js'
 import { canonicalText, type Json } from '../../signing/index.js'
@@ -30,6 +31,8 @@ export interface Proposal {
   readonly title: string
   readonly author: Id
   readonly ops: readonly Op[]
+  /** What it names for its own rollback. */
+  readonly planOps: readonly Op[]
   readonly dependsOn: readonly Hex16[]
   readonly parts: Parts
 }
@@ -42,9 +45,10 @@ const openBytesMax = 32 * 1024
 const valuesMax = 2000
 
 export function proposalOf({ reader }: ReadContext, change: ChangeRow): Proposal {
-  const { ops, dependsOn = [] } = reader.body(change)
+  const { ops, rollback, dependsOn = [] } = reader.body(change)
   const { changeId, title, author } = change
-  return { changeId, title, author, ops, dependsOn, parts: reader.parts(change) }
+  const planOps = rollback?.ops ?? []
+  return { changeId, title, author, ops, planOps, dependsOn, parts: reader.parts(change) }
 }
 
 function isSmall({ reader }: ReadContext, { changeId, revision }: ChangeRow): boolean {
@@ -53,11 +57,12 @@ function isSmall({ reader }: ReadContext, { changeId, revision }: ChangeRow): bo
 }
 
 /**
- * Undefined when a value is sealed: nobody could check it, and a report on the rest would be a lower bar than
- * none, which means the top tier in the end.
+ * Undefined when every value is sealed: there is nothing to check, and no report means the top tier in the end. One
+ * sealed value among others does not keep their findings from the approvers.
  */
 export function openSubjectOf(context: ReadContext, proposal: Proposal): Subject | undefined {
-  return proposal.ops.some((op) => 'sealed' in op) ? undefined : subjectOf(context, proposal)
+  const ops = [...proposal.ops, ...proposal.planOps]
+  return ops.every((op) => 'sealed' in op) ? undefined : subjectOf(context, proposal)
 }
 
 /** `configuration` reads the state as it is when it is asked: use it at once. */
@@ -70,6 +75,8 @@ function subjectOf(context: ReadContext, proposal: Proposal): Subject {
     .slice(-openMax)
   return {
     ...openChange(state, proposal),
+    ...sealedAmong(proposal.ops),
+    ...(proposal.planOps.length > 0 && { plan: planOf(context, proposal) }),
     author: proposal.author,
     now: state.logTime,
     configuration: { valueAt: (path) => valueAt(state, path), under: (top) => under(state, top) },
@@ -77,6 +84,22 @@ function subjectOf(context: ReadContext, proposal: Proposal): Subject {
     baking: bakingChanges(state, proposal.ops),
     ...approvalsAfter(context, proposal.ops),
     history: pastChanges(state),
+  }
+}
+
+function sealedAmong(ops: readonly Op[]): Pick<Subject, 'sealed'> {
+  const sealed = ops.filter((op) => 'sealed' in op).map(({ path }) => path)
+  return sealed.length === 0 ? {} : { sealed }
+}
+
+function planOf(context: ReadContext, proposal: Proposal): Plan {
+  const { ops, planOps } = proposal
+  // Where the plan names nothing, the value of the change stays.
+  const left = new Map([...ops, ...planOps].map((op) => [op.path, op]))
+  return {
+    edits: openChange(context.state, { ...proposal, ops: planOps }).edits,
+    ...sealedAmong(planOps),
+    ...approvalsAfter(context, [...left.values()]),
   }
 }
 
