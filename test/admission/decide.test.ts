@@ -200,7 +200,9 @@ await t.test('images are counted, and long answers are cut', async (t) => {
   t.equal(ask(many(imagesMax + 1, approved)).reason, 'invalid-object')
   const lines = ask(many(imagesShownMax + 2, unknown)).message.split('\n')
   t.same([lines.length, lines.at(-1)], [imagesShownMax + 1, 'And 2 more.'])
-  t.ok(ask(pod(approved.padStart(imageLengthMax, 'a'))).allowed)
+  const longest = `${'a'.repeat(255)}:${'1'.repeat(128)}${approved.slice(approved.indexOf('@'))}`
+  t.ok(ask(pod(longest)).allowed)
+  t.notOk(ask(pod(`a${longest}`)).allowed)
   t.notOk(ask(pod(approved.padStart(imageLengthMax + 1, 'a'))).allowed)
 })
 

@@ -1,12 +1,13 @@
 /** The artifact and the target as they are typed. */
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
-import { stat } from 'node:fs/promises'
+import { lstat, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import type { CountersignError } from '../../base/errors.js'
 import {
   deploymentLimits,
+  isDigest,
   isTarget,
   readReference,
   type Digest,
@@ -27,13 +28,33 @@ export interface Artifact {
   readonly digest: Digest
 }
 
-/** A text with a digest is never taken for a file, so no file in a checkout can stand in for an image. */
+/**
+ * A text that ends in a digest and also names a file is refused unless the file has that digest. The next step of a
+ * pipeline may read it either way, so neither a file can stand in for an image, nor a name for a file's bytes.
+ */
 export async function readArtifact({ resolve }: Session, text: string): Promise<Artifact> {
   const reference = readReference(text)
-  if (reference.kind === 'digest') return { name: reference.name, digest: reference.digest }
   const file = resolve(text)
-  const found = text === '' ? null : await stat(file).catch(() => null)
-  if (found === null) throw notAnArtifact(text, reference.kind)
+  const found = text === '' ? null : await lstat(file).catch(() => null)
+  if (found === null) {
+    if (reference.kind === 'digest') return { name: reference.name, digest: reference.digest }
+    throw notAnArtifact(text, reference.kind)
+  }
+  const digest = await digestOfFile(file, text)
+  const claimed = /(?:^|@)(sha256:[0-9a-f]{64})$/.exec(text)?.[1]
+  if (claimed !== undefined && claimed !== digest) {
+    throw badInput(
+      `"${text}" names a digest, and is also a file with another digest: ${digest}.`,
+      'Rename the file. If you mean the image, remove the file or run this in another folder.',
+    )
+  }
+  return { name: reference.kind === 'digest' ? reference.name : path.basename(file), digest }
+}
+
+async function digestOfFile(file: string, text: string): Promise<Digest> {
+  const found = await stat(file).catch((thrown: unknown) => {
+    throw readFailure(text, thrown)
+  })
   if (!found.isFile()) {
     throw badInput(`${text} is not a file.`, 'Pack a folder into an archive, and name that.')
   }
@@ -41,20 +62,27 @@ export async function readArtifact({ resolve }: Session, text: string): Promise<
   await pipeline(createReadStream(file), hash).catch((thrown: unknown) => {
     throw readFailure(text, thrown)
   })
-  return { name: path.basename(file), digest: `sha256:${hash.digest('hex')}` }
+  return `sha256:${hash.digest('hex')}`
 }
 
 function notAnArtifact(text: string, kind: 'tag' | 'malformed'): CountersignError {
   if (text === '') {
     return badInput('The artifact is empty.', 'Check that the variable which holds it is set.')
   }
-  if (kind === 'malformed' || /^[0-9a-f]{64}$/i.test(text)) {
+  if (/^[./~]/.test(text)) return badInput(`There is no file ${text}.`, 'Check the path.')
+  const isMeantAsDigest = /@|^sha\d+:|^[0-9a-f]{64}$/i.test(text)
+  if (isMeantAsDigest && !isDigest(text.slice(text.lastIndexOf('@') + 1))) {
     return badInput(
       `"${text}" has no valid digest.`,
       'Write IMAGE@sha256:DIGITS or sha256:DIGITS, with all 64 hex digits in lower case.',
     )
   }
-  if (/^[./~]/.test(text)) return badInput(`There is no file ${text}.`, 'Check the path.')
+  if (kind === 'malformed') {
+    return badInput(
+      `"${text}" is not an image reference, and no file has this name.`,
+      'Write one image as [HOST[:PORT]/]PATH[:TAG]@sha256:DIGITS. A path has lower-case letters and digits, joined by . _ - and /.',
+    )
+  }
   const image = shellWord(text)
   return badInput(
     `"${text}" has no digest, and no file has this name. A tag cannot be approved, because it can be moved to other code.`,

@@ -7,6 +7,7 @@ export {
   deploymentPath,
   deploymentsPrefix,
   isDigest,
+  isImageName,
   isTarget,
   readReference,
   shortDigest,

@@ -57,14 +57,38 @@ export type Reference =
   | { readonly kind: 'digest'; readonly name: string | null; readonly digest: Digest }
   /** A name or a tag. It can point to other bytes tomorrow, so it cannot be approved. */
   | { readonly kind: 'tag' }
-  /** Meant as a digest, but cut short, in upper case, or of another algorithm. */
+  /** The name is not one of an image, or the digest is cut short, in upper case, or of another algorithm. */
   | { readonly kind: 'malformed' }
 
 /** Reads `sha256:<hex>` or `NAME[:TAG]@sha256:<hex>`. */
 export function readReference(text: string): Reference {
   if (isDigest(text)) return { kind: 'digest', name: null, digest: text }
   const at = text.indexOf('@')
-  if (at < 0) return { kind: /^sha\d+:/i.test(text) ? 'malformed' : 'tag' }
+  if (at < 0) return { kind: /^sha\d+:/i.test(text) || !isImageName(text) ? 'malformed' : 'tag' }
   const [name, digest] = [text.slice(0, at), text.slice(at + 1)]
-  return name !== '' && isDigest(digest) ? { kind: 'digest', name, digest } : { kind: 'malformed' }
+  const isValid = isImageName(name) && isDigest(digest)
+  return isValid ? { kind: 'digest', name, digest } : { kind: 'malformed' }
+}
+
+const hostLabel = '[A-Za-z0-9](?:[A-Za-z0-9-]*[A-Za-z0-9])?'
+const registryForm = new RegExp(
+  `^(?:${hostLabel}(?:\\.${hostLabel})*|\\[[0-9A-Fa-f:]+\\])(?::[0-9]+)?$`,
+)
+const componentForm = /^[a-z0-9]+(?:(?:\.|__?|-+)[a-z0-9]+)*$/
+const tagForm = /^\w[\w.-]{0,127}$/
+const imageNameLengthMax = 255
+
+/**
+ * `[HOST[:PORT]/]PATH[:TAG]` by the grammar of the OCI distribution specification. A shell, YAML or Helm could read
+ * any other text in front of a digest as a second image.
+ */
+export function isImageName(text: string): boolean {
+  const colon = text.lastIndexOf(':')
+  const hasTag = colon > text.lastIndexOf('/')
+  const name = hasTag ? text.slice(0, colon) : text
+  if (name.length > imageNameLengthMax) return false
+  if (hasTag && !tagForm.test(text.slice(colon + 1))) return false
+  const [first = '', ...rest] = name.split('/')
+  const path = rest.length > 0 && registryForm.test(first) ? rest : [first, ...rest]
+  return path.every((component) => componentForm.test(component))
 }
