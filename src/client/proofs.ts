@@ -96,6 +96,7 @@ export class Proofs {
       decoded.value.receipt,
       this.#trust,
       this.level,
+      { asHistory: true },
     )
     if (change === null) {
       const fault = findings.find((each) => each.verdict === verdict)

@@ -66,6 +66,20 @@ await t.test('a reference has a digest, is a tag, or is malformed', async (t) =>
   }
 })
 
+await t.test('only the name of one image may stand before a digest', async (t) => {
+  const names = ['a', 'a/b__c/d---e.f_g:V1_x.y-z', 'Host.Example:5000/a', '[fd00::1]:443/a:1']
+  for (const name of [...names, 'localhost/a', 'a'.repeat(255), `a:${'1'.repeat(128)}`]) {
+    t.same(readReference(`${name}@${digest}`), { kind: 'digest', name, digest })
+  }
+  const twoImages = ['evil:1 #', 'evil:1,x=a', 'evil\na', 'evil;a', '$(evil)', 'evil:1:a', 'a\n']
+  const paths = ['/a', './a', '../a', 'a//b', 'a/', 'a/../b', 'https://host/a', 'host:x/a']
+  const others = ['-h', 'A', 'a/B', 'a___b', 'a..b', 'a-', 'a:', 'a:-x', 'ä', 'a:1/b:2/c']
+  for (const name of [...twoImages, ...paths, ...others, 'a'.repeat(256), `a:${'1'.repeat(129)}`]) {
+    t.equal(readReference(`${name}@${digest}`).kind, 'malformed', name)
+    t.equal(readReference(name).kind, 'malformed', name)
+  }
+})
+
 await t.test('the reader takes exactly the form that is written', async (t) => {
   const source = { repository: 'shop/payments', commit: 'c0ffee' }
   t.same(readDeploymentValue(deploymentValue({ ...deployment, source })), {
@@ -122,6 +136,7 @@ await t.test('a receipt approves what its change, or the rollback of it, left', 
     ...{ index: 9, at: 2000, written: [{ path, previousModRevision: 7, content }] },
   })
   t.equal(judged({ takenBack: rollbackTo(deleted) }).kind, 'revoked')
+  t.equal(judged({ undoneBy: { changeId: 'ab', index: 9, at: 2000 } }).kind, 'revoked')
   const revocation = [{ path, modRevision: 7, content: deleted }]
   t.equal(judged({ written: revocation }).kind, 'revoked')
   t.strictSame(judged({ written: revocation, takenBack: rollbackTo(holding(value)) }), {

@@ -64,6 +64,7 @@ export async function receiptCases(): Promise<readonly ReceiptCase[]> {
   return [
     ...Object.entries(honest).map(([name, each]) => caseOf(name, each)),
     ...tampered(plain),
+    ...withoutRollback(rolledBack, honest.undone),
     ...madeUpStandings(risky),
     ...(await withAuthenticators()),
     ...(await beyondTheClients()),
@@ -103,6 +104,7 @@ async function honestReceipts() {
   return {
     ...{ plain, allOps, risky: await risky('high'), lowRisk: await risky('low') },
     ...{ rolledBack: await rolledBack(false), planned: await rolledBack(true) },
+    undone: await undone(),
     ...{ afterLeave: await afterLeave(), moved: await moved(), ...(await emergencies()) },
     movedAtOnce: await movedAtOnce(),
   }
@@ -141,6 +143,25 @@ async function rolledBack(isPlanned: boolean): Promise<Receipt> {
   world.askBack('alice', changeId)
   world.certify()
   return world.receipt(changeId)
+}
+
+/** Rolled back by a change of its own. */
+async function undone(): Promise<Receipt> {
+  const world = begun({}, 5)
+  return world.receipt(world.undone({ '/prod/a': 1 }))
+}
+
+/** The record of each still says ROLLED_BACK. */
+function withoutRollback(rolledBack: Receipt, undone: Receipt): readonly ReceiptCase[] {
+  const kept = Object.entries(undone.state.records).filter(
+    ([key]) => !key.startsWith('activation/'),
+  )
+  const state = { ...undone.state, records: Object.fromEntries(kept) }
+  const undecided = { code: 'PROOF_UNDECIDED' }
+  return [
+    caseOf('without its rollback', { ...rolledBack, takenBack: null }, undecided),
+    caseOf('without the change that undid it', { ...undone, state }, undecided),
+  ]
 }
 
 /** An approver is suspended and his key revoked later. */

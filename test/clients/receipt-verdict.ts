@@ -30,6 +30,9 @@ export function provenBy(receipt: string, clusterId: string): JsonObject | null 
     ...{ changeId, title, author, approvers, index, at, writes: writesOf(written) },
     ratifiedBy: emergency?.ratifiedBy ?? [],
     rollback: takenBack ? { index: takenBack.index, writes: writesOf(takenBack.written) } : null,
+    ...(change.undoneBy && {
+      undoneBy: { changeId: change.undoneBy.changeId, index: change.undoneBy.index },
+    }),
   }
 }
 

@@ -43,7 +43,7 @@ import { checkPeople, rulesIn } from './check-people.js'
 import type { ReceiptFile } from './decode-receipt.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
 import { LastCheck } from './last-check.js'
-import { PastState, type StageBegun } from './past-state.js'
+import { PastState, type StageBegun, type UndoingChange } from './past-state.js'
 import { checkPromise, type PromisedPlace } from './promise.js'
 import { activationJson, type ProvenActivation, type Receipt } from './receipt.js'
 import { checkStood, type StoodEntry, type StoodFile } from './stood.js'
@@ -66,8 +66,10 @@ export interface ProvenChange {
   readonly laterStages?: readonly StageBegun[]
   /** Absent unless it was an emergency. `ratifiedBy`: nobody, as long as not enough have. */
   readonly emergency?: { readonly ratifiedBy: readonly Id[] }
-  /** Absent unless it was rolled back since. */
+  /** Absent unless it was rolled back since, as its approvers had signed with it. */
   readonly takenBack?: ProvenRollback
+  /** Absent unless another change has rolled it back since. The receipt of that change has the values. */
+  readonly undoneBy?: UndoingChange
 }
 
 export interface ReceiptReport {
@@ -82,11 +84,15 @@ export interface ReceiptReport {
   readonly isUnwitnessed: boolean
 }
 
-/** `level`: what the reader wants at least. */
+/**
+ * `level`: what the reader wants at least. `asHistory`: the reader replays the log and gets a rollback as a write of
+ * its own, so the receipt need not include it. Older nodes leave out a rollback that was another change.
+ */
 export function checkReceipt(
   receipt: Receipt,
   trust: Trust,
   level: ProvenLevel = 'certified',
+  { asHistory = false }: { readonly asHistory?: boolean } = {},
 ): ReceiptReport {
   const { cluster, finding: founded } = checkCluster(receipt, trust)
   if (cluster === null) return reportOf([founded])
@@ -105,6 +111,8 @@ export function checkReceipt(
   if (ratification !== null) findings.push(ratification.finding)
   const rollback = checkRollbackOf(receipt, content, reportOf(findings).verdict)
   if (rollback !== null) findings.push(rollback.finding)
+  const undoing = content && checkUndoing(receipt, content)
+  if (undoing !== null && !asHistory) findings.push(undoing.finding)
   const isWitnessed = asksForWitnesses(policy, cluster.origin)
   const { verdict } = reportOf(findings)
   if (verdict !== 'valid' || content === null) {
@@ -131,6 +139,7 @@ export function checkReceipt(
       }),
       ...(ratification && { emergency: { ratifiedBy: ratification.ratifiedBy } }),
       ...(rollback?.kind === 'proven' && { takenBack: rollback.rollback }),
+      ...(undoing?.by && { undoneBy: undoing.by }),
     },
   }
 }
@@ -154,6 +163,23 @@ function checkRollbackOf(
   const { takenBack, rules } = receipt
   if (takenBack === null || content === null || verdict === 'invalid') return null
   return checkRollback(receipt, takenBack, content, rulesIn(rules) ?? [])
+}
+
+/** Null unless the record says ROLLED_BACK and the receipt has no leaf of a rollback. Then another change did it. */
+function checkUndoing(
+  receipt: Receipt,
+  content: ProvenContent,
+): { readonly finding: ReceiptFinding; readonly by?: UndoingChange } | null {
+  const past = pastOf(receipt, content)
+  const { changeId } = content.facts
+  if (receipt.takenBack !== null || !past.isRolledBack(changeId)) return null
+  const by = past.undoneBy(changeId)
+  if (by === undefined) {
+    const found = 'the change was rolled back, and its rollback is not in the receipt'
+    return { finding: missing('way-back', found) }
+  }
+  const found = `rolled back at revision ${String(by.index)}, by change ${by.changeId.slice(0, 8)}`
+  return { finding: good('way-back', found), by }
 }
 
 const lastMembers = new LastCheck<Cluster, HandedOver>()

@@ -25,6 +25,13 @@ export interface StageBegun {
   readonly at: number
 }
 
+/** The change of kind `rollback` that undid another one, with the log index and log time of its activation. */
+export interface UndoingChange {
+  readonly changeId: string
+  readonly index: number
+  readonly at: number
+}
+
 /** The records have been proven, and have the form that the state machine gives them, or are none. */
 export class PastState {
   readonly #records: JsonObject
@@ -79,6 +86,19 @@ export class PastState {
       const person = isObject(each) ? each['person'] : undefined
       return typeof person === 'string' ? [person] : []
     })
+  }
+
+  isRolledBack(changeId: string): boolean {
+    return this.#record(`change/${changeId}`)?.['state'] === 'ROLLED_BACK'
+  }
+
+  /** Undefined unless the records show that another change rolled this one back. */
+  undoneBy(changeId: string): UndoingChange | undefined {
+    const { takenBack } = this.#record(`change/${changeId}`) ?? {}
+    if (typeof takenBack !== 'string') return undefined
+    const { changeId: other, index, at } = this.#record(`activation/${takenBack}`) ?? {}
+    const isWhole = typeof other === 'string' && typeof index === 'number' && typeof at === 'number'
+    return isWhole && other !== changeId ? { changeId: other, index, at } : undefined
   }
 
   /** When further stages of the change began, as far as they had when the receipt was made. */

@@ -199,7 +199,8 @@ export function evidenceTools(session: Session, client: CountersignClient): read
         if (checked.failure !== null) throw checked.failure
         const { verdict, change: proven } = checked.report
         if (proven === null) return { verdict }
-        const { title, author, approvers, index, at, written, takenBack } = proven
+        const { title, author, approvers, index, at, written } = proven
+        const takenBack = proven.takenBack ?? proven.undoneBy
         return {
           ...{ verdict, title, author, approvers, atRevision: index, since: timeText(at) },
           wrote: written.map(({ path, content }) => ({ path, value: plainContent(content) })),

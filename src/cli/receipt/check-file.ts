@@ -93,17 +93,22 @@ function promiseLine({ dueBy, leaf }: PromisedPlace): string {
 }
 
 function changeLines(change: ProvenChange): string[] {
-  const { title, author, approvers, index, at, written, takenBack } = change
+  const { title, author, approvers, index, at, written, takenBack, undoneBy } = change
   return [
     '',
     `"${escapeLine(title)}" by ${author}, approved by ${approvers.join(', ')}`,
-    `active ${takenBack === undefined ? 'since' : 'from'} revision ${String(index)}, ${timeText(at)}`,
+    `active ${(takenBack ?? undoneBy) === undefined ? 'since' : 'from'} revision ${String(index)}, ${timeText(at)}`,
     ...written.map(({ path, content }) => `  ${path} = ${contentLine(content)}`),
     ...(takenBack === undefined
       ? []
       : [
           `rolled back at revision ${String(takenBack.index)}, ${timeText(takenBack.at)}`,
           ...takenBack.written.map(({ path, content }) => `  ${path} = ${contentLine(content)}`),
+        ]),
+    ...(undoneBy === undefined
+      ? []
+      : [
+          `rolled back at revision ${String(undoneBy.index)}, ${timeText(undoneBy.at)}, by change ${escapeLine(undoneBy.changeId.slice(0, 8))}`,
         ]),
   ]
 }

@@ -92,10 +92,14 @@ export function judgeReceipt(
     const { changeId, modRevision: revision } = entry as (typeof stood)[number]
     return { ...judged, changeId, revision, signed: null }
   }
-  const { changeId, author, approvers, emergency, takenBack } = change
+  const { changeId, author, approvers, emergency, takenBack, undoneBy } = change
   const restored = at(takenBack?.written)
   const judged = judgeEntry(restored ?? at(change.written), wanted)
   if (judged.kind !== 'approved') return judged
+  if (undoneBy !== undefined) {
+    const what = `${shortDigest(wanted.digest)} for ${wanted.target}`
+    return { kind: 'revoked', why: `The change that approved ${what} was rolled back.` }
+  }
   // The people who signed this change have signed the opposite, and its time is not that of the approval.
   if (restored !== undefined && takenBack != null) {
     return {

@@ -163,14 +163,18 @@ function recordsOf(
   return records
 }
 
-/** What the rollback of the change wrote: the values from before, or those that the change names itself. */
+/**
+ * What the rollback of the change wrote: the values from before, or those that the change names itself. A rollback
+ * that was a change of its own has no leaf in this receipt, so its activation shows that none was left out.
+ */
 function restoredRecords(
   state: State,
   { takenBack = '' }: ChangeRow,
   { written, grant }: Activation,
 ): readonly (readonly [string, object])[] {
   const back = state.activations.get(takenBack)
-  if (back?.mode !== 'rollback') return []
+  if (back === undefined) return []
+  if (back.mode !== 'rollback') return [[`activation/${takenBack}`, back]]
   const before = new Map(written.map((each) => [each.path, each.previousModRevision]))
   return back.written.flatMap(({ path, modRevision }) => {
     const revision = grant?.plan === 'ops' ? modRevision : (before.get(path) ?? 0)

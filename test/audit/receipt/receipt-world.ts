@@ -44,6 +44,15 @@ export class ReceiptWorld extends AuditedWorld {
     return changeId
   }
 
+  /** Activates new paths, then deletes them by a change of kind `rollback`. Returns the id of the first change. */
+  undone(set: NonNullable<ProposeFields['set']>): string {
+    const changeId = this.activated(set)
+    const target = { changeId, contentDigest: this.change(changeId).contentDigest }
+    const deleted = Object.fromEntries(Object.keys(set).map((path) => [path, null]))
+    this.activated(deleted, { kind: 'rollback', target })
+    return changeId
+  }
+
   async receiptBytes(changeId: string, level: ReceiptLevel = 'certified'): Promise<Uint8Array> {
     const found = this.machine.reads.evidence(changeId)
     if (found.kind === 'refused') throw CountersignError.fromRefusal(found.refusal)

@@ -102,8 +102,22 @@ await t.test('nothing of it can be altered or put elsewhere', async (t) => {
   )
   const less = { ...receipt, state: { ...receipt.state, records: Object.fromEntries(kept) } }
   t.match(reason(less), 'undecided: the restored value of /prod/a is not in the receipt')
+  t.equal(
+    reason({ ...receipt, takenBack: null }),
+    'undecided: the change was rolled back, and its rollback is not in the receipt',
+  )
   const silent = proofsOf(world).open(
     new TextEncoder().encode(renderReceipt({ ...receipt, takenBack: null })),
   )
-  t.equal(silent.takenBack, undefined, 'without it, it is the receipt of the change alone')
+  t.equal(silent.takenBack, undefined, 'a watch takes it for the change alone')
+})
+
+await t.test('a receipt says that another change has rolled its change back', async (t) => {
+  const world = worldOf()
+  const receipt = await world.receipt(world.undone({ '/prod/new': 1 }))
+  const report = checkReceipt(receipt, world.trust)
+  t.match(report, { verdict: 'valid', change: { undoneBy: { changeId: /^\w{32}$/ } } })
+  const kept = Object.entries(receipt.state.records).filter(([id]) => !id.startsWith('activation/'))
+  const less = { ...receipt, state: { ...receipt.state, records: Object.fromEntries(kept) } }
+  t.equal(checkReceipt(less, world.trust).verdict, 'undecided')
 })
