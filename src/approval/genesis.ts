@@ -21,7 +21,7 @@ import { group } from './documents/group.js'
 import { checkUses, key } from './documents/key.js'
 import { foundingNode, node, nodeKeyFields } from './documents/node.js'
 import { person } from './documents/person.js'
-import { decodePolicy } from './documents/policy.js'
+import { decodePolicy, policyDocument } from './documents/policy.js'
 import { duration, durationMs } from './forms/duration.js'
 import { glob } from './forms/path.js'
 import {
@@ -29,11 +29,11 @@ import {
   clusterName,
   id,
   integer,
+  madeOf,
   object,
   required,
   setOf,
   setOfStrings,
-  type Check,
 } from './forms/shape.js'
 import { governedBy } from './governed.js'
 import { limits } from './limits.js'
@@ -70,10 +70,10 @@ export function clusterIdOf(bytes: Uint8Array): Hex32 {
   return messageDigest(payloadType('genesis'), bytes)
 }
 
-const policyOf: Check = (value) => {
+const policyOf = madeOf([['', policyDocument]], (value) => {
   const decoded = decodePolicy(value)
   return decoded.kind === 'ok' ? null : decoded.refusal
-}
+})
 
 const namedPolicy = object<Genesis['policies'][number]>({
   name: required(id),
@@ -87,7 +87,7 @@ const namedSchema = object<Genesis['schemas'][number]>({
 
 const floorNumber = integer({ min: 2, max: limits.floorMax })
 
-const genesisDocument = object<Genesis>({
+export const genesisDocument = object<Genesis>({
   format: required(integer({ min: 1, max: 1 })),
   name: required(clusterName),
   createdAt: required(integer()),

@@ -133,9 +133,16 @@ export function checkSealedValues(
   { state }: { readonly state: State },
   { kind, ops, rollback }: ProposeBody,
 ): Refusal | null {
-  const { featureLevel, services } = state.governance
-  if (featureLevel < levelOfSealing || kind === 'rollback') return null
-  for (const op of [...ops, ...(rollback?.ops ?? [])]) {
+  if (state.governance.featureLevel < levelOfSealing || kind === 'rollback') return null
+  return checkSealedOps({ state }, [...ops, ...(rollback?.ops ?? [])])
+}
+
+export function checkSealedOps(
+  { state }: { readonly state: State },
+  ops: readonly Op[],
+): Refusal | null {
+  const { services } = state.governance
+  for (const op of ops) {
     if (!('sealed' in op)) continue
     const fault = checkSealed(op.path, op.sealed, (name) => services.get(name))
     if (fault !== null) return fault

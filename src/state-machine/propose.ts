@@ -5,7 +5,7 @@
 import type { Refusal } from '../base/errors.js'
 import { refusal } from '../base/errors.js'
 import type { ProposeBody } from '../approval/index.js'
-import { epochPath, later, ownersOf } from '../approval/index.js'
+import { epochPath, isActiveHuman, later, levelOfSafeguards, ownersOf } from '../approval/index.js'
 import { checkAfterState, checkDeletions } from './after-state.js'
 import { closingOf } from './lifecycle.js'
 import { isOpen } from './state/change-index.js'
@@ -17,7 +17,7 @@ import { checkAuthor, checkReachable } from './counted-approvals.js'
 import { dayMs, dayOf, revisionRowId, type Accepted, type ChangeRow } from './state/records.js'
 import { refuse, type Refused } from './refused.js'
 import { checkSealedValues, checkValues } from './check-values.js'
-import { checkStaged, checkTarget } from './rollback/plan.js'
+import { checkPlan, checkStaged, checkTarget } from './rollback/plan.js'
 
 /** Checks 9 to 15, then the effect. A refusal leaves nothing behind. */
 export function propose(
@@ -31,6 +31,7 @@ export function propose(
   const refused =
     checkRevision(context, before, body) ??
     checkAuthor(context, body, binding) ??
+    checkSponsor(context, body) ??
     checkAgentQuota(context, admitted, before, body) ??
     checkLimits(context, before, body) ??
     checkDependencies(context, body) ??
@@ -41,6 +42,7 @@ export function propose(
     checkAfterState(context, body, context.verify) ??
     checkSealedValues(context, body) ??
     checkValues(context, body.ops, () => admitted.parts) ??
+    checkPlan(context, body, admitted.parts) ??
     checkStaged(context, body, binding)
   if (refused !== null) return refuse(refused)
   const origin = checkProven(context, body, admitted.parts)
@@ -85,6 +87,16 @@ function checkRevision(
     return refusal('QUOTA_EXCEEDED', `A change has at most ${String(most)} revisions.`)
   }
   return null
+}
+
+/** Approvers are shown the sponsor, so a human author cannot make one up either. */
+function checkSponsor({ state }: ApplyContext, { sponsor }: ProposeBody): Refusal | null {
+  const { governance } = state
+  if (sponsor === undefined || governance.featureLevel < levelOfSafeguards) return null
+  if (isActiveHuman(governance.person(sponsor))) return null
+  return refusal('BODY_INVALID', `The sponsor ${sponsor} is not an active human.`, {
+    field: 'sponsor',
+  })
 }
 
 /** An agent's own quota: open changes, and proposals on one day of log time. */

@@ -176,7 +176,7 @@ type DecodedBody =
   | { readonly kind: 'ok'; readonly signed: SignedBody }
   | { readonly kind: 'refused'; readonly refusal: Refusal }
 
-const checks: Partial<Record<PayloadWord, Check>> = {
+export const bodyForms: Partial<Record<PayloadWord, Check>> = {
   propose: proposeBody,
   approve: decisionBody,
   reject: decisionBody,
@@ -210,7 +210,7 @@ export function decodeBody(
   if (later !== null) return refused(later)
   const decoded = decodeCanonical(envelope.body)
   if (decoded.kind === 'refused') return decoded
-  const check = word === null ? undefined : checks[word]
+  const check = word === null ? undefined : bodyForms[word]
   if (word === null || check === undefined) {
     return refused(refusal('BAD_TYPE', `${envelope.type} is not the type of a signed message`))
   }

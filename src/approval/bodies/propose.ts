@@ -82,15 +82,18 @@ const opDelete = object<Extract<Op, { readonly action: 'delete' }>>({
   path: required(path),
 })
 
-const op = choose((json) => {
-  if (json['action'] === 'delete') return opDelete
-  if (json['action'] !== 'put') return null
-  const contents = ['value', 'detached', 'sealed'].filter((name) => Object.hasOwn(json, name))
-  if (contents.length !== 1) return null
-  return { value: opWithValue, detached: opWithDetached, sealed: opWithSealed }[
-    contents[0] as 'value' | 'detached' | 'sealed'
-  ]
-}, 'must be a put with exactly one of value, detached and sealed, or a delete')
+const contents = ['value', 'detached', 'sealed'] as const
+
+const op = choose(
+  { value: opWithValue, detached: opWithDetached, sealed: opWithSealed, delete: opDelete },
+  (json) => {
+    if (json['action'] === 'delete') return 'delete'
+    if (json['action'] !== 'put') return null
+    const given = contents.filter((name) => Object.hasOwn(json, name))
+    return given.length === 1 ? (given[0] ?? null) : null
+  },
+  'must be a put with exactly one of value, detached and sealed, or a delete',
+)
 
 const ops = setOf(op, by('path'), { min: 1, max: limits.opsMax })
 
@@ -130,7 +133,8 @@ const labels = object<{ labels: Json; bake: string }>({
 })
 
 const stage = choose(
-  (json) => (Object.hasOwn(json, 'share') ? share : labels),
+  { share, labels },
+  (json) => (Object.hasOwn(json, 'share') ? 'share' : 'labels'),
   'must be a stage with share or labels',
 )
 

@@ -17,7 +17,7 @@ import { limits } from '../limits.js'
 import type { ReadTokenBody, SamplesBody } from '../types.js'
 
 /** Proves who reads (docs/security.md#read-access): good for a short while at the servers that it names. */
-const tokenBody = object<ReadTokenBody>({
+export const tokenBody = object<ReadTokenBody>({
   v: required(integer({ min: 1, max: 1 })),
   clusterId: required(hex32),
   person: required(id),

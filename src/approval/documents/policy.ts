@@ -115,7 +115,8 @@ const ruleFields: FieldsOf<Omit<Rule, 'origins' | 'keys'>> = {
   ),
   rollback: optional(
     choose(
-      (json) => (json['plan'] === 'none' ? rollbackNone : rollbackInverse),
+      { none: rollbackNone, inverse: rollbackInverse },
+      (json) => (json['plan'] === 'none' ? 'none' : 'inverse'),
       'must be {plan: none} or {plan: inverse, by, freeze?}',
     ),
   ),
@@ -163,7 +164,7 @@ const documentOf = (rule: Check): Check =>
 
 const withOrigins = { ...ruleFields, origins: optional(origins) }
 
-const policyDocument = documentOf(
+export const policyDocument = documentOf(
   object<Rule>({ ...withOrigins, keys: optional(oneOf('device-bound')) }, checkRule),
 )
 const policyWithoutKeys = documentOf(object<Omit<Rule, 'keys'>>(withOrigins, checkRule))

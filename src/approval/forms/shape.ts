@@ -15,6 +15,29 @@ import { limits } from '../limits.js'
 
 export type Check = (value: Json, at: string) => Refusal | null
 
+/** A check within another one. The step is `.name` for a field, `[]` for an element, and empty for the same value. */
+type Part = readonly [step: string, check: Check]
+
+const parts = new WeakMap<Check, readonly Part[]>()
+
+/** Records what a check is made of, for {@link fieldsOf}. */
+export function madeOf(inner: readonly Part[], check: Check): Check {
+  parts.set(check, inner)
+  return check
+}
+
+/**
+ * Every field that a form takes, down to the plain values: `.ops[].sealed.ciphertext`. Tests go by it, so that no field
+ * can be signed without being shown.
+ */
+export function fieldsOf(
+  check: Check,
+  at = '',
+): readonly (readonly [field: string, check: Check])[] {
+  const inner = parts.get(check)
+  return inner?.flatMap(([step, part]) => fieldsOf(part, at + step)) ?? [[at, check]]
+}
+
 interface Field {
   readonly check: Check
   readonly presence: 'required' | 'optional'
@@ -41,7 +64,8 @@ export function object<T>(
 ): Check {
   const byName = new Map<string, Field>(Object.entries(fields))
   const inOrder = [...byName].map(([name, { check, presence }]) => ({ name, check, presence }))
-  return (value, at) => {
+  const inner = inOrder.map(({ name, check }): Part => [`.${name}`, check])
+  return madeOf(inner, (value, at) => {
     if (!isObject(value)) return invalid(at, 'must be an object')
     for (const name of Object.keys(value)) {
       if (!byName.has(name)) return invalid(within(at, name), 'is not a known field')
@@ -57,7 +81,7 @@ export function object<T>(
       if (fault !== null) return fault
     }
     return also?.(value as T, at) ?? null
-  }
+  })
 }
 
 interface CountBounds {
@@ -67,7 +91,7 @@ interface CountBounds {
 
 /** A list that stays as written. */
 export function listOf(check: Check, { min = 0, max }: CountBounds): Check {
-  return (value, at) => {
+  return madeOf([['[]', check]], (value, at) => {
     if (!isList(value)) return invalid(at, 'must be an array')
     if (value.length < min) return invalid(at, `must hold at least ${min}`)
     if (value.length > max) return invalid(at, `must hold at most ${max}`)
@@ -76,7 +100,7 @@ export function listOf(check: Check, { min = 0, max }: CountBounds): Check {
       if (fault !== null) return fault
     }
     return null
-  }
+  })
 }
 
 /** Names an element that has passed its check. */
@@ -92,7 +116,7 @@ export function by(field: string): KeyOf {
 /** A list in which no two elements have the same key. */
 export function uniqueListOf(check: Check, keyOf: KeyOf, bounds: CountBounds): Check {
   const list = listOf(check, bounds)
-  return (value, at) => {
+  return madeOf([['', list]], (value, at) => {
     const fault = list(value, at)
     if (fault !== null) return fault
     const seen = new Set<string>()
@@ -102,13 +126,13 @@ export function uniqueListOf(check: Check, keyOf: KeyOf, bounds: CountBounds): C
       seen.add(key)
     }
     return null
-  }
+  })
 }
 
 /** An array that is a set: sorted by code units of the key, without duplicates. NON_CANONICAL. */
 export function setOf(check: Check, keyOf: KeyOf, bounds: CountBounds): Check {
   const list = listOf(check, bounds)
-  return (value, at) => {
+  return madeOf([['', list]], (value, at) => {
     const fault = list(value, at)
     if (fault !== null) return fault
     const keys = (value as readonly Json[]).map(keyOf)
@@ -119,7 +143,7 @@ export function setOf(check: Check, keyOf: KeyOf, bounds: CountBounds): Check {
       return refusal('NON_CANONICAL', `${at} ${why} at ${keys[i] as string}`, { field: at })
     }
     return null
-  }
+  })
 }
 
 /** A set of plain strings. */
@@ -140,12 +164,17 @@ export function integer({ min = 0, max = Number.MAX_SAFE_INTEGER } = {}): Check 
       : invalid(at, `must be an integer from ${min} to ${max}`)
 }
 
-/** The first check whose discriminating field fits; see its callers. */
-export function choose(pick: (value: JsonObject) => Check | null, hint: string): Check {
-  return (value, at) => {
-    const check = isObject(value) ? pick(value) : null
-    return check === null ? invalid(at, hint) : check(value, at)
-  }
+/** One of several forms. `pick` names the one whose discriminating field fits. */
+export function choose<Name extends string>(
+  forms: Readonly<Record<Name, Check>>,
+  pick: (value: JsonObject) => NoInfer<Name> | null,
+  hint: string,
+): Check {
+  const inner = Object.values<Check>(forms).map((form): Part => ['', form])
+  return madeOf(inner, (value, at) => {
+    const name = isObject(value) ? pick(value) : null
+    return name === null ? invalid(at, hint) : forms[name](value, at)
+  })
 }
 
 export function isObject(value: Json): value is JsonObject {

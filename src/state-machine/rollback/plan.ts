@@ -4,8 +4,11 @@
  * revision those that the change itself names.
  */
 import {
+  decodeDocuments,
   grantTermsOf,
+  isSystemPath,
   kindWritten,
+  levelOfSafeguards,
   type Op,
   type Path,
   type ProposeBody,
@@ -15,6 +18,7 @@ import { refusal, type Refusal } from '../../base/errors.js'
 import { canonicalText, type Json } from '../../signing/index.js'
 import { oneWayAmong, weakens } from '../after-state.js'
 import type { BindingRules, ReadContext } from '../apply-context.js'
+import { checkSealedOps, checkValues } from '../check-values.js'
 import type { Activation, EntryContent, Grant } from '../events.js'
 import { levelOfRollback } from '../features.js'
 import { refuse, type Refused } from '../refused.js'
@@ -61,6 +65,27 @@ function grantFor(
   const stays = paths.filter((path) => !named.includes(path) || oneWay.includes(path))
   if (stays.length === paths.length) return { kind: 'none', why: 'one-way' }
   return { kind: 'granted', grant: { ...verdict.terms, stays } }
+}
+
+/**
+ * The values of a change's own plan pass what its other values must pass. Else approvers would count on a rollback
+ * that is refused when it is needed, and a change could go out in stages without a way back.
+ */
+export function checkPlan(
+  context: Pick<ReadContext, 'state'>,
+  { rollback }: Pick<ProposeBody, 'rollback'>,
+  parts: Parts,
+): Refusal | null {
+  const { featureLevel } = context.state.governance
+  const ops = rollback?.ops
+  if (ops === undefined || featureLevel < levelOfSafeguards) return null
+  const documents = ops.filter(({ path }) => isSystemPath(path))
+  const decoded = decodeDocuments(documents, featureLevel)
+  const fault =
+    decoded.kind === 'refused'
+      ? decoded.refusal
+      : (checkSealedOps(context, ops) ?? checkValues(context, ops, () => parts))
+  return fault && { ...fault, message: `In the rollback plan: ${fault.message}` }
 }
 
 /** What the grant writes, in the order of the paths. */
