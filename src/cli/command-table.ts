@@ -11,6 +11,8 @@ export interface CommandRow {
   readonly isHidden?: true
   /** Its result is data: a value, a file, a script or a stream of values. It is never wrapped. */
   readonly printsData?: true
+  /** Exit code 0 means that what it checked is good, so it takes `--help` only as its sole argument. */
+  readonly isVerdict?: true
   readonly load?: () => Promise<CommandModule>
   readonly commands?: CommandRows
 }
@@ -127,6 +129,7 @@ const setUp: CommandRows = {
       verify: {
         summary: 'verify a whole backup, offline',
         examples: ['backup verify /backups/shop'],
+        isVerdict: true,
         load: () => import('./commands/backup-verify.js'),
       },
     },
@@ -217,6 +220,7 @@ const setUp: CommandRows = {
       check: {
         summary: 'check an admission policy before you propose it',
         examples: ['admission check admission.yaml'],
+        isVerdict: true,
         load: () => import('./commands/admission-check.js'),
       },
       schema: {
@@ -447,6 +451,7 @@ const reading: CommandRows = {
   check: {
     summary: 'check the values of a configuration file against known good files',
     examples: ['check redis.conf --system redis --valid ./known-good'],
+    isVerdict: true,
     load: () => import('./commands/check.js'),
   },
   signal: {
@@ -486,6 +491,7 @@ const reading: CommandRows = {
       verify: {
         summary: 'verify a receipt or a .tlog-proof file, offline',
         examples: ['audit verify receipt.json --genesis genesis.json'],
+        isVerdict: true,
         load: () => import('./commands/audit-verify.js'),
       },
       policy: {
@@ -514,6 +520,7 @@ const reading: CommandRows = {
       replay: {
         summary: 'replay a whole log, and verify every signature, policy and state',
         examples: ['audit replay mirror --genesis genesis.json'],
+        isVerdict: true,
         load: () => import('./commands/audit-replay.js'),
       },
       export: {
@@ -524,6 +531,7 @@ const reading: CommandRows = {
       fsck: {
         summary: 'check a whole mirror of a log, offline',
         examples: ['audit fsck mirror --policy policy'],
+        isVerdict: true,
         load: () => import('./commands/audit-fsck.js'),
       },
     },
@@ -531,6 +539,7 @@ const reading: CommandRows = {
   drift: {
     summary: 'compare files with the active values; exit 1 if they differ',
     examples: ['drift config/ --below /prod/'],
+    isVerdict: true,
     load: () => import('./commands/drift.js'),
   },
 }
@@ -542,6 +551,7 @@ const deploying: CommandRows = {
       'gate "$IMAGE@$DIGEST" --for prod/payments --as pipeline',
       'gate payments.tar.gz --for prod/payments --as pipeline --wait 30m',
     ],
+    isVerdict: true,
     load: () => import('./commands/gate.js'),
   },
   'verify-artifact': {
@@ -549,6 +559,7 @@ const deploying: CommandRows = {
     examples: [
       'verify-artifact payments.tar.gz --for prod/payments --genesis genesis.json --max-age 24h',
     ],
+    isVerdict: true,
     load: () => import('./commands/verify-artifact.js'),
   },
   deployments: {
@@ -681,6 +692,7 @@ const governing: CommandRows = {
       check: {
         summary: 'check that a policy file is valid and that enough people can approve',
         examples: ['policy check prod.yaml'],
+        isVerdict: true,
         load: () => import('./commands/policy-check.js'),
       },
       'what-if': {
@@ -725,6 +737,7 @@ const governing: CommandRows = {
           'schema check limits.yaml',
           'schema check limits.yaml --offline --value new-limits.yaml',
         ],
+        isVerdict: true,
         load: () => import('./commands/schema-check.js'),
       },
     },

@@ -12,6 +12,11 @@ import { helpLayout } from './layout/fit-help.js'
 import { createOutput } from './output.js'
 import { createSession, type Session } from './session.js'
 import { addSharedOptions } from './shared-options.js'
+import {
+  refuseOptionAsValue,
+  refuseOptionsOfParent,
+  refuseRepeatedOptions,
+} from './strict-arguments.js'
 import { version } from '../base/version.js'
 import { workDone } from '../base/work-done.js'
 import type { CliEnvironment } from './environment.js'
@@ -31,9 +36,10 @@ export async function runCommandLine(
   const json = argv.includes('--json')
   const running: Running = { command: wordsOf(argv), canReadLocally: false }
   const sessions: Session[] = []
-  const program = createProgram(environment, running, sessions)
+  const words = helpAsOption(argv)
+  const program = createProgram(words, environment, running, sessions)
   try {
-    await program.parseAsync(helpAsOption(argv), { from: 'user' })
+    await program.parseAsync(words, { from: 'user' })
     return 0
   } catch (thrown) {
     if (thrown instanceof CommanderError && thrown.exitCode === 0) return 0
@@ -47,6 +53,7 @@ export async function runCommandLine(
 }
 
 function createProgram(
+  argv: readonly string[],
   environment: CliEnvironment,
   running: Running,
   sessions: Session[],
@@ -69,6 +76,11 @@ function createProgram(
       getOutHasColors: () => false,
     })
   addSharedOptions(program)
+  refuseRepeatedOptions(program)
+  // `gate "$IMAGE"` must not end with 0 because the variable holds --version.
+  program.prependListener('option:version', () => {
+    if (running.command !== 'countersign') throw usage('--version cannot be used with a command.')
+  })
   for (const { title, commands } of commandGroups) addCommands(program, title, commands)
   nameWhatRuns(program)
   program.hook('postAction', () => {
@@ -93,6 +105,9 @@ function createProgram(
     parent.hook('preSubcommand', async (_, command) => {
       running.command = nameOf(command)
       await defineCommand(command)
+      if (parent !== program) refuseOptionsOfParent(parent)
+      refuseOptionAsValue(command, program, argv)
+      refuseRepeatedOptions(command)
       running.canReadLocally = command.options.some(({ long }) => long === '--local')
     })
   }
@@ -107,6 +122,12 @@ function createProgram(
       return session
     })
     command.addHelpText('after', exampleText(examples))
+    // Among other arguments, -h may have come from a variable, and the help ends with 0.
+    if (row.isVerdict === true && argv.length - argv.indexOf(command.name()) > 2) {
+      command.addHelpText('beforeAll', () => {
+        throw usage('This command takes -h and --help only without other arguments.')
+      })
+    }
   }
 }
 

@@ -14,7 +14,11 @@ import { ReceiptWorld } from '../audit/receipt/receipt-world.js'
 import { loneMachine, tick } from './lone-machine.js'
 import { run, type Ran, type TerminalOptions } from './terminal.js'
 
-const workingDirectory = t.testdir({ 'app.tar': 'bytes', folder: {} })
+const digestOf = (text: string) => `sha256:${createHash('sha256').update(text).digest('hex')}`
+const workingDirectory = t.testdir({
+  ...{ 'app.tar': 'bytes', folder: {} },
+  ...{ [`app@${digestOf('a')}`]: 'other bytes', [digestOf('a')]: {} },
+})
 const directory = path.join(workingDirectory, '.countersign')
 await run(['init', '--example'], { workingDirectory })
 const client = await loneMachine(directory)
@@ -22,7 +26,6 @@ const { clusterId } = client.machine.status()
 await tick(client, directory)
 
 const target = 'prod/payments'
-const digestOf = (text: string) => `sha256:${createHash('sha256').update(text).digest('hex')}`
 const pathOf = (build: string) => deploymentPath({ target, digest: digestOf(build) })
 const valueOf = (build: string) => ({ artifact: 'payments', digest: digestOf(build), target })
 
@@ -30,7 +33,8 @@ const cs = (...argv: string[]) => run([...argv, '--json', '--yes'], { workingDir
 
 function gate(build: string, more: string[] = [], how: Partial<TerminalOptions> = {}) {
   const argv = ['gate', `payments@${digestOf(build)}`, '--for', target, '--as', 'pipeline']
-  return run([...argv, '--wait', '0', '--json', ...more], { workingDirectory, client, ...how })
+  const wait = more.includes('--wait') ? [] : ['--wait', '0']
+  return run([...argv, ...wait, '--json', ...more], { workingDirectory, client, ...how })
 }
 
 const idOf = ({ json }: Ran) => String((json.ok ? json.result : json.error.details)['changeId'])
@@ -279,6 +283,11 @@ await t.test('bad input is refused before anything is proposed', async (t) => {
     [['payments@sha256:abc'], /no valid digest/],
     [[digest.slice(7)], /no valid digest/],
     [['./missing.tar'], /no file/],
+    [[`evil:latest #@${digest}`], /not an image reference/],
+    [[`app@${digestOf('a')}`], /is also a file with another digest/],
+    [[path.join(workingDirectory, `app@${digestOf('a')}`)], /is also a file with another digest/],
+    [[digestOf('a')], /not a file/],
+    [[digest, '--for', 'prod', '--for', 'test'], /--for is given twice/],
     [['folder'], /not a file/],
     [[digest, '--for', '/prod'], /not a target/],
     [[digest, '--name', 'a\nb'], /artifact must be one line/],
@@ -290,7 +299,8 @@ await t.test('bad input is refused before anything is proposed', async (t) => {
     [['app.tar', '--receipt', 'app.tar'], /overwrite the artifact/],
   ]
   for (const [words, stderr] of cases) {
-    const argv = ['gate', '--for', target, '--as', 'pipeline', '--wait', '0', ...words]
+    const usual = Object.entries({ '--for': target, '--as': 'pipeline', '--wait': '0' })
+    const argv = ['gate', ...usual.filter(([name]) => !words.includes(name)).flat(), ...words]
     t.match(await run(argv, { workingDirectory, client }), { exit: 2, stderr }, words.join(' '))
   }
   const argv = ['gate', digest, '--for', target, '--as', 'agent']

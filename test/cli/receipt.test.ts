@@ -43,6 +43,7 @@ const cases = [
   ['change.receipt.json --genesis missing', 2, 'INPUT_INVALID'],
   ['change.receipt.json --genesis genesis.json --policy policy', 2, 'USAGE'],
   ['change.receipt.json', 2, 'USAGE'],
+  ['change.receipt.json --genesis other.json --genesis genesis.json', 2, 'USAGE'],
 ] as const
 
 await t.test('a receipt is judged offline, and each ending has its own code', async (t) => {

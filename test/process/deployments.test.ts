@@ -80,10 +80,11 @@ await t.test(
 
 await t.test('the receipt gives the same answer offline, for this digest and target', async (t) => {
   const genesis = path.join(stage.directory, 'genesis.json')
-  const verify = (...words: string[]) =>
-    run(['verify-artifact', '--for', target, '--genesis', genesis, ...words], {
-      workingDirectory: cwd,
-    })
+  const verify = (...words: string[]) => {
+    const usual = Object.entries({ '--for': target, '--genesis': genesis })
+    const others = usual.filter(([name]) => !words.includes(name)).flat()
+    return run(['verify-artifact', ...others, ...words], { workingDirectory: cwd })
+  }
   const good = await verify('app.tar', '--max-age', '1h')
   t.match(good, { exit: 0, stdout: /by bob, carol/, stderr: /cannot show a later revocation/ })
   const receipt = await readFile(path.join(cwd, 'countersign-receipt.json'), 'utf8')

@@ -13,7 +13,8 @@ export function define(command: Command, open: OpenSession): void {
       const program = command.parent ?? command
       const typed = await readTypedLine(program, words)
       // `approve --dir c <Tab>` asks the cluster of that folder.
-      program.parseOptions([...typed.shared, '--timeout', patience])
+      program.parseOptions([...typed.shared])
+      program.setOptionValueWithSource('timeout', patience, 'cli')
       const session = open()
       const { command: called, expected, last } = typed
       const candidates =

@@ -6,7 +6,7 @@ import { shortCode } from '../../signing/index.js'
 import type { OpenSession } from '../command-module.js'
 import { usage } from '../failures.js'
 import { explain } from '../failure-text.js'
-import { countOption } from '../shared-options.js'
+import { countOption, gather } from '../shared-options.js'
 import { diffLines } from '../present/diff.js'
 import { plainJson } from '../present/plain-json.js'
 import { decisionQuestion, proposalQuestion } from '../present/review.js'
@@ -40,7 +40,7 @@ export function define(command: Command, open: OpenSession): void {
     .option(
       '--seal-secrets <service>',
       'seal the secrets in the files, so that only this service can read them; repeatable',
-      (name: string, before: readonly string[] | undefined) => [...(before ?? []), name],
+      gather,
     )
     .option(
       '--per-change <n>',

@@ -47,10 +47,19 @@ function main(): number {
 function parsed() {
   const text = { type: 'string' } as const
   try {
-    return parseArgs({
+    const read = parseArgs({
       options: { genesis: text, policy: text, level: text, json: { type: 'boolean' } },
       allowPositionals: true,
+      tokens: true,
     })
+    // parseArgs keeps the last value of a repeated option.
+    const kept: Readonly<Record<string, unknown>> = read.values
+    for (const token of read.tokens) {
+      if (token.kind === 'option' && token.value !== undefined && token.value !== kept[token.name]) {
+        throw new Error(`--${token.name} is given twice, with different values.`)
+      }
+    }
+    return read
   } catch (thrown) {
     throw new CountersignError('USAGE', `${CountersignError.from(thrown).message}\n\n${help}`)
   }
