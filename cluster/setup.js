@@ -65,6 +65,8 @@ function install() {
   console.error('Installing packages (npm ci), about half a minute ...')
   // Scripts of packages are not run: nothing here needs one, the binaries come prebuilt.
   const parts = ['ci', '--ignore-scripts', '--include=dev', '--no-audit', '--no-fund']
+  // `npm install --global` hands that setting down to its scripts.
+  parts.push('--global=false', '--location=project')
   const npm = process.env['npm_execpath']
   const result =
     npm?.endsWith('.js') === true

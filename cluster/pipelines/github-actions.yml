@@ -37,7 +37,9 @@ jobs:
       - name: Install Countersign
         env:
           INSTALL_FROM: ${{ vars.INSTALL_FROM }}
-        run: npm install --global "$INSTALL_FROM"
+        run: |
+          npm install --global "$INSTALL_FROM"
+          countersign version
       - name: Wait for the approvals
         env:
           PIPELINE_KEY: ${{ secrets.PIPELINE_KEY }}

@@ -26,6 +26,7 @@ variables:
     - if: $IMAGE != ""
   before_script:
     - npm install --global "$INSTALL_FROM"
+    - countersign version
 
 approval:
   extends: .countersign
