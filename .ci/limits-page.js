@@ -479,10 +479,19 @@ const sections = [
     values: ({ admission }) => admission.admissionLimits,
     rows: {
       reviewBytesMax: ['one review, with the old and the new object', 'HTTP 413'],
+      reviewPiecesMax: ['pieces in which one review arrives', 'HTTP 413'],
+      valuesReadMax: [
+        'values on the way to the images of both objects. A container counts three times',
+        'the object is denied',
+      ],
+      bytesInFlightMax: [
+        'unfinished requests of all connections',
+        'the address that holds the most gets HTTP 429 for its oldest',
+      ],
       imagesMax: ['new or changed images in one object', 'the object is denied'],
       imageLengthMax: ['characters of an image reference', 'the object is denied'],
       imagesShownMax: ['images explained in one answer', 'the others are counted'],
-      connectionsMax: ['connections of each port', 'the new one is closed'],
+      connectionsMax: ['connections of each port', 'the address with the most loses its least recently used one'],
       requestTimeoutMs: ['time to receive a request', 'HTTP 408'],
       idleTimeoutMs: ['time between two requests on a connection', closed],
       catchUpMs: ['time that a restart with a stale copy waits for a newer one', 'it is ready'],

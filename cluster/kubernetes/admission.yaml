@@ -14,6 +14,33 @@ spec:
     - { name: webhook, port: 443, targetPort: webhook }
     - { name: status, port: 7501, targetPort: status }
 ---
+apiVersion: networking.k8s.io/v1
+# Whoever can keep the webhook busy can stop all new pods. This needs a network plugin that enforces policies.
+kind: NetworkPolicy
+metadata:
+  name: countersign-admission
+  namespace: countersign-admission
+spec:
+  podSelector:
+    matchLabels: { app.kubernetes.io/name: countersign-admission }
+  policyTypes: [Ingress]
+  ingress:
+    # Only the API server may send reviews.
+    - ports: [{ port: webhook }]
+      from:
+        - ipBlock:
+            cidr: ${API_SERVERS}
+        # Where the API server calls through Konnectivity, its agents open the connections.
+        - namespaceSelector:
+            matchLabels: { kubernetes.io/metadata.name: kube-system }
+          podSelector:
+            matchLabels: { k8s-app: konnectivity-agent }
+    # The namespace of your Prometheus. The probes of the kubelet need no rule.
+    - ports: [{ port: status }]
+      from:
+        - namespaceSelector:
+            matchLabels: { kubernetes.io/metadata.name: monitoring }
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -3,11 +3,11 @@ import { certificatesIn, summaryOf, type LiveIdentity } from '../base/certificat
 import type { CountersignError } from '../base/errors.js'
 import { openCopy, type CopyOptions } from '../edge/index.js'
 import { listenOn } from '../server/http/index.js'
-import { decide, type Decision } from './decide.js'
+import { decide, imageFieldsOf, type Decision } from './decide.js'
 import { CopyReader, staleUnder, type PolicyState } from './knowledge.js'
 import { admissionLimits } from './limits.js'
 import { policiesPrefix } from './policy-schema.js'
-import type { Review } from './review.js'
+import { readReview, reviewAnswer, type Review } from './review.js'
 import { createAdmissionMetrics, createStatusServer, type AdmissionStatus } from './status.js'
 import { createWebhookServer, webhookPath } from './webhook-server.js'
 
@@ -109,9 +109,11 @@ export async function startAdmission(options: AdmissionOptions): Promise<Admissi
     throw thrown
   }
 
-  function answer(review: Review): Decision {
+  function answer(body: Buffer): object {
     const beganMs = elapsedMs()
-    const decision = decide(review, reader.now())
+    const knowledge = reader.now()
+    const review = readReview(body, (kind) => imageFieldsOf(kind, knowledge))
+    const decision = decide(review, knowledge)
     metrics.decided(decision, (elapsedMs() - beganMs) / 1000)
     // The objects stay out of the log: the environment of a container may hold secrets.
     const { object: _object, oldObject: _oldObject, ...request } = review
@@ -120,7 +122,7 @@ export async function startAdmission(options: AdmissionOptions): Promise<Admissi
       ...{ event: 'decision', time: new Date(wallMs()).toISOString(), allowed, reason },
       ...{ ...request, images, revision: copy.replica.view.revision },
     })
-    return decision
+    return reviewAnswer(review.uid, decision)
   }
 
   function logPolicy(): void {

@@ -5,12 +5,12 @@
 import { membersOf } from '../base/unknown-json.js'
 import { escapeLine } from '../client/review/index.js'
 import { checkImage, copyAge, nameReader, type Verdict } from './check-image.js'
-import { builtInKinds, imagesIn, type ImageUse } from './images.js'
+import { builtInKinds, imagesIn, type ImageFields, type ImageUse } from './images.js'
 import { staleUnder, type Knowledge, type PolicyState } from './knowledge.js'
 import { admissionLimits } from './limits.js'
-import type { Answer, Review } from './review.js'
+import { tooManyValues, type Answer, type Review } from './review.js'
 
-const { imagesMax, imagesShownMax, imageLengthMax } = admissionLimits
+const { imagesMax, imagesShownMax, imageLengthMax, valuesReadMax } = admissionLimits
 
 /** Why an object is admitted, the most doubtful first. */
 export const allowingReasons = [
@@ -44,15 +44,24 @@ interface Checked extends ImageUse {
   readonly verdict: Verdict
 }
 
+/** Undefined for a kind that is neither built in nor in the policy. */
+export function imageFieldsOf(kind: string, { state }: Knowledge): ImageFields | undefined {
+  const ofPolicy = state.kind === 'active' ? state.policy.kinds.get(kind) : undefined
+  return builtInKinds.get(kind) ?? ofPolicy
+}
+
 export function decide(review: Review, knowledge: Knowledge): Decision {
   const { operation, kind, object, namespace } = review
   if (operation === 'DELETE' || operation === 'CONNECT') return allow('no-images')
+  if (object === tooManyValues) {
+    const what = `more than ${valuesReadMax} values in its containers, volumes and images`
+    return deny('invalid-object', `The object has ${what}. Split it.`)
+  }
   if ((operation !== 'CREATE' && operation !== 'UPDATE') || membersOf(object) !== object) {
     return deny('invalid-object', 'The review does not create or update an object.')
   }
   const { state, policyPath } = knowledge
-  const policy = state.kind === 'active' ? state.policy : null
-  const fields = builtInKinds.get(kind) ?? policy?.kinds.get(kind)
+  const fields = imageFieldsOf(kind, knowledge)
   if (fields === undefined) {
     if (state.kind !== 'active') return withoutPolicy(state.kind, policyPath)
     const next = `Add it to \`kinds\` in ${policyPath}, or remove it from the rules of the webhook.`
@@ -63,7 +72,8 @@ export function decide(review: Review, knowledge: Knowledge): Decision {
   const uses = imagesIn(object, fields)
   const before = operation === 'UPDATE' ? imagesIn(review.oldObject, fields) : null
   const kept = new Set(before?.map(keyOf))
-  const fresh = uses.filter((use) => use.image === null || !kept.has(keyOf(use)))
+  const fresh =
+    before === null ? uses : uses.filter((use) => use.image === null || !kept.has(keyOf(use)))
   if (uses.length === 0) {
     if (fields.optional || before?.length === 0) return allow('no-images')
     const where = [...fields.podSpecs, ...fields.images].join(', ')

@@ -59,42 +59,54 @@ export function isFieldPath(text: string): boolean {
   return text.split('.').every((step) => /^[\w-]+(\[\])?$/.test(step))
 }
 
-export function imagesIn(object: unknown, { podSpecs, images }: ImageFields): readonly ImageUse[] {
+/** Every field that {@link imagesIn} looks at. */
+export function fieldsReadFor({ podSpecs, images }: ImageFields): readonly string[] {
   const inPods = podSpecs.flatMap((spec) =>
-    inPodSpec.flatMap(({ list, field, what }) =>
-      valuesAt(object, `${spec}.${list}`).flatMap((item) => {
-        const { name } = membersOf(item)
-        const place = typeof name === 'string' ? `${what} ${name}` : what
-        return usesAt(item, field, podSpecs.length === 1 ? place : `${place} of ${spec}`)
-      }),
-    ),
+    inPodSpec.flatMap(({ list, field }) => [`${spec}.${list}.name`, `${spec}.${list}.${field}`]),
   )
-  return [...inPods, ...images.flatMap((field) => usesAt(object, field, field))]
+  return [...inPods, ...images]
 }
 
-function usesAt(object: unknown, field: string, place: string): readonly ImageUse[] {
-  return valuesAt(object, field).map((value) => ({
-    place,
-    image: typeof value === 'string' ? value : null,
-  }))
+export function imagesIn(object: unknown, { podSpecs, images }: ImageFields): readonly ImageUse[] {
+  const uses: ImageUse[] = []
+  const add = (start: unknown, steps: readonly string[], place: string): void => {
+    visit(start, steps, (value) => uses.push({ place, image: typeof value === 'string' ? value : null }))
+  }
+  for (const spec of podSpecs) {
+    for (const { list, field, what } of inPodSpec) {
+      const steps = field.split('.')
+      visit(object, `${spec}.${list}`.split('.'), (item) => {
+        const { name } = membersOf(item)
+        const place = typeof name === 'string' ? `${what} ${name}` : what
+        add(item, steps, podSpecs.length === 1 ? place : `${place} of ${spec}`)
+      })
+    }
+  }
+  for (const field of images) add(object, field.split('.'), field)
+  return uses
 }
 
 /** Takes the place of what cannot be walked through, so that it is denied and not skipped. */
 const wrongType = Symbol('wrong type')
 
-function valuesAt(start: unknown, field: string): readonly unknown[] {
-  let values: readonly unknown[] = [start]
-  for (const step of field.split('.')) {
-    const isList = step.endsWith('[]')
-    const name = isList ? step.slice(0, -2) : step
-    values = values.flatMap((value): readonly unknown[] => {
-      const members = membersOf(value)
-      if (members !== value) return [wrongType]
-      const member = Object.hasOwn(members, name) ? members[name] : null
-      if (member == null) return []
-      if (!isList) return [member]
-      return Array.isArray(member) ? member : [wrongType]
-    })
+/** Calls `found` with each value that the steps from `at` on lead to. */
+function visit(
+  value: unknown,
+  steps: readonly string[],
+  found: (value: unknown) => void,
+  at = 0,
+): void {
+  const step = steps[at]
+  const members = membersOf(value)
+  if (step === undefined || members !== value) {
+    found(step === undefined ? value : wrongType)
+    return
   }
-  return values
+  const isList = step.endsWith('[]')
+  const name = isList ? step.slice(0, -2) : step
+  const member = Object.hasOwn(members, name) ? members[name] : null
+  if (member == null) return
+  if (!isList) visit(member, steps, found, at + 1)
+  else if (!Array.isArray(member)) found(wrongType)
+  else for (const item of member) visit(item, steps, found, at + 1)
 }

@@ -2,6 +2,11 @@
 export const admissionLimits = {
   /** The API server takes objects of up to 3 MiB, and the review of an update has two. */
   reviewBytesMax: 8 * 1024 * 1024,
+  /** TLS brings 16 KiB at a time, and Go writes no less than 4 KiB. */
+  reviewPiecesMax: 16_384,
+  /** A container counts three times: itself, its name and its image. The largest pod has some thousands. */
+  valuesReadMax: 131_072,
+  bytesInFlightMax: 128 * 1024 * 1024,
   imagesMax: 256,
   /** A name of 255 characters, a tag of 128, and a digest. */
   imageLengthMax: 512,

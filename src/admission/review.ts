@@ -1,7 +1,9 @@
 /** The AdmissionReview of Kubernetes (admission.k8s.io/v1): what the API server asks, and what it is answered. */
 import { CountersignError } from '../base/errors.js'
 import { membersOf, textOf } from '../base/unknown-json.js'
-import { kindName } from './images.js'
+import { fieldsReadFor, kindName, type ImageFields } from './images.js'
+import { admissionLimits } from './limits.js'
+import { pickJson, selectionOf, TooManyValues, type Selection } from './pick-json.js'
 
 const head = { apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview' } as const
 /** The longest name of an object, and of a group. */
@@ -18,6 +20,7 @@ export interface Review {
   readonly name: string
   readonly user: string
   readonly dryRun: boolean
+  /** Only the fields that lead to images, or {@link tooManyValues}. */
   readonly object: unknown
   readonly oldObject: unknown
 }
@@ -33,29 +36,76 @@ export interface Answer {
   readonly changes: readonly string[]
 }
 
-/** Throws INPUT_INVALID for what cannot be answered, since the answer has to repeat its uid. */
-export function readReview(body: unknown): Review {
-  const { apiVersion, kind, request: given } = membersOf(body)
+/** Stands for an object that was not read to its end. */
+export const tooManyValues = Symbol('too many values')
+
+const headSelection = selectionOf([
+  ...['apiVersion', 'kind'],
+  ...[
+    ...['uid', 'operation', 'kind.group', 'kind.kind', 'subResource', 'namespace', 'name'],
+    ...['userInfo.username', 'dryRun', 'object.metadata.name', 'object.metadata.generateName'],
+  ].map((field) => `request.${field}`),
+])
+
+/**
+ * Reads the body twice, because the kind says which fields of the objects are needed. Throws INPUT_INVALID for what
+ * cannot be answered, since the answer has to repeat its uid.
+ */
+export function readReview(
+  body: Buffer,
+  fieldsOf: (kind: string) => ImageFields | undefined,
+): Review {
+  const { apiVersion, kind: type, request: given } = membersOf(pick(body, headSelection))
   const request = membersOf(given)
   const [uid, namespace] = [textOf(request['uid']), textOf(request['namespace'])]
-  const isReview = apiVersion === head.apiVersion && kind === head.kind && uid !== ''
+  const isReview = apiVersion === head.apiVersion && type === head.kind && uid !== ''
   if (!isReview || uid.length > nameLengthMax || namespace.length > nameLengthMax) {
     throw new CountersignError(
       'INPUT_INVALID',
       `The body is not an ${head.kind} of ${head.apiVersion} with a request. Set admissionReviewVersions: [v1].`,
     )
   }
-  const { object, oldObject } = request
-  const type = membersOf(request['kind'])
-  const { name, generateName } = membersOf(membersOf(object)['metadata'])
+  const named = membersOf(request['kind'])
+  const kind = kindName({ group: short(named['group']), kind: short(named['kind']) })
+  const fields = fieldsOf(kind)
+  const { name, generateName } = membersOf(membersOf(request['object'])['metadata'])
   return {
-    ...{ uid, namespace, object, oldObject },
+    ...{ uid, namespace },
+    ...(fields === undefined ? { object: request['object'], oldObject: null } : objectsIn(body, fields)),
     operation: short(request['operation']),
-    kind: kindName({ group: short(type['group']), kind: short(type['kind']) }),
+    kind,
     subResource: short(request['subResource']),
     name: short(request['name']) || short(name) || short(generateName),
     user: short(membersOf(request['userInfo'])['username']),
     dryRun: request['dryRun'] === true,
+  }
+}
+
+const selections = new WeakMap<ImageFields, Selection>()
+
+function objectsIn(body: Buffer, fields: ImageFields): Pick<Review, 'object' | 'oldObject'> {
+  const selection =
+    selections.get(fields) ??
+    selectionOf(
+      ['request.object', 'request.oldObject'].flatMap((start) => [
+        start,
+        ...fieldsReadFor(fields).map((field) => `${start}.${field}`),
+      ]),
+    )
+  selections.set(fields, selection)
+  const picked = pick(body, selection)
+  if (picked === tooManyValues) return { object: tooManyValues, oldObject: null }
+  const { object, oldObject } = membersOf(membersOf(picked)['request'])
+  return { object, oldObject }
+}
+
+function pick(body: Buffer, selection: Selection): unknown {
+  try {
+    return pickJson(body, selection, admissionLimits.valuesReadMax)
+  } catch (thrown) {
+    if (thrown instanceof TooManyValues) return tooManyValues
+    if (!(thrown instanceof SyntaxError)) throw thrown
+    throw new CountersignError('INPUT_INVALID', 'The body is not valid JSON.', { cause: thrown })
   }
 }
 

@@ -6,6 +6,7 @@ import type { CopyStatus } from '../edge/index.js'
 import { collectProcessMetrics } from '../server/admin/index.js'
 import { addFailures, answerError, securityHeaders, type RouteRow } from '../server/http/index.js'
 import { allowingReasons, denyingReasons, type Decision } from './decide.js'
+import { deadlines, limitConnections } from './in-flight.js'
 import type { PolicyState } from './knowledge.js'
 import { admissionLimits } from './limits.js'
 import type { FailMode } from './policy-schema.js'
@@ -36,8 +37,11 @@ export function createStatusServer(
   unexpected: (error: CountersignError) => void,
 ): FastifyInstance {
   const { requestTimeoutMs: requestTimeout, connectionsMax } = admissionLimits
-  const server = Fastify({ bodyLimit: 1024, requestTimeout, forceCloseConnections: true })
-  server.server.maxConnections = connectionsMax
+  const server = Fastify({
+    ...{ http: deadlines, requestTimeout },
+    ...{ bodyLimit: 1024, forceCloseConnections: true },
+  })
+  limitConnections(server.server, connectionsMax)
   server.addHook('onRequest', (_request, reply, done) => {
     void reply.headers(securityHeaders)
     done()

@@ -1,7 +1,7 @@
 /** The decision about one review, for a copy that is given as data. */
 import fc from 'fast-check'
 import t from 'tap'
-import { decide } from '../../src/admission/decide.js'
+import { decide, imageFieldsOf } from '../../src/admission/decide.js'
 import type { Approval, Knowledge, PolicyState } from '../../src/admission/knowledge.js'
 import { admissionLimits } from '../../src/admission/limits.js'
 import { readPolicy } from '../../src/admission/policy.js'
@@ -31,7 +31,12 @@ function knowing(fields: object = {}, more: Partial<Knowledge> = {}): Knowledge 
 }
 
 const ask = (object: object, request: object = {}, knowledge = knowing()) =>
-  decide(readReview(reviewBody(object, request)), knowledge)
+  decide(
+    readReview(Buffer.from(JSON.stringify(reviewBody(object, request))), (kind) =>
+      imageFieldsOf(kind, knowledge),
+    ),
+    knowledge,
+  )
 const ofKind = (group: string, kind: string) => ({ kind: { group, version: 'v1', kind } })
 const update = (oldObject: object) => ({ operation: 'UPDATE', oldObject })
 const workload = (image: string, more = {}) => ({ spec: { template: pod(image), ...more } })

@@ -1,4 +1,6 @@
 /** The webhook over TLS, with its copy of a signed world. */
+import type { ClientRequest, IncomingMessage } from 'node:http'
+import https from 'node:https'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import {
@@ -217,4 +219,43 @@ await t.test('with a client CA, only its certificates get an answer', async (t) 
   const caller = await issueNodeCertificate(authority, { id: 'api', names: [] })
   const identity = { cert: caller.certificate, key: caller.privateKey }
   t.equal((await post(admission.url, body, { ca, ...identity })).status, 200)
+})
+
+await t.test('the largest stored objects pass, and a heavier one is denied unread', async (t) => {
+  const webhook = await webhookBelow(t, await cluster(t))
+  await webhook.set({ [policyPath]: usual, ...approvalsOf([1]) })
+  const update = async (spec: object) => {
+    const body = reviewBody({ spec }, { operation: 'UPDATE', oldObject: { spec } })
+    return (await post(webhook.admission.url, body, { ca })).response
+  }
+  const container = (n: number) => ({ name: `c${n}`, image: imageOf(1) })
+  // Each fills the 1.5 MiB that etcd takes.
+  t.ok((await update({ containers: [{ ...container(0), args: Array(780_000).fill('') }] })).allowed)
+  t.ok((await update({ containers: Array.from({ length: 15_000 }, (_, n) => container(n)) })).allowed)
+  t.match(await update({ containers: Array(admissionLimits.valuesReadMax / 2).fill({}) }), {
+    ...{ uid: 'uid-1', allowed: false },
+    status: { message: /more than 131072 values/ },
+  })
+})
+
+await t.test('unfinished requests lose their bytes to a review that needs them', async (t) => {
+  const webhook = await webhookBelow(t, await cluster(t))
+  await webhook.set({ [policyPath]: usual, ...approvalsOf([1]) })
+  const { url } = webhook.admission
+  const { reviewBytesMax, bytesInFlightMax } = admissionLimits
+  const headers = { 'content-type': 'application/json', 'content-length': reviewBytesMax }
+  const almost = Buffer.alloc(reviewBytesMax - 1, ' ')
+  const unfinished: ClientRequest[] = []
+  const answers: IncomingMessage[] = []
+  while (unfinished.length * reviewBytesMax < bytesInFlightMax) {
+    const request = https.request(url, { method: 'POST', ca, headers, agent: false })
+    request.on('response', (answer) => answers.push(answer)).on('error', () => undefined)
+    unfinished.push(request)
+    await new Promise((resolve) => request.write(almost, resolve))
+  }
+  const large = JSON.stringify(reviewBody(pod(imageOf(1)))).padEnd(reviewBytesMax)
+  t.ok((await post(url, large, { ca })).response.allowed)
+  await until(() => answers.length > 0)
+  t.same([answers[0]?.statusCode, answers[0]?.headers['retry-after']], [429, '1'])
+  for (const request of unfinished) request.destroy()
 })

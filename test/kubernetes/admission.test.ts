@@ -75,6 +75,7 @@ await caughtUp(
 await t.test('the API server accepts the manifests, and the pod is "restricted"', async (t) => {
   const routes: Readonly<Record<string, string>> = {
     Service: `/api/v1/namespaces/${own}/services`,
+    NetworkPolicy: `/apis/networking.k8s.io/v1/namespaces/${own}/networkpolicies`,
     PodDisruptionBudget: `/apis/policy/v1/namespaces/${own}/poddisruptionbudgets`,
     StatefulSet: `/apis/apps/v1/namespaces/${own}/statefulsets`,
     ValidatingWebhookConfiguration: configurationsRoute,
@@ -181,6 +182,14 @@ await t.test("kube-system and the webhook's namespace are no back doors", async 
   await api.create(podsIn(own), pod(webhookImage))
   const debug = { spec: { ephemeralContainers: [{ name: 'a', image: unknown }] } }
   t.match(await api.request('PATCH', `${podsIn(own)}/web/ephemeralcontainers`, debug), denied)
+})
+
+await t.test('a pod that nearly fills an entry of etcd is stored, and updated', async (t) => {
+  const containers = [{ name: 'web', image: approved, args: Array<string>(700_000).fill('') }]
+  t.match(await api.request('POST', pods, pod(approved, { containers }, 'large')), { status: 201 })
+  const patch = (spec: object) => api.request('PATCH', `${pods}/large`, { spec })
+  t.match(await patch({ activeDeadlineSeconds: 600 }), { status: 200 })
+  t.match(await patch({ containers: [{ ...containers[0], image: unknown }] }), denied)
 })
 
 await t.test('100 requests at once each get their own answer', async (t) => {

@@ -1,0 +1,62 @@
+/**
+ * A bounded amount of something, such as bytes or connections, that callers hold. Refusing newcomers at the bound
+ * would let idle strangers shut the API server out. So the address that holds the most loses its oldest claim.
+ */
+
+export interface Claim {
+  readonly address: string
+  /** Called when the claim has been taken away. */
+  readonly evicted: () => void
+}
+
+interface Holder {
+  total: number
+  /** The oldest first. */
+  readonly claims: Map<Claim, number>
+}
+
+export class FairShare {
+  readonly #max: number
+  readonly #holders = new Map<string, Holder>()
+  #total = 0
+
+  constructor(max: number) {
+    this.#max = max
+  }
+
+  /** Evicts claims until the rest fits. This claim can be among them. */
+  add(claim: Claim, amount: number): void {
+    const holder = this.#holders.get(claim.address) ?? { total: 0, claims: new Map<Claim, number>() }
+    this.#holders.set(claim.address, holder)
+    holder.claims.set(claim, (holder.claims.get(claim) ?? 0) + amount)
+    holder.total += amount
+    this.#total += amount
+    while (this.#total > this.#max) this.#evictOne()
+  }
+
+  /** Makes it the newest claim of its address. */
+  renew(claim: Claim): void {
+    const amount = this.release(claim)
+    if (amount > 0) this.add(claim, amount)
+  }
+
+  /** Returns what it held. */
+  release(claim: Claim): number {
+    const holder = this.#holders.get(claim.address)
+    const amount = holder?.claims.get(claim)
+    if (holder === undefined || amount === undefined) return 0
+    holder.claims.delete(claim)
+    holder.total -= amount
+    this.#total -= amount
+    if (holder.claims.size === 0) this.#holders.delete(claim.address)
+    return amount
+  }
+
+  #evictOne(): void {
+    const largest = [...this.#holders.values()].reduce((a, b) => (b.total > a.total ? b : a))
+    const [oldest] = largest.claims.keys()
+    if (oldest === undefined) return
+    this.release(oldest)
+    oldest.evicted()
+  }
+}
