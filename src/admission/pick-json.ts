@@ -25,7 +25,9 @@ export function selectionOf(fields: readonly string[]): Selection {
   return root
 }
 
-export class TooManyValues extends Error {}
+export class TooManyValues extends Error {
+  override readonly name = 'TooManyValues'
+}
 
 /**
  * What `JSON.parse` returns, without the members and items that are not selected. Throws SyntaxError, and

@@ -65,7 +65,7 @@ await t.test('only what is read counts towards the limit', (t) => {
   t.same(pick(`{"b":${deep},"c":[${'{},'.repeat(100_000)}0],"a":1}`, 2), { a: 1 })
   t.ok(pick('{"a":{"containers":[0,0]}}', 5))
   for (const text of ['{"a":{"containers":[0,0,0]}}', `{${'"a":0,'.repeat(5)}`, `{${'"\\n":0,'.repeat(5)}`]) {
-    t.throws(() => pick(text, 5), TooManyValues, text)
+    t.throws(() => pick(text, 5), new TooManyValues(), text)
   }
   t.end()
 })
