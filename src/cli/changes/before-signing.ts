@@ -10,7 +10,7 @@ import type { AsyncSigner } from '../../signing/index.js'
 import type { DiffView } from '../../state-machine/index.js'
 import { badInput } from '../failures.js'
 import { unchangedPaths } from '../present/diff.js'
-import { reviewLines, type Reviewed } from '../present/review.js'
+import { reviewLines, signatoryLines, type Reviewed } from '../present/review.js'
 import type { Session } from '../session.js'
 
 /** Shows what the signature will cover, then `remarks` on it, and waits for a yes. */
@@ -22,7 +22,12 @@ export async function reviewBeforeSigning(
 ): Promise<void> {
   const { output } = session
   refuseUnchanged(reviewed.diff)
-  output.note(...reviewLines(reviewed, output.remarkStyle), '')
+  const { name } = await session.cluster()
+  output.note(
+    ...reviewLines(reviewed, output.remarkStyle),
+    ...signatoryLines(reviewed.body, name),
+    '',
+  )
   if (remarks.length > 0) output.note(...remarks, '')
   await session.confirm(question)
 }

@@ -29,7 +29,12 @@ import {
 import type { OpenSession } from '../command-module.js'
 import { cancelled, usage } from '../failures.js'
 import { decisionSheet } from '../present/change-sheet.js'
-import { decisionQuestion, type DecisionWord } from '../present/review.js'
+import {
+  decisionQuestion,
+  signatoryLines,
+  commentLines,
+  type DecisionWord,
+} from '../present/review.js'
 import { worstFinding } from '../present/risk.js'
 import { whoLines } from '../present/rollout.js'
 import { previewMessage } from './before-signing.js'
@@ -101,6 +106,9 @@ export async function decide(
   if (asks || read.length > 1) await checkAll(decider, read)
   show(decider, read)
   const comment = await commentOf(session, word, options)
+  const signatory = { ...author, notAfter: await client.notAfter() }
+  const { name } = await session.cluster()
+  session.output.note(...signatoryLines(signatory, name), ...commentLines(word, comment), '')
   const agreed = asks ? await agree(decider, read) : read
 
   const outcomes: Outcome[] = []
@@ -108,7 +116,9 @@ export async function decide(
     const before = outcomes.at(-1)?.result
     const isAway = before instanceof CountersignError && errorTable[before.code].retryable
     // The others would only wait for the same nodes.
-    const result = isAway ? before : await signOne(decider, found, comment)
+    const result = isAway
+      ? before
+      : await signOne(decider, found, { ...signatory, ...(comment !== undefined && { comment }) })
     outcomes.push({ found, result })
   }
   const [only] = outcomes
@@ -123,15 +133,13 @@ export async function decide(
 async function signOne(
   decider: Decider,
   found: OpenChange,
-  comment: string | undefined,
+  shown: Omit<MessageInput, 'change'>,
 ): Promise<SubmitResult | CountersignError> {
-  const { client, word, author, signer } = decider
+  const { client, word, signer } = decider
   const { change, opened } = found
   const { contentDigest } = opened
   const { compose, send } = messages[word]
-  const notAfter = await client.notAfter()
-  const input = { ...author, notAfter, change, contentDigest }
-  const message = compose({ ...input, ...(comment !== undefined && { comment }) })
+  const message = compose({ ...shown, change, contentDigest })
   return send(client, await signAsync(message, signer)).catch((thrown: unknown) =>
     explainRefused(word, thrown, found, () => readOne(decider, change.changeId)),
   )

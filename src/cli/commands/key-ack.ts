@@ -2,6 +2,7 @@ import type { Command } from 'commander'
 import { composeAck, signAsync, type CountersignClient } from '../../client/index.js'
 import type { OpenSession } from '../command-module.js'
 import { readGovernance } from '../documents/governed-documents.js'
+import { signatoryLines } from '../present/review.js'
 import type { Session } from '../session.js'
 import { timeText } from '../time.js'
 
@@ -18,6 +19,9 @@ export function define(command: Command, open: OpenSession): void {
       // The key cannot prove who reads before it is acknowledged.
       const client = await session.client({ proven: false, asNobody: true })
       const notAfter = await client.notAfter()
+      session.output.note(
+        ...signatoryLines({ ...author, notAfter }, (await session.cluster()).name),
+      )
       const message = await signAsync(composeAck({ ...author, notAfter }), signer)
       const result = await client.acknowledge(message)
       const abilities = session.output.json ? [] : await abilityLines(session, client, signer.keyId)

@@ -1,17 +1,34 @@
 import type { Command } from 'commander'
+import { decodeReadToken } from '../../approval/index.js'
 import { composeReadTokenAsync } from '../../client/index.js'
+import { envelopeFromJson, type Json } from '../../signing/index.js'
 import type { OpenSession } from '../command-module.js'
+import { fact, signatoryLines } from '../present/review.js'
+import { escapeLine } from '../terminal-text.js'
 
 export function define(command: Command, open: OpenSession): void {
   command.addHelpText('after', remarks).action(async () => {
     const session = open()
     const { person, signer } = await session.signer()
-    const { clusterId } = await session.cluster()
+    const { clusterId, name } = await session.cluster()
     const { audience } = session.options
     const readAs = { clusterId, person, signer, ...(audience !== undefined && { audience }) }
     const token = await composeReadTokenAsync(readAs, session.environment.wallMs())
+    // Scripts capture the token, and may capture both streams.
+    if (session.environment.stderr.isTerminal) session.output.note(...claimLines(token, name))
     session.output.result({ person, token }, () => [token])
   })
+}
+
+/** What the token says, from its signed bytes. */
+function claimLines(token: string, clusterName: string): string[] {
+  const read = envelopeFromJson(JSON.parse(Buffer.from(token, 'base64url').toString()) as Json)
+  const claim = read.kind === 'refused' ? read : decodeReadToken(read.envelope)
+  if (claim.kind === 'refused') return []
+  return [
+    ...signatoryLines(claim.body, clusterName),
+    ...fact('to read at', `servers with the audience ${escapeLine(claim.body.audience)}`),
+  ]
 }
 
 const remarks = `

@@ -5,7 +5,7 @@
 import type { PathRevision, ProposeBody } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { openComment, openReport } from '../../client/index.js'
-import { groupSeats, plainWords } from '../../client/review/index.js'
+import { groupSeats, plainWords, shownReport } from '../../client/review/index.js'
 import { readReport } from '../../risk/index.js'
 import { shortCode, type Json, type JsonObject } from '../../signing/index.js'
 import type {
@@ -18,7 +18,7 @@ import type {
 } from '../../state-machine/index.js'
 import type { OpenChange } from '../changes/open-change.js'
 import type { Content } from '../present/content.js'
-import { shownReport } from '../present/risk.js'
+import { termLines } from '../present/review.js'
 import { rollbackLines } from '../present/rollout.js'
 import { plainStyle } from '../terminal-text.js'
 import { timeText } from '../time.js'
@@ -76,9 +76,14 @@ export function changeOf(found: OpenChange, nowMs: number): JsonObject {
   return {
     ...summaryOf(change),
     revision: change.revision,
+    kind: opened.body.kind,
     shortCode: shortCode(opened.contentDigest),
+    terms: termLines(reviewed).map((line) => line.trim()),
     ...(reviewed.rationale === undefined ? {} : { reason: reviewed.rationale }),
     diff: diffOf(isWaiting ? reviewed.diff : reviewed.diff.map(withoutBefore)),
+    ...(reviewed.rollbackDiff.length === 0
+      ? {}
+      : { rollbackWrites: diffOf(reviewed.rollbackDiff) }),
     ...(isWaiting && {
       blockedBy: explanation.blocked.map(({ code, message }) => ({
         code,

@@ -240,6 +240,8 @@ export async function writeKeyRequest(
       `  private key  ${keyFile}${isProtected ? ' (protected by a passphrase)' : ''}`,
       `  request      ${requestFile}`,
       `  public key   ${toBase64(signer.publicKeySpki)}`,
+      `  can          ${request.uses.join(', ')}`,
+      `  cluster      ${cluster?.clusterId ?? 'none yet: the request can only found one'}`,
       `  short code   ${shortCode(signer.keyId)}`,
     ],
   )

@@ -5,6 +5,7 @@ import {
   compareRevisions,
   earlierDecision,
   isSameContent,
+  rulesText,
   whyNotCounted,
   type RevisionDifference,
 } from '../../client/review/index.js'
@@ -32,6 +33,7 @@ export function decisionSheet(found: OpenChange, options: Options): string[] {
   const isStaged = change.rollout !== undefined
   const sections = [
     reviewLines(reviewed, style, change.state),
+    options.word === 'approve' || options.word === 'ratify' ? [`Rules: ${rulesText(change)}`] : [],
     riskLines(change, style),
     decisions.length === 0 ? [] : ['Decisions so far', ...decisions],
     sinceDecisionLines(sinceDecision(found, person), style),

@@ -1,6 +1,14 @@
 /** The sheet that a person reads before signing: everything that the signature will cover. */
-import { clockPath, type ChangeState, type ProposeBody } from '../../approval/index.js'
-import { newKeyCheck, stageText, type questions } from '../../client/review/index.js'
+import { clockPath, kindOfPath, type ChangeState, type ProposeBody } from '../../approval/index.js'
+import {
+  newKeyCheck,
+  requestersText,
+  sealedTexts,
+  signatoryText,
+  stageText,
+  type Signatory,
+  type questions,
+} from '../../client/review/index.js'
 import type { Finding } from '../../risk/index.js'
 import type { Reason } from '../../risk/models/index.js'
 import { shortCode } from '../../signing/index.js'
@@ -21,6 +29,8 @@ export interface Reviewed {
   /** What the change names for its own rollback. */
   readonly rollbackDiff: readonly DiffView[]
   readonly rationale?: string
+  /** Of the change that a rollback undoes, from its signed bytes. */
+  readonly targetTitle?: string
   /** Of the code that goes live with it, where the clone is at hand. */
   readonly deploymentRisk?: NonNullable<Deployment['risk']>
   /** Digests of values that nobody handed over. */
@@ -39,15 +49,8 @@ export function reviewLines(
       'change',
       `${body.changeId}, revision ${String(body.revision)}, ${escapeLine(body.kind)}`,
     ),
-    ...fact('author', authorText(body)),
-    ...originLines(body),
-    ...conditionLines(body),
-    ...freezeLines(body),
-    ...clockLines(body),
+    ...termLines(reviewed),
     ...rationaleLines(reviewed),
-    ...deploymentFacts(body.deploy, reviewed.deploymentRisk).flatMap(([name, value]) =>
-      fact(name, value),
-    ),
     '',
     ...changeLines(reviewed.diff, style, state),
     ...(reviewed.rollbackDiff.length === 0
@@ -65,6 +68,36 @@ export function reviewLines(
     ...fact('fingerprint', contentDigest),
     ...fact('short code', style.bold(shortCode(contentDigest))),
   ]
+}
+
+/** What the signature covers beside the title, the reason and the values. */
+export function termLines(reviewed: Reviewed): string[] {
+  const { body } = reviewed
+  const requesters = requestersText(body)
+  return [
+    ...fact('author', authorText(body)),
+    ...(requesters === undefined ? [] : fact('started by', requesters)),
+    ...targetLines(reviewed),
+    ...originLines(body),
+    ...conditionLines(body),
+    ...freezeLines(body),
+    ...clockLines(body),
+    ...deploymentFacts(body.deploy, reviewed.deploymentRisk).flatMap(([name, value]) =>
+      fact(name, value),
+    ),
+    ...sealedTexts(body).flatMap((text) => fact('sealed', text)),
+  ]
+}
+
+/** Who signs, and where. `clusterName`: undefined where only the id of the cluster is known. */
+export function signatoryLines(signatory: Signatory, clusterName: string | undefined): string[] {
+  return fact('you sign as', signatoryText(signatory, clusterName, timeText))
+}
+
+export function commentLines(word: DecisionWord, comment: string | undefined): string[] {
+  return comment === undefined
+    ? []
+    : fact(word === 'reject' ? 'your reason' : 'comment', `"${escapeLine(comment)}"`)
 }
 
 export function fact(name: string, value: string): string[] {
@@ -89,13 +122,20 @@ function authorText(body: ProposeBody): string {
   return parts.join(', ')
 }
 
+/** Authors choose the ids of their changes, so two can begin alike: an id that a change refers to is shown whole. */
+function targetLines({ body: { target }, targetTitle }: Reviewed): string[] {
+  if (target === undefined) return []
+  const title = targetTitle === undefined ? '' : ` "${escapeLine(targetTitle)}"`
+  return fact('rolls back', `change ${target.changeId}${title}`)
+}
+
 /** The nodes have verified the proof before anybody can be asked to approve. */
 function originLines({ origin }: ProposeBody): string[] {
   if (origin === undefined) return []
   const { from, changeId, stood } = origin
   return fact(
     'origin',
-    `${escapeLine(from)}: change ${changeId.slice(0, 8)}, active there for ${stood} (verified)`,
+    `${escapeLine(from)}: change ${changeId}, active there for ${stood} (verified)`,
   )
 }
 
@@ -116,8 +156,7 @@ function conditionLines(body: ProposeBody): string[] {
     const rest = Object.keys(more).length === 0 ? '' : ` ${JSON.stringify(more)}`
     lines.push(...fact('rollback', escapeLine(`${plan}${time}${rest}`)))
   }
-  if (body.dependsOn !== undefined)
-    lines.push(...fact('depends on', body.dependsOn.map((id) => id.slice(0, 8)).join(', ')))
+  if (body.dependsOn !== undefined) lines.push(...fact('depends on', body.dependsOn.join(', ')))
   for (const { path, modRevision } of body.asserts ?? []) {
     lines.push(...fact('relies on', `${escapeLine(path)} at revision ${String(modRevision)}`))
   }
@@ -125,14 +164,14 @@ function conditionLines(body: ProposeBody): string[] {
 }
 
 /** Its document has milliseconds. */
-function freezeLines({ kind, ops }: ProposeBody): string[] {
-  if (kind !== 'freeze') return []
-  return ops.flatMap((op) => {
-    const value = 'value' in op ? op.value : null
+function freezeLines({ ops, rollback }: ProposeBody): string[] {
+  return [...ops, ...(rollback?.ops ?? [])].flatMap((op, at) => {
+    const value = kindOfPath(op.path) === 'freeze' && 'value' in op ? op.value : null
     if (typeof value !== 'object' || value === null) return []
     const { from, until } = value as { readonly from?: unknown; readonly until?: unknown }
     if (typeof from !== 'number' || typeof until !== 'number') return []
-    return [...fact('frozen from', momentText(from)), ...fact('until', momentText(until))]
+    const when = at < ops.length ? '' : ', after a rollback'
+    return [...fact('frozen from', momentText(from) + when), ...fact('until', momentText(until))]
   })
 }
 

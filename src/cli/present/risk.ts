@@ -1,17 +1,12 @@
 /** A risk report for people: how risky, why, what to do about it, and what a rollback would restore. */
 import type { Tier } from '../../approval/index.js'
 import { openReport } from '../../client/index.js'
-import type { ChangeView, RiskReportView } from '../../state-machine/index.js'
+import { shownReport } from '../../client/review/index.js'
+import type { ChangeView } from '../../state-machine/index.js'
 import { readReport, type Finding, type RiskReport, type Severity } from '../../risk/index.js'
 import type { Json } from '../../signing/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { isOpenState } from './state.js'
-
-/** The report that counts; else the latest one, which came too late. */
-export function shownReport({ reports, revision }: ChangeView): RiskReportView | undefined {
-  const ofThis = reports.filter((each) => each.revision === revision)
-  return ofThis.find(({ counts }) => counts) ?? ofThis.at(-1)
-}
 
 export function riskLines(change: ChangeView, style: Style): string[] {
   const isOpen = isOpenState(change.state)

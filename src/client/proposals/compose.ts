@@ -2,7 +2,7 @@
  * From a request to a message that is ready to be signed, based on the current values. The command line and the page
  * both propose through it.
  */
-import { isPath, type ProposeBody } from '../../approval/index.js'
+import { isId, isPath, type ProposeBody } from '../../approval/index.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
 import { decodeDetached, detachedDigest, type Json } from '../../signing/index.js'
 import type { DiffView } from '../../state-machine/index.js'
@@ -125,6 +125,7 @@ async function accountability(
   const registered = document?.['sponsor']
   const sponsor =
     request.sponsor ?? (agent && typeof registered === 'string' ? registered : undefined)
+  if (request.sponsor !== undefined) await refuseUnfitSponsor(client, request.sponsor)
   const { provenance } = request
   if (!agent && provenance === undefined) return sponsor === undefined ? {} : { sponsor }
   if (provenance?.model === undefined) {
@@ -142,6 +143,17 @@ async function accountability(
       tool: provenance.tool ?? 'countersign-cli',
     },
   }
+}
+
+/** Approvers are shown the name, so it has to be that of somebody who can answer for the change. */
+async function refuseUnfitSponsor(client: ProposalSource, sponsor: string): Promise<void> {
+  const document = isId(sponsor) ? await personDocument(client, sponsor) : undefined
+  if (document?.['kind'] === 'human' && document['status'] === 'active') return
+  throw failure(
+    'INPUT_INVALID',
+    `The sponsor "${sponsor}" is ${document === undefined ? 'not a person of this cluster' : 'not an active human'}.`,
+    'Name an active human: `countersign people` lists them.',
+  )
 }
 
 async function personDocument(

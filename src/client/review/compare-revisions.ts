@@ -104,6 +104,7 @@ const terms: readonly (readonly [name: string, textOf: TextOf])[] = [
   ['title', ({ body }) => body.title],
   ['reason', ({ body, rationale }) => rationale ?? body.rationaleDigest],
   ['asked by', ({ body }) => body.sponsor],
+  ['requested by', ({ body }) => body.requestedBy?.join(', ')],
   ['written by', ({ body }) => json(body.provenance)],
   ['activation', ({ body }) => (body.activate === 'manual' ? 'by hand' : undefined)],
   ['not before', ({ body }, timeText) => body.schedule && timeText(body.schedule.notBefore)],

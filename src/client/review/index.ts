@@ -19,6 +19,9 @@ export {
 } from './compare-contents.js'
 export { contentMove, movedSince, questions, type Move, type ShownChange } from './moved-since.js'
 export { consequenceOf, type Consequence } from './consequence.js'
+export { rulesText, signatoryText, type Signatory } from './signature.js'
+export { shownReport } from './shown-report.js'
+export { requestersText, sealedTexts } from './signed-terms.js'
 export { stageText, whyNoRollback } from './rollout-texts.js'
 export {
   lacksApprovals,

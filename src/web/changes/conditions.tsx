@@ -1,9 +1,16 @@
 /** What a signature covers beside the values: who wrote it, what it deploys, when it applies, how it is undone. */
 import type { ComponentChildren } from 'preact'
-import { clockPath, lengthInWords, type ProposeBody } from '../../approval/index.js'
+import { clockPath, kindOfPath, lengthInWords, type ProposeBody } from '../../approval/index.js'
 import { membersOf } from '../../base/unknown-json.js'
 import { diffWayBack } from '../../client/in-browser.js'
-import { escapeLine, plainWords, stageText, whyNoRollback } from '../../client/review/index.js'
+import {
+  escapeLine,
+  plainWords,
+  requestersText,
+  sealedTexts,
+  stageText,
+  whyNoRollback,
+} from '../../client/review/index.js'
 import type { RollbackView } from '../../state-machine/index.js'
 import { Id } from '../parts/badge.js'
 import { Panel } from '../parts/layout.js'
@@ -18,8 +25,10 @@ import type { OpenedChange } from './open-answer.js'
 type Row = readonly [name: string, value: ComponentChildren]
 
 /** Where the change comes from. */
-export function originRows({ provenance, origin, target, deploy }: ProposeBody): readonly Row[] {
+export function originRows(body: ProposeBody): readonly Row[] {
+  const { provenance, origin, target, deploy } = body
   return [
+    ...row('Started by', requestersText(body)),
     // A pipeline has no model.
     ...row(
       'Model',
@@ -27,11 +36,11 @@ export function originRows({ provenance, origin, target, deploy }: ProposeBody):
     ),
     ...row('Tool', provenance && <UserText of={provenance.tool} />),
 
-    ...row('Rolls back', target && <ChangeLinks ids={[target.changeId]} />),
+    ...row('Rolls back', target && <WholeId id={target.changeId} />),
     ...row(
       'Origin',
       origin &&
-        `${escapeLine(origin.from)}: change ${origin.changeId.slice(0, 8)}, active there for ${origin.stood} (verified)`,
+        `${escapeLine(origin.from)}: change ${origin.changeId}, active there for ${origin.stood} (verified)`,
     ),
     ...row('Deploys', deploy && <code>{escapeLine(deploy.repository)}</code>),
     ...row(
@@ -44,6 +53,7 @@ export function originRows({ provenance, origin, target, deploy }: ProposeBody):
 
 export function Conditions({ body }: { readonly body: ProposeBody }) {
   const { activate, schedule, stages, open, use, rollback, dependsOn, asserts } = body
+  const sealed = sealedTexts(body).map((text) => <p key={text}>{text}</p>)
   const rows = [
     ...timeRows(body),
     ...row('Activation', activate === 'manual' ? 'Only when somebody activates it' : undefined),
@@ -57,7 +67,14 @@ export function Conditions({ body }: { readonly body: ProposeBody }) {
     ...row('Open for', open && `${open} to collect approvals`),
     ...row('Usable for', use && `${use} after its last approval`),
     ...row('Rollback plan', rollback && planText(rollback)),
-    ...row('Only after', dependsOn && <ChangeLinks ids={dependsOn} />),
+    ...row(
+      'Only after',
+      dependsOn?.map((id) => (
+        <p key={id}>
+          <WholeId id={id} />
+        </p>
+      )),
+    ),
     ...row(
       'Only if',
       asserts?.map(({ path, modRevision }) => (
@@ -66,6 +83,7 @@ export function Conditions({ body }: { readonly body: ProposeBody }) {
         </p>
       )),
     ),
+    ...row('Sealed', sealed.length === 0 ? undefined : sealed),
   ]
   if (rows.length === 0) return null
   return (
@@ -88,12 +106,15 @@ function planText({ plan, until, triggers }: NonNullable<ProposeBody['rollback']
 }
 
 /** Their documents have milliseconds. */
-function timeRows({ kind, ops }: ProposeBody): readonly Row[] {
+function timeRows({ ops, rollback }: ProposeBody): readonly Row[] {
   const backTo = clockSetBy({ ops })
-  const frozen = ops.flatMap((op) => {
-    const { from, until } = membersOf(kind === 'freeze' && 'value' in op ? op.value : null)
+  const frozen = [...ops, ...(rollback?.ops ?? [])].flatMap((op, at) => {
+    const { from, until } = membersOf(
+      kindOfPath(op.path) === 'freeze' && 'value' in op ? op.value : null,
+    )
     if (!isMoment(from) || !isMoment(until)) return []
-    return <p key={op.path}>{`From ${momentText(from)} until ${momentText(until)}`}</p>
+    const when = at < ops.length ? '' : ', after a rollback'
+    return <p key={at}>{`From ${momentText(from)} until ${momentText(until)}${when}`}</p>
   })
   return [...row('Frozen', frozen.length === 0 ? undefined : frozen), ...row('Clock', backTo)]
 }
@@ -114,6 +135,15 @@ function row(name: string, value: ComponentChildren): readonly Row[] {
   return value === undefined ? [] : [[name, value]]
 }
 
+/** Authors choose the ids of their changes, so two can begin alike: an id that a change refers to is shown whole. */
+export function WholeId({ id }: { readonly id: string }) {
+  return (
+    <a href={linkTo(['changes', id])}>
+      <code>{id}</code>
+    </a>
+  )
+}
+
 export function ChangeLinks({ ids }: { readonly ids: readonly string[] }) {
   return ids.map((id, at) => (
     <>
@@ -126,22 +156,16 @@ export function ChangeLinks({ ids }: { readonly ids: readonly string[] }) {
 /** How the change can be undone. A rollback without new approvals is signed together with it. */
 export function RollbackPlan({ shown: { change, opened } }: { readonly shown: OpenedChange }) {
   const { wayBack, state } = change
-  if (wayBack === undefined || state === 'ROLLED_BACK' || wayBack.why === 'level') return null
-  const isGranted = wayBack.state === 'planned' || wayBack.state === 'open'
+  const isKnown = wayBack !== undefined && state !== 'ROLLED_BACK' && wayBack.why !== 'level'
+  // The values of a plan are signed, so they are shown whatever the node says about the rollback.
   const written = diffWayBack(opened)
+  if (!isKnown && written.length === 0) return null
   return (
     <Panel title="Rollback" class="change-rollback">
-      {isGranted ? (
-        <Grant {...wayBack} isStaged={change.rollout !== undefined} />
-      ) : (
-        <p>To undo this, a new change has to be approved. {whyNoGrant(wayBack)}</p>
+      {isKnown && <WayBack wayBack={wayBack} isStaged={change.rollout !== undefined} />}
+      {written.length > 0 && (
+        <p>{state === 'ROLLED_BACK' ? 'Its rollback plan:' : 'A rollback would write:'}</p>
       )}
-      {wayBack.first.length > 0 && (
-        <p>
-          Roll back these later changes first: <ChangeLinks ids={wayBack.first} />
-        </p>
-      )}
-      {written.length > 0 && <p>A rollback would write:</p>}
       {written.map((item) => (
         <ValueDiff
           key={item.path}
@@ -150,6 +174,30 @@ export function RollbackPlan({ shown: { change, opened } }: { readonly shown: Op
         />
       ))}
     </Panel>
+  )
+}
+
+function WayBack({
+  wayBack,
+  isStaged,
+}: {
+  readonly wayBack: RollbackView
+  readonly isStaged: boolean
+}) {
+  const isGranted = wayBack.state === 'planned' || wayBack.state === 'open'
+  return (
+    <>
+      {isGranted ? (
+        <Grant {...wayBack} isStaged={isStaged} />
+      ) : (
+        <p>To undo this, a new change has to be approved. {whyNoGrant(wayBack)}</p>
+      )}
+      {wayBack.first.length > 0 && (
+        <p>
+          Roll back these later changes first: <ChangeLinks ids={wayBack.first} />
+        </p>
+      )}
+    </>
   )
 }
 

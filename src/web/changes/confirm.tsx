@@ -7,6 +7,7 @@ import {
   movedSince,
   pathText,
   questions,
+  rulesText,
   type Move,
   type Word,
 } from '../../client/review/index.js'
@@ -18,9 +19,10 @@ import { Field, Notice } from '../parts/layout.js'
 import { momentText } from '../parts/text.js'
 import { UserText } from '../parts/user-text.js'
 import { useLive } from '../store.js'
-import { clockSetBy } from './conditions.js'
+import { clockSetBy, WholeId } from './conditions.js'
 import type { OpenedChange } from './open-answer.js'
 import { namesOf, signShown } from './sign-shown.js'
+import { useSignatory, useSignatoryText } from './signatory.js'
 
 /** The page behind the dialog lists all paths. */
 const pathsMax = 5
@@ -59,12 +61,23 @@ export function Confirm({ word, shown, latest, signer, comment, close, look }: C
   }
   const written = (): string => textarea.current?.value.trim() ?? ''
   const logTimeMs = useLive(({ heard }) => heard?.status.logTimeMs ?? 0)
+  const signatory = useSignatory(signer, failure)
+  const signsAs = useSignatoryText(signatory)
   const canSign = !isSending && moves.length === 0
   const submit = async (): Promise<void> => {
     setSending(true)
     setFailure(null)
     const { effect } = told.current
-    const signed = await signShown({ word, shown, signer, comment: written(), logTimeMs, effect })
+    const { notAfter } = signatory
+    const signed = await signShown({
+      word,
+      shown,
+      signer,
+      comment: written(),
+      logTimeMs,
+      notAfter,
+      effect,
+    })
     setSending(false)
     if (signed.kind === 'signed') close(signed.result, '')
     else if (signed.kind === 'moved') setRead(signed.now)
@@ -116,7 +129,7 @@ export function Confirm({ word, shown, latest, signer, comment, close, look }: C
         <Warnings {...{ word, shown, logTimeMs }} />
         <Field
           label={word === 'reject' ? 'Reason' : 'Comment (optional)'}
-          hint={`You sign as ${signer.person}. The ${noun} is signed too, and cannot be edited later.`}
+          hint={`The ${noun} is signed too, and cannot be edited later.`}
         >
           <textarea
             ref={textarea}
@@ -132,6 +145,10 @@ export function Confirm({ word, shown, latest, signer, comment, close, look }: C
             }}
           />
         </Field>
+        <p class="quiet small">
+          {signsAs}
+          {(word === 'approve' || word === 'ratify') && ` Rules: ${rulesText(shown.change)}.`}
+        </p>
         {failure !== null && moves.length === 0 && <FailureNote failure={failure} />}
         <Moved moves={moves} revision={now.change.revision} look={() => look(now, written())} />
         {isLeaving ? (
@@ -158,6 +175,11 @@ function Subject({ shown: { opened, diff } }: Pick<ConfirmProps, 'shown'>) {
       <strong>
         <UserText of={opened.body.title} />
       </strong>
+      {opened.body.target !== undefined && (
+        <p>
+          Rolls back change <WholeId id={opened.body.target.changeId} />
+        </p>
+      )}
       <ul class="asked">
         {diff.slice(0, pathsMax).map((item) => (
           <li key={item.path}>

@@ -31,6 +31,8 @@ interface Signing {
   readonly comment: string
   /** The latest log time from the node. */
   readonly logTimeMs: number
+  /** The expiry that the person was shown. Default: a day from now. */
+  readonly notAfter?: number
   /** What the person was told that it would do. Nothing is signed if it would do something else by now. */
   readonly effect?: Consequence['effect']
 }
@@ -90,13 +92,19 @@ async function readNow(
 
 /** `seq`: others of the person's windows may have signed something since. */
 async function submit(
-  { word, shown, signer, comment, logTimeMs }: Signing,
+  {
+    word,
+    shown,
+    signer,
+    comment,
+    logTimeMs,
+    notAfter = notAfterBy(Date.now(), logTimeMs),
+  }: Signing,
   seq: number,
   node: NodeCalls,
 ): Promise<Settled<Submitted>> {
   const { clusterId, person, keyId } = signer
   const { change } = shown
-  const notAfter = notAfterBy(Date.now(), logTimeMs)
   const head = { clusterId, person, keyId, notAfter }
   const signatory = { ...head, change, seq, ...(comment !== '' && { comment }) }
   try {

@@ -46,6 +46,7 @@ export function HeldKey({ signer }: { readonly signer: Signer }) {
               </>,
             ],
             ['Key id', <Id of={signer.keyId} />],
+            ['Cluster id', <Id of={signer.clusterId} />],
             passkey === undefined ? null : ['Kind', keyKindText(passkey)],
             passkey === undefined ? null : ['Signs on', passkey.authenticator.origins?.join(', ')],
             entry === undefined ? null : ['State', <Standing of={entry?.key} />],

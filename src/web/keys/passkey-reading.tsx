@@ -1,9 +1,11 @@
 /** A passkey cannot sign a read token unasked, so its owner asks for one. */
 import { useState } from 'preact/hooks'
+import { escapeLine } from '../../client/review/index.js'
 import type { Failure } from '../http.js'
 import { FailureNote } from '../parts/answered.js'
 import { Panel } from '../parts/layout.js'
 import { Time } from '../parts/time.js'
+import { currentAudience } from '../store.js'
 import { unlockReading } from './read-token.js'
 import { failureOf, type Signer } from './signer.js'
 
@@ -25,6 +27,10 @@ export function UnlockReading({ signer }: { readonly signer: Signer }) {
               Restricted values are shown until <Time ms={untilMs} isShort />.
             </>
           )}
+        </p>
+        <p class="quiet small">
+          It lets servers with the audience {escapeLine(currentAudience())} answer as they would to{' '}
+          {signer.person}.
         </p>
         {failure !== null && <FailureNote failure={failure} />}
         <p class="buttons">

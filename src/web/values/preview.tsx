@@ -8,6 +8,7 @@ import type { RollbackView } from '../../state-machine/index.js'
 import { Conditions, originRows } from '../changes/conditions.js'
 import { Differences } from '../changes/differences.js'
 import { RiskSummary } from '../changes/risk.js'
+import { useSignatoryText } from '../changes/signatory.js'
 import type { Failure } from '../http.js'
 import { send, type Signer } from '../keys/signer.js'
 import { FailureNote } from '../parts/answered.js'
@@ -118,6 +119,7 @@ function Sign({ prepared: { message }, signer, signing, sent }: PreviewProps) {
   const [isSending, setSending] = useState(false)
   const [failure, setFailure] = useState<Failure | null>(null)
   const [index, setIndex] = useState<number | null>(null)
+  const signsAs = useSignatoryText(message.body)
   const change = linkTo(['changes', message.body.changeId])
   // The leader has answered, and this node may be a moment behind.
   const isKnownHere = useLive(({ heard }) => index !== null && (heard?.revision ?? 0) >= index)
@@ -158,8 +160,9 @@ function Sign({ prepared: { message }, signer, signing, sent }: PreviewProps) {
         <button type="button" class="first" disabled={isSending} onClick={() => void sign()}>
           {isSending ? 'Signing …' : 'Sign and propose'}
         </button>
-        <span class="quiet">You sign as {signer.person}. This is not an approval.</span>
+        <span class="quiet">This is not an approval.</span>
       </p>
+      <p class="quiet small">{signsAs}</p>
     </>
   )
 }

@@ -12,6 +12,7 @@ import type { DiffView, EntryContent, RollbackView } from '../../state-machine/i
 import { Differences } from '../changes/differences.js'
 import { changePath, openAnswer, type OpenedChange } from '../changes/open-answer.js'
 import { signShown } from '../changes/sign-shown.js'
+import { useSignatory, useSignatoryText } from '../changes/signatory.js'
 import { RollbackNotice } from '../find/rollback-notice.js'
 import { useAnswer, type Failure } from '../http.js'
 import { useSigner, type Signer } from '../keys/signer.js'
@@ -169,6 +170,8 @@ function Ask({ shown, signer }: { readonly shown: OpenedChange; readonly signer:
   const [step, setStep] = useState<'asked' | 'sending' | 'moved' | 'signed'>('asked')
   const [failure, setFailure] = useState<Failure | null>(null)
   const { effect, text } = consequenceOf('rollback', shown, signer.person, momentText)
+  const signatory = useSignatory(signer, failure)
+  const signsAs = useSignatoryText(signatory)
   const sign = async (): Promise<void> => {
     setStep('sending')
     const signed = await signShown({
@@ -177,6 +180,7 @@ function Ask({ shown, signer }: { readonly shown: OpenedChange; readonly signer:
       signer,
       comment: comment.trim(),
       logTimeMs,
+      notAfter: signatory.notAfter,
       effect,
     })
     setFailure(signed.kind === 'failed' ? signed.failure : null)
@@ -209,8 +213,8 @@ function Ask({ shown, signer }: { readonly shown: OpenedChange; readonly signer:
         <button type="submit" class="first" disabled={step === 'sending' || step === 'signed'}>
           {step === 'sending' ? 'Signing …' : 'Sign and roll back'}
         </button>
-        <span class="quiet">You sign as {signer.person}.</span>
       </p>
+      <p class="quiet small">{signsAs}</p>
     </form>
   )
 }

@@ -1,6 +1,6 @@
 /** One change, as its signed bytes say, and the place to sign. */
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { contentMove, escapeLine, writtenAt } from '../../client/review/index.js'
+import { contentMove, escapeLine, shownReport, writtenAt } from '../../client/review/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
@@ -175,8 +175,7 @@ function About({ opened: { body, rationale } }: Pick<OpenedChange, 'opened'>) {
 }
 
 function Risk({ change, report }: Pick<OpenedChange, 'change' | 'report'>) {
-  const ofThis = change.reports.filter(({ revision }) => revision === change.revision)
-  const signed = ofThis.find(({ counts }) => counts) ?? ofThis.at(-1)
+  const signed = shownReport(change)
   if (signed === undefined) {
     if (!isOpen(change) || change.tier === 'none') return null
     return (

@@ -1,0 +1,116 @@
+/** Everything in a genesis file that has an effect. Its founders agree to all of it by comparing one code. */
+import { nodesDigest, type Genesis, type Person, type PersonKey } from '../../approval/index.js'
+import { keyKindText, needText, valueLines } from '../../client/review/index.js'
+import { shortCode, type Json } from '../../signing/index.js'
+import { table } from '../columns.js'
+import { escapeLine } from '../terminal-text.js'
+import { timeText } from '../time.js'
+import { ruleFacts } from './rule-facts.js'
+
+export function genesisLines(genesis: Genesis): string[] {
+  const sections = [
+    peopleLines(genesis),
+    genesis.people.flatMap((person) => personLines(person, genesis.keys)),
+    emptyGroupLines(genesis),
+    ...ruleSections(genesis),
+    ...genesis.schemas.map(({ name, document: { paths, schema } }) => [
+      `Schema ${name}, for ${paths.join(' ')}`,
+      ...valueLines(schema as Json).map((line) => `    ${line}`),
+    ]),
+    nodeLines(genesis),
+    permanentLines(genesis),
+  ]
+  return sections.flatMap((lines) => (lines.length === 0 ? [] : ['', ...lines]))
+}
+
+function peopleLines({ people, keys, groups }: Genesis): string[] {
+  // Services come last: `init` adds several, and founders look for each other first.
+  const isService = ({ kind }: Person): boolean => kind === 'service'
+  const ordered = [...people.filter((one) => !isService(one)), ...people.filter(isService)]
+  return table(
+    ['PERSON', 'KIND', 'GROUPS', 'KEYS'],
+    ordered.map(({ id, kind, status }) => [
+      id,
+      status === 'active' ? kind : `${kind}, ${status}`,
+      groups.flatMap(({ name, members }) => (members.includes(id) ? [name] : [])).join(', '),
+      keys.flatMap((key) => (key.person === id ? [keyText(key)] : [])).join(', '),
+    ]),
+  )
+}
+
+/** The usual key of a human is its code alone. */
+function keyText({ keyId, uses }: PersonKey): string {
+  const isUsual = uses.join() === 'approve,propose'
+  return isUsual ? shortCode(keyId) : `${shortCode(keyId)} (${uses.join(', ')})`
+}
+
+/** What the table has no column for. */
+function personLines(person: Person, keys: readonly PersonKey[]): string[] {
+  const { id, displayName, kind, sponsor, scope, quota, node, accounts } = person
+  const facts = [
+    displayName !== id && kind !== 'service' && `named "${escapeLine(displayName)}"`,
+    accounts && `has the accounts ${accounts.map(escapeLine).join(', ')}`,
+    sponsor && `sponsored by ${sponsor}`,
+    kind === 'agent' && `may propose on ${scope?.join(' ') ?? 'no path'}`,
+    quota && `at most ${String(quota.open)} open changes, and ${String(quota.perDay)} a day`,
+    node && `runs beside ${node}`,
+    ...keys.map((key) => key.person === id && authenticatorText(key)),
+  ].filter((fact) => typeof fact === 'string')
+  return facts.length === 0 ? [] : [`${id}: ${facts.join('; ')}`]
+}
+
+function authenticatorText(key: PersonKey): string | undefined {
+  if (key.authenticator === undefined) return undefined
+  const { rpId, origins = [] } = key.authenticator
+  const places = [rpId, ...origins].map(escapeLine).join(', ')
+  return `${shortCode(key.keyId)} is a ${keyKindText(key) ?? ''}, for ${places}`
+}
+
+function emptyGroupLines({ groups }: Genesis): string[] {
+  const names = groups.filter(({ members }) => members.length === 0).map(({ name }) => name)
+  return names.length === 0 ? [] : [`Groups without members: ${names.join(', ')}`]
+}
+
+function ruleSections({ policies, groups }: Genesis): string[][] {
+  const rules = policies.flatMap(({ name, document }) =>
+    document.rules.map((rule) => ({ name: `${name}/${rule.id}`, rule })),
+  )
+  return [
+    table(
+      ['PATHS', 'APPROVALS', 'POLICY'],
+      rules.map(({ name, rule }) => {
+        const kind = rule.kind === undefined || rule.kind === 'ordinary' ? '' : ` (${rule.kind})`
+        return [rule.paths.join(' '), `${needText(rule, undefined)}${kind}`, name]
+      }),
+    ),
+    ...rules.map(({ name, rule }) => [
+      `Rule ${name}`,
+      ...ruleFacts(rule, groups).map(([fact, text]) => `  ${fact.padEnd(11)} ${text}`),
+    ]),
+  ]
+}
+
+function nodeLines({ nodes }: Genesis): string[] {
+  return table(
+    ['NODE', 'ADDRESS', 'ROLE', 'OWNER', 'CODE'],
+    nodes.map((node) => [
+      ...[node.id, escapeLine(node.address), node.role, escapeLine(node.owner)],
+      shortCode(nodesDigest([node])),
+    ]),
+  )
+}
+
+function permanentLines(genesis: Genesis): string[] {
+  const { floor, coolOff, defaults, lifeMax, riskTimeout, agreementWindow, limits } = genesis
+  return [
+    `Founded ${timeText(genesis.createdAt)}, at feature level ${String(genesis.featureLevel)}. No change can alter the following.`,
+    `Minimum approvals under any policy: ${String(floor.config)} for configuration, ${String(floor.sys)} under /sys/, 1 for an emergency.`,
+    floor.lowRisk.length === 0
+      ? 'No path is marked lowRisk.'
+      : `One approval can be enough for a human's change to these paths (lowRisk): ${floor.lowRisk.join(' ')}`,
+    `A key that is added later can approve after ${coolOff}.`,
+    `Unless a rule sets other times, a change has ${defaults.open} to collect approvals and ${defaults.use} to activate. It ends after ${lifeMax} at most.`,
+    `Without a risk report after ${riskTimeout}, the top tier applies. Detectors must agree within ${agreementWindow}.`,
+    `At most ${String(limits.openChanges)} open changes, ${String(limits.openChangesPerPerson)} per person, and ${String(limits.revisionsPerChange)} revisions of a change.`,
+  ]
+}

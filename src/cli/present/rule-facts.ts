@@ -1,0 +1,61 @@
+/** A rule of a policy in words: everything in it that has an effect. */
+import type { Group, Line, Rule } from '../../approval/index.js'
+
+export type RuleFact = readonly [name: string, text: string]
+
+/** Rules hold only ids, globs and durations, so nothing here needs escaping. */
+export function ruleFacts(rule: Rule, groups: readonly Group[]): readonly RuleFact[] {
+  const { propose, need, risk, veto, windows = [], bake, ratify, origins = [] } = rule
+  const agents = propose?.agents === 'sponsored' ? ', and agents that they sponsor' : ''
+  const watched = bake?.watch === undefined ? '' : `, by the signals ${bake.watch.join(', ')}`
+  const facts: readonly (readonly [string, string | false | undefined])[] = [
+    ['applies to', kinds[rule.kind ?? 'ordinary']],
+    ['propose', propose && `${propose.groups.join(', ')}${agents}`],
+    ['approve', need && allOf(need)],
+    ['', risk?.medium && `from medium risk: ${allOf(risk.medium.need)}`],
+    ['', risk?.high && `at high risk: ${allOf(risk.high.need)}`],
+    ['', rule.distinct === 'global' && 'each person counts once across all rules'],
+    ['', rule.keys !== undefined && 'only with device-bound keys'],
+    ...origins.map(
+      ({ from, stood, need: instead }) =>
+        ['', `${allOf(instead)} instead, after ${stood} in the cluster ${from}`] as const,
+    ),
+    ['veto', veto && anyOf(veto)],
+    ...windows.map(
+      ({ days, from, to }) => ['window', `${days.join(', ')}, ${from} to ${to} UTC`] as const,
+    ),
+    ['open', rule.open && `${rule.open} to collect approvals`],
+    ['use', rule.use && `${rule.use} to activate after approval`],
+    ['ttl', rule.ttl && `${rule.ttl} from proposal to activation`],
+    ['ratify', ratify && `${allOf(ratify.need)} within ${ratify.within}, or it is rolled back`],
+    ['delay', rule.weakeningDelay && `${rule.weakeningDelay} for a change that weakens a rule`],
+    ['bake', bake && `watched for ${bake.for}${watched}`],
+    ...rollbackFacts(rule, groups),
+  ]
+  return facts.flatMap(([name, text]) => (typeof text === 'string' ? [[name, text] as const] : []))
+}
+
+const kinds = {
+  ordinary: undefined,
+  rollback: 'proposed rollbacks',
+  emergency: 'emergencies: they take effect first, and are ratified afterwards',
+} as const
+
+function rollbackFacts({ rollback }: Rule, groups: readonly Group[]): readonly RuleFact[] {
+  if (rollback === undefined) return []
+  if (rollback.plan === 'none') return [['rollback', 'only by a new change']]
+  const single = new Set(rollback.by.flatMap(({ count, group }) => (count === 1 ? group : [])))
+  const alone = new Set(groups.flatMap(({ name, members }) => (single.has(name) ? members : [])))
+  const { freeze } = rollback
+  return [
+    ['rollback', `${anyOf(rollback.by)} during the bake time, without new approvals`],
+    ...(alone.size === 0 ? [] : [['', `each of them alone: ${[...alone].join(', ')}`] as const]),
+    ...(freeze === undefined
+      ? []
+      : [['', `detectors that cannot roll back freeze the paths for ${freeze}`] as const]),
+  ]
+}
+
+const lineText = ({ count, group }: Line): string => `${String(count)} of ${group}`
+const allOf = (lines: readonly Line[]): string => lines.map(lineText).join(' and ')
+const anyOf = (lines: readonly Line[]): string => lines.map(lineText).join(' or ')

@@ -1,0 +1,22 @@
+/** Which risk report a person is shown. An approval names it by its digest, so a node must not choose another. */
+import { decodeBody, featureLevelMax } from '../../approval/index.js'
+import { messageDigest } from '../../signing/index.js'
+import type { ChangeView, RiskReportView } from '../../state-machine/index.js'
+
+/** The one that an approval would name; else the latest, which came too late. Tier and signer are the signed ones. */
+export function shownReport({
+  reports,
+  riskDigest,
+  contentDigest,
+}: Pick<ChangeView, 'reports' | 'riskDigest' | 'contentDigest'>): RiskReportView | undefined {
+  const ofThis = reports.flatMap((view) => {
+    const { envelope } = view
+    const decoded = decodeBody(envelope, featureLevelMax)
+    if (decoded.kind === 'refused' || decoded.signed.word !== 'risk') return []
+    const { body } = decoded.signed
+    if (body.contentDigest !== contentDigest) return []
+    const counts = messageDigest(envelope.type, envelope.body) === riskDigest
+    return { ...view, tier: body.tier, person: body.person, counts }
+  })
+  return ofThis.find(({ counts }) => counts) ?? ofThis.at(-1)
+}

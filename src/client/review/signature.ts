@@ -1,0 +1,29 @@
+/** What a signed message says beside its subject: who signs, for which cluster, for how long, and under which rules. */
+import { rulesDigest, type ReadTokenBody } from '../../approval/index.js'
+import type { ChangeView } from '../../state-machine/index.js'
+import { needText } from './approvals.js'
+import type { TimeText } from './compare-revisions.js'
+import { escapeLine } from './escape.js'
+
+/** The fields that every signed message has. */
+export type Signatory = Pick<ReadTokenBody, 'clusterId' | 'person' | 'keyId' | 'notAfter'>
+
+/** `bob, with key 1a2b3c4d, for cluster production (5e6f7a8b); valid until ...`. */
+export function signatoryText(
+  { clusterId, person, keyId, notAfter }: Signatory,
+  clusterName: string | undefined,
+  timeText: TimeText,
+): string {
+  const id = clusterId.slice(0, 8)
+  const cluster = clusterName === undefined ? id : `${escapeLine(clusterName)} (${id})`
+  return `${escapeLine(person)}, with key ${keyId.slice(0, 8)}, for cluster ${cluster}; the signature expires ${timeText(notAfter)}`
+}
+
+/** An approval names these rules by their digest, and counts only while they are in force. */
+export function rulesText({ rules, tier }: Pick<ChangeView, 'rules' | 'tier'>): string {
+  const each = rules.map(
+    ({ policy, rule }) =>
+      `${escapeLine(`${policy}/${rule.id}`)}: ${needText(rule, tier === 'none' ? undefined : tier)}`,
+  )
+  return `${each.join('; ')} (version ${rulesDigest(rules).slice(0, 8)})`
+}
