@@ -28,6 +28,15 @@ const sections = [
       dependsOnMax: ['changes in `dependsOn`', invalid],
       triggersMax: ['names in `rollback.triggers`', invalid],
       titleBytesMax: ['title of a change, UTF-8', invalid],
+      commentBytesMax: ['comment or reason of a decision, withdrawal, rollback or pause', tooLarge],
+      decisionsPerRevisionMax: [
+        'approvals by one person of one revision; likewise rejections, pauses and each other kind',
+        '`QUOTA_EXCEEDED`',
+      ],
+      changeHistoryBytesMax: [
+        'comments, and large values and reports of earlier revisions, in the answer about one change',
+        'the oldest are left out of the answer',
+      ],
       keyReferenceBytesMax: ['`keyReference` of a sealed value', invalid],
       deployRepositoryBytesMax: ['`deploy.repository`', invalid],
       deployRevisionBytesMax: ['`deploy.from` and `deploy.to`', invalid],
@@ -247,6 +256,14 @@ const sections = [
     intro: 'Only the first limit applies to callers that are not nodes of the cluster.',
     values: ({ wire, transport, timing, node }) => ({ ...transport, ...wire, ...timing, ...node }),
     rows: {
+      keyBytesPerDayDefault: [
+        'accepted messages of one key through one leader, at once or over a day; the default of `limits.keyBytesPerDay`',
+        '`RATE_LIMITED`',
+      ],
+      refusedBytesPerDay: [
+        'refused messages of one key that one leader puts into the log, at once or over a day',
+        'the same refusal, without an entry; valid messages pass one at a time',
+      ],
       strangersMax: ['connections without a valid Hello', 'the oldest is closed'],
       unflushedFramesMax: ['unsent frames in a stream', 'messages are queued'],
       unflushedBytesMax: ['unsent bytes in a stream', 'messages are queued'],

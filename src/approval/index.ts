@@ -7,6 +7,8 @@ export type { Freeze } from './documents/freeze.js'
 export { limits, defaultChangeLimits } from './limits.js'
 
 // Signed bodies.
+export { deploymentsPrefix, digestSegmentStart, isDeploymentPath } from './deployment-path.js'
+export { removedBy, whoLosesRights } from './rules/lost-rights.js'
 export { isAccount } from './forms/account.js'
 export { decodeBody, type SignedBody } from './bodies/decode-body.js'
 export { decodeReadToken, decodeSamples } from './bodies/unlogged.js'

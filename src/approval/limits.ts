@@ -14,6 +14,12 @@ export const limits = {
   dependsOnMax: 64,
   triggersMax: 32,
   titleBytesMax: 200,
+  /** The comment of a decision or an action. */
+  commentBytesMax: 4096,
+  /** Messages of one kind that one person sends about one revision. */
+  decisionsPerRevisionMax: 16,
+  /** Comments, earlier revisions' values and earlier reports in the answer about one change. */
+  changeHistoryBytesMax: 3 * 1024 * 1024,
   /** Names the key outside the cluster that opens a sealed value. */
   keyReferenceBytesMax: 200,
   deployRepositoryBytesMax: 200,

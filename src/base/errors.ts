@@ -217,6 +217,14 @@ export const errorTable = {
     retryable: false,
     sentence: 'Agents and services cannot approve. Ask a human approver.',
   },
+  NOT_AN_AUTHOR: {
+    grpc: 'PERMISSION_DENIED',
+    http: 403,
+    exit: 5,
+    retryable: false,
+    sentence:
+      'Only its authors can revise or withdraw a change, and not if it takes away their own rights. Reject it, or propose your own version with `countersign propose --like`.',
+  },
   AUTHOR_NOT_ALLOWED: {
     grpc: 'PERMISSION_DENIED',
     http: 403,
@@ -348,7 +356,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'The checkpoint in `seen` is not accepted. Use the genesis head (docs/protocol.md#signing) and sign again.',
+      'The field `seen` is not accepted. Read the change again and sign its `challenge`, or the genesis head if it has none (docs/protocol.md#signing).',
   },
   STALE_BASE: {
     grpc: 'FAILED_PRECONDITION',

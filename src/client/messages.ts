@@ -217,7 +217,7 @@ export function composeDecision(input: DecisionInput): Composed<DecisionBody> {
     rulesDigest: checkedRulesDigest(change),
     riskDigest: openRisk(change, opened)?.digest ?? 'none',
     seq: input.seq ?? change.nextSeq,
-    seen: genesisHead,
+    seen: change.challenge ?? genesisHead,
     ...given('commentDigest', detach(input.comment, detached)),
   }
   return composed(decision, body, detached)

@@ -77,7 +77,11 @@ export interface ClusterNodeOptions {
   }
   /** What the timing of elections may be adapted to. Absent: it stays as it is. */
   readonly pace?: TimingBounds
-  readonly limits: { readonly commandsInFlightMax: number; readonly watchersMax: number }
+  readonly limits: {
+    readonly commandsInFlightMax: number
+    readonly watchersMax: number
+    readonly keyBytesPerDay?: number
+  }
   /** What this node knows of certificates, with those that its peers have shown. Absent: none are used. */
   readonly certificates?: (links: readonly PeerLink[]) => readonly CertificateFacts[]
   /** Members that ran on older copies of their disks when this node was last here, and who keeps them for it. */

@@ -28,3 +28,9 @@ export const unprovenBytesMax = 1024 * 1024
 
 /** A peer that gave what is wrong is not asked again for so long. */
 export const avoidedMs = 60_000
+
+/** The default of `limits.keyBytesPerDay`. An import of 100,000 values of 1 kB fits twice. */
+export const keyBytesPerDayDefault = 256 * 1024 * 1024
+
+/** What the refused messages of one key can add to the log: some thousand mistakes a day stay as evidence. */
+export const refusedBytesPerDay = 2 * 1024 * 1024

@@ -8,10 +8,11 @@ import {
   isActiveHuman,
   isKeyAdmitted,
   isMember,
-  isVetoed,
   later,
+  levelOfSafeguards,
   limits,
   membersOf,
+  removedBy,
   whyNotCounted,
   whyRejectNotCounted,
   type ApproverKey,
@@ -149,38 +150,6 @@ export function eligible(
   return [...able].sort(compareCodeUnits)
 }
 
-/** A veto line that the standing rejects fill, as the reason of REJECTED. */
-export function filledVeto(context: ReadContext, change: ChangeRow): Refusal | null {
-  const { rules } = context.reader.binding(change)
-  const rejecters: Id[] = []
-  for (const [person, row] of context.state.decisionIndex.latest(change.changeId)) {
-    if (row.word !== 'reject') continue
-    if (whyRejectFails(context, change, row) === null) rejecters.push(person)
-  }
-  if (!isVetoed(rules, context.state.governance, rejecters)) return null
-  return refusal('NOT_APPROVED', `Rejected by ${rejecters.sort(compareCodeUnits).join(', ')}.`, {
-    rejectedBy: rejecters,
-  })
-}
-
-/**
- * Proposer, sponsor, or any human whom the rules let propose there. An agent withdraws its own
- * changes only: otherwise one stolen agent key could keep every change from passing.
- */
-export function mayWithdraw(context: ReadContext, change: ChangeRow, personId: Id): boolean {
-  const person = context.state.governance.person(personId)
-  if (person === undefined) return false
-  if (authorSetNow(context, change).has(personId)) return true
-  if (person.kind !== 'human') return false
-  const refused = checkAuthorByRules({
-    rules: context.reader.binding(change).rules,
-    paths: change.paths,
-    author: person,
-    governed: context.state.governance,
-  })
-  return refused === null
-}
-
 function countingApprovals(
   context: ReadContext,
   change: ChangeRow,
@@ -220,17 +189,41 @@ export function whyApprovalFails(
   return refusal('NOT_IN_GROUP', `${named.person} is in none of ${groups.join(', ')}.`, { groups })
 }
 
-function whyRejectFails(context: ReadContext, change: ChangeRow, row: DecisionRow): Refusal | null {
-  return whyRejectNotCounted({
+export function whyRejectFails(
+  context: ReadContext,
+  change: ChangeRow,
+  row: DecisionRow,
+): Refusal | null {
+  const fails = whyRejectNotCounted({
     named: row,
     current: change,
     person: context.state.governance.person(row.person),
     key: approverKey(context.state, row.keyId),
   })
+  if (fails !== null || personWithoutVeto(context, change) !== row.person) return fails
+  return refusal('SELF_APPROVAL', `${row.person} has no veto on the loss of their own rights.`, {
+    person: row.person,
+  })
+}
+
+/**
+ * A stolen key must not veto its own revocation. This holds only for a change that does nothing but take rights from
+ * one human: otherwise an author could silence vetoes by adding their holders' removal to any change.
+ */
+export function personWithoutVeto(
+  { state, reader }: ReadContext,
+  change: ChangeRow,
+): Id | undefined {
+  const { governance } = state
+  if (governance.featureLevel < levelOfSafeguards || change.kind === 'config') return undefined
+  const humans = removedBy(governance, reader.body(change).ops).filter(
+    (id) => governance.person(id)?.kind === 'human',
+  )
+  return humans.length === 1 ? humans[0] : undefined
 }
 
 /** A sponsor who was registered for one of the agents later is as near to it as the first one. */
-function authorSetNow(
+export function authorSetNow(
   { state }: ReadContext,
   change: Pick<ChangeRow, 'authorSet'>,
 ): ReadonlySet<Id> {

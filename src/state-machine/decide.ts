@@ -8,9 +8,10 @@ import type { ActionBody, DecisionBody, Hex16 } from '../approval/index.js'
 import { activateByHand, activateReady } from './activation.js'
 import { isOpen } from './state/change-index.js'
 import { firstObstacle } from './guard.js'
-import { closingOf, reconsider, transition } from './lifecycle.js'
+import { closeIfVetoed, closingOf, reconsider, transition } from './lifecycle.js'
 import type { Admitted } from './admit.js'
-import { evaluateApprover, filledVeto, mayWithdraw } from './counted-approvals.js'
+import { evaluateApprover } from './counted-approvals.js'
+import { checkWithdrawer } from './ownership.js'
 import {
   entryOfChangeRowId,
   type Accepted,
@@ -52,10 +53,8 @@ export function decide(
     rulesDigest: body.rulesDigest,
   })
   const touched = touch(context, change)
-  const veto = word === 'reject' ? filledVeto(context, touched) : null
-  if (veto !== null) {
-    transition(context, touched, 'REJECTED', { reason: veto })
-  } else {
+  const isVetoed = word === 'reject' && closeIfVetoed(context, touched)
+  if (!isVetoed) {
     reconsider(context, touched, whyNoApproval(word, body))
     if (word === 'approve') activateReady(context, [change.changeId], 'auto')
   }
@@ -74,7 +73,7 @@ export function act(
   const refused =
     checkContent(change, body) ??
     (word === 'withdraw'
-      ? checkWithdrawal(context, change, body)
+      ? checkWithdrawer(context, change, body.person)
       : checkActivation(context, change))
   if (refused !== null) return refuse(refused)
   const row = record(context, admitted, { word, body, rulesDigest: '', riskDigest: 'none' })
@@ -134,18 +133,6 @@ function checkRejectOrRevoke(
   return refusal(
     'TRANSITION_NOT_ALLOWED',
     `${body.person} has no approval of revision ${String(change.revision)} to revoke.`,
-  )
-}
-
-function checkWithdrawal(
-  context: ApplyContext,
-  change: ChangeRow,
-  body: ActionBody,
-): Refusal | null {
-  if (mayWithdraw(context, change, body.person)) return null
-  return refusal(
-    'NOT_IN_GROUP',
-    `${body.person} is neither author nor sponsor, nor a human whom the rules let propose there.`,
   )
 }
 

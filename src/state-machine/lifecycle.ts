@@ -11,12 +11,12 @@ import {
   checkAuthor,
   checkReachable,
   evaluateApprovals,
-  filledVeto,
   isReportTrusted,
   missingOf,
 } from './counted-approvals.js'
 import type { ChangeRow } from './state/records.js'
 import type { ApplyContext } from './apply-context.js'
+import { vetoesBy } from './veto.js'
 
 /** Writes the new state and says so; what follows from it is for the caller. */
 export function transition(
@@ -91,6 +91,13 @@ function isOverdue({ state }: ApplyContext, change: ChangeRow): boolean {
   return deadline !== undefined && deadline <= state.logTime
 }
 
+/** Whether the rejections of the change have closed it, and its twins with it. */
+export function closeIfVetoed(context: ApplyContext, change: ChangeRow): boolean {
+  const vetoes = vetoesBy(context, change)
+  for (const { change: each, reason } of vetoes) transition(context, each, 'REJECTED', { reason })
+  return vetoes.length > 0
+}
+
 /** After a policy or identity change: VOIDED, REJECTED, or checked by the rules and people of now. */
 export function reevaluate(context: ApplyContext, before: ChangeRow): void {
   const change = isReportTrusted(context, before) ? before : atTopTierForGood(context, before)
@@ -102,11 +109,7 @@ export function reevaluate(context: ApplyContext, before: ChangeRow): void {
     return
   }
   // Rejects stand when rules and groups change, and may fill a veto line only now.
-  const veto = filledVeto(context, change)
-  if (veto !== null) {
-    transition(context, change, 'REJECTED', { reason: veto })
-    return
-  }
+  if (closeIfVetoed(context, change)) return
   const { digest } = binding
   const timed = withOpenDeadline(context, change)
   if (timed !== change) context.state.changes.put(timed.changeId, timed)

@@ -42,11 +42,12 @@ import { foundState } from './state/genesis-state.js'
 import { advance, checkStamps, timedPendingOf } from './log-time.js'
 import { admit, ParseCache, type Message } from './admit.js'
 import { checkBuilds, MembershipView, type MemberBuild } from './membership.js'
+import { checkMessageLimits } from './message-limits.js'
 import { createReads, type MachineReads } from './reads/reads.js'
 import { firstResultOf, repeatedResult } from './replay.js'
 import { checkState, stateFrom, stateIn } from './state/restore.js'
 import type { State } from './state/state.js'
-import { submit } from './submit.js'
+import { checkAlive, submit } from './submit.js'
 import type { MachineStatus, Membership, TimedPending, Viewer } from './reads/views.js'
 import { writtenSince, type WrittenBatch } from './reads/watch.js'
 
@@ -63,7 +64,7 @@ export interface Applied {
 }
 
 export type Check =
-  /** Nobody is known to have said it (checks 1 to 6): refuse, do not append. */
+  /** Refuse, do not append: nobody is known to have said it (checks 1 to 6), its key is dead, or it is over a limit. */
   | { readonly kind: 'noise'; readonly refusal: Refusal }
   /** The same message was applied already; this is its first result. */
   | { readonly kind: 'known'; readonly result: CommandResult }
@@ -88,6 +89,8 @@ export interface Machine {
    * consensus configuration, itself among them.
    */
   check(command: Command, verify: Verify, builds?: readonly MemberBuild[]): Check
+  /** The refusal that the command would get as the next entry; no effect. */
+  dryRun(command: Command, verify: Verify): Refusal | null
   /**
    * What a reader got after `revision` below `prefix`, in log order: the very batches that the events of those
    * entries gave it. Undefined: a reader that names nobody.
@@ -234,9 +237,17 @@ class ReplicatedMachine implements Machine {
         const { admitted } = admission
         const first = firstResultOf(this.state, admitted)
         if (first !== undefined) return { kind: 'known', result: repeatedResult(first) }
+        const unfit = checkAlive(admitted) ?? checkMessageLimits(this.state, admitted)
+        if (unfit !== null) return { kind: 'noise', refusal: unfit }
         return this.checkBuilds(admitted.message, command, verify, builds)
       }
     }
+  }
+
+  dryRun(command: Command, verify: Verify): Refusal | null {
+    return this.attempt(command, verify, (_context, result) =>
+      result?.kind === 'refused' ? result.refusal : null,
+    )
   }
 
   writtenSince(revision: Revision, prefix: Path, viewer?: Viewer): Iterable<WrittenBatch> {

@@ -5,8 +5,17 @@
 import type { Refusal } from '../base/errors.js'
 import { refusal } from '../base/errors.js'
 import type { ProposeBody } from '../approval/index.js'
-import { epochPath, isActiveHuman, later, levelOfSafeguards, ownersOf } from '../approval/index.js'
+import {
+  epochPath,
+  isActiveHuman,
+  later,
+  levelOfSafeguards,
+  ownersOf,
+  removedBy,
+} from '../approval/index.js'
 import { checkAfterState, checkDeletions } from './after-state.js'
+import { newChallenge } from './challenge.js'
+import { checkReviser } from './ownership.js'
 import { closingOf } from './lifecycle.js'
 import { isOpen } from './state/change-index.js'
 import { authorSetOf, type ApplyContext } from './apply-context.js'
@@ -67,6 +76,8 @@ function checkRevision(
   if (!isOpen(before)) {
     return refusal('NOT_OPEN', `The change ${changeId} is ${state}.`, closingOf(before))
   }
+  const stranger = checkReviser(context, before, body.person)
+  if (stranger !== null) return stranger
   if (body.revision !== revision + 1) {
     return refusal(
       'WRONG_REVISION',
@@ -134,7 +145,8 @@ function checkLimits(
   body: ProposeBody,
 ): Refusal | null {
   const { openChanges, openChangesPerPerson } = constants.genesis.limits
-  if (before === undefined && state.changeIndex.open.size >= openChanges) {
+  const isFull = before === undefined && state.changeIndex.open.size >= openChanges
+  if (isFull && !isRemoval(state, body)) {
     return refusal('QUOTA_EXCEEDED', `The cluster has ${String(openChanges)} open changes.`)
   }
   if (before?.author === body.person) return null
@@ -143,6 +155,11 @@ function checkLimits(
     'QUOTA_EXCEEDED',
     `${body.person} has ${String(openChangesPerPerson)} open changes.`,
   )
+}
+
+/** People who fill the cluster with open changes must not keep the others from removing them. */
+function isRemoval({ governance }: ApplyContext['state'], { ops }: ProposeBody): boolean {
+  return governance.featureLevel >= levelOfSafeguards && removedBy(governance, ops).length > 0
 }
 
 function checkDependencies({ state }: ApplyContext, body: ProposeBody): Refusal | null {
@@ -168,12 +185,14 @@ function checkEpoch({ state }: ApplyContext, body: ProposeBody): Refusal | null 
 }
 
 function rowOf(
-  { state, index }: ApplyContext,
+  context: ApplyContext,
   { messageDigest }: Admitted,
   before: ChangeRow | undefined,
   body: ProposeBody,
   proven: Extract<OriginCheck, { kind: 'proven' }> | undefined,
 ): ChangeRow {
+  const { state, index } = context
+  const challenge = newChallenge(context)
   const earlier = [
     ...(before?.authorSet ?? []),
     ...(proven?.authors ?? []),
@@ -189,6 +208,7 @@ function rowOf(
     author: body.person,
     ...(body.sponsor === undefined ? {} : { sponsor: body.sponsor }),
     authorSet: authorSetOf(state, earlier, body.person, body.sponsor),
+    ...(challenge && { challenge }),
     paths: body.ops.map((op) => op.path),
     ...(proven && { origin: proven.origin }),
     ...(body.asserts === undefined ? {} : { asserted: body.asserts.map(({ path }) => path) }),

@@ -3,11 +3,12 @@
  * result. A refusal here is an authenticated attempt: it is recorded, and the same bytes get the same
  * answer.
  */
-import type { AckBody, KeyUse, Seen } from '../approval/index.js'
+import { levelOfSafeguards, type AckBody, type KeyUse } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
-import { envelopeFromJson, messageDigest, sha256Hex } from '../signing/index.js'
+import { envelopeFromJson, messageDigest } from '../signing/index.js'
 import { notAfterAheadMs, type ApplyContext } from './apply-context.js'
+import { checkSeen } from './challenge.js'
 import { takeCounter } from './counter.js'
 import { act, decide } from './decide.js'
 import { ratify } from './emergency.js'
@@ -15,6 +16,7 @@ import type { CommandResult } from './events.js'
 import { checkNode } from './healing/node-reports.js'
 import { detect } from './incidents/detect.js'
 import type { Admitted, Message } from './admit.js'
+import { checkMessageLimits } from './message-limits.js'
 import { propose } from './propose.js'
 import type { Accepted, FirstResult } from './state/records.js'
 import { refuse, type Refused } from './refused.js'
@@ -82,9 +84,6 @@ function recordRefusal(
   return { kind: 'refused', refusal: refused, index }
 }
 
-/** The empty log: before the first certified checkpoint it is what a signer pins. */
-const genesisHead: Seen = { size: 0, root: sha256Hex() }
-
 const usesOf: Readonly<Record<Message['word'], readonly KeyUse[]>> = {
   propose: ['propose'],
   approve: ['approve'],
@@ -110,10 +109,8 @@ const decisions: ReadonlySet<Message['word']> = new Set([
   'ratify',
 ])
 
-/** Checks 7 and 8: whether this person may send it with this key, whether it is fresh, and which log it pins. */
-function checkEntitled(state: State, admitted: Admitted): Refusal | null {
-  const { message, person, key } = admitted
-  const { word } = message
+/** Whether the person is active and the key is not revoked. */
+export function checkAlive({ person, key }: Admitted): Refusal | null {
   if (person.status !== 'active') {
     return refusal('PERSON_INACTIVE', `${person.id} is ${person.status}.`, { person: person.id })
   }
@@ -122,6 +119,15 @@ function checkEntitled(state: State, admitted: Admitted): Refusal | null {
       keyId: key.keyId,
     })
   }
+  return null
+}
+
+/** Checks 7 and 8: whether this person may send it with this key, whether it is fresh, and which log it pins. */
+function checkEntitled(state: State, admitted: Admitted): Refusal | null {
+  const { message, person, key } = admitted
+  const { word } = message
+  const dead = checkAlive(admitted)
+  if (dead !== null) return dead
   if (decisions.has(word) && person.kind !== 'human') {
     return refusal('AGENT_CANNOT_APPROVE', `${person.id} is no human but of kind ${person.kind}.`, {
       person: person.id,
@@ -141,7 +147,12 @@ function checkEntitled(state: State, admitted: Admitted): Refusal | null {
       keyId: key.keyId,
     })
   }
-  return checkFresh(state, admitted) ?? checkSeen(message)
+  const isLimited = state.governance.featureLevel >= levelOfSafeguards
+  return (
+    checkFresh(state, admitted) ??
+    checkSeen(state, admitted) ??
+    (isLimited ? checkMessageLimits(state, admitted) : null)
+  )
 }
 
 function checkFresh(state: State, { message, person }: Admitted): Refusal | null {
@@ -176,18 +187,6 @@ function checkFresh(state: State, { message, person }: Admitted): Refusal | null
 /** Last, and not of the proof: what anybody can send again must not look like the work of a copied key. */
 function checkCounter(state: State, admitted: Admitted): Refusal | null {
   return admitted.message.word === 'ack' && isProof(admitted) ? null : takeCounter(state, admitted)
-}
-
-/** No checkpoint is certified at feature level 1: only the genesis head can be pinned. */
-function checkSeen(message: Message): Refusal | null {
-  if (!('seen' in message.body)) return null
-  const { size, root } = message.body.seen
-  if (size === genesisHead.size && root === genesisHead.root) return null
-  return refusal(
-    'SEEN_UNKNOWN',
-    `No checkpoint of size ${String(size)} is certified here; pin the genesis head.`,
-    { size, root, genesisHead },
-  )
 }
 
 /** A pending key says which history it joined and becomes able to act. */

@@ -90,6 +90,7 @@ export async function startBenchCluster(size = 3, featureLevel?: number): Promis
     environment: {
       COUNTERSIGN_LOG_LEVEL: 'warn',
       // One person sends all that is measured.
+      COUNTERSIGN_LIMITS_KEY_BYTES_PER_DAY: String(2 ** 40),
       COUNTERSIGN_LIMITS_PERSON_MESSAGES_PER_SECOND: '1000000',
       COUNTERSIGN_LIMITS_PERSON_READS_PER_SECOND: '1000000',
     },

@@ -17,6 +17,7 @@ const logs = [
   'healed-at-7',
   'level-9',
   'level-10',
+  'level-11',
 ]
 
 const lines = logs.flatMap((name) =>

@@ -15,6 +15,7 @@ import { recordLevelSix } from './record-level-6.js'
 import { recordHealed, recordLevelSeven } from './record-level-7.js'
 import { recordLevelNine } from './record-level-9.js'
 import { recordLevelTen, recordRefusedAtNine } from './record-level-10.js'
+import { recordLevelEleven } from './record-level-11.js'
 
 const logs = {
   'level-1': recordLevelOne,
@@ -29,6 +30,7 @@ const logs = {
   'federated-at-8': recordFederated,
   'level-9': recordLevelNine,
   'level-10': recordLevelTen,
+  'level-11': recordLevelEleven,
   'refused-at-9': recordRefusedAtNine,
 } as const
 

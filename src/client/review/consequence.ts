@@ -147,6 +147,13 @@ function activation({ change, opened: { body } }: Asked): readonly string[] {
 function ofRejection(asked: Asked): Consequence {
   const { change, person } = asked
   const { rules, explanation } = change
+  if (explanation.hasNoVeto === person) {
+    return said(
+      'recorded',
+      'This does not stop the change.',
+      'It takes away your own rights, so you have no veto.',
+    )
+  }
   const rejecters = [...rejectersOf(change), person]
   if (isVetoed(rules, governedOf(asked), rejecters)) {
     return said('closes', 'Your rejection is a veto. It closes the change for everybody.')

@@ -14,6 +14,7 @@ export function stageText(stage: Stage): string {
 const reasons: Readonly<Record<string, string>> = {
   author: 'The author turned the rollback off.',
   delay: 'Its rollback plan weakens a rule, and that needs a delay.',
+  revocation: 'One person cannot undo a revocation.',
   'one-way': 'All of its paths are one-way.',
 }
 

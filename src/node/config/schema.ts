@@ -2,6 +2,7 @@
  * Every configuration key, once: type, default, bounds, and the words that docs/configuration.md
  * prints. A key without a default must be given.
  */
+import { keyBytesPerDayDefault } from '../limits.js'
 import type { Schema } from './first-fault.js'
 import { configCallers, logLevels, responseModes, webhookEvents } from './types.js'
 
@@ -366,6 +367,14 @@ export const settings = {
     minimum: 0,
     maximum: 1_000_000,
     description: 'Concurrent watches. Above it: `BUSY`.',
+  },
+  'limits.keyBytesPerDay': {
+    type: 'integer',
+    default: keyBytesPerDayDefault,
+    minimum: 2 * 1024 * 1024,
+    maximum: 2 ** 40,
+    description:
+      'Bytes of accepted messages that one key can add to the log through this node, at once or over a day. Above it: `RATE_LIMITED`.',
   },
   'limits.personMessagesPerSecond': {
     type: 'integer',

@@ -61,6 +61,7 @@ export interface NodeConfig {
   readonly limits: {
     readonly commandsInFlightMax: number
     readonly watchersMax: number
+    readonly keyBytesPerDay: number
     readonly personMessagesPerSecond: number
     readonly personReadsPerSecond: number
   }

@@ -4,7 +4,7 @@
  * is answered by the entry of its own index *and* term. Whatever else happens to it is an unknown outcome, and the
  * caller sends the same bytes again (they are applied once).
  */
-import { CountersignError, type ErrorCode } from '../../base/errors.js'
+import { CountersignError, type ErrorCode, type Refusal } from '../../base/errors.js'
 import { membersOf, type Event, type ProposalOutcome } from '../../raft/index.js'
 import {
   featureLevelMax,
@@ -15,6 +15,7 @@ import {
 import { decodeCommand, encodeCommand } from '../../wire/index.js'
 import type { ClusterNodeOptions } from '../cluster-node-options.js'
 import type { ProposalsRefused } from '../ports/index.js'
+import { KeyBudgets } from './key-budgets.js'
 import type { Latencies } from './latencies.js'
 import {
   nodeStopping,
@@ -25,7 +26,12 @@ import {
 import type { LogClock } from './log-clock.js'
 
 /** A state that lags may not know them yet, so only a leader that is caught up says them. */
-const codesOfLag: ReadonlySet<ErrorCode> = new Set<ErrorCode>(['UNKNOWN_KEY', 'FEATURE_LEVEL'])
+const codesOfLag: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+  'UNKNOWN_KEY',
+  'FEATURE_LEVEL',
+  'PERSON_INACTIVE',
+  'QUOTA_EXCEEDED',
+])
 
 interface SubmissionsParts {
   readonly options: ClusterNodeOptions
@@ -52,12 +58,15 @@ export class Submissions {
   readonly #appended = new Map<number, Waiting & { readonly term: number }>()
   /** What this node put into the log itself, by the very payload object that the log keeps. */
   readonly #commands = new WeakMap<Uint8Array, Command>()
+  readonly #budgets: KeyBudgets
   #lastId = 0
   #refused = { notLeader: 0, bytesWaiting: 0, commandsWaiting: 0 }
   #heldBack: string | null = null
 
   constructor(parts: SubmissionsParts) {
     this.#parts = parts
+    const { options } = parts
+    this.#budgets = new KeyBudgets(() => options.clock.monotonicMs(), options.limits.keyBytesPerDay)
   }
 
   /** As {@link NodePort.submit}. */
@@ -70,7 +79,7 @@ export class Submissions {
       if (!leadership.leads) throw hint.notLeader()
       await logClock.beforeCommand()
       latencies.admitted(command, cameMs)
-      result = await this.propose(command)
+      result = await this.#proposeWithinBudget(command)
     }
     if (result.kind === 'accepted') return result
     return { ...result, refusal: options.machine.reads.explained(command, result.refusal) }
@@ -170,6 +179,20 @@ export class Submissions {
     return this.#parts.leadership.leads ? this.#heldBack : null
   }
 
+  #proposeWithinBudget(command: Command): Promise<CommandResult> {
+    const { options, leadership, appliedIndex } = this.#parts
+    if (command.kind !== 'submit' || options.admitForged) return this.propose(command)
+    return this.#budgets.spend(command, {
+      append: () => this.propose(command),
+      dryRun: () => {
+        const refusal = options.machine.dryRun(command, options.verify)
+        if (refusal === null) return null
+        if (!leadership.leads || appliedIndex() < leadership.termStart) throw busy()
+        return this.#refusedBeforeLog(command, refusal)
+      },
+    })
+  }
+
   /** Null: it has to go through the log. */
   #answerAtOnce(command: Command): CommandResult | null {
     const { options, leadership, appliedIndex, hint } = this.#parts
@@ -182,8 +205,17 @@ export class Submissions {
       if (!leadership.leads) throw hint.notLeader()
       if (appliedIndex() < leadership.termStart) return null
     }
-    // Refused before the log: no entry carries it.
-    return { kind: 'refused', refusal: found.refusal, index: 0, repeated: false }
+    return this.#refusedBeforeLog(command, found.refusal)
+  }
+
+  /** No entry records the attempt, so the node's own log names a dead key that is still in use. */
+  #refusedBeforeLog(command: Command, refusal: Refusal): CommandResult {
+    const { code } = refusal
+    if (command.kind === 'submit' && (code === 'KEY_REVOKED' || code === 'PERSON_INACTIVE')) {
+      const { keyId } = command.envelope
+      this.#parts.options.log.warn({ keyId, code }, 'a revoked or inactive key sent a message')
+    }
+    return { kind: 'refused', refusal, index: 0, repeated: false }
   }
 
   /** Of every member of the configuration in force, learners and those being left too. */

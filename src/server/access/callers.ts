@@ -7,6 +7,7 @@ import {
   type PersonKey,
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { RateLimit } from '../../base/rate-limit.js'
 import type { PresentState } from '../../node/ports/index.js'
 import {
   decodePersonKey,
@@ -14,7 +15,6 @@ import {
   verifyEnvelope,
   type Json,
 } from '../../signing/index.js'
-import { RateLimit } from './rate-limit.js'
 
 /** A client makes a new one long before; a token that is found later opens nothing. */
 const tokenLifeMsMax = 10 * 60 * 1000
@@ -146,9 +146,10 @@ export class Callers {
   }
 }
 
-/** Whose key it is; undefined for one that nobody has registered. */
+/** Undefined for an unknown or revoked key, so that a stolen one cannot use up the rate of its owner's new key. */
 function ownerOf(present: PresentState, keyId: string): string | undefined {
-  return (valueAt(present, `/sys/keys/${keyId}`) as PersonKey | undefined)?.person
+  const key = valueAt(present, `/sys/keys/${keyId}`) as PersonKey | undefined
+  return key?.status === 'active' ? key.person : undefined
 }
 
 function envelopeIn(token: string) {

@@ -6,5 +6,6 @@ export {
   type ReaderIdentity,
   type RefusedCalls,
 } from './callers.js'
-export { isNoise, RateLimit, type Allowance } from './rate-limit.js'
+export { RateLimit, type Allowance } from '../../base/rate-limit.js'
+export { isNoise } from './noise.js'
 export { configFor, nodeFor, pathsOpenTo, type NodeReads, type ReaderPort } from './read-access.js'

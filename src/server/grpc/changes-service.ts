@@ -127,7 +127,8 @@ async function submit(
   gate.admitSigner(keyId)
   const giveBack = callers.takeMessage(keyId)
   const result = await node.submit(command)
-  if (result.kind === 'refused' && isNoise(result.refusal.code)) giveBack()
+  // Anybody can forge or repeat a message, so neither counts against the person whom it names.
+  if (result.repeated || (result.kind === 'refused' && isNoise(result.refusal.code))) giveBack()
   return acceptedOf(result, { gate, wallMs }, keyId)
 }
 

@@ -1,5 +1,5 @@
 /** A change as people see it: in a list, and with all that was said about it. */
-import type { Id, Path } from '../../approval/index.js'
+import { limits, type Id, type Path } from '../../approval/index.js'
 import { bodyOf, type ReadContext } from '../apply-context.js'
 import {
   evaluateRatifications,
@@ -84,7 +84,7 @@ export function changeView(
   const rollout = rolloutView(context, change)
   const lastSeq = asker === undefined ? undefined : lastSeqOf(context.state, changeId, asker)
   const { review: _review, rollout: _rollout, ...summary } = summaryOf(context, change)
-  return {
+  return withinBudget({
     ...summary,
     rulesDigest: digest,
     rules,
@@ -110,6 +110,36 @@ export function changeView(
     ...(review === undefined ? {} : { review }),
     ...(rollout === undefined ? {} : { rollout }),
     nextSeq: (lastSeq ?? 0) + 1,
+    ...(change.challenge && { challenge: change.challenge }),
+  })
+}
+
+/**
+ * Leaves out the detached parts of old comments, reports and revisions where they are too large together, so that
+ * nobody can make a change unreadable. What an approver signs is always whole, and so is every signed body.
+ */
+function withinBudget(view: ChangeView): ChangeView {
+  let left: number = limits.changeHistoryBytesMax
+  const fit = <Row extends Pick<RevisionView, 'detached'>>(
+    rows: readonly Row[],
+    isNeeded: (row: Row) => boolean = () => false,
+  ): Row[] =>
+    rows
+      .toReversed()
+      .map((row) => {
+        if (isNeeded(row)) return row
+        const bytes = row.detached.reduce((sum, part) => sum + part.length, 0)
+        if (bytes > left) return { ...row, detached: [] }
+        left -= bytes
+        return row
+      })
+      .reverse()
+  return {
+    ...view,
+    decisions: fit(view.decisions),
+    actions: fit(view.actions),
+    revisions: fit(view.revisions, ({ superseded }) => !superseded),
+    reports: fit(view.reports, ({ counts }) => counts),
   }
 }
 

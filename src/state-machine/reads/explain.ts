@@ -25,7 +25,8 @@ import type { Command } from '../commands.js'
 import type { Activation } from '../events.js'
 import { allObstacles, bakesUnder, deadlineOf, freezesOver } from '../guard.js'
 import { mayActivateAt } from '../log-time.js'
-import { eligible, evaluateApprovals, mayWithdraw } from '../counted-approvals.js'
+import { eligible, evaluateApprovals, personWithoutVeto } from '../counted-approvals.js'
+import { checkWithdrawer } from '../ownership.js'
 import { holdsOn, nextStageAt } from '../stages/next-stage.js'
 import { isGoingOut, isOpen } from '../state/change-index.js'
 import type { ChangeRow } from '../state/records.js'
@@ -39,6 +40,7 @@ function explainOpen(context: ReadContext, change: ChangeRow): Explanation {
   const approvals = evaluateApprovals(context, change)
   const candidates = candidatesOf(context, change, approvals)
   const next = nextOf(context, change)
+  const hasNoVeto = personWithoutVeto(context, change)
   return {
     blocked: allObstacles(context, change).map((obstacle) =>
       obstacle.code === 'NOT_APPROVED' && !approvals.reached
@@ -48,6 +50,7 @@ function explainOpen(context: ReadContext, change: ChangeRow): Explanation {
     seats: seatViews(context, context.reader.binding(change), approvals, candidates),
     floor: approvals.floor,
     mayWithdraw: withdrawers(context, change),
+    ...(hasNoVeto !== undefined && { hasNoVeto }),
     ...(next === undefined ? {} : { next }),
   }
 }
@@ -197,7 +200,8 @@ function seatsAt({ rules, tier }: BindingRules): readonly Omit<SeatView, 'candid
 function withdrawers(context: ReadContext, change: ChangeRow): readonly Id[] {
   const may: Id[] = []
   for (const person of context.state.governance.people()) {
-    if (person.status === 'active' && mayWithdraw(context, change, person.id)) may.push(person.id)
+    if (person.status !== 'active') continue
+    if (checkWithdrawer(context, change, person.id) === null) may.push(person.id)
   }
   return may.sort(compareCodeUnits)
 }

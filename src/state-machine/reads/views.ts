@@ -15,6 +15,7 @@ import type {
   Path,
   Reader,
   Revision,
+  Seen,
   Stage,
   Tier,
 } from '../../approval/index.js'
@@ -199,6 +200,8 @@ export interface Explanation {
   readonly floor: { readonly need: number; readonly have: number; readonly by: readonly Id[] }
   /** Who may veto, withdraw; what happens next by itself and when (log time). */
   readonly mayWithdraw: readonly Id[]
+  /** The person whose rejection does not count, because the change only takes away their rights. */
+  readonly hasNoVeto?: Id
   readonly next?: { readonly at: Ms; readonly what: 'opens' | 'expires' | 'activates' | 'advances' }
 }
 
@@ -314,6 +317,8 @@ export interface ChangeView extends ChangeSummary {
   readonly rollout?: RolloutView
   /** Next `seq` that the asker may use on this change; for the person named in the query. */
   readonly nextSeq: number
+  /** What a decision on the current revision names in `seen`; from feature level 11 on. */
+  readonly challenge?: Seen
 }
 
 export interface DiffView {

@@ -6,9 +6,11 @@
 import {
   decodeDocuments,
   grantTermsOf,
+  isDeploymentPath,
   isSystemPath,
   kindWritten,
   levelOfSafeguards,
+  whoLosesRights,
   type Op,
   type Path,
   type ProposeBody,
@@ -29,9 +31,10 @@ import type { State } from '../state/state.js'
 
 /**
  * `one-way`: nothing that it wrote can go back. `delay`: what it names itself loosens rules, and such a thing
- * has to wait. `level`: the cluster grants none yet.
+ * has to wait. `revocation`: undoing it would give back an approval or somebody's rights. `level`: the cluster
+ * grants none yet.
  */
-type WhyNoRollback = WhyNoGrant | 'one-way' | 'delay' | 'level'
+type WhyNoRollback = WhyNoGrant | 'one-way' | 'revocation' | 'delay' | 'level'
 
 type GrantOf =
   | { readonly kind: 'granted'; readonly grant: Grant }
@@ -62,9 +65,27 @@ function grantFor(
   }
   const named = ops?.map(({ path }) => path) ?? paths
   const oneWay = oneWayAmong(state, named)
-  const stays = paths.filter((path) => !named.includes(path) || oneWay.includes(path))
-  if (stays.length === paths.length) return { kind: 'none', why: 'one-way' }
-  return { kind: 'granted', grant: { ...verdict.terms, stays } }
+  const revoked = revocationsIn(state, body)
+  const stays = paths.filter(
+    (path) => !named.includes(path) || oneWay.includes(path) || revoked.includes(path),
+  )
+  if (stays.length < paths.length) return { kind: 'granted', grant: { ...verdict.terms, stays } }
+  return { kind: 'none', why: revoked.length > 0 ? 'revocation' : 'one-way' }
+}
+
+/**
+ * The paths that a grant leaves alone from feature level 11 on. One person can often use a grant, so it never writes
+ * the approval of a deployment, and never gives back rights that the change took away.
+ */
+function revocationsIn({ governance }: State, { ops, base, rollback }: ProposeBody): Path[] {
+  if (governance.featureLevel < levelOfSafeguards) return []
+  const rewritten =
+    rollback?.ops?.filter(({ action }) => action === 'put') ??
+    base.filter(({ modRevision }) => modRevision > 0)
+  return [
+    ...rewritten.filter(({ path }) => isDeploymentPath(path)),
+    ...ops.filter((op) => whoLosesRights(governance, op).length > 0),
+  ].map(({ path }) => path)
 }
 
 /**
@@ -161,6 +182,7 @@ const whyNot: Readonly<Record<WhyNoRollback, string>> = {
   bake: 'its last stage has no time in which it could be taken back (`bake`)',
   author: 'it wants no way back itself (`rollback`)',
   'one-way': 'what it writes never goes back, since a service calls it one-way',
+  revocation: 'a rollback never undoes a revocation',
   delay: 'its own plan for the way back loosens rules',
   // Not for changes of configuration, and not at this level.
   node: 'nodes come and go at once',
@@ -232,9 +254,11 @@ export function checkTarget(
   }
   if (inTheWay.length > 0) return conflict(state, inTheWay)
   const oneWay = oneWayAmong(state, [...left.keys()])
+  const stays = state.governance.featureLevel < levelOfSafeguards ? [] : activation.grant?.stays
   for (const { path, previousModRevision } of left.values()) {
     const now = state.entries.get(path)?.content
-    if (oneWay.includes(path) || isSame(now, contentAt(state, path, previousModRevision))) continue
+    if (oneWay.includes(path) || stays?.includes(path) === true) continue
+    if (isSame(now, contentAt(state, path, previousModRevision))) continue
     return notInverse(`${path}, which the target wrote, is left out`, path)
   }
   return null

@@ -15,6 +15,7 @@ import type {
   Outcome,
   Path,
   Revision,
+  Seen,
   Tier,
   UsedNode,
 } from '../../approval/index.js'
@@ -74,8 +75,10 @@ export interface ChangeRow {
   /** Proposer of the current revision. */
   readonly author: Id
   readonly sponsor?: Id
-  /** Proposers of all revisions with their sponsors, named and registered; sorted. */
+  /** Proposers of all revisions with their sponsors and those who requested them; sorted. */
   readonly authorSet: readonly Id[]
+  /** What a passkey's approval of the current revision must name (feature level 11). */
+  readonly challenge?: Seen
   /** The report that counts for the current revision: the first one with the highest tier. */
   readonly risk?: { readonly digest: Hex32; readonly tier: Tier }
   readonly paths: readonly Path[]

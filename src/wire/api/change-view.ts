@@ -168,6 +168,7 @@ export const explanation = message(() => v1.Explanation, {
   seats: list(seat),
   floor: joined(message(() => v1.Explanation, floor)),
   mayWithdraw: texts,
+  hasNoVeto: optional(text),
   next: joined(
     custom<Explanation['next'], V1Explanation>(
       (value) => (value ? next.toWire(value) : null),
@@ -256,4 +257,5 @@ export const change = message(() => v1.Change, {
   review: optional(review),
   rollout: optional(rollout),
   nextSeq: uint64,
+  challenge: optional(message(() => v1.Challenge, { size: uint64, root: text })),
 }) satisfies Both<ChangeView>

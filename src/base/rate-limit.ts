@@ -1,5 +1,3 @@
-import type { ErrorCode } from '../../base/errors.js'
-
 /** Tokens at once, and per second. */
 export interface Allowance {
   readonly burst: number
@@ -28,25 +26,24 @@ export class RateLimit {
   }
 
   /** Milliseconds until this name may try again; 0 when it may now. Takes nothing. */
-  waitMs(name: string): number {
+  waitMs(name: string, count = 1): number {
     const tokens = this.#tokens(name)
-    if (tokens >= 1) return 0
-    return Math.ceil(((1 - tokens) / this.#allowance.perSecond) * 1000)
+    if (tokens >= count) return 0
+    return Math.ceil(((count - tokens) / this.#allowance.perSecond) * 1000)
   }
 
-  /** Takes one token. */
-  charge(name: string): void {
-    const tokens = Math.max(0, this.#tokens(name) - 1)
+  charge(name: string, count = 1): void {
+    const tokens = Math.max(0, this.#tokens(name) - count)
     // Re-inserted, so that the map stays in order of last use.
     this.#buckets.delete(name)
     this.#buckets.set(name, { tokens, atMs: this.#nowMs() })
     if (this.#buckets.size > bucketsMax) this.#forgetOldest()
   }
 
-  /** Gives one back: it was taken for what turned out to be nothing of this name. */
-  refund(name: string): void {
+  /** Returns tokens that were taken in advance and were not needed. */
+  refund(name: string, count = 1): void {
     const bucket = this.#buckets.get(name)
-    if (bucket !== undefined) bucket.tokens = Math.min(this.#allowance.burst, bucket.tokens + 1)
+    if (bucket !== undefined) bucket.tokens = Math.min(this.#allowance.burst, bucket.tokens + count)
   }
 
   get size(): number {
@@ -69,25 +66,4 @@ export class RateLimit {
       return
     }
   }
-}
-
-/** Refused by checks 1 to 6 of docs/protocol.md#approval-model, or before: nobody is known to have said it. */
-const noiseCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
-  'NON_CANONICAL',
-  'BAD_TYPE',
-  'VALUE_NOT_CANONICAL',
-  'TOO_LARGE',
-  'BODY_INVALID',
-  'KIND_MISMATCH',
-  'WRONG_CLUSTER',
-  'FEATURE_LEVEL',
-  'UNKNOWN_KEY',
-  'BAD_SIGNATURE',
-  'MALFORMED_REQUEST',
-  'INPUT_INVALID',
-])
-
-/** A server that forwards messages is charged for the noise in them, so it must recognise noise as the node does. */
-export function isNoise(code: ErrorCode): boolean {
-  return noiseCodes.has(code)
 }

@@ -1,0 +1,14 @@
+/** Where approvals of deployments are stored. The rules treat a veto and a revocation there as lasting. */
+import type { Path } from './types.js'
+
+export const deploymentsPrefix = '/deployments/'
+
+/** The last segment of an approval's path starts with this. */
+export const digestSegmentStart = 'sha256-'
+
+export function isDeploymentPath(path: Path): boolean {
+  return (
+    path.startsWith(deploymentsPrefix) &&
+    path.startsWith(digestSegmentStart, path.lastIndexOf('/') + 1)
+  )
+}

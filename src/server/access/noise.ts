@@ -1,0 +1,24 @@
+import type { ErrorCode } from '../../base/errors.js'
+
+/** Refused by checks 1 to 6 of docs/protocol.md#approval-model, or before: nobody is known to have said it. */
+const noiseCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+  'NON_CANONICAL',
+  'BAD_TYPE',
+  'VALUE_NOT_CANONICAL',
+  'TOO_LARGE',
+  'BODY_INVALID',
+  'KIND_MISMATCH',
+  'WRONG_CLUSTER',
+  'FEATURE_LEVEL',
+  'UNKNOWN_KEY',
+  'BAD_SIGNATURE',
+  'MALFORMED_REQUEST',
+  'INPUT_INVALID',
+  // Anybody can send an old message from the audit log again, so it must not count against its signer.
+  'EXPIRED',
+])
+
+/** A server that forwards messages is charged for the noise in them, so it must recognise noise as the node does. */
+export function isNoise(code: ErrorCode): boolean {
+  return noiseCodes.has(code)
+}

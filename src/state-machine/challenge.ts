@@ -1,0 +1,52 @@
+/**
+ * What a message pins in `seen`. A passkey signs whatever its page asks for, and a node serves that page. So from
+ * feature level 11 on, a passkey's approval must name the challenge of the revision, which exists only once the
+ * revision is in the log. A modified page therefore cannot collect approvals for a change that nobody can see yet.
+ */
+import { levelOfSafeguards, type Seen } from '../approval/index.js'
+import { refusal, type Refusal } from '../base/errors.js'
+import { isWebAuthn, sha256Hex, toHex } from '../signing/index.js'
+import type { Admitted } from './admit.js'
+import type { ApplyContext } from './apply-context.js'
+import { rootIn } from './audit/leaves.js'
+import type { State } from './state/state.js'
+
+/** The empty log, which every signer can pin. */
+const genesisHead: Seen = { size: 0, root: sha256Hex() }
+
+/** For a revision that this entry brings. It covers the whole audit log so far, the log index and the log time. */
+export function newChallenge({ state, index }: ApplyContext): Seen | undefined {
+  if (state.governance.featureLevel < levelOfSafeguards) return undefined
+  const text = `${toHex(rootIn(state.tree))} ${index} ${state.logTime}`
+  return { size: index, root: sha256Hex(new TextEncoder().encode(text)) }
+}
+
+export function checkSeen(state: State, { message, key }: Admitted): Refusal | null {
+  const { word, body } = message
+  if (!('seen' in body)) return null
+  const { size, root } = body.seen
+  const change = 'changeId' in body ? state.changes.get(body.changeId) : undefined
+  const challenge = change?.challenge
+  if (challenge === undefined) {
+    if (isSame(body.seen, genesisHead)) return null
+    return refusal(
+      'SEEN_UNKNOWN',
+      `No checkpoint of size ${size} is certified here; pin the genesis head.`,
+      { size, root, genesisHead },
+    )
+  }
+  // A later check refuses a decision about another revision, and says so.
+  if ('revision' in body && body.revision !== change?.revision) return null
+  const needsChallenge = isWebAuthn(key.algorithm) && (word === 'approve' || word === 'ratify')
+  if (isSame(body.seen, challenge)) return null
+  if (!needsChallenge && isSame(body.seen, genesisHead)) return null
+  return refusal('SEEN_UNKNOWN', 'The field `seen` must be the challenge of this revision.', {
+    size,
+    root,
+    challenge,
+  })
+}
+
+function isSame(one: Seen, other: Seen): boolean {
+  return one.size === other.size && one.root === other.root
+}

@@ -1,0 +1,37 @@
+/**
+ * Limits that keep one person's messages from harming everybody who reads changes. From feature level 11 on every
+ * node checks them. The leader checks them before the log at every level.
+ */
+import { limits, restoreId } from '../approval/index.js'
+import { refusal, type Refusal } from '../base/errors.js'
+import type { Admitted } from './admit.js'
+import type { State } from './state/state.js'
+
+export function checkMessageLimits(state: State, { message, parts }: Admitted): Refusal | null {
+  const { body } = message
+  if (message.word === 'propose' && message.body.changeId === restoreId) {
+    const text = 'A change id of only zeros is reserved for restores. Use a random id.'
+    return refusal('BODY_INVALID', text, { field: 'changeId' })
+  }
+  if (!('seq' in body)) return null
+  const comment = body.commentDigest === undefined ? '' : parts.get(body.commentDigest)
+  if (typeof comment !== 'string') {
+    return refusal('BODY_INVALID', 'The comment must be a text.', { field: 'commentDigest' })
+  }
+  const bytes = Buffer.byteLength(comment)
+  if (bytes > limits.commentBytesMax) {
+    const most = limits.commentBytesMax
+    const text = `The comment has ${bytes} bytes, and the limit is ${most}. Shorten it, or link to the details.`
+    return refusal('TOO_LARGE', text, { bytes, most })
+  }
+  // Each kind has its own count, so a person who has used up their rejections can still revoke an approval.
+  const word = message.word === 'stage' ? message.body.action : message.word
+  const revision = state.changes.get(body.changeId)?.revision
+  const sent = state.decisionIndex
+    .of(body.changeId)
+    .filter((row) => row.person === body.person && row.word === word && row.revision === revision)
+  const most = limits.decisionsPerRevisionMax
+  if (sent.length < most) return null
+  const text = `${body.person} has sent "${word}" ${most} times for this revision, which is the limit.`
+  return refusal('QUOTA_EXCEEDED', text, { quota: 'decisions', most })
+}

@@ -1,0 +1,59 @@
+/** Who may revise or withdraw a change. Both void its approvals, so each is a veto for those who may do it. */
+import {
+  checkAuthor,
+  levelOfSafeguards,
+  whoLosesRights,
+  type Id,
+  type Person,
+} from '../approval/index.js'
+import { refusal, type Refusal } from '../base/errors.js'
+import type { ReadContext } from './apply-context.js'
+import { authorSetNow } from './counted-approvals.js'
+import type { ChangeRow } from './state/records.js'
+
+/** Below feature level 11, everybody who may propose the new revision may revise. */
+export function checkReviser(context: ReadContext, change: ChangeRow, id: Id): Refusal | null {
+  if (context.state.governance.featureLevel < levelOfSafeguards) return null
+  const why = whyNotOwner(context, change, id)
+  return why === null ? null : refusal('NOT_AN_AUTHOR', `${id} cannot revise this change: ${why}.`)
+}
+
+export function checkWithdrawer(context: ReadContext, change: ChangeRow, id: Id): Refusal | null {
+  if (context.state.governance.featureLevel < levelOfSafeguards) {
+    if (isAuthorOrProposer(context, change, id)) return null
+    return refusal(
+      'NOT_IN_GROUP',
+      `${id} is neither author nor sponsor, nor a human whom the rules let propose there.`,
+    )
+  }
+  const why = whyNotOwner(context, change, id)
+  if (why === null) return null
+  return refusal('NOT_AN_AUTHOR', `${id} cannot withdraw this change: ${why}.`)
+}
+
+function whyNotOwner(context: ReadContext, change: ChangeRow, id: Id): string | null {
+  const { governance } = context.state
+  // An agent stays among the authors when its sponsor takes the change over, but loses control of it.
+  const isOwner = isHuman(governance.person(id))
+    ? authorSetNow(context, change).has(id)
+    : change.author === id
+  if (!isOwner) return `it belongs to ${change.author}`
+  const { ops } = context.reader.body(change)
+  const losesRights = ops.some((op) => whoLosesRights(governance, op).includes(id))
+  return losesRights ? `it takes rights away from ${id}` : null
+}
+
+/** The rule for withdrawing below feature level 11: an author, or any human who may propose on these paths. */
+function isAuthorOrProposer(context: ReadContext, change: ChangeRow, id: Id): boolean {
+  const governed = context.state.governance
+  const author = governed.person(id)
+  if (author === undefined) return false
+  if (authorSetNow(context, change).has(id)) return true
+  if (!isHuman(author)) return false
+  const { rules } = context.reader.binding(change)
+  return checkAuthor({ rules, paths: change.paths, author, governed }) === null
+}
+
+function isHuman(person: Person | undefined): boolean {
+  return person?.kind === 'human'
+}
