@@ -26,7 +26,10 @@ export interface AdmissionStatus extends CopyStatus {
 
 const routes: readonly RouteRow[] = [
   { path: '/healthz', what: '200 while the process is running' },
-  { path: '/readyz', what: '200 once the webhook has a full copy of the approvals; else 503' },
+  {
+    path: '/readyz',
+    what: '200 once the webhook has a full copy of the approvals; 503 before, and while it cannot follow',
+  },
   { path: '/status', what: 'the state of the policy, the upstream, and the age of the copy' },
   { path: '/metrics', what: 'metrics in the Prometheus text format' },
 ]
@@ -48,9 +51,11 @@ export function createStatusServer(
   })
   server.get('/healthz', () => ({ status: 'ok' }))
   server.get('/readyz', (_request, reply) => {
-    const { ready, viewAgeMs } = status()
+    const { ready, viewAgeMs, stuck } = status()
     if (ready) return { ready, viewAgeMs }
-    const message = 'The webhook is still fetching the approvals.'
+    const message = stuck
+      ? `The webhook cannot follow the cluster. ${stuck.message}`
+      : 'The webhook is still fetching the approvals.'
     return answerError(reply, new CountersignError('NODE_STARTING', message))
   })
   server.get('/status', status)

@@ -49,6 +49,7 @@ export { autopilotPath, checkIsolated, isolatedPath } from './documents/autopilo
 export { checkMembership, type UsedNode } from './documents/membership.js'
 export {
   governedBy,
+  governedOf,
   isActiveHuman,
   isDeviceBound,
   isMember,
@@ -152,7 +153,7 @@ export { policySchema, schemaFaults } from './documents/policy-schema.js'
 
 // A restored cluster.
 export {
-  beginningAfter,
+  beginningFor,
   beginningOf,
   decodeRecovery,
   epochPath,
@@ -161,6 +162,13 @@ export {
   originOf,
   readOldCluster,
   restoreId,
+  restoreProofId,
+  restoreName,
+  restoreNameForm,
+  isRestoreName,
+  isDrill,
+  isDrillName,
+  isInDrill,
   stateOldCluster,
   type RecoveryCheck,
   type OldCluster,

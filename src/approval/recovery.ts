@@ -3,6 +3,7 @@ import { refusal, type Refusal } from '../base/errors.js'
 import {
   decodeCanonical,
   decodePersonKey,
+  messageDigest,
   pae,
   payloadType,
   type JointEnvelope,
@@ -62,8 +63,11 @@ const recoverBody = object<RecoverBody>(
     reason: required(text(limits.recoveryReasonBytesMax, { min: 1 })),
     at: required(integer()),
   },
-  ({ index, revision, nodes }) => {
-    if (index !== beginningAfter(revision)) return invalid('index', 'is not where an epoch begins')
+  ({ index, revision, nodes, reason }) => {
+    // Drills of earlier builds begin where a real restore does.
+    if (index !== beginningAfter(revision) && index !== beginningFor({ revision, reason })) {
+      return invalid('index', 'is not where an epoch begins')
+    }
     const voters = nodes.filter(({ role }) => role === 'voter').length
     return voters >= 1 && voters <= limits.votersMax
       ? null
@@ -149,8 +153,8 @@ function refused(code: Refusal['code'], message: string): RecoveryCheck {
 }
 
 /**
- * The same for whoever knows nothing but genesis: its people, with the keys that they had then. Refused is
- * then no proof of a lie, since others may have come since.
+ * The same with the people and keys of genesis. It tells who signed, and is no reason to believe the restore:
+ * these keys may have been revoked since, and others may have come.
  */
 export function checkRecoveryByGenesis(
   signed: JointEnvelope,
@@ -175,8 +179,14 @@ export function checkRecoveryByGenesis(
  */
 export const epochPath: Path = '/sys/cluster/epoch'
 
-/** Stands for a change where a restore wrote something itself. */
+/**
+ * The change id of the values that a restore wrote itself. Below feature level 11 an ordinary change can have
+ * it too, so this id alone never says that something is a restore.
+ */
 export const restoreId: Hex16 = '0'.repeat(32)
+
+/** Asks for the proof of what a restore wrote itself, where an ordinary change has {@link restoreId}. */
+export const restoreProofId = 'restore'
 
 /** The name of the cluster's audit log, and of the keys that sign for it. */
 export function originOf({ name }: Pick<Genesis, 'name'>, clusterId: Hex32, epoch = 0): string {
@@ -193,6 +203,22 @@ const revisionsApart = 1_000_000_000
  */
 export function beginningAfter(revision: Revision): Revision {
   return beginningOf(revision) + revisionsApart
+}
+
+/** More than the restores of any cluster add up to. */
+const drillsApart = 1000 * revisionsApart
+
+/**
+ * A drill begins at an index that no real restore reaches. Each proposal asserts the index of its epoch, so one
+ * that was signed in a drill is stale in production, and also after a later restore from the same backup.
+ */
+export function beginningFor(body: Pick<RecoverBody, 'revision' | 'reason'>): Revision {
+  return beginningAfter(body.revision) + (isDrill(body) ? drillsApart : 0)
+}
+
+/** False in drills of builds that began them where a real restore begins. */
+export function isInDrill(revision: Revision): boolean {
+  return revision >= drillsApart
 }
 
 /** The log index at which the epoch of this revision began; 0 in the first one. */
@@ -222,9 +248,38 @@ export function readOldCluster(text: string): {
   readonly reason: string
   readonly old: OldCluster | null
 } {
-  for (const old of ['gone', 'silent', 'lives'] as const) {
+  // A signer who reads these words anywhere in the reason believes that it is a drill, so it is one.
+  if (text.includes(statements.lives.trim())) {
+    return { reason: text.replace(statements.lives, ''), old: 'lives' }
+  }
+  for (const old of ['gone', 'silent'] as const) {
     const statement = statements[old]
     if (text.endsWith(statement)) return { reason: text.slice(0, -statement.length), old }
   }
   return { reason: text, old: null }
 }
+
+export function isDrill({ reason }: Pick<RecoverBody, 'reason'>): boolean {
+  return readOldCluster(reason).old === 'lives'
+}
+
+const drillPrefix = 'drill:'
+
+/**
+ * What the operator of a verifier writes down to believe this restore: the digest of the whole document. The name
+ * of a drill says that it is one, so that nobody adds it to production by mistake.
+ */
+export function restoreName(signed: JointEnvelope, body: RecoverBody): string {
+  return `${isDrill(body) ? drillPrefix : ''}${messageDigest(signed.type, signed.body)}`
+}
+
+export function isDrillName(name: string): boolean {
+  return name.startsWith(drillPrefix)
+}
+
+export function isRestoreName(text: unknown): text is string {
+  return typeof text === 'string' && /^(drill:)?[0-9a-f]{64}$/.test(text)
+}
+
+/** For messages about a text that is no such name. */
+export const restoreNameForm = '64 hex digits, as `countersign restore finish` prints them'

@@ -9,7 +9,9 @@ import { currentCa } from '../client/index.js'
 import type { CopyOptions } from '../edge/index.js'
 import { readJsonBytes, readTextFile } from './documents/read-text.js'
 import { usage } from './failures.js'
+import { restoreNames } from './receipt/check-file.js'
 import type { Session } from './session.js'
+import { restoreOption } from './shared-options.js'
 import { escapeLine } from './terminal-text.js'
 
 export interface CopyFlags {
@@ -18,6 +20,7 @@ export interface CopyFlags {
   readonly genesis?: string
   readonly ca?: string
   readonly policy?: string
+  readonly restore?: readonly string[]
   readonly witnessed?: true
   readonly plaintext?: true
 }
@@ -47,6 +50,7 @@ export function addCopyOptions(command: Command, holder: Holder): Command {
         '--policy <file>',
         'trust policy to use instead of the nodes in genesis (tlog-policy format)',
       )
+      .option(...restoreOption)
       .option('--witnessed', 'accept only changes that witnesses have cosigned; needs --policy')
   )
 }
@@ -82,9 +86,18 @@ export async function copyOptionsOf(
       ? session.cluster().then(({ genesisBytes }) => genesisBytes)
       : file(flags.genesis)),
     ...(flags.policy !== undefined && { policy: await file(flags.policy) }),
+    restores: [
+      ...(flags.genesis === undefined ? (await session.cluster()).restores : []),
+      ...restoreNames(flags.restore),
+    ],
     level: flags.witnessed === true ? 'witnessed' : 'certified',
     directory,
     wallMs: () => session.environment.wallMs(),
+    stuck: ({ code, message }) => {
+      session.output.result({ event: 'cannot follow', code, message }, () => [
+        `not ready, cannot follow the cluster: ${escapeLine(message)}`,
+      ])
+    },
     alarmed: (alarm) => {
       session.output.result({ event: 'alarm', ...alarm }, () => [
         `REFUSED ${alarm.kind} from ${escapeLine(alarm.address)}: ${escapeLine(alarm.found)}`,

@@ -197,7 +197,8 @@ export function createSession(
     const reader = asNobody
       ? {}
       : await readAs(known.clusterId, asItself ? { isRequired: true } : { notCounted })
-    return dial({ local, ...reader, ...(proven && { trust: { genesis: known.genesisBytes } }) })
+    const trust = { genesis: known.genesisBytes, restores: known.restores }
+    return dial({ local, ...reader, ...(proven && { trust }) })
   }
 
   async function dial(how: Partial<ConnectOptions>): Promise<CountersignClient> {

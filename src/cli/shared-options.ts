@@ -132,3 +132,9 @@ export function countOption(text: string): number {
   if (!/^[1-9]\d{0,8}$/.test(text)) throw usage(`"${text}" is not a whole number of at least 1.`)
   return Number(text)
 }
+
+export const restoreOption = [
+  '--restore <name>',
+  "believe this restore of the cluster; get its name from the cluster's operators (repeatable)",
+  gather,
+] as const

@@ -2,7 +2,13 @@
 import { readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { clusterIdOf, decodeGenesis, type Genesis } from '../approval/index.js'
+import {
+  clusterIdOf,
+  decodeGenesis,
+  isRestoreName,
+  restoreNameForm,
+  type Genesis,
+} from '../approval/index.js'
 import { certificatesIn } from '../base/certificates.js'
 import { CountersignError } from '../base/errors.js'
 import { jsonBytes, textIn } from '../base/text.js'
@@ -24,6 +30,8 @@ export interface ClusterFile {
   readonly name: string
   readonly ca: string
   readonly nodes: readonly ClusterNode[]
+  /** Names of the restores that the users of this folder believe; `restore finish` adds its own. */
+  readonly restores?: readonly string[]
 }
 
 export interface ClusterDirectory {
@@ -35,6 +43,8 @@ export interface ClusterDirectory {
   /** The same as the file has it when this is called: for `connect` in a program that runs on. */
   readonly caNow: () => string
   readonly nodes: readonly ClusterNode[]
+  /** For `trust.restores`. */
+  readonly restores: readonly string[]
   readonly genesis: Genesis
   /** The document that was founded with, whatever saved the file since. */
   readonly genesisBytes: Uint8Array
@@ -60,7 +70,7 @@ export async function readClusterDirectory(directory: string): Promise<ClusterDi
   ]).catch((error: unknown) => {
     throw readFailure(directory, error)
   })
-  const { clusterId, name, nodes } = cluster
+  const { clusterId, name, nodes, restores = [] } = cluster
   if (clusterIdOf(bytes) !== clusterId) {
     // What is wrong with the document itself says more.
     openGenesis(bytes)
@@ -71,7 +81,7 @@ export async function readClusterDirectory(directory: string): Promise<ClusterDi
   }
   let genesis: Genesis | undefined
   return {
-    ...{ directory, clusterId, name, ca, nodes },
+    ...{ directory, clusterId, name, ca, nodes, restores },
     caNow: currentCa(path.resolve(directory, cluster.ca), ca),
     /** Judged when it is asked for: with its keys and rules that takes longer than to read a value. */
     get genesis() {
@@ -95,6 +105,10 @@ function decodeClusterFile(text: string, file: string): ClusterFile {
     throw badInput(`${file} is not JSON.`)
   }
   if (!isClusterFile(value)) throw badInput(`${file} is not a cluster file of format 1.`)
+  const restores: unknown = value.restores ?? []
+  if (!Array.isArray(restores) || !restores.every(isRestoreName)) {
+    throw badInput(`"restores" in ${file} must be a list of names, each of ${restoreNameForm}.`)
+  }
   return value
 }
 

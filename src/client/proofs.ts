@@ -2,7 +2,13 @@
  * What a node says of the configuration, held against its receipt and against whom the service trusts.
  * Nothing here believes a node, and nothing is asked of any.
  */
-import { decodeGenesis, genesisDocuments, type Path } from '../approval/index.js'
+import {
+  decodeGenesis,
+  genesisDocuments,
+  isRestoreName,
+  restoreNameForm,
+  type Path,
+} from '../approval/index.js'
 import { parseTrustPolicy } from '../audit/index.js'
 import { jsonBytes } from '../base/text.js'
 import { CountersignError } from '../base/errors.js'
@@ -15,6 +21,7 @@ import {
   type Receipt,
   type ReceiptFile,
   type ProvenRollback,
+  type RestoreTrust,
   type Trust,
 } from '../audit/receipt/index.js'
 import { canonicalText, type Json } from '../signing/index.js'
@@ -59,8 +66,13 @@ export class Proofs {
   readonly #founded: ReadonlyMap<Path, Json> | null
 
   /** Throws INPUT_INVALID, GENESIS_INVALID, TRUST_POLICY_INVALID, VERSION_UNKNOWN. */
-  constructor({ genesis, policy, level = 'certified' }: TrustOptions) {
+  constructor({ genesis, policy, level = 'certified', ...restores }: TrustOptions & RestoreTrust) {
     this.level = level
+    const names: unknown = restores.restores ?? []
+    if (!Array.isArray(names) || !names.every(isRestoreName)) {
+      const message = `\`trust.restores\` must be a list of names, each of ${restoreNameForm}.`
+      throw new CountersignError('INPUT_INVALID', message)
+    }
     const founding = genesis === undefined ? null : decodeGenesis(jsonBytes(bytesOf(genesis)))
     if (founding?.kind === 'refused') throw CountersignError.fromRefusal(founding.refusal)
     this.#founded = founding === null ? null : new Map(genesisDocuments(founding.genesis))
@@ -72,9 +84,9 @@ export class Proofs {
           `The trust policy is not valid: ${parsed.why}.`,
         )
       }
-      this.#trust = { kind: 'policy', policy: parsed.value }
+      this.#trust = { ...restores, kind: 'policy', policy: parsed.value }
     } else if (founding !== null) {
-      this.#trust = { kind: 'genesis', clusterId: founding.clusterId }
+      this.#trust = { ...restores, kind: 'genesis', clusterId: founding.clusterId }
     } else {
       throw new CountersignError('INPUT_INVALID', '`trust` needs a genesis, a policy, or both.')
     }

@@ -2,11 +2,11 @@
  * Reads that hand out only what is proven. The value comes from the node that is asked, its receipt from
  * the same one; a node that proves nothing is passed over, and the others are asked for what they hold.
  */
-import { restoreId } from '../approval/index.js'
+import { beginningOf, epochPath, restoreId, restoreProofId } from '../approval/index.js'
 import { CountersignError, errorTable, type ErrorCode } from '../base/errors.js'
 import type { EntryView } from '../state-machine/index.js'
 import type { ReceiptLevel } from '../audit/receipt/index.js'
-import { isBelow, unproven, type Proofs } from './proofs.js'
+import { isBelow, unproven, type Proofs, type ProvenWrites } from './proofs.js'
 import type { ConfigReadOptions, ProvenRead, Read, Snapshot } from './types.js'
 
 /** `address`: exactly this node. */
@@ -54,7 +54,7 @@ export class ProvenReads {
     return this.#untilProven(options, async (from) => {
       const { value: entry, revision } = await this.#reads.get(path, from)
       if (entry.path !== path) throw unproven(`it sent ${entry.path} instead of ${path}`)
-      const receipt = await this.#prove(entry.changeId, [entry], from)
+      const [receipt = null] = (await this.#prove(entry.changeId, [entry], from)).values()
       return {
         ...{ value: entry, revision: provenRevision([entry], revision) },
         ...(receipt !== null && { receipt }),
@@ -88,8 +88,7 @@ export class ProvenReads {
       const some = changes.slice(at, at + receiptsAtOnce)
       await Promise.all(
         some.map(async ([changeId, its]) => {
-          const receipt = await this.#prove(changeId, its, from)
-          if (receipt !== null) receipts.set(changeId, receipt)
+          for (const [id, file] of await this.#prove(changeId, its, from)) receipts.set(id, file)
         }),
       )
     }
@@ -98,32 +97,33 @@ export class ProvenReads {
 
   /** 0: this cluster was never restored. */
   async #restoredAt(from: ReadFrom): Promise<number> {
-    try {
-      const receipt = await this.#reads.receipt(restoreId, { ...from, level: this.#proofs.level })
-      const { changeId, index } = this.#proofs.open(receipt)
-      if (changeId !== restoreId)
-        throw unproven('the receipt that it sent is not that of the restore')
-      return index
-    } catch (thrown) {
-      if (CountersignError.from(thrown).code === 'UNKNOWN_CHANGE') return 0
-      throw thrown
-    }
+    const { value: entries } = await this.#reads.list(epochPath, from)
+    const epoch = entries.find(({ path }) => path === epochPath)
+    if (epoch === undefined) return 0
+    if (epoch.changeId !== restoreId) throw unproven(`no restore has written ${epochPath}`)
+    await this.#prove(restoreId, [epoch], from)
+    return epoch.modRevision
   }
 
-  /** Entries of one change; null: they are of genesis, and need no receipt. */
+  /** The receipts for these entries of one change, by the id that asks for each. Genesis needs none. */
   async #prove(
     changeId: string,
     entries: readonly EntryView[],
     from: ReadFrom,
-  ): Promise<Uint8Array | null> {
+  ): Promise<ReadonlyMap<string, Uint8Array>> {
     if (changeId === '') {
       for (const entry of entries) this.#proofs.checkFounded(entry)
-      return null
+      return new Map()
     }
     const receipt = await this.#receipt(changeId, from)
     const proven = this.#proofs.open(receipt)
-    for (const entry of entries) this.#proofs.checkEntry(entry, proven)
-    return receipt
+    const restored = changeId === restoreId ? entries.filter((one) => isBefore(one, proven)) : []
+    const own = entries.filter((one) => !restored.includes(one))
+    for (const entry of own) this.#proofs.checkEntry(entry, proven)
+    return new Map([
+      ...(restored.length === 0 ? [] : await this.#prove(restoreProofId, restored, from)),
+      [changeId, receipt],
+    ])
   }
 
   /** A node that has none for what it shows proves nothing, whatever reason it gives. */
@@ -161,6 +161,11 @@ export class ProvenReads {
     }
     throw first
   }
+}
+
+/** The receipt is of a change of a restored cluster, and the entry is from that restore, which has the same id. */
+function isBefore({ modRevision }: EntryView, { at, index }: ProvenWrites): boolean {
+  return at !== null && modRevision <= beginningOf(index)
 }
 
 function byChange(entries: readonly EntryView[]): ReadonlyMap<string, readonly EntryView[]> {

@@ -90,6 +90,8 @@ export interface TrustOptions {
   readonly policy?: Uint8Array | string
   /** `witnessed`: by somebody outside of the cluster too, as the policy asks. Default `certified`. */
   readonly level?: 'certified' | 'witnessed'
+  /** Names of the cluster's restores, from its operators. A restored cluster is believed only if its restore is here. */
+  readonly restores?: readonly string[]
 }
 
 export interface CallOptions {

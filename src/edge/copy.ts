@@ -1,7 +1,7 @@
 /** A verified copy of the configuration that follows its upstreams: what an edge and the admission webhook stand on. */
 import { decodeGenesis } from '../approval/index.js'
 import { parseTrustPolicy } from '../audit/index.js'
-import type { ProvenLevel, Trust } from '../audit/receipt/index.js'
+import type { ProvenLevel, RestoreTrust, Trust } from '../audit/receipt/index.js'
 import { CountersignError, type ErrorCode } from '../base/errors.js'
 import { connect, type ConnectOptions, type ReadAs } from '../client/index.js'
 import type { WatchBatch } from '../node/ports/index.js'
@@ -21,6 +21,8 @@ export interface CopyOptions {
   readonly genesis: Uint8Array
   /** A trust policy: takes the place of the nodes of genesis. */
   readonly policy?: Uint8Array
+  /** Names of restores to believe although the copy does not know their signers' keys as current. */
+  readonly restores?: readonly string[]
   readonly level: ProvenLevel
   /** Made when it is missing. */
   readonly directory: string
@@ -30,6 +32,8 @@ export interface CopyOptions {
   /** There is a whole configuration now; not called when there was one at the start. */
   readonly completed: () => void
   readonly alarmed: (alarm: Alarm) => void
+  /** The upstreams keep sending what the copy refuses. Called once for each reason. */
+  readonly stuck?: (error: CountersignError) => void
   /** The copy cannot go on; it is to be stopped. */
   readonly failed: (error: CountersignError) => void
   readonly pace?: Pace
@@ -44,8 +48,10 @@ export interface CopyEvents {
 
 export interface CopyStatus {
   readonly clusterId: string
-  /** There is a whole view to be shown. */
+  /** There is a whole view to be shown, and it is not stuck. */
   readonly ready: boolean
+  /** Why the copy cannot follow upstreams that answer; else null. */
+  readonly stuck: { readonly code: ErrorCode; readonly message: string } | null
   /** Since the nodes signed its checkpoint; null as long as there is none. */
   readonly viewAgeMs: number | null
   /** When they did, by their clocks. */
@@ -80,16 +86,23 @@ export interface Copy {
  * INPUT_INVALID, and what {@link EdgeStore.open} throws.
  */
 export async function openCopy(options: CopyOptions, events: CopyEvents): Promise<Copy> {
-  const { join, wallMs, level, failed, completed, alarmed } = options
+  const { join, wallMs, level, failed, completed, alarmed, restores = [] } = options
   const founding = decodeGenesis(options.genesis)
   if (founding.kind === 'refused') throw CountersignError.fromRefusal(founding.refusal)
   const { genesis, clusterId } = founding
-  const trust = trustOf(options, clusterId)
+  const trust = { ...trustOf(options, clusterId), restores }
+  let accepts: NonNullable<RestoreTrust['accepts']> = () => false
+  const ofRestores: RestoreTrust = { restores, namedIn: 'option', accepts: (one) => accepts(one) }
   const client = connect({
     ...{ addresses: join, local: true },
     ...(options.ca === undefined ? { plaintext: true } : { ca: options.ca }),
     ...(options.readAs && { readAs: options.readAs }),
-    trust: { genesis: options.genesis, ...(options.policy && { policy: options.policy }), level },
+    trust: {
+      genesis: options.genesis,
+      ...(options.policy && { policy: options.policy }),
+      level,
+      ...ofRestores,
+    },
   })
   let store: EdgeStore | undefined
   const release = async (): Promise<void> => {
@@ -100,9 +113,11 @@ export async function openCopy(options: CopyOptions, events: CopyEvents): Promis
     store = await EdgeStore.open(options.directory, clusterId)
     const { activated = () => undefined, refreshed = () => undefined } = events
     const replica = await Replica.read({ store, genesis, clusterId, trust, completed, refreshed })
+    accepts = (restore) => replica.accepts(restore)
     const alarms = await Alarms.read(store)
     const follower = new Follower({
       ...{ client, replica, alarms, wallMs, failed, alarmed, activated },
+      stuck: options.stuck ?? (() => undefined),
       pace: options.pace ?? usualPace,
     })
     const seenAt = () => replica.confirmed && seenAtMs(replica.confirmed.certified)
@@ -111,9 +126,10 @@ export async function openCopy(options: CopyOptions, events: CopyEvents): Promis
       nowMs: () => Math.max(wallMs(), seenAt() ?? 0),
       status() {
         const { confirmed, view } = replica
-        const { address: following, problem, refused } = follower.above
+        const { address: following, problem, refused, stuck } = follower.above
         return {
-          ...{ clusterId, ready: confirmed !== null },
+          ...{ clusterId, ready: confirmed !== null && stuck === null },
+          stuck: stuck && { code: stuck.code, message: stuck.message },
           ...{ viewAgeMs: confirmed && replica.ageMs(wallMs()), viewSeenAt: seenAt() },
           ...{ revision: view.revision, paths: view.size },
           above: {

@@ -19,6 +19,7 @@ export class EdgePort implements ConfigPort {
   readonly #level: ProvenLevel
   readonly #wallMs: () => number
   readonly #clusterId: string
+  readonly #isReady: () => boolean
   readonly #hub: WatchHub
   readonly #reads: Pick<ConfigReads, 'get' | 'list' | 'history'>
 
@@ -28,7 +29,9 @@ export class EdgePort implements ConfigPort {
     readonly level: ProvenLevel
     readonly wallMs: () => number
     readonly clusterId: string
+    readonly isReady: () => boolean
   }) {
+    this.#isReady = options.isReady
     this.#clusterId = options.clusterId
     const { replica } = options
     this.#replica = replica
@@ -116,7 +119,7 @@ export class EdgePort implements ConfigPort {
       ageMs: this.#replica.ageMs(this.#wallMs()),
     }
     return {
-      ready: confirmed !== null,
+      ready: this.#isReady(),
       machine: { appliedIndex: view.revision },
       audit: { certified },
     }

@@ -50,7 +50,8 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
     },
   })
   const { replica, follower, clusterId } = copy
-  const port = new EdgePort({ replica, level, wallMs, clusterId })
+  const isReady = (): boolean => copy.status().ready
+  const port = new EdgePort({ replica, level, wallMs, clusterId, isReady })
   const undo: (() => unknown)[] = [() => copy.close()]
   const stop = async (): Promise<void> => {
     for (const step of undo.splice(0).reverse()) await step()

@@ -9,8 +9,9 @@ import type { CountersignClient, WatchEvent } from '../client/index.js'
 import type { WatchBatch } from '../node/ports/index.js'
 import type { EdgeRecord, EdgeStore } from '../storage/index.js'
 import type { Proofs } from './known-log.js'
-import { alarmsShownMax, answerMs, staleMs, type Pace } from './limits.js'
+import { alarmsShownMax, answerMs, refusedForMs, staleMs, type Pace } from './limits.js'
 import { jsonRecord, keys, readJson } from './records.js'
+import { isRefusal, Refusals } from './refusals.js'
 import type { ProvenBatch, Replica } from './replica.js'
 
 interface FollowerPorts {
@@ -20,6 +21,7 @@ interface FollowerPorts {
   readonly wallMs: () => number
   readonly activated: (batches: readonly WatchBatch[]) => void
   readonly alarmed: (alarm: Alarm) => void
+  readonly stuck: (error: CountersignError) => void
   /** The replica cannot be written: the edge must not go on. */
   readonly failed: (error: CountersignError) => void
   readonly pace: Pace
@@ -33,6 +35,8 @@ interface Above {
   readonly problem: CountersignError | null
   /** Views that were refused: unproven, or of another history. */
   readonly refused: number
+  /** Why the upstreams that answer cannot be followed; else null. */
+  readonly stuck: CountersignError | null
 }
 
 export class Follower {
@@ -44,14 +48,20 @@ export class Follower {
   #sinceMs = 0
   #problem: CountersignError | null = null
   #refused = 0
+  readonly #refusals: Refusals
+  /** The last code for being stuck that was reported. */
+  #reported = ''
   #runs: Promise<unknown> = Promise.resolve()
 
   constructor(ports: FollowerPorts) {
     this.#ports = ports
+    const tries = Math.min(ports.client.addresses.length, 3)
+    this.#refusals = new Refusals(tries * (ports.pace.refusedForMs ?? refusedForMs))
   }
 
   get above(): Above {
-    return { address: this.#address, problem: this.#problem, refused: this.#refused }
+    const stuck = this.#refusals.stuck(performance.now())
+    return { address: this.#address, problem: this.#problem, refused: this.#refused, stuck }
   }
 
   start(): void {
@@ -102,10 +112,12 @@ export class Follower {
         batches.push(provenBatch(event))
         if (event.more) continue
         await replica.activated(batches, this.#proofs(), this.#ports.activated)
+        this.#gotOn()
         batches = []
       } else if (event.kind === 'snapshot') {
         // A list verifies the values in it, but not that none was left out: it counts only after a restore.
         await replica.restored(event, this.#ports.activated)
+        this.#gotOn()
         batches = []
       } else {
         await this.#noted(event)
@@ -144,8 +156,20 @@ export class Follower {
     if (isOld && client.addresses.length > 1) this.#leave.abort()
     const how = { deadlineMs: answerMs, signal: this.#stop.signal }
     const { checkpoint, revision } = await client.checkpoint(address, how)
-    await replica.checkpoint(checkpoint, revision, this.#proofs())
+    try {
+      await replica.checkpoint(checkpoint, revision, this.#proofs())
+    } catch (thrown) {
+      if (isRefusal(CountersignError.from(thrown)) && client.addresses.length > 1)
+        this.#leave.abort()
+      throw thrown
+    }
     this.#problem = null
+    if (replica.isCaughtUp) this.#gotOn()
+  }
+
+  #gotOn(): void {
+    this.#refusals.gotOn()
+    this.#reported = ''
   }
 
   /** Of whom the edge follows, then of the others. */
@@ -174,6 +198,12 @@ export class Follower {
       return
     }
     this.#problem = error
+    this.#refusals.met(error, performance.now())
+    const { stuck } = this.above
+    if (stuck !== null && stuck.code !== this.#reported) {
+      this.#reported = stuck.code
+      this.#ports.stuck(stuck)
+    }
     if (error.code === 'UNPROVEN' || error.code === 'LOG_CONTRADICTED') this.#refused += 1
     const alarm = await alarms.raise(error, this.#address ?? '', wallMs())
     if (error.code === 'LOG_CONTRADICTED') this.#leave.abort()

@@ -25,7 +25,10 @@ const routes: readonly RouteRow[] = [
     what: 'the value at a path, or with a trailing "/" all values under it; also as Server-Sent Events',
   },
   { path: '/healthz', what: '200 while the process is running' },
-  { path: '/readyz', what: '200 once the edge has the full configuration, however old; else 503' },
+  {
+    path: '/readyz',
+    what: '200 once the edge has the full configuration, however old; 503 before, and while it cannot follow',
+  },
   { path: '/status', what: 'the upstream of the edge, the age of its data, and its alarms' },
   { path: '/metrics', what: 'metrics in the Prometheus text format' },
 ]
@@ -67,9 +70,11 @@ export function createEdgeServer(options: {
   const metrics = createEdgeMetrics(status)
   server.get('/healthz', () => ({ status: 'ok' }))
   server.get('/readyz', (_request, reply) => {
-    const { ready, viewAgeMs } = status()
+    const { ready, viewAgeMs, stuck } = status()
     if (ready) return { ready, viewAgeMs }
-    const message = 'This edge does not have the full configuration yet.'
+    const message = stuck
+      ? `This edge cannot follow the cluster. ${stuck.message}`
+      : 'This edge does not have the full configuration yet.'
     return answerError(reply, new CountersignError('NODE_STARTING', message))
   })
   server.get('/status', status)

@@ -8,11 +8,18 @@ export const answerMs = 5_000
 /** Nodes at rest have their checkpoint cosigned every 90 s. A view that is older is looked for elsewhere. */
 export const staleMs = 150_000
 
+/** For each upstream, up to three: a copy that has refused everything for so long is not ready. */
+export const refusedForMs = 5_000
+/** An upstream that has sent nothing to refuse for so long counts as down. */
+export const refusalKeptMs = 30_000
+
 export interface Pace {
   /** Between two questions for the latest checkpoint. */
   readonly checkpointEveryMs: number
   /** After a watch that ended, or a view that was refused. */
   readonly followAgainMs: number
+  /** Instead of {@link refusedForMs}. */
+  readonly refusedForMs?: number
 }
 
 export const usualPace: Pace = { checkpointEveryMs: 5_000, followAgainMs: 1_000 }

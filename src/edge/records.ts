@@ -1,5 +1,5 @@
 /** What an edge writes down, and how: each record by its key. */
-import { restoreId, type Path, type ProposeBody } from '../approval/index.js'
+import { type Path, type ProposeBody } from '../approval/index.js'
 import type { TreeChange, TreeStep } from '../audit/index.js'
 import {
   decodeReceiptFile,
@@ -121,7 +121,7 @@ export function pathsIn(file: Receipt | StoodFile): readonly Path[] {
 
 /** Empty when nothing has taken effect yet. */
 export function latestChange({ latest }: View, restored: Restored | null): string {
-  if (restored === null || latest?.changeId !== restoreId) return latest?.changeId ?? ''
+  if (restored === null || latest?.isRestore !== true) return latest?.changeId ?? ''
   return newestOf(restored.entries)
 }
 

@@ -5,8 +5,10 @@
 import {
   beginningOf,
   genesisDocuments,
+  isDrillName,
   originOf,
   restoreId,
+  restoreProofId,
   type Genesis,
 } from '../approval/index.js'
 import type { TrustPolicy } from '../audit/index.js'
@@ -14,8 +16,15 @@ import type { CountersignError } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
 import type { EntryView } from '../state-machine/index.js'
 import type { WatchBatch } from '../node/ports/index.js'
-import { checkCluster, policyOfNodes, signersOf, type Trust } from '../audit/receipt/index.js'
+import {
+  checkCluster,
+  policyOfNodes,
+  signersOf,
+  type RestoreDocument,
+  type Trust,
+} from '../audit/receipt/index.js'
 import type { EdgeRecord, EdgeStore } from '../storage/index.js'
+import { isSignedByCurrentKeys, restoreIn } from './held-restore.js'
 import {
   certifiedBy,
   certifiedCheckpoint,
@@ -75,6 +84,9 @@ export interface ReplicaOptions {
 export class Replica {
   readonly view: View
   readonly #trust: Trust
+  readonly #cluster: Pick<ReplicaOptions, 'genesis' | 'clusterId'>
+  /** The name of the restore that the view continues; null in the first epoch. */
+  #restore: string | null
   readonly #store: EdgeStore
   #log: KnownLog
   readonly #completed: () => void
@@ -93,6 +105,8 @@ export class Replica {
   private constructor(parts: {
     readonly view: View
     readonly trust: Trust
+    readonly cluster: Pick<ReplicaOptions, 'genesis' | 'clusterId'>
+    readonly restore: string | null
     readonly store: EdgeStore
     readonly log: KnownLog
     readonly signers: TrustPolicy
@@ -101,7 +115,9 @@ export class Replica {
     readonly refreshed: () => void
   }) {
     this.view = parts.view
-    this.#trust = parts.trust
+    this.#trust = { ...parts.trust, accepts: (restore) => this.accepts(restore) }
+    this.#cluster = parts.cluster
+    this.#restore = parts.restore
     this.#store = parts.store
     this.#log = parts.log
     this.#signers = parts.signers
@@ -113,6 +129,7 @@ export class Replica {
   /** Throws STORE_DAMAGED. */
   static async read(options: ReplicaOptions): Promise<Replica> {
     const { store, genesis, clusterId, trust, completed, refreshed = () => undefined } = options
+    const restore = await heldRestore(store, trust)
     const view = new View(genesisDocuments(genesis))
     const stored = await store.get(keys.restored)
     const restored = stored && (readJson(stored) as Restored)
@@ -126,10 +143,11 @@ export class Replica {
     const latest = await store.get(keys.receipt(latestChange(view, restored)))
     const founders = policyOfNodes(originOf(genesis, clusterId), genesis.nodes)
     const known = trust.kind === 'policy' ? trust.policy : founders
+    const held = { ...trust, restores: restore === null ? [] : [restore] }
     return new Replica({
-      ...{ view, trust, store, completed, refreshed },
+      ...{ view, trust, store, completed, refreshed, restore, cluster: { genesis, clusterId } },
       log: new KnownLog(steps, tip && checkpointOf(readJson(tip) as StoredCheckpoint)),
-      signers: (latest && signersOf(receiptIn(latest), trust)) ?? known,
+      signers: (latest && signersOf(receiptIn(latest), held)) ?? known,
       confirmed: confirmed && readConfirmed(confirmed),
     })
   }
@@ -137,6 +155,17 @@ export class Replica {
   /** Null until the view was complete once: what is half of a configuration is shown to nobody. */
   get confirmed(): Confirmed | null {
     return this.#confirmed
+  }
+
+  /** No certified checkpoint is waiting for changes that the view lacks. */
+  get isCaughtUp(): boolean {
+    return this.#next === null
+  }
+
+  /** The restore that the view continues stays accepted. A copy that was never complete knows only genesis. */
+  accepts(restore: RestoreDocument): boolean {
+    if (restore.name === this.#restore) return true
+    return this.#confirmed !== null && isSignedByCurrentKeys(this.view, this.#cluster, restore)
   }
 
   /** Since the nodes have said that there was nothing else; infinite before they ever have. */
@@ -188,27 +217,30 @@ export class Replica {
 
   /**
    * Over to the cluster as people have restored it: other values, another log, other nodes. Throws the reason of
-   * the snapshot unless people who are known have signed a later beginning than the one that is held: so nobody
-   * leads it back, nor into a cluster that he made up.
+   * the snapshot unless the restore is believed, and begins later than the one that is held: so nobody leads the
+   * copy back, nor into a cluster that they made up.
    */
   restored(
     { revision, entries, receipts, reason }: ProvenSnapshot,
     notify: (news: readonly WatchBatch[]) => void,
   ): Promise<void> {
     return this.#inTurn(async () => {
-      const proof = receipts?.get(restoreId)
-      const begun = proof && checkCluster(receiptIn(proof), this.#trust).cluster?.begun
+      const proof = receipts?.get(restoreProofId) ?? receipts?.get(restoreId)
+      const restore = restoreIn(proof)
+      const begun = proof && restore && checkCluster(receiptIn(proof), this.#trust).cluster?.begun
       if (!receipts || !begun || begun.index <= beginningOf(this.view.revision)) throw reason
-      const told = [...receipts].map(([id, file]) => [id, pathsIn(receiptIn(file))] as const)
+      const proofs = new Map([...receipts, [restoreProofId, proof]])
+      const told = [...proofs].map(([id, file]) => [id, pathsIn(receiptIn(file))] as const)
       const restored = { revision, at: begun.logTime, told, ...this.view.restoredWith(entries) }
       const latest = receipts.get(newestOf(entries))
       const signers = latest === undefined ? null : signersOf(receiptIn(latest), this.#trust)
       invariant(signers !== null, 'A verified receipt belongs to another cluster.')
       await this.#store.write([
-        ...(await this.#keptBefore()),
-        ...[...receipts].map(([id, content]) => ({ key: keys.receipt(id), content })),
+        ...(await recordsOfLog(this.#store)),
+        ...[...proofs].map(([id, content]) => ({ key: keys.receipt(id), content })),
         jsonRecord(keys.restored, restored),
       ])
+      this.#restore = restore.name
       this.#log = new KnownLog([], null)
       this.#signers = signers
       this.#unwritten = []
@@ -248,15 +280,6 @@ export class Replica {
     await this.#last
   }
 
-  /** To be removed: what is known of a log that has ended. */
-  async #keptBefore(): Promise<readonly EdgeRecord[]> {
-    const before: EdgeRecord[] = [{ key: keys.tip, content: null }]
-    for (const prefix of [keys.batches, keys.receipts, keys.steps]) {
-      for await (const [key] of this.#store.below(prefix)) before.push({ key, content: null })
-    }
-    return before
-  }
-
   /** The clocks of the nodes may have been ahead when the latest was signed, so a larger tree is news at any time. */
   #isNews(seen: Certified, { certified, revision }: Confirmed): boolean {
     const isOfEndedLog = revision < beginningOf(this.view.revision)
@@ -294,6 +317,36 @@ export class Replica {
     this.#last = turn.catch(() => undefined)
     return turn
   }
+}
+
+/** Removes what is known of a log that has ended. */
+async function recordsOfLog(store: EdgeStore): Promise<readonly EdgeRecord[]> {
+  const before: EdgeRecord[] = [{ key: keys.tip, content: null }]
+  for (const prefix of [keys.batches, keys.receipts, keys.steps]) {
+    for await (const [key] of store.below(prefix)) before.push({ key, content: null })
+  }
+  return before
+}
+
+/** The name of the restore that the stored copy continues. The copy of a drill that nobody names is dropped. */
+async function heldRestore(store: EdgeStore, trust: Trust): Promise<string | null> {
+  const key = keys.receipt(restoreProofId)
+  const own = await store.get(key)
+  // Earlier builds kept the proof only under the zero id.
+  const proof = own ?? (await store.get(keys.receipt(restoreId)))
+  const restore = restoreIn(proof)
+  if (restore === null) return null
+  const named = [
+    ...(trust.restores ?? []),
+    ...((trust.kind === 'policy' && trust.policy.restores) || []),
+  ]
+  if (isDrillName(restore.name) && !named.includes(restore.name)) {
+    const rest = [keys.restored, keys.confirmed].map((each) => ({ key: each, content: null }))
+    await store.write([...(await recordsOfLog(store)), ...rest])
+    return null
+  }
+  if (own === null) await store.write([{ key, content: proof }])
+  return restore.name
 }
 
 function readConfirmed(content: Uint8Array): Confirmed {

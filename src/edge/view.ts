@@ -106,10 +106,9 @@ export class View {
       this.#writtenAt.set(entry.path, entry.modRevision)
     }
     for (const path of gone) this.#writtenAt.set(path, revision)
-    const batch: WatchBatch = { revision, at, changeId: restoreId, written }
+    const batch: WatchBatch = { revision, at, changeId: restoreId, written, isRestore: true }
     this.#batches.splice(0, Infinity, batch)
     this.#byChange.clear()
-    this.#byChange.set(restoreId, [batch])
     const isNews = ({ path, content }: WrittenPath): boolean => {
       const held = before.get(path)?.content ?? { kind: 'deleted' }
       return canonicalText(held) !== canonicalText(content)
@@ -129,9 +128,15 @@ export class View {
   /** What a change wrote; none when it is not known. */
   pathsOf(changeId: string): readonly Path[] {
     const batches = this.#byChange.get(changeId) ?? []
-    return (
-      this.#told.get(changeId) ?? batches.flatMap(({ written }) => written.map(({ path }) => path))
-    )
+    const since = batches.flatMap(({ written }) => written.map(({ path }) => path))
+    return [...(this.#told.get(changeId) ?? []), ...since]
+  }
+
+  /** The log time at which the path got its first value; 0 if that was in genesis, or before a restore. */
+  createdAt(path: Path): number {
+    const revision = this.#entries.get(path)?.createRevision ?? 0
+    const batch = this.#batches[this.#firstAfter(revision - 1)]
+    return batch?.revision === revision && batch.isRestore !== true ? batch.at : 0
   }
 
   /** As a node lists: the path itself and everything under it, in code-unit order. */

@@ -11,7 +11,11 @@ import { askForTransfer } from '../node/transport/index.js'
 import { openStores, type Successor } from '../storage/index.js'
 import { identityOf } from './compose-parts.js'
 
-export type { Successor }
+export interface SurvivorWish {
+  /** The restore that may have ended this node already. */
+  readonly successor?: Successor | undefined
+  readonly withLeaves?: boolean
+}
 
 /** As a person who holds the files of the node of this configuration. */
 export async function composeTransfer(
@@ -27,11 +31,14 @@ export async function composeTransfer(
 /** Of the stopped node of this configuration. Throws STORE_LOCKED while it runs, STORE_DAMAGED. */
 export async function composeSurvivor(
   config: NodeConfig,
-  successor?: Successor,
+  { successor, withLeaves = false }: SurvivorWish = {},
 ): Promise<Survivor> {
   const { dataDirectory } = config
   const { genesis, clusterId } = await readGenesis(config.genesisFile)
   const identity = identityOf({ clusterId, self: findSelf(genesis, config) })
   const stores = await openStores({ directory: dataDirectory, identity, successor })
-  return readSurvivor({ ...{ genesis, clusterId, dataDirectory, stores }, nodeId: identity.nodeId })
+  return readSurvivor({
+    ...{ genesis, clusterId, dataDirectory, stores, withLeaves },
+    nodeId: identity.nodeId,
+  })
 }

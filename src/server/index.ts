@@ -5,7 +5,7 @@ import { CountersignError, errorTable, type ErrorCode, type ErrorRow } from '../
 import { InvariantViolation } from '../base/invariant.js'
 import { workDone } from '../base/work-done.js'
 import { createLogger } from './log-output.js'
-import { composeSurvivor, composeTransfer, type Successor } from './compose-offline.js'
+import { composeSurvivor, composeTransfer, type SurvivorWish } from './compose-offline.js'
 import { composeNode } from './compose.js'
 import { reloadOnHangUp, stopAsked } from './process-signals.js'
 import { tellParentWhenReady } from './tell-parent.js'
@@ -77,14 +77,11 @@ export async function transferLeadership(
 }
 
 /** Of the stopped node that this configuration belongs to. */
-export async function surviving(configFile: string, successor?: Successor): Promise<Survivor> {
-  return composeSurvivor(
-    await loadNodeConfig({ file: configFile, environment: process.env }),
-    successor,
-  )
+export async function surviving(configFile: string, wish?: SurvivorWish): Promise<Survivor> {
+  return composeSurvivor(await loadNodeConfig({ file: configFile, environment: process.env }), wish)
 }
 
-export type { Survivor }
+export type { Survivor, SurvivorWish }
 export { restoredStart } from '../node/recovery/recover-node.js'
 
 /** The runbook entry for the last log line of a node. */

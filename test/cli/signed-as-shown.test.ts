@@ -4,7 +4,7 @@
  */
 import path from 'node:path'
 import t from 'tap'
-import type { RecoverBody } from '../../src/approval/index.js'
+import { stateOldCluster, type RecoverBody } from '../../src/approval/index.js'
 import { readRestoreFile, unsigned, writeRestoreFile } from '../../src/cli/restore/restore-file.js'
 import { nodeOf } from '../state-machine/world.js'
 import { loneMachine } from './lone-machine.js'
@@ -228,7 +228,7 @@ await t.test('a restore file that is replaced or signed while somebody reads it'
     const body: RecoverBody = {
       ...{ v: 1, clusterId, epoch: 1, origin: `example/${hex}`, size: 1, root: hex, post: hex },
       ...{ revision: 1, logTime: 0, index: 1_000_000_000, term: 2, featureLevel: 8, at: 0 },
-      ...{ nodes: [nodeOf('node-4')], reason },
+      ...{ nodes: [nodeOf('node-4')], reason: stateOldCluster(reason, 'lives') },
     }
     return writeRestoreFile(file, unsigned(body))
   }

@@ -18,7 +18,13 @@ async function below(t: Test) {
     ...{ store, genesis, clusterId, trust },
     completed: () => undefined,
   })
-  const port = new EdgePort({ replica, clusterId, level: 'certified', wallMs: () => world.now })
+  const port = new EdgePort({
+    replica,
+    clusterId,
+    level: 'certified',
+    wallMs: () => world.now,
+    isReady: () => true,
+  })
   const proofs: Proofs = async function* (first, second) {
     const tree = new NaiveTree(world.leaves.map(({ bytes }) => bytes))
     yield await Promise.resolve(proveConsistency(first, second, tree.read))

@@ -62,7 +62,7 @@ await t.test('a new edge, one below it, and who watches them', async (t) => {
   const revision = on.write('/prod/after', 1)
   const folder = t.testdir()
   const place = (name: string, address: string) => ({
-    ...{ join: [address], directory: path.join(folder, name) },
+    ...{ join: [address], directory: path.join(folder, name), restores: on.world.restores },
   })
   const upper = await edgeBelow(t, on.world, place('upper', on.address))
   await until(() => upper.edge.status().ready && upper.edge.status().revision === revision)

@@ -87,10 +87,15 @@ await t.test('from a backup: everything up to it, and nothing of the time after'
   for (const id of [changeId, kept]) {
     const receipt = path.join(t.testdirName, `${id}.json`)
     t.match(await stage.countersign('receipt', id, '--out', receipt), { ok: true })
-    const judged = await runProgram(['audit', 'verify', receipt, '--genesis', genesis])
+    const verify = ['audit', 'verify', receipt, '--genesis', genesis]
+    const unnamed = await runProgram(verify)
+    t.equal(unnamed.code, 10, 'genesis alone cannot tell whether the signers had been revoked')
+    const addition = /--restore [0-9a-f]{64}/.exec(unnamed.stderr)?.[0].split(' ') ?? []
+    const judged = await runProgram([...verify, ...addition])
     t.equal(judged.code, 0, judged.stderr)
     t.match(judged.stdout, /epoch\/1, restored by alice, bob/)
   }
+  t.match(await stage.countersign('audit', 'replay'), { ok: true }, 'the folder names its restore')
   const trust = ['--genesis', genesis, '--restore', path.join(stage.directory, 'restore.json')]
   const policy = await runProgram(['audit', 'policy', ...trust])
   t.match(policy.stdout, /witness new-1 .*\/epoch\/1\/node\/new-1/, 'for those who follow the log')

@@ -137,7 +137,7 @@ await t.test('the log of an epoch is judged from its first leaf on, also of a se
     world.carry({ by: 'alice', set: { '/prod/epoch': epoch } }, quorum)
     const { replay, difference } = replayed(world)
     t.equal(difference, null)
-    t.same(replay.epoch, { epoch, signers: quorum })
+    t.hasStrict(replay.epoch, { epoch, signers: quorum })
     t.same(factsOf(replay.machine ?? world.machine).post, factsOf(world.machine).post)
   }
   t.end()
@@ -156,6 +156,6 @@ await t.test('an epoch that nobody known to genesis has begun counts for nothing
   })
   const { replay, difference } = replayed(world)
   t.equal(difference, null)
-  t.same(replay.epoch, { epoch: 1, signers: null })
+  t.hasStrict(replay.epoch, { epoch: 1, signers: null })
   t.end()
 })

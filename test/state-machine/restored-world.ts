@@ -47,6 +47,10 @@ export function restored<W extends AuditedWorld>(world: W, begun: BegunEpoch): W
   return world
 }
 
-export function begun(world: AuditedWorld, by: readonly string[] = quorum): BegunEpoch {
-  return beginEpoch(ended(world), signed(planned(world), by), verifyStrict)
+export function begun(
+  world: AuditedWorld,
+  by: readonly string[] = quorum,
+  reason?: string,
+): BegunEpoch {
+  return beginEpoch(ended(world), signed(planned(world, reason), by), verifyStrict)
 }

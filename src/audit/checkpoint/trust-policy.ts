@@ -5,6 +5,7 @@
  * The file is octets: bytes above 0x7F may appear in names and comments and mean nothing but
  * themselves. So it is read as Latin-1, where a character is a byte, and names are compared as such.
  */
+import { isRestoreName, restoreNameForm } from '../../approval/index.js'
 import { textBytes } from '../../base/text.js'
 import {
   decodeVerifierKey,
@@ -46,6 +47,8 @@ export interface TrustPolicy {
   readonly groups: ReadonlyMap<string, WitnessGroup>
   /** Name of a witness or group; null: no cosignature is asked for. */
   readonly quorum: string | null
+  /** Names of the restores that are believed. These lines are an extension of the C2SP format. */
+  readonly restores?: readonly string[]
 }
 
 const noQuorum = 'none'
@@ -95,6 +98,7 @@ class PolicyReader {
   /** Members of some group: each name is a member of one at most, so that it counts once. */
   readonly #members = new Set<string>()
   readonly #publicKeys = new Set<string>()
+  readonly #restores: string[] = []
   #quorum: string | null | undefined
 
   read([keyword, ...words]: readonly string[]): string | null {
@@ -107,6 +111,8 @@ class PolicyReader {
         return this.#group(words)
       case 'quorum':
         return this.#setQuorum(words)
+      case 'restore':
+        return this.#restore(words)
       default:
         return 'a line must begin with log, witness, group or quorum'
     }
@@ -119,6 +125,7 @@ class PolicyReader {
       witnesses: this.#witnesses,
       groups: this.#groups,
       quorum: this.#quorum,
+      ...(this.#restores.length > 0 && { restores: this.#restores }),
     })
   }
 
@@ -172,6 +179,14 @@ class PolicyReader {
     return null
   }
 
+  #restore([name, ...more]: readonly string[]): string | null {
+    if (!isRestoreName(name) || more.length > 0) {
+      return `a restore line is: restore <name>, which has ${restoreNameForm}`
+    }
+    this.#restores.push(name)
+    return null
+  }
+
   #key(vkey: string, types: readonly number[]): Parsed<VerifierKey> {
     const text = utf8Of(Buffer.from(vkey, 'latin1'))
     const key = text === null ? notUtf8 : decodeVerifierKey(text)
@@ -209,7 +224,8 @@ function isUrl(word: string | undefined): boolean {
 const notUtf8: Malformed = malformed('the key is not UTF-8')
 
 /** The file that `parseTrustPolicy` reads as this. */
-export function renderTrustPolicy({ logs, witnesses, groups, quorum }: TrustPolicy): string {
+export function renderTrustPolicy(policy: TrustPolicy): string {
+  const { logs, witnesses, groups, quorum, restores = [] } = policy
   const at = (url: string | undefined): string => (url === undefined ? '' : ` ${url}`)
   return [
     ...logs.map(({ key, url }) => `log ${encodeVerifierKey(key)}${at(url)}`),
@@ -220,6 +236,7 @@ export function renderTrustPolicy({ logs, witnesses, groups, quorum }: TrustPoli
       ['group', name, String(threshold), ...members].join(' '),
     ),
     `quorum ${quorum ?? 'none'}`,
+    ...restores.map((name) => `restore ${name}`),
     '',
   ].join('\n')
 }

@@ -1,22 +1,18 @@
 /** Whether a file is of the cluster that its reader means, by the genesis in it, and which nodes count for that log. */
 import {
   decodeGenesis,
-  decodeRecovery,
   checkRecoveryByGenesis,
+  isDrill,
   originOf,
   type Genesis,
   type GenesisNode,
   type Hex32,
-  type Id,
   type RecoverBody,
 } from '../../approval/index.js'
 import {
   decodePublicKey,
   encodeCanonical,
-  jointFromJson,
-  malformed,
   noteKeyTypes,
-  parsed,
   verifierKey,
   verifyStrict,
   type JsonObject,
@@ -26,6 +22,13 @@ import {
 import { isQuorum, shortOrigin, type SeenCosignature, type TrustPolicy } from '../index.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
 import { LastCheck } from './last-check.js'
+import {
+  believesRestore,
+  readRestore,
+  whyNotBelieved,
+  type RestoreDocument,
+  type RestoreTrust,
+} from './restores.js'
 
 /** As a file has it. */
 export interface Founding {
@@ -39,12 +42,14 @@ export interface Cluster {
   readonly clusterId: Hex32
   /** Of its log. */
   readonly origin: string
-  /** With which that log began. */
+  /** With which that log began; none after a restore that the reader does not believe. */
   readonly nodes: readonly GenesisNode[]
-  /** With which that log began, when the cluster was restored. */
+  /** The restore with which that log began, if the reader believes it. */
   readonly begun: RecoverBody | null
-  /** Root of the state that it began with, where people who are known have signed that. */
+  /** Root of the state that this restore began with. */
   readonly stood: Hex32 | null
+  /** Set if a trust policy lists the log of a restore and does not name its document: what to add. */
+  readonly unnamed?: string
 }
 
 interface ClusterCheck {
@@ -53,80 +58,87 @@ interface ClusterCheck {
   readonly cluster: Cluster | null
 }
 
+const lastRestore = new LastCheck<Trust, Parsed<RestoreDocument>>()
 const lastFounding = new LastCheck<Trust, ClusterCheck>()
 
 /**
- * The hash of genesis is the cluster id, so a reader who knows the id can verify it. A later epoch must be signed
- * by the people of genesis, or listed in the reader's trust policy.
+ * The hash of genesis is the cluster id, so a reader who knows the id can verify it. A later epoch counts if the
+ * reader believes its restore, or if the reader's trust policy lists the keys of its log.
  */
-export function checkCluster(founding: Founding, trust: Trust): ClusterCheck {
+export function checkCluster({ genesis, epoch }: Founding, trust: Trust): ClusterCheck {
+  const epochText = JSON.stringify(epoch)
+  const read = epoch && lastRestore.of(trust, epochText, () => readRestore(epoch))
+  if (read?.kind === 'refused') return refused(bad('cluster', `the restore document: ${read.why}`))
+  const restore = read?.value ?? null
+  // Asked each time, because what an edge knows of the signers changes.
+  const isBelieved =
+    restore !== null &&
+    (believesRestore(trust, restore) ||
+      (trust.kind === 'policy' && believesRestore(trust.policy, restore)))
   const meant =
     trust.kind === 'genesis' ? trust.clusterId : trust.policy.logs.map(({ key }) => key.name)
-  const text = JSON.stringify([meant, founding.genesis, founding.epoch])
-  return lastFounding.of(trust, text, () => checkFounding(founding, trust))
+  const text = JSON.stringify([meant, genesis, epochText, isBelieved])
+  return lastFounding.of(trust, text, () => checkFounding(genesis, trust, restore, isBelieved))
 }
 
-function checkFounding({ genesis: json, epoch }: Founding, trust: Trust): ClusterCheck {
+function checkFounding(
+  json: JsonObject,
+  trust: Trust,
+  restore: RestoreDocument | null,
+  isBelieved: boolean,
+): ClusterCheck {
   const decoded = decodeGenesis(encodeCanonical(json))
   if (decoded.kind === 'refused') {
     const { code, message } = decoded.refusal
-    const found = code === 'VERSION_UNKNOWN' ? missing : bad
-    return { finding: found('cluster', message), cluster: null }
+    return refused((code === 'VERSION_UNKNOWN' ? missing : bad)('cluster', message))
   }
   const { genesis, clusterId } = decoded
-  const restored = epoch === null ? null : begunBy(epoch, decoded)
-  if (restored?.kind === 'refused') {
-    return { finding: bad('cluster', `the restore document: ${restored.why}`), cluster: null }
+  const signed = restore && checkRecoveryByGenesis(restore.signed, decoded, verifyStrict)
+  if (signed?.kind === 'refused' && signed.refusal.code !== 'NOT_APPROVED') {
+    return refused(bad('cluster', `the restore document: ${signed.refusal.message}`))
   }
-  const begun = restored?.value ?? null
-  const origin = originOf(genesis, clusterId, begun?.body.epoch)
-  if (trust.kind === 'genesis' && trust.clusterId !== clusterId) {
-    return {
-      finding: bad('cluster', `it belongs to another cluster: ${shortOrigin(origin)}`),
-      cluster: null,
-    }
-  }
-  const isNamed =
-    trust.kind === 'policy' && trust.policy.logs.some(({ key }) => key.name === origin)
-  if (trust.kind === 'policy' && !isNamed) {
-    return {
-      finding: missing('cluster', `the trust policy does not list the log ${origin}`),
-      cluster: null,
-    }
-  }
-  if (begun?.signers === null && !isNamed) {
-    const found = `the cluster was restored, and too few of the signers are in genesis; use a trust policy that lists ${origin}`
-    return { finding: missing('cluster', found), cluster: null }
-  }
+  const origin = originOf(genesis, clusterId, restore?.body.epoch)
   const name = shortOrigin(origin)
-  const found = begun?.signers ? `${name}, restored by ${begun.signers.join(', ')}` : name
-  const nodes = begun?.body.nodes ?? genesis.nodes
-  const stood = begun?.signers ? begun.body.post : null
-  const cluster = { genesis, clusterId, origin, nodes, begun: begun?.body ?? null, stood }
-  return { finding: good('cluster', found), cluster }
+  if (trust.kind === 'genesis' && trust.clusterId !== clusterId) {
+    return refused(bad('cluster', `it belongs to another cluster: ${name}`))
+  }
+  const known = { genesis, clusterId, origin, nodes: genesis.nodes, begun: null, stood: null }
+  const namedIn = trust.kind === 'policy' ? 'policy' : trust.namedIn
+  const unnamed = restore === null || isBelieved ? null : whyNotBelieved(restore.name, namedIn)
+  const isPractice = restore !== null && isDrill(restore.body)
+  if (unnamed !== null && (trust.kind === 'genesis' || isPractice)) {
+    return refused(missing('cluster', unnamed))
+  }
+  if (trust.kind === 'policy' && !trust.policy.logs.some(({ key }) => key.name === origin)) {
+    const next = restore === null ? '' : askForPolicy
+    return refused(missing('cluster', `the trust policy does not list the log ${origin}${next}`))
+  }
+  if (restore === null) return { finding: good('cluster', name), cluster: known }
+  // The policy's keys vouch for the log. Anybody can write another document with the same epoch number.
+  if (unnamed !== null) {
+    return { finding: good('cluster', name), cluster: { ...known, nodes: [], unnamed } }
+  }
+  const { body } = restore
+  const by = signed?.kind === 'ok' ? ` by ${signed.signers.join(', ')}` : ''
+  return {
+    finding: good('cluster', `${name}, restored${by}${isPractice ? ' as a DRILL' : ''}`),
+    cluster: { ...known, nodes: body.nodes, begun: body, stood: body.post },
+  }
 }
 
-/** `signers`: null when genesis does not know enough of them. */
-function begunBy(
-  json: JsonObject,
-  cluster: { readonly genesis: Genesis; readonly clusterId: Hex32 },
-): Parsed<{ readonly body: RecoverBody; readonly signers: readonly Id[] | null }> {
-  const signed = jointFromJson(json)
-  if (signed.kind === 'refused') return signed
-  const decoded = decodeRecovery(signed.value)
-  if (decoded.kind === 'refused') return malformed(decoded.refusal.message)
-  const checked = checkRecoveryByGenesis(signed.value, cluster, verifyStrict)
-  if (checked.kind === 'ok') return parsed({ body: checked.body, signers: checked.signers })
-  const { code, message } = checked.refusal
-  return code === 'NOT_APPROVED'
-    ? parsed({ body: decoded.body, signers: null })
-    : malformed(message)
+const askForPolicy =
+  ". After a restore, the cluster's operators print the new policy with `countersign audit policy --restore restore.json`"
+
+function refused(finding: ReceiptFinding): ClusterCheck {
+  return { finding, cluster: null }
 }
 
 /** Whom the reader of a receipt trusts: a policy file, or the nodes of a known genesis. */
-export type Trust =
-  | { readonly kind: 'policy'; readonly policy: TrustPolicy }
-  | { readonly kind: 'genesis'; readonly clusterId: string }
+export type Trust = RestoreTrust &
+  (
+    | { readonly kind: 'policy'; readonly policy: TrustPolicy }
+    | { readonly kind: 'genesis'; readonly clusterId: string }
+  )
 
 const nodesGroup = 'nodes'
 

@@ -16,7 +16,11 @@ export interface PageReport {
   readonly change: ProvenChange | null
 }
 
-export function checkForPage(receipt: Uint8Array, clusterId: string): PageReport {
+export function checkForPage(
+  receipt: Uint8Array,
+  clusterId: string,
+  restores: readonly string[] = [],
+): PageReport {
   const decoded = decodeReceiptFile(textBytes(receipt))
   if (decoded.kind === 'refused') {
     const finding = { step: 'file', verdict: 'invalid', found: decoded.why } as const
@@ -25,6 +29,8 @@ export function checkForPage(receipt: Uint8Array, clusterId: string): PageReport
   const { verdict, findings, change } = checkReceiptFile(decoded.value, {
     kind: 'genesis',
     clusterId,
+    restores,
+    namedIn: 'page',
   })
   return { verdict, findings, change }
 }

@@ -20,5 +20,6 @@ export {
   type ReceiptLevel,
   type ReceiptReport,
 } from './check-receipt.js'
+export { readRestore, whyNotBelieved, type RestoreDocument, type RestoreTrust } from './restores.js'
 export { receiptBytesMax } from './limits.js'
 export { renderStood, type StoodEntry, type StoodFile } from './stood.js'

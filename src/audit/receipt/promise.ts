@@ -65,7 +65,8 @@ export function checkPromise(file: NodePromise, trust: Trust): PromiseReport {
     place: null,
   })
   if (founded.cluster === null) return { findings: [founded.finding], place: null }
-  const { clusterId, nodes } = founded.cluster
+  const { clusterId, nodes, unnamed } = founded.cluster
+  if (unnamed !== undefined) return failed(missing('promise', unnamed))
   const place = placeIn(promise)
   if (place?.clusterId !== clusterId || place.leafHash !== toHex(hashOfLeaf(leaf))) {
     return failed(bad('promise', 'the promise is for another leaf'))

@@ -45,7 +45,7 @@ export function checkStood(file: StoodFile, trust: Trust): StoodReport {
   const failed = (why: ReceiptFinding): StoodReport => ({ findings: [finding, why], entries: [] })
   const root = cluster.stood === null ? null : fromHex(cluster.stood)
   if (root === null)
-    return failed(missing('state', 'the restored state is not signed by people of genesis'))
+    return failed(missing('state', cluster.unnamed ?? 'the file has no restore document'))
   const extract = new MapExtract(root, file.nodes)
   const other = extract.missingOf(file.records)
   if (other !== null) return failed(bad('state', `${other} is not in the restored state`))

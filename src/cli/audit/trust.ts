@@ -3,12 +3,13 @@ import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { epochPath, originOf } from '../../approval/index.js'
 import { parseTrustPolicy, type TrustPolicy } from '../../audit/index.js'
-import { policyOfNodes } from '../../audit/receipt/index.js'
+import { policyOfNodes, type Trust } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { readCurrent, type ClusterDirectory } from '../../client/index.js'
 import { readNodes } from '../documents/governed-documents.js'
 import { readBytes, readJsonBytes } from '../documents/read-text.js'
 import { usage } from '../failures.js'
+import { trustInGenesis, withRestores } from '../receipt/check-file.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { LogClient } from './log-client.js'
@@ -19,6 +20,34 @@ export async function genesisOr(session: Session, file: string | undefined): Pro
   const { genesisBytes } = await folderFor(session, '--genesis <file>')
   session.output.note(`Trusting ${escapeLine(path.join(session.directory, 'genesis.json'))}`)
   return genesisBytes
+}
+
+/** The cluster of a folder, with the restores that its cluster.json names. */
+export function trustInFolder({ clusterId, restores }: ClusterDirectory): Trust {
+  return { kind: 'genesis', clusterId, restores, namedIn: 'file' }
+}
+
+export interface TrustFlags {
+  readonly genesis?: string
+  readonly policy?: string
+  readonly restore?: readonly string[]
+}
+
+/** `--policy`, else `--genesis`, else the folder. Beside either option the folder names no restore. */
+export async function trustOr(session: Session, flags: TrustFlags): Promise<Trust> {
+  const { genesis, policy, restore } = flags
+  if (policy !== undefined) {
+    const trust = {
+      kind: 'policy',
+      policy: await readTrustPolicy(session.resolve(policy)),
+    } as const
+    return withRestores(trust, restore)
+  }
+  const trust = trustInGenesis(await genesisOr(session, genesis))
+  return withRestores(
+    genesis === undefined ? trustInFolder(await session.cluster()) : trust,
+    restore,
+  )
 }
 
 /**

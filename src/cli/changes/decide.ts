@@ -46,6 +46,7 @@ import {
   reportSubmitted,
   type Outcome,
 } from './outcome.js'
+import { refuseProductionChange } from '../restore/drill.js'
 import type { Author, Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../time.js'
@@ -101,6 +102,7 @@ export async function decide(
   client.notAfter().catch(() => undefined)
   const read = await readAll(decider, ids)
   checkCodes(read, options.code ?? [])
+  for (const { change } of read) refuseProductionChange(await session.cluster(), change)
   if (word === 'rollback') for (const { change } of read) refuseRollback(change, author.person)
   // Before somebody reads in vain, or signs some of several.
   if (asks || read.length > 1) await checkAll(decider, read)

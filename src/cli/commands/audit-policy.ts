@@ -2,12 +2,12 @@ import type { Command } from 'commander'
 import {
   decodeGenesis,
   checkRecoveryByGenesis,
+  isDrill,
   originOf,
   type Genesis,
-  type RecoverBody,
 } from '../../approval/index.js'
 import { parseTrustPolicy, renderTrustPolicy, type TrustPolicy } from '../../audit/index.js'
-import { policyOfNodes } from '../../audit/receipt/index.js'
+import { policyOfNodes, type RestoreDocument } from '../../audit/receipt/index.js'
 import { decodeVerifierKey, verifyStrict, type VerifierKey } from '../../signing/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { genesisOr } from '../audit/trust.js'
@@ -37,12 +37,16 @@ export function define(command: Command, open: OpenSession): void {
       const decoded = decodeGenesis(await genesisOr(session, file))
       if (decoded.kind === 'refused') throw badInput(`${file ?? ''}: ${decoded.refusal.message}`)
       const { genesis, clusterId } = decoded
-      const begun = restore === undefined ? null : await begunBy(resolve(restore), decoded)
+      const named = file === undefined ? (await session.cluster()).restores : []
+      const begun = restore === undefined ? null : await begunBy(resolve(restore), decoded, named)
       const ofNodes = policyOfNodes(
-        originOf(genesis, clusterId, begun?.epoch),
-        begun?.nodes ?? genesis.nodes,
+        originOf(genesis, clusterId, begun?.body.epoch),
+        begun?.body.nodes ?? genesis.nodes,
       )
-      const policy = renderTrustPolicy(keys.length === 0 ? ofNodes : withOutsiders(ofNodes, keys))
+      const policy = renderTrustPolicy({
+        ...(keys.length === 0 ? ofNodes : withOutsiders(ofNodes, keys)),
+        ...(begun && { restores: [begun.name] }),
+      })
       // Two witnesses with one key, or one that is a node, are refused by the parser.
       const read = parseTrustPolicy(new TextEncoder().encode(policy))
       if (read.kind === 'refused')
@@ -56,17 +60,28 @@ The policy requires cosignatures from a majority of the founding nodes. With
 --witness it also requires a majority of the witnesses.
 
 Nodes that joined later are not listed. Add their keys to the file, or verify
-receipts with --genesis, which follows changes of the nodes.`
+receipts with --genesis, which follows changes of the nodes.
 
-/** Throws what is wrong with it, and NOT_APPROVED when genesis does not know enough of those who signed. */
+With --restore the policy believes that restore, so take the file only from the
+cluster's operators.`
+
+/** `named`: by the cluster folder. Throws NOT_APPROVED if genesis knows too few signers of any other restore. */
 async function begunBy(
   file: string,
   cluster: { readonly genesis: Genesis; readonly clusterId: string },
-): Promise<RecoverBody> {
-  const { signed } = await readRestoreFile(file)
-  const recovery = checkRecoveryByGenesis(signed, cluster, verifyStrict)
+  named: readonly string[],
+): Promise<RestoreDocument> {
+  const restore = await readRestoreFile(file)
+  if (named.includes(restore.name)) return restore
+  if (isDrill(restore.body)) {
+    throw badInput(
+      `${file} is a restore drill, which counts only in the folder of that drill.`,
+      'To practise, point --dir to that folder and leave out --genesis.',
+    )
+  }
+  const recovery = checkRecoveryByGenesis(restore.signed, cluster, verifyStrict)
   if (recovery.kind === 'refused') throw CountersignError.fromRefusal(recovery.refusal)
-  return recovery.body
+  return restore
 }
 
 /** As many of them as a node waits for before it calls a checkpoint witnessed. */

@@ -1,5 +1,6 @@
 import type { Command } from 'commander'
 import { shortOrigin } from '../../audit/index.js'
+import { whyNotBelieved } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { LogReplay } from '../../state-machine/index.js'
 import { toHex } from '../../signing/index.js'
@@ -7,11 +8,14 @@ import { genesisOr, servedLogOf } from '../audit/trust.js'
 import { openLogSource, type LogSource } from '../audit/log-source.js'
 import { replayLog } from '../audit/replay-log.js'
 import type { OpenSession } from '../command-module.js'
+import { restoreNames } from '../receipt/check-file.js'
+import { restoreOption } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../time.js'
 
 interface Options {
   readonly genesis?: string
+  readonly restore?: readonly string[]
 }
 
 export function define(command: Command, open: OpenSession): void {
@@ -21,11 +25,14 @@ export function define(command: Command, open: OpenSession): void {
       'mirror folder or log address, e.g. http://<node>/tlog (default: a node of the cluster)',
     )
     .option('--genesis <file>', 'genesis.json to trust (default: the one in the cluster folder)')
+    .option(...restoreOption)
     .addHelpText('after', remarks)
     .action(async (named: string | undefined, options: Options) => {
       const session = open()
       const { output } = session
       const genesis = await genesisOr(session, options.genesis)
+      const ofFolder = options.genesis === undefined ? (await session.cluster()).restores : []
+      const restores = [...ofFolder, ...restoreNames(options.restore)]
       const place = named ?? (await servedLogOf(session, new AbortController().signal))
       const source = await openLogSource(place, session.resolve)
       const { size } = source.signed.checkpoint
@@ -33,7 +40,7 @@ export function define(command: Command, open: OpenSession): void {
         output.progress(`${String(leaves)} of ${String(size)} leaves`)
       })
       const { replay } = replayed
-      const undecided = replayed.undecided ?? whyUnfounded(replay)
+      const undecided = replayed.undecided ?? whyUnfounded(replay, restores)
       const result = resultOf(source, replay, undecided)
       if (undecided !== null) {
         output.note(...linesOf(replay))
@@ -56,9 +63,9 @@ Exit codes:
   10  REPLAY_UNDECIDED: data is missing, so not all leaves were verified`
 
 /** The people who restore a cluster can put anything into its state. */
-function whyUnfounded({ epoch }: LogReplay): string | null {
-  if (epoch?.signers !== null) return null
-  return `the cluster was restored, and too few of the signers of epoch ${String(epoch.epoch)} are in genesis`
+function whyUnfounded({ epoch }: LogReplay, restores: readonly string[]): string | null {
+  if (epoch === null || restores.includes(epoch.name)) return null
+  return whyNotBelieved(epoch.name, 'option')
 }
 
 /** Sizes are uint64, which no JSON number holds: they are texts. */

@@ -21,18 +21,20 @@ import {
   looksLikeStateProof,
   provenStateLine,
 } from '../audit/verify-file.js'
-import { genesisOr, policyOr, readTrustPolicy } from '../audit/trust.js'
+import { genesisOr, policyOr, trustOr } from '../audit/trust.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { usage } from '../failures.js'
 import { readBytes, readJsonBytes } from '../documents/read-text.js'
-import { checkNamedFile, trustInGenesis } from '../receipt/check-file.js'
+import { checkNamedFile } from '../receipt/check-file.js'
 import { levelOption } from '../receipt/options.js'
 import type { Session } from '../session.js'
+import { restoreOption } from '../shared-options.js'
 
 interface Options {
   readonly policy?: string
   readonly genesis?: string
+  readonly restore?: readonly string[]
   readonly leaf?: string
   readonly level?: ReceiptLevel
 }
@@ -47,6 +49,7 @@ export function define(command: Command, open: OpenSession): void {
     .argument('<file>', 'a receipt, a .tlog-proof file, a state proof, or diverged.json of a node')
     .option('--policy <file>', 'trust policy: the logs and witnesses to trust')
     .option('--genesis <file>', 'genesis.json to trust (default: the one in the cluster folder)')
+    .option(...restoreOption)
     .addOption(levelOption())
     .option('--leaf <file>', 'the bytes of the entry; needed for a .tlog-proof file')
     .addHelpText('after', remarks)
@@ -80,10 +83,7 @@ async function verifyReceipt(session: Session, file: File, options: Options): Pr
       'Use only `--genesis genesis.json` or only `--policy <file>`.',
     )
   }
-  const trust =
-    policy === undefined
-      ? trustInGenesis(await genesisOr(session, genesis))
-      : { kind: 'policy' as const, policy: await readTrustPolicy(session.resolve(policy)) }
+  const trust = await trustOr(session, options)
   const { result, lines, failure } = checkNamedFile(file, trust, level)
   const { output } = session
   if (failure !== null) {

@@ -1,7 +1,9 @@
 import type { Command } from 'commander'
+import { isDrillName } from '../../approval/index.js'
 import { toHex } from '../../signing/index.js'
 import { progressLine } from '../audit/log-source.js'
 import { checkBackup } from '../restore/ended-cluster.js'
+import { refuseUnnamed } from '../restore/verify-source.js'
 import type { OpenSession } from '../command-module.js'
 import { distanceText, timeText } from '../time.js'
 
@@ -16,6 +18,7 @@ export function define(command: Command, open: OpenSession): void {
         session.resolve(folder),
         progressLine(session),
       )
+      if (epoch !== null && isDrillName(epoch.name)) refuseUnnamed(folder, epoch, cluster.restores)
       const { logTime, appliedIndex, changesByState } = machine.status()
       const nodes = machine.membership().nodes.map(({ id }) => id)
       const undecided = changesByState.OPEN + changesByState.APPROVED
@@ -30,10 +33,11 @@ export function define(command: Command, open: OpenSession): void {
         `  up to     revision ${String(appliedIndex)}, ${timeText(logTime)} (${distanceText(logTime, environment.wallMs())})`,
         `  changes   ${String(changesByState.ACTIVE)} active, ${String(undecided)} open`,
         `  nodes     ${nodes.join(', ')}`,
+        ...(epoch === null ? [] : [`  restore   ${epoch.name}`]),
       ])
-      if (epoch?.signers === null) {
+      if (epoch !== null && !cluster.restores.includes(epoch.name)) {
         output.warn(
-          'this cluster was restored earlier. The signers of that restore cannot be verified from genesis: ask them to confirm it',
+          `this cluster was restored earlier. To restore from this backup, confirm that restore with its signers and add "restores": ["${epoch.name}"] to cluster.json`,
         )
       }
     })
@@ -42,4 +46,5 @@ export function define(command: Command, open: OpenSession): void {
 const remarks = `
 Works offline. It replays the whole audit log and checks every hash, signature
 and decision, as a restore does. It trusts the genesis.json in the backup, so
-compare the cluster id with the one that \`countersign genesis\` shows.`
+compare the cluster id with the one that \`countersign genesis\` shows, and the
+name of a restore with the one in your cluster.json.`

@@ -9,7 +9,7 @@ import {
   shortDigest,
   type Deployment,
 } from '../../client/deployments/index.js'
-import { readTrustPolicy } from '../audit/trust.js'
+import { readTrustPolicy, trustInFolder } from '../audit/trust.js'
 import type { OpenSession } from '../command-module.js'
 import {
   approvalJson,
@@ -158,7 +158,7 @@ async function trustOf(session: Session, { policy, level }: Options): Promise<Tr
       'Add --policy <file>. `countersign audit policy` prints one.',
     )
   }
-  return { kind: 'genesis', clusterId: (await session.cluster()).clusterId }
+  return trustInFolder(await session.cluster())
 }
 
 /** An empty one is none, so that a job can pass on a parameter that is mostly not set. */

@@ -2,6 +2,7 @@ import { writeFile } from 'node:fs/promises'
 import type { Command } from 'commander'
 import type { ReceiptLevel } from '../../audit/receipt/index.js'
 import { readFailure } from '../../client/index.js'
+import { trustInFolder } from '../audit/trust.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { findChangeId } from '../changes/open-change.js'
@@ -25,13 +26,13 @@ export function define(command: Command, open: OpenSession): void {
       const session = open()
       const { output, environment } = session
       const client = await session.client()
-      const { clusterId } = await session.cluster()
+      const trust = trustInFolder(await session.cluster())
       const changeId = await findChangeId(client, text)
       const bytes = await client.receipt(changeId, { level, local: local === true })
       // A node may lie: what is handed on has been checked here. Genesis names no external witnesses.
       const least = level === 'promised' ? level : 'certified'
       const name = out ?? `The receipt of ${changeId.slice(0, 8)}`
-      const checked = checkNamedFile({ name, bytes }, { kind: 'genesis', clusterId }, least)
+      const checked = checkNamedFile({ name, bytes }, trust, least)
       if (checked.report.verdict === 'invalid' && checked.failure !== null) throw checked.failure
       if (checked.failure !== null) {
         output.warn(`${escapeLine(checked.failure.message)} It may need a trust policy.`)

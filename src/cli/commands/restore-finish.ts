@@ -29,7 +29,7 @@ export function define(command: Command, open: OpenSession): void {
     .action(async (files: readonly string[], options: SourceOptions) => {
       const session = open()
       const { output, directory } = session
-      const { file, body, signed: first } = await readRestoreFile(restoreFileOf(session))
+      const { file, body, name, signed: first } = await readRestoreFile(restoreFileOf(session))
       let signed = first
       for (const copy of files) {
         const other = await readRestoreFile(session.resolve(copy))
@@ -43,7 +43,9 @@ export function define(command: Command, open: OpenSession): void {
       }
       await writeRestoreFile(file, signed)
       const places = body.nodes.map(({ id, address }) => `${id} at ${address}`)
-      const ended = await endedCluster(session, options, { epoch: body.epoch, nodes: places })
+      const ended = await endedCluster(session, options, {
+        successor: { epoch: body.epoch, nodes: places },
+      })
       const begun = beginEpoch(ended, signed, verifyStrict)
       const living = await livingNodes(ended, await session.cluster())
       const { old } = readOldCluster(body.reason)
@@ -61,7 +63,7 @@ export function define(command: Command, open: OpenSession): void {
           },
         )
       }
-      await foundNodes(directory, ended.clusterId, begun, (id) => {
+      await foundNodes(directory, ended.clusterId, { ...begun, name }, (id) => {
         output.progress(`creating ${id}`)
       })
       // After a drill they go on with their cluster.
@@ -72,9 +74,13 @@ export function define(command: Command, open: OpenSession): void {
       output.result({ directory, signers, ...restoreJson(body, signed) }, () => [
         `restored  epoch ${String(body.epoch)}, by ${signers.join(', ')}`,
         ...body.nodes.map(({ id }) => `  ${path.join(directory, 'nodes', id)}`),
+        `  name  ${name}`,
       ])
       output.note(
         'Next: move each folder to its machine and run `countersign node --config <folder>/node.json` there.',
+        old === 'lives'
+          ? 'This drill counts only with this cluster.json. Do not hand that file to production.'
+          : 'Hand out the new cluster.json: it names this restore. Verifiers that have only genesis.json need --restore with the name above.',
         'Then follow docs/operating.md#backup-and-restore: update the witnesses, take a new backup and look for lost changes.',
       )
     })

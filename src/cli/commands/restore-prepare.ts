@@ -1,6 +1,12 @@
 import path from 'node:path'
 import type { Command } from 'commander'
-import { limits, stateOldCluster, type GenesisNode, type OldCluster } from '../../approval/index.js'
+import {
+  limits,
+  readOldCluster,
+  stateOldCluster,
+  type GenesisNode,
+  type OldCluster,
+} from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { planEpoch } from '../../state-machine/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
@@ -29,6 +35,7 @@ import {
   unsigned,
   writeRestoreFile,
 } from '../restore/restore-file.js'
+import { noteSource } from '../restore/restore-source.js'
 import { gather } from '../shared-options.js'
 
 interface Options extends SourceOptions {
@@ -81,6 +88,11 @@ export function define(command: Command, open: OpenSession): void {
         )
       if (options.oldClusterIsGone && options.drill)
         throw usage('Use --drill or --old-cluster-is-gone, not both.')
+      if (readOldCluster(reason).old !== null)
+        throw usage(
+          'The reason must not say in brackets what became of the old cluster.',
+          'Use --drill or --old-cluster-is-gone for that.',
+        )
       const places = node.map(parsePlace)
       checkPlaces(places)
       // The material may be lost with everything else.
@@ -141,14 +153,15 @@ export function define(command: Command, open: OpenSession): void {
       const signed = unsigned(body)
       const file = restoreFileOf(session)
       await writeRestoreFile(file, signed)
+      await noteSource(session, options)
       const need = ended.genesis.floor.sys
       output.result({ file, from: ended.from, needed: need, ...restoreJson(body, signed) }, () => [
         ...restoreLines(body, signed),
         `  document      ${file}`,
       ])
       output.note(
-        `Next: ${String(need)} people who can approve node changes sign it, each on their own computer:`,
-        '  countersign restore sign restore.json --as <person>',
+        `Next: ${String(need)} people who can approve node changes sign it, each on their own computer, with a copy of what you restore from:`,
+        `  countersign restore sign restore.json --as <person> ${backup === undefined ? '--survivor <node.json>' : '--backup <folder>'}`,
         'Then run `countersign restore finish` here, with the same --backup or --survivor.',
       )
     })

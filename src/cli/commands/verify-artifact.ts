@@ -4,7 +4,7 @@ import { receiptBytesMax, type ProvenLevel, type Trust } from '../../audit/recei
 import { CountersignError } from '../../base/errors.js'
 import { textBytes } from '../../base/text.js'
 import type { DeploymentApproval } from '../../client/deployments/index.js'
-import { genesisOr, readTrustPolicy } from '../audit/trust.js'
+import { trustOr, type TrustFlags } from '../audit/trust.js'
 import type { OpenSession } from '../command-module.js'
 import {
   approvalIn,
@@ -22,16 +22,14 @@ import {
 } from '../deployments/artifact.js'
 import { readBytes } from '../documents/read-text.js'
 import { badInput, usage } from '../failures.js'
-import { trustInGenesis } from '../receipt/check-file.js'
 import type { Session } from '../session.js'
+import { restoreOption } from '../shared-options.js'
 import { distanceText, parseTime } from '../time.js'
 
-interface Options {
+interface Options extends TrustFlags {
   readonly for: string
   readonly receipt: string
   readonly maxAge?: string
-  readonly genesis?: string
-  readonly policy?: string
   readonly level: ProvenLevel
 }
 
@@ -43,6 +41,7 @@ export function define(command: Command, open: OpenSession): void {
     .option('--max-age <time>', 'refuse an approval that is older than this, e.g. 24h')
     .option('--genesis <file>', 'genesis.json to trust (default: the one in the cluster folder)')
     .option(...policyOption)
+    .option(...restoreOption)
     .addOption(provenLevelOption())
     .addHelpText('after', remarks)
     .action(async (text: string, options: Options) => {
@@ -86,10 +85,10 @@ async function readReceipt({ resolve }: Session, name: string): Promise<Uint8Arr
   )
 }
 
-async function trustOf(session: Session, { policy, genesis }: Options): Promise<Trust> {
-  if (policy === undefined) return trustInGenesis(await genesisOr(session, genesis))
-  if (genesis !== undefined) throw usage('Use --genesis or --policy, not both.')
-  return { kind: 'policy', policy: await readTrustPolicy(session.resolve(policy)) }
+async function trustOf(session: Session, options: Options): Promise<Trust> {
+  if (options.policy === undefined || options.genesis === undefined)
+    return trustOr(session, options)
+  throw usage('Use --genesis or --policy, not both.')
 }
 
 /** The age of the approval, not of the file: a node hands out a fresh receipt of a change that was undone by another. */

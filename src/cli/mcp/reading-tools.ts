@@ -7,6 +7,7 @@ import { readEvidence } from '../../incidents/index.js'
 import { describeTimeline } from '../../state-machine/index.js'
 import { findChangeId, openChange } from '../changes/open-change.js'
 import { changeStates } from '../present/state.js'
+import { trustInFolder } from '../audit/trust.js'
 import { checkNamedFile } from '../receipt/check-file.js'
 import type { Session } from '../session.js'
 import { timeText } from '../time.js'
@@ -189,13 +190,13 @@ export function evidenceTools(session: Session, client: CountersignClient): read
         receipt: { type: 'string', description: 'The whole text of a receipt file.' },
       },
       async run({ change, receipt }) {
-        const { clusterId } = await session.cluster()
+        const trust = trustInFolder(await session.cluster())
         const bytes =
           receipt === undefined
             ? await client.receipt(await findChangeId(client, change ?? ''))
             : new TextEncoder().encode(receipt)
         const name = receipt === undefined ? `The receipt of ${change ?? ''}` : 'This receipt'
-        const checked = checkNamedFile({ name, bytes }, { kind: 'genesis', clusterId }, 'certified')
+        const checked = checkNamedFile({ name, bytes }, trust, 'certified')
         if (checked.failure !== null) throw checked.failure
         const { verdict, change: proven } = checked.report
         if (proven === null) return { verdict }

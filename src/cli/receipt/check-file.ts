@@ -2,7 +2,7 @@
  * A receipt out of a file, checked by what the reader trusts. The command line and the verifier that needs
  * no installation both print what this file produces.
  */
-import { decodeGenesis } from '../../approval/index.js'
+import { decodeGenesis, isRestoreName, restoreNameForm } from '../../approval/index.js'
 import { parseTrustPolicy } from '../../audit/index.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
 import {
@@ -42,6 +42,18 @@ export function trustInGenesis(bytes: Uint8Array): Trust {
   const decoded = decodeGenesis(bytes)
   if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
   return { kind: 'genesis', clusterId: decoded.clusterId }
+}
+
+/** With the restores that `--restore` names. Throws USAGE. */
+export function withRestores(trust: Trust, names: readonly string[] = []): Trust {
+  const restores = [...(trust.restores ?? []), ...restoreNames(names)]
+  return { namedIn: 'option', ...trust, restores }
+}
+
+/** The values of `--restore`. Throws USAGE. */
+export function restoreNames(names: readonly string[] = []): readonly string[] {
+  if (names.every(isRestoreName)) return names
+  throw new CountersignError('USAGE', `--restore takes the name of a restore: ${restoreNameForm}.`)
 }
 
 /** Throws PROOF_MALFORMED. */

@@ -8,13 +8,15 @@ import { CountersignError, errorTable } from '../../base/errors.js'
 import { jsonBytes, textBytes } from '../../base/text.js'
 import type { ReceiptLevel, Trust } from '../../audit/receipt/index.js'
 import { escapeLines } from '../../client/review/index.js'
-import { checkNamedFile, trustInGenesis, trustInPolicy } from './check-file.js'
+import { checkNamedFile, trustInGenesis, trustInPolicy, withRestores } from './check-file.js'
 
 const help = `Usage: node verify.mjs RECEIPT (--genesis genesis.json | --policy FILE)
                        [--level promised|certified|witnessed] [--json]
+                       [--restore NAME]...
 
 Verifies a Countersign receipt offline. Get genesis.json or the trust policy
-from a source that you trust, not from the sender of the receipt.
+from a source that you trust, not from the sender of the receipt. So also the name
+of a restore, which a receipt of a restored cluster needs.
 
 Exit codes:
    0  valid
@@ -36,7 +38,12 @@ function main(): number {
     genesis === undefined
       ? trustInPolicy(policy ?? '', read(policy ?? ''))
       : trustInGenesis(jsonBytes(read(genesis)))
-  const { result, lines, failure } = checkNamedFile({ name, bytes: read(name) }, trust, level)
+  const file = { name, bytes: read(name) }
+  const { result, lines, failure } = checkNamedFile(
+    file,
+    withRestores(trust, values.restore),
+    level,
+  )
   if (json) console.log(JSON.stringify(result))
   else console.log([failure === null ? 'valid' : 'NOT VERIFIED', ...lines].join('\n'))
   if (failure === null) return 0
@@ -48,14 +55,21 @@ function parsed() {
   const text = { type: 'string' } as const
   try {
     const read = parseArgs({
-      options: { genesis: text, policy: text, level: text, json: { type: 'boolean' } },
+      options: {
+        genesis: text,
+        policy: text,
+        level: text,
+        restore: { ...text, multiple: true },
+        json: { type: 'boolean' },
+      },
       allowPositionals: true,
       tokens: true,
     })
     // parseArgs keeps the last value of a repeated option.
     const kept: Readonly<Record<string, unknown>> = read.values
     for (const token of read.tokens) {
-      if (token.kind === 'option' && token.value !== undefined && token.value !== kept[token.name]) {
+      if (token.kind !== 'option' || token.name === 'restore') continue
+      if (token.value !== undefined && token.value !== kept[token.name]) {
         throw new Error(`--${token.name} is given twice, with different values.`)
       }
     }

@@ -10,6 +10,7 @@
  */
 import { mkdir } from 'node:fs/promises'
 import path from 'node:path'
+import { isDrillName } from '../../approval/index.js'
 import { readClusterDirectory, type ClusterDirectory } from '../../client/index.js'
 import { badInput } from '../failures.js'
 import { exists } from '../founding/draft.js'
@@ -36,9 +37,26 @@ export async function keepMaterial(backup: string, cluster: ClusterDirectory): P
       'Use a separate folder for each cluster.',
     )
   }
-  const { clusterId, name, nodes } = cluster
+  if (before !== null && drillsOf(before) !== drillsOf(cluster)) {
+    throw badInput(
+      `${backup} cannot hold both a cluster and a restore drill of it.`,
+      'Use a separate folder for the drill.',
+    )
+  }
+  const { clusterId, name, nodes, restores } = cluster
   await replaceFile(path.join(backup, 'genesis.json'), cluster.genesisBytes)
   await replaceFile(path.join(backup, 'ca.pem'), cluster.ca)
-  const file = { format: 1, clusterId, name, ca: 'ca.pem', nodes }
+  const file = {
+    format: 1,
+    clusterId,
+    name,
+    ca: 'ca.pem',
+    nodes,
+    ...(restores.length > 0 && { restores }),
+  }
   await replaceFile(path.join(backup, 'cluster.json'), jsonText(file))
+}
+
+function drillsOf({ restores }: ClusterDirectory): string {
+  return restores.filter(isDrillName).join()
 }

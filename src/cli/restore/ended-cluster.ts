@@ -5,7 +5,7 @@ import type { Command } from 'commander'
 import { decodeLeaf } from '../../audit/index.js'
 import { invariant } from '../../base/invariant.js'
 import { textIn } from '../../base/text.js'
-import type { Survivor } from '../../server/index.js'
+import type { Survivor, SurvivorWish } from '../../server/index.js'
 import {
   restoreMachine,
   type BegunEpoch,
@@ -13,12 +13,7 @@ import {
   type LogReplay,
   type Machine,
 } from '../../state-machine/index.js'
-import {
-  checkTiles,
-  initialiseDataDirectory,
-  type SignedCheckpoint,
-  type Successor,
-} from '../../storage/index.js'
+import { checkTiles, initialiseDataDirectory, type SignedCheckpoint } from '../../storage/index.js'
 import { mirroredLog, progressLine } from '../audit/log-source.js'
 import { openMirror } from '../audit/mirror.js'
 import { replayLog } from '../audit/replay-log.js'
@@ -36,17 +31,20 @@ import { replaceFile } from '../replace-file.js'
 import type { Session } from '../session.js'
 import { gather } from '../shared-options.js'
 import { latestLog } from './backup-folder.js'
+import { refuseUnnamed, replaySurvivor } from './verify-source.js'
 
 export interface SourceOptions {
   readonly backup?: string
   readonly survivor?: readonly string[]
 }
 
-interface EndedCluster extends EndedState {
+export interface EndedCluster extends EndedState {
   /** For people. */
   readonly from: string
   /** The highest term that is known of the nodes that are gone. */
   readonly term: number
+  /** Set if the cluster is older than its audit log, which then cannot show who approved the older records. */
+  readonly older: LogReplay['older']
   /** Nodes whose data must not run again. */
   readonly survivors: readonly Survivor[]
 }
@@ -64,28 +62,38 @@ export function addSourceOptions(command: Command): Command {
 export async function endedCluster(
   session: Session,
   { backup, survivor: files = [] }: SourceOptions,
-  successor?: Successor,
+  wish: SurvivorWish = {},
 ): Promise<EndedCluster> {
   if ((backup === undefined) === (files.length === 0)) {
     throw usage('Use either --backup or --survivor to say what to restore from.')
   }
-  const { genesis, clusterId } = await session.cluster()
+  const { genesis, clusterId, restores } = await session.cluster()
   if (backup !== undefined) {
     const checked = await checkBackup(session.resolve(backup), progressLine(session))
     if (checked.cluster.clusterId !== clusterId) throw otherCluster(backup)
+    refuseUnnamed(backup, checked.epoch, restores)
     const records = [...checked.machine.records()]
-    return { genesis, clusterId, records, from: backup, term: checked.term, survivors: [] }
+    return {
+      genesis,
+      clusterId,
+      records,
+      from: backup,
+      term: checked.term,
+      survivors: [],
+      older: checked.older,
+    }
   }
   // Only this needs what a node is made of.
   const { surviving } = await import('../../server/index.js')
   const survivors: Survivor[] = []
-  for (const file of files) survivors.push(await surviving(session.resolve(file), successor))
+  for (const file of files) survivors.push(await surviving(session.resolve(file), wish))
   const [newest] = survivors.toSorted(
     (a, b) => b.last.term - a.last.term || b.last.index - a.last.index,
   )
   if (newest?.machine.status().clusterId !== clusterId) throw otherCluster(files.join(', '))
+  const older = wish.withLeaves ? replaySurvivor(newest, await session.cluster()).older : null
   return {
-    ...{ genesis, clusterId, survivors, records: [...newest.machine.records()] },
+    ...{ genesis, clusterId, survivors, older, records: [...newest.machine.records()] },
     from: newest.nodeId,
     term: Math.max(...survivors.map(({ term }) => term)),
   }
@@ -107,6 +115,7 @@ interface BackupCheck {
   readonly term: number
   /** Who has restored the cluster before; null when it never was. */
   readonly epoch: LogReplay['epoch']
+  readonly older: LogReplay['older']
 }
 
 /**
@@ -137,8 +146,8 @@ export async function checkBackup(
   invariant(replay.machine !== null, 'A verified log has no state.')
   const last = decodeLeaf(await tiles.entry(checkpoint.size - 1n))
   invariant(last.kind === 'ok', 'A verified leaf cannot be decoded.')
-  const { machine, epoch } = replay
-  return { cluster, checkpoint, machine, term: last.value.rt, epoch }
+  const { machine, epoch, older } = replay
+  return { cluster, checkpoint, machine, term: last.value.rt, epoch, older }
 }
 
 /** All are asked at once, so this is the time for all of them. */
@@ -179,7 +188,7 @@ export function livingText(living: readonly NodeAt[]): string {
 export async function foundNodes(
   directory: string,
   clusterId: string,
-  begun: BegunEpoch,
+  begun: BegunEpoch & { readonly name: string },
   onNode: (id: string) => void,
 ): Promise<void> {
   // Only this needs what a node is made of.
@@ -197,7 +206,8 @@ export async function foundNodes(
   }
   const file = path.join(directory, 'cluster.json')
   const cluster = JSON.parse(textIn(await readFile(file))) as ClusterFile
-  await replaceFile(file, jsonText({ ...cluster, nodes }))
+  const restores = [...new Set([...(cluster.restores ?? []), begun.name])]
+  await replaceFile(file, jsonText({ ...cluster, nodes, restores }))
 }
 
 async function placeOf(folder: string, id: string): Promise<ClusterNode> {

@@ -3,9 +3,12 @@ import path from 'node:path'
 import {
   decodeRecovery,
   readOldCluster,
+  restoreName,
+  type GenesisNode,
   type OldCluster,
   type RecoverBody,
 } from '../../approval/index.js'
+import type { RestoreDocument } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
 import {
   encodeCanonical,
@@ -25,10 +28,8 @@ import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { lengthText, timeText } from '../time.js'
 
-interface RestoreFile {
+interface RestoreFile extends RestoreDocument {
   readonly file: string
-  readonly signed: JointEnvelope
-  readonly body: RecoverBody
 }
 
 export const restoreFileOf = ({ directory }: Pick<Session, 'directory'>): string =>
@@ -53,27 +54,49 @@ export async function readRestoreFile(file: string): Promise<RestoreFile> {
   }
   const decoded = decodeRecovery(signed.value)
   if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
-  return { file, signed: signed.value, body: decoded.body }
+  const { body } = decoded
+  return { file, signed: signed.value, body, name: restoreName(signed.value, body) }
 }
 
-/** What people have to know before they sign a restore. */
+/** What people have to know before they sign a restore: every field of the document. */
 export function restoreLines(body: RecoverBody, signed: JointEnvelope): readonly string[] {
-  const { epoch, revision, logTime, size, at, nodes } = body
+  const { epoch, revision, logTime, size, at, nodes, featureLevel, index, term } = body
   const { reason, old } = readOldCluster(body.reason)
   const lostSeconds = Math.max(0, Math.round((at - logTime) / 1000))
   return [
     `Restore of ${escapeLine(body.origin.split('/')[0] ?? '')}, epoch ${String(epoch)}: ${escapeLine(reason)}`,
-    `  restored to   revision ${String(revision)}, ${timeText(logTime)} (${String(size)} audit log entries)`,
-    `  LOST          all that took effect in the ${lengthText(lostSeconds) || '0s'} from then to ${timeText(at)}`,
+    `  kind          ${old === 'lives' ? 'DRILL: it counts only in its own folder' : 'REAL, not a drill: production can change over to it for good'}`,
+    `  restored to   revision ${String(revision)}, ${exactTime(logTime)} (${String(size)} audit log entries)`,
+    `  LOST          all that took effect in the ${lengthText(lostSeconds) || '0s'} from then to ${exactTime(at)}`,
     '  closed        all open changes; propose them again if they are still needed',
-    ...nodes.map(
-      ({ id, address, role }, n) =>
-        `  ${n === 0 ? 'new nodes' : '         '}     ${id} at ${address}${role === 'learner' ? ' (learner)' : ''}`,
-    ),
+    ...nodes.flatMap((node, n) => nodeLines(node, n === 0 ? 'new nodes' : '')),
     '  removed       all old nodes; their ids cannot be used again',
-    ...(old === null ? [] : [`  old nodes     ${oldNodesText[old]}`]),
+    `  old nodes     ${old === null ? 'the document says nothing about them' : oldNodesText[old]}`,
+    `  cluster id    ${body.clusterId}`,
+    `  old log       ${escapeLine(body.origin)}`,
+    `  its root      ${body.root}`,
+    `  state root    ${body.post}`,
+    `  begins at     revision ${String(index)}, term ${String(term)}, feature level ${String(featureLevel)}`,
+    `  name          ${restoreName(signed, body)}`,
     `  short code    ${shortCode(messageDigest(payloadType('recover'), signed.body))}`,
   ]
+}
+
+function nodeLines(node: GenesisNode, label: string): readonly string[] {
+  const { id, address, role, owner, incarnation, nodeKey, logKey, cosignerKey } = node
+  return [
+    `  ${label.padEnd(14)}${id} at ${address}${role === 'learner' ? ' (learner)' : ''}, owner ${escapeLine(owner)}`,
+    ...Object.entries({
+      incarnation,
+      'node key': nodeKey,
+      'log key': logKey,
+      cosigner: cosignerKey,
+    }).map(([name, value]) => `${' '.repeat(18)}${name.padEnd(13)}${escapeLine(value)}`),
+  ]
+}
+
+function exactTime(ms: number): string {
+  return timeText(ms).replace(/Z$/, `.${String(ms % 1000).padStart(3, '0')}Z`)
 }
 
 /** It is signed with the rest: an old node believes it (docs/operating.md#backup-and-restore). */
@@ -89,6 +112,7 @@ export function restoreJson(body: RecoverBody, signed: JointEnvelope): object {
   return {
     ...{ epoch, reason, oldCluster: old, revision, logTime, at, begins: index },
     nodes: nodes.map(({ id }) => id),
+    name: restoreName(signed, body),
     digest: messageDigest(signed.type, signed.body),
     signatures: signed.signatures.map(({ keyId }) => keyId),
   }

@@ -1,5 +1,6 @@
 /** Opens the configuration of a service: from the cluster, or from the service's cache. */
 import type { Reader } from '../../approval/index.js'
+import { isDrillName } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { canonicalText, sha256Hex, type Json } from '../../signing/index.js'
 import {
@@ -70,6 +71,8 @@ export async function openConfig(options: ConfigOptions): Promise<Config> {
   })
   try {
     const belongsTo = [hashOf(trust?.genesis), hashOf(trust?.policy), JSON.stringify(reader ?? '')]
+    // What a service cached in a drill must not start it in production.
+    belongsTo.push(...(trust?.restores ?? []).filter(isDrillName))
     const cache = cacheDir === undefined ? null : new CacheFile(cacheDir, prefix, belongsTo)
     const kept = (await cache?.read()) ?? null
     const values = new Values(kept?.revision, kept?.values)
@@ -100,9 +103,9 @@ async function placeOf({
   trust,
 }: ConfigOptions): Promise<ClusterPlace & Pick<ConfigOptions, 'trust'>> {
   if (typeof cluster !== 'string') return { ...cluster, ...(trust && { trust }) }
-  const { nodes, caNow: ca, genesisBytes } = await readClusterDirectory(cluster)
+  const { nodes, caNow: ca, genesisBytes, restores } = await readClusterDirectory(cluster)
   const addresses = nodes.map(({ client }) => client)
-  return { addresses, ca, trust: trust ?? { genesis: genesisBytes } }
+  return { addresses, ca, trust: trust ?? { genesis: genesisBytes, restores } }
 }
 
 function hashOf(file: Uint8Array | string | undefined): string {

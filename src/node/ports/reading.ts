@@ -25,6 +25,8 @@ export interface WatchBatch {
   readonly at: number
   readonly changeId: string
   readonly written: readonly WrittenPath[]
+  /** An edge has changed over to a restored cluster: this batch replaces all values. */
+  readonly isRestore?: true
 }
 
 export interface Subscription {

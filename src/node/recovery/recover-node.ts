@@ -13,9 +13,11 @@ import {
   type RaftOptions,
   type SnapshotMeta,
 } from '../../raft/index.js'
+import { partsInLeaf } from '../../audit/index.js'
 import { verifyStrict } from '../../signing/index.js'
 import { restoreMachine, type BegunEpoch, type Machine } from '../../state-machine/index.js'
 import type {
+  AuditLeaf,
   AuditLogStore,
   EpochStart,
   LogStore,
@@ -166,6 +168,8 @@ export interface Survivor {
   readonly last: { readonly index: number; readonly term: number }
   /** The highest that it has heard of. */
   readonly term: number
+  /** Its audit log, if that was asked for and the node holds all of it. */
+  readonly leaves: readonly AuditLeaf[] | null
 }
 
 interface SurvivorParts {
@@ -174,6 +178,19 @@ interface SurvivorParts {
   readonly nodeId: string
   readonly dataDirectory: string
   readonly stores: OpenedStores
+  readonly withLeaves?: boolean
+}
+
+/** Null if one is missing. A part that is missing shows in the replay. */
+async function leavesIn(log: AuditLogStore, size: number): Promise<AuditLeaf[] | null> {
+  const leaves: AuditLeaf[] = []
+  for (let index = 0; index < size; index += 1) {
+    const bytes = await log.entry(index)
+    if (bytes === null) return null
+    const parts = await Promise.all(partsInLeaf(bytes).map((part) => log.resource(`parts/${part}`)))
+    leaves.push({ bytes, parts: parts.filter((part) => part !== null) })
+  }
+  return leaves
 }
 
 /** Closes the stores. */
@@ -185,15 +202,19 @@ export async function readSurvivor(parts: SurvivorParts): Promise<Survivor> {
       ...{ genesis, clusterId, logStore, recovered, stateStore, auditLog },
       snapshotStore: snapshots,
     })
+    const leaves = parts.withLeaves ? await leavesIn(auditLog, machine.audit()?.size ?? 0) : null
     for (const { index, term, kind, payload } of raft.entries) {
       if (index <= raft.applied) continue
-      if (kind !== 'command') machine.skip(index, term)
-      else machine.apply({ index, term, command: decodeCommand(payload) }, verifyStrict)
+      const applied =
+        kind === 'command'
+          ? machine.apply({ index, term, command: decodeCommand(payload) }, verifyStrict)
+          : machine.skip(index, term)
+      leaves?.push(...applied.leaves)
     }
     const last = raft.entries.at(-1) ?? raft.anchor
     const { index, term } = last
     return {
-      ...{ nodeId, dataDirectory, last: { index, term }, term: raft.hardState.term },
+      ...{ nodeId, dataDirectory, last: { index, term }, term: raft.hardState.term, leaves },
       // In memory: it outlives the stores.
       machine: restoreMachine(genesis, clusterId, machine.records()),
     }

@@ -3,6 +3,8 @@
  * that is added later can hand out no more than those before it.
  */
 import {
+  restoreId,
+  restoreProofId,
   decodeBody,
   featureLevelMax,
   globTakes,
@@ -16,6 +18,7 @@ import {
   type Person,
   type Readers,
 } from '../../approval/index.js'
+import { decodeReceiptFile } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type {
   ConfigPort,
@@ -73,12 +76,22 @@ export function configFor(port: ConfigPort, reader: ReaderIdentity): ReaderPort 
     },
     async receipt(changeId, options) {
       const receipt = await port.receipt(changeId, options)
-      // It holds all that the change wrote.
-      admitChange(changeId)
+      // It holds all that the change wrote. A restore's proof holds its own values, whatever a change of its id names.
+      const restored =
+        changeId === restoreId || changeId === restoreProofId ? restoredPaths(receipt) : null
+      if (restored === null) admitChange(changeId)
+      else permissions().admitChange(changeId, restored)
       return receipt
     },
     admitChange,
   }
+}
+
+/** Null unless the file proves values that a restore began with. */
+function restoredPaths(receipt: Uint8Array): readonly Path[] | null {
+  const file = decodeReceiptFile(receipt)
+  if (file.kind === 'refused' || file.value.kind !== 'stood') return null
+  return Object.keys(file.value.stood.records).map((key) => key.slice(key.indexOf('/') + 1))
 }
 
 /** What somebody can read of a node. Messages go to the node itself: their signatures say who may. */

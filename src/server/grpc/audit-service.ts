@@ -1,5 +1,6 @@
 /** Service `Audit`: what others can check without the cluster. */
 import type { UntypedServiceImplementation } from '@grpc/grpc-js'
+import { restoreProofId } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { ConfigPort } from '../../node/ports/index.js'
 import { auditMethods } from '../../wire/index.js'
@@ -14,7 +15,9 @@ export function auditService(
     getReceipt: unary(context, auditMethods.getReceipt, async (request) => {
       const level = fields.receiptLevel(request.level)
       const how = { level, consistency: fields.consistency(request) }
-      return { receipt: await node.receipt(fields.changeId(request.changeId), how) }
+      const { changeId } = request
+      const id = changeId === restoreProofId ? changeId : fields.changeId(changeId)
+      return { receipt: await node.receipt(id, how) }
     }),
     getCheckpoint: unary(context, auditMethods.getCheckpoint, async ({ known, size }) => {
       // Who names a size wants a proof, and has its checkpoint already.

@@ -1,6 +1,6 @@
 /** All watches of this server: what they share, and their end when the server stops. */
 import type { ServerWritableStream } from '@grpc/grpc-js'
-import { restoreId } from '../../approval/index.js'
+import { beginningOf } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { WatchBatch, WatchRequest, WatchSubscription } from '../../node/ports/index.js'
 import type { ReaderPort } from '../access/index.js'
@@ -267,7 +267,7 @@ class WatchStream {
   #take(batch: WatchBatch): void {
     // What is left here comes again with the next subscription.
     if (this.#isOver) return
-    if (batch.changeId === restoreId) {
+    if (isRestore(batch)) {
       this.fail(restored(batch.revision))
       return
     }
@@ -355,4 +355,9 @@ function restored(goesOnAt: number): CountersignError {
   const message =
     'The cluster was restored. List the current values, then watch from their revision.'
   return new CountersignError('COMPACTED', message, { details: { goesOnAt } })
+}
+
+/** A node has a restore at the first revision of an epoch. The change id says nothing: a change may have it too. */
+function isRestore(batch: WatchBatch): boolean {
+  return batch.isRestore === true || batch.revision === beginningOf(batch.revision)
 }

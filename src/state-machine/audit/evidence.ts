@@ -4,6 +4,7 @@
  */
 import {
   restoreId,
+  restoreProofId,
   seatGroups,
   type EffectiveRule,
   type Genesis,
@@ -65,8 +66,12 @@ export type FoundEvidence =
 export function evidenceOf({ state, constants }: ReadContext, changeId: Hex16): FoundEvidence {
   const epoch = state.epochs.get(epochRowId)?.signed ?? null
   const { genesis } = constants
-  if (epoch !== null && changeId === restoreId) {
-    return { kind: 'stood', evidence: { changeId, epoch, genesis } }
+  // Below feature level 11, a change of this epoch may have the restore's id. Then the receipt is its own.
+  const isOfRestore =
+    changeId === restoreProofId ||
+    (changeId === restoreId && state.subjects.get(`change/${changeId}`)?.activated === undefined)
+  if (epoch !== null && isOfRestore) {
+    return { kind: 'stood', evidence: { changeId: restoreId, epoch, genesis } }
   }
   const change = state.changes.get(changeId)
   if (change === undefined) {

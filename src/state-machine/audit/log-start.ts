@@ -5,6 +5,7 @@
 import {
   decodeRecovery,
   checkRecoveryByGenesis,
+  restoreName,
   type Genesis,
   type Hex32,
   type Id,
@@ -73,6 +74,8 @@ export function raisedMachine(options: Options, leaves: readonly ReadLeaf[]): Ra
 /** Who began an epoch, as its log has it. */
 export interface EpochStart {
   readonly epoch: number
+  /** By which an operator names this restore. */
+  readonly name: string
   /** By genesis; null when it does not know enough of them. */
   readonly signers: readonly Id[] | null
 }
@@ -97,7 +100,7 @@ export function epochMachine(
   if (raised.kind !== 'ok') return raised
   const recovery = checkRecoveryByGenesis(signed, options, options.verify)
   const signers = recovery.kind === 'ok' ? recovery.signers : null
-  return { ...raised, start: { epoch: body.epoch, signers } }
+  return { ...raised, start: { epoch: body.epoch, name: restoreName(signed, body), signers } }
 }
 
 interface Beginning extends Pick<MetaRow, 'appliedIndex' | 'logTime'> {

@@ -3,7 +3,7 @@
  * and no message can. Who calls this founds the nodes of a restored cluster.
  */
 import {
-  beginningAfter,
+  beginningFor,
   checkRecovery,
   clockPath,
   epochPath,
@@ -95,7 +95,7 @@ export function planEpoch(ended: EndedState, wish: EpochWish): RecoverBody {
   const levelNeeded = logTime < stored.logTime ? levelOfClock : levelOfEpochs
   const beginning = {
     epoch: epoch + 1,
-    index: beginningAfter(revision),
+    index: beginningFor({ revision, reason: wish.reason }),
     term: wish.term,
     featureLevel: Math.max(state.governance.featureLevel, levelNeeded),
     nodes: wish.nodes,

@@ -1,5 +1,6 @@
 /** Asks the worker, which runs the same code as `countersign audit verify`. */
 import type { PageReport } from '../../audit/receipt/in-browser.js'
+import { namedRestores } from '../named-restores.js'
 import { startWorker } from '../workers.js'
 import type { Question, Verdict } from './check-worker.js'
 
@@ -13,7 +14,7 @@ export function checkReceipt(
 ): Promise<PageReport> {
   worker ??= started()
   asked += 1
-  const question: Question = { number: asked, receipt, trusted }
+  const question: Question = { number: asked, receipt, trusted, restores: namedRestores() }
   worker.postMessage(question)
   return new Promise((resolve) => waiting.set(question.number, resolve))
 }

@@ -6,6 +6,7 @@ export interface Question {
   readonly receipt: Uint8Array
   /** The id of the cluster, or the bytes of its genesis.json. */
   readonly trusted: string | Uint8Array
+  readonly restores: readonly string[]
 }
 
 export interface Verdict {
@@ -18,12 +19,12 @@ addEventListener('message', ({ data }: MessageEvent<Question>) => {
   postMessage(answer)
 })
 
-function reportOn({ receipt, trusted }: Question): PageReport {
+function reportOn({ receipt, trusted, restores }: Question): PageReport {
   try {
     const clusterId = typeof trusted === 'string' ? trusted : clusterIn(trusted)?.clusterId
     if (clusterId === undefined)
       return undecided('genesis', 'this file is not the genesis.json of a cluster')
-    return checkForPage(receipt, clusterId)
+    return checkForPage(receipt, clusterId, restores)
   } catch (thrown) {
     return undecided('verifier', String(thrown))
   }

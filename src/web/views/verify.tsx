@@ -1,6 +1,7 @@
 /** Verifies a receipt against a genesis, both from the user. Nothing is asked of the node. */
 import { useState } from 'preact/hooks'
 import { checkReceipt } from '../changes/ask-check-worker.js'
+import { namedRestores, nameRestores } from '../named-restores.js'
 import { Badge, Findings, type Tone } from '../parts/badge.js'
 import { PageHeader } from '../parts/layout.js'
 import { Time } from '../parts/time.js'
@@ -65,6 +66,21 @@ export function Verify() {
           onChange={({ currentTarget }) => void take(currentTarget.files ?? [])}
         />
       </label>
+      <div class="field">
+        <label for="restores">
+          If the cluster was restored: the name of the restore, from its operators
+        </label>
+        <input
+          id="restores"
+          type="text"
+          spellcheck={false}
+          defaultValue={namedRestores().join(' ')}
+          onChange={({ currentTarget }) => {
+            nameRestores(currentTarget.value)
+            void take([])
+          }}
+        />
+      </div>
       <p role="status" class="quiet">
         {said('Receipt', receipt)} {said('Genesis', genesis)}
       </p>

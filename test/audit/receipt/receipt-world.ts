@@ -1,4 +1,5 @@
 /** A signed world whose audit log is kept, so that receipts can be made of it without a cluster. */
+import { restoreName, stateOldCluster, type OldCluster } from '../../../src/approval/index.js'
 import { cosign, type Cosigner } from '../../../src/audit/index.js'
 import { renderSignatureLine, type Signer } from '../../../src/signing/index.js'
 import { PreviousValues, Receipts } from '../../../src/node/certification/receipts.js'
@@ -7,7 +8,7 @@ import { decodeReceiptFile, type Receipt, type Trust } from '../../../src/audit/
 import { CountersignError } from '../../../src/base/errors.js'
 import { MemoryAuditLogDisk, type AuditLogStore } from '../../../src/storage/index.js'
 import { AuditedWorld, quorum } from '../../state-machine/audited-world.js'
-import { begun, restored } from '../../state-machine/restored-world.js'
+import { begun, restored, signed } from '../../state-machine/restored-world.js'
 import { monday, signerOf, type ProposeFields } from '../../state-machine/world.js'
 
 export { founders, quorum } from '../../state-machine/audited-world.js'
@@ -23,9 +24,14 @@ export class ReceiptWorld extends AuditedWorld {
     this.#stored = 0
   }
 
-  /** Bob and carol go on with other nodes, from all that there is. */
-  restore(): void {
-    restored(this, begun(this))
+  /** Names of its restores so far. */
+  readonly restores: string[] = []
+
+  /** People go on with other nodes, from all that there is. `old`: null as in builds that said nothing of it. */
+  restore(old: OldCluster | null = 'gone', by: readonly string[] = quorum): void {
+    const epoch = begun(this, by, old === null ? 'Fire' : stateOldCluster('Fire', old))
+    this.restores.push(restoreName(signed(epoch.body, []), epoch.body))
+    restored(this, epoch)
     this.#store = null
     this.#stored = 0
     this.certify()
@@ -92,7 +98,7 @@ export class ReceiptWorld extends AuditedWorld {
   }
 
   get trust(): Trust {
-    return { kind: 'genesis', clusterId: this.clusterId }
+    return { kind: 'genesis', clusterId: this.clusterId, restores: this.restores }
   }
 
   async #auditLog(): Promise<AuditLogStore> {

@@ -1,0 +1,57 @@
+/**
+ * Which restores a verifier believes (docs/audit.md#after-a-restore). Signatures by keys of genesis are not
+ * enough: genesis cannot tell whether those keys were revoked since.
+ */
+import { decodeRecovery, isDrillName, restoreName, type RecoverBody } from '../../approval/index.js'
+import {
+  jointFromJson,
+  malformed,
+  parsed,
+  type JointEnvelope,
+  type Json,
+  type Parsed,
+} from '../../signing/index.js'
+
+export interface RestoreDocument {
+  readonly signed: JointEnvelope
+  readonly body: RecoverBody
+  readonly name: string
+}
+
+export interface RestoreTrust {
+  /** Names of the restores that the verifier's operator has confirmed. */
+  readonly restores?: readonly string[]
+  /** For a verifier with a verified copy of `/sys/`: whether that vouches for the restore. Never asked of a drill. */
+  readonly accepts?: (restore: RestoreDocument) => boolean
+  /** Where a refusal tells the operator to name a restore; default `file`. */
+  readonly namedIn?: keyof typeof additions
+}
+
+const additions = {
+  file: (name: string) => `"restores": ["${name}"] to cluster.json, or to the library's trust`,
+  option: (name: string) => `--restore ${name}`,
+  policy: (name: string) => `this line to the trust policy: restore ${name}`,
+  page: (name: string) => `it on this page under Audit log, Verify a receipt: ${name}`,
+}
+
+export function readRestore(json: Json): Parsed<RestoreDocument> {
+  const signed = jointFromJson(json)
+  if (signed.kind === 'refused') return signed
+  const decoded = decodeRecovery(signed.value)
+  if (decoded.kind === 'refused') return malformed(decoded.refusal.message)
+  const { body } = decoded
+  return parsed({ signed: signed.value, body, name: restoreName(signed.value, body) })
+}
+
+export function believesRestore(trust: RestoreTrust, restore: RestoreDocument): boolean {
+  const { name } = restore
+  if (trust.restores?.includes(name)) return true
+  return !isDrillName(name) && trust.accepts?.(restore) === true
+}
+
+/** The refusal of a drill offers no line to add, because somebody would add it in production. */
+export function whyNotBelieved(name: string, namedIn: RestoreTrust['namedIn'] = 'file'): string {
+  return isDrillName(name)
+    ? 'it comes from a restore drill, which counts only in the folder of that drill'
+    : `it comes from a restore that is not confirmed here. If the cluster's operators give you the same name, add ${additions[namedIn](name)}`
+}

@@ -1,0 +1,68 @@
+/** Whether the state to restore leads back to genesis, or to a restore that the cluster folder names. */
+import { isDrillName } from '../../approval/index.js'
+import { whyNotBelieved } from '../../audit/receipt/index.js'
+import { CountersignError } from '../../base/errors.js'
+import type { ClusterDirectory } from '../../client/index.js'
+import type { Survivor } from '../../server/index.js'
+import { detachedDigest, toHex, verifyStrict } from '../../signing/index.js'
+import { LogReplay } from '../../state-machine/index.js'
+
+/** The log of a restored cluster begins with any state that its restore names. Throws REPLAY_UNDECIDED. */
+export function refuseUnnamed(
+  source: string,
+  epoch: LogReplay['epoch'],
+  restores: readonly string[],
+): void {
+  if (epoch === null || restores.includes(epoch.name)) return
+  const next = isDrillName(epoch.name)
+    ? `Use the cluster's own data. In a backup of both, move log-${String(epoch.epoch)} away: it is the drill's.`
+    : 'Then run the command again.'
+  throw new CountersignError(
+    'REPLAY_UNDECIDED',
+    `${source} cannot be used: ${whyNotBelieved(epoch.name)}.`,
+    {
+      details: { next },
+    },
+  )
+}
+
+/**
+ * Whoever holds a node's disk can edit its state, but cannot sign the log that leads to the edit. Throws
+ * REPLAY_DIFFERS, and REPLAY_UNDECIDED if the node does not hold its whole audit log.
+ */
+export function replaySurvivor(
+  { nodeId, leaves, machine }: Pick<Survivor, 'nodeId' | 'leaves' | 'machine'>,
+  { genesis, clusterId, restores }: Pick<ClusterDirectory, 'genesis' | 'clusterId' | 'restores'>,
+): LogReplay {
+  const parts = new Map(
+    leaves?.flatMap((leaf) => leaf.parts.map((part) => [detachedDigest(part), part] as const)),
+  )
+  const part = (digest: string): Uint8Array | undefined => parts.get(digest)
+  const replay = new LogReplay({ genesis, clusterId, verify: verifyStrict, part })
+  for (const { bytes } of leaves ?? []) {
+    const difference = replay.take(bytes)
+    if (difference !== null)
+      throw differs(nodeId, `leaf ${String(difference.index)} breaks the rules`)
+  }
+  if (leaves === null || replay.unjudged !== null) {
+    const message = `The state of ${nodeId} cannot be verified, because it does not hold its whole audit log.`
+    throw new CountersignError('REPLAY_UNDECIDED', message, {
+      details: {
+        next: 'Use a backup. Or add --unverified, if you trust everybody who could edit this disk.',
+      },
+    })
+  }
+  refuseUnnamed(nodeId, replay.epoch, restores)
+  const [replayed, stored] = [replay.machine, machine].map((each) =>
+    toHex(each?.audit()?.post ?? new Uint8Array()),
+  )
+  if (replayed !== stored) throw differs(nodeId, 'its audit log leads to another state')
+  return replay
+}
+
+function differs(nodeId: string, why: string): CountersignError {
+  return new CountersignError(
+    'REPLAY_DIFFERS',
+    `The data of ${nodeId} is damaged or was edited: ${why}.`,
+  )
+}
