@@ -114,7 +114,8 @@ export function connect(options: ConnectOptions): CountersignClient {
         return { items: entries, revision, next }
       }),
     async receipt(changeId, from) {
-      const request = { changeId, level: from.level, local: from.local ?? isLocal }
+      const lineage = from.lineage ?? proofs?.requiresLineage === true
+      const request = { changeId, level: from.level, local: from.local ?? isLocal, lineage }
       return (await read(auditMethods.getReceipt, request, from)).receipt
     },
   }

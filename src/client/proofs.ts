@@ -14,6 +14,7 @@ import { jsonBytes } from '../base/text.js'
 import { CountersignError } from '../base/errors.js'
 import type { EntryView, WrittenPath } from '../state-machine/index.js'
 import {
+  asksForLineage,
   decodeReceiptFile,
   checkReceipt,
   checkReceiptFile,
@@ -95,6 +96,11 @@ export class Proofs {
         'The level `witnessed` needs a trust policy, because genesis lists no witnesses.'
       throw new CountersignError('INPUT_INVALID', message)
     }
+  }
+
+  /** Whether nodes must be asked for the lineage of receipts. */
+  get requiresLineage(): boolean {
+    return asksForLineage(this.#trust)
   }
 
   /** Throws UNPROVEN. */

@@ -17,7 +17,7 @@ export interface PlainReads {
   readonly list: (prefix: string, from: ReadFrom) => Promise<Read<readonly EntryView[]>>
   readonly receipt: (
     changeId: string,
-    from: ReadFrom & { readonly level: ReceiptLevel },
+    from: ReadFrom & { readonly level: ReceiptLevel; readonly lineage?: boolean },
   ) => Promise<Uint8Array>
 }
 

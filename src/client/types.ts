@@ -303,10 +303,12 @@ export interface CountersignClient {
   /**
    * The receipt of an activation: a file that proves it to others (docs/audit.md). Rejects with
    * UNKNOWN_CHANGE, NOT_ACTIVE, NOT_CERTIFIED, UNWITNESSED. Nothing of it is judged here.
+   * `lineage`: also prove keys and rules from genesis, in a cluster that does not always do so. It is the default
+   * when the client's trust policy has `require lineage`.
    */
   receipt(
     changeId: Hex16,
-    options?: ReadOptions & { readonly level?: ReceiptLevel },
+    options?: ReadOptions & { readonly level?: ReceiptLevel; readonly lineage?: boolean },
   ): Promise<Uint8Array>
 
   /**

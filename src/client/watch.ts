@@ -150,6 +150,7 @@ async function* messages(
     prefix: plan.prefix,
     ...(afterRevision === undefined ? {} : { afterRevision }),
     ...(plan.proofs !== null && { receipts: plan.proofs.level }),
+    ...(plan.proofs?.requiresLineage === true && { lineage: true }),
     ...(plan.consumer !== undefined && { consumer: plan.consumer }),
     ...(plan.reader !== undefined && { reader: plan.reader }),
   })

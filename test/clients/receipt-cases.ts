@@ -27,6 +27,7 @@ import {
 } from '../state-machine/world.js'
 import { isThorough } from '../thorough.js'
 import { bodyOf, forged, type Forgery } from './forged-receipt.js'
+import { forgedLineages, honestLineages } from '../audit/receipt/lineage-cases.js'
 import { provenBy, type ReceiptCase } from './receipt-verdict.js'
 import { wrongForms } from './wrong-forms.js'
 
@@ -53,7 +54,9 @@ export async function publishedCases(): Promise<readonly ReceiptCase[]> {
 export async function receiptCases(): Promise<readonly ReceiptCase[]> {
   const honest = await honestReceipts()
   const { plain, risky, rolledBack, planned, moved } = honest
+  const lineages = await honestLineages()
   const drafts = [
+    ...Object.values(lineages).flatMap((each) => [...alteredLineage(each)]),
     ...[plain, risky, rolledBack, moved].flatMap((each) => [...altered(each)]),
     ...madeUpMessages(risky),
     ...madeUpState(risky),
@@ -66,6 +69,10 @@ export async function receiptCases(): Promise<readonly ReceiptCase[]> {
     ...tampered(plain),
     ...withoutRollback(rolledBack, honest.undone),
     ...madeUpStandings(risky),
+    ...Object.entries(lineages).map(([name, each]) => caseOf(`lineage: ${name}`, each)),
+    ...(await forgedLineages()).map(({ name, receipt, verdict }) =>
+      caseOf(`lineage: ${name}`, receipt, { code: `PROOF_${verdict.toUpperCase()}` }),
+    ),
     ...(await withAuthenticators()),
     ...(await beyondTheClients()),
     ...drafts.filter((_, at) => isThorough || at % 8 === 0).map((make) => make()),
@@ -304,6 +311,14 @@ function* altered(receipt: Receipt): Generator<Draft> {
     '[]',
   ]) {
     yield () => caseOf('no receipt', receipt, { receipt: file, code: 'PROOF_MALFORMED' })
+  }
+}
+
+function* alteredLineage(receipt: Receipt): Generator<Draft> {
+  const whole = JSON.parse(renderReceipt(receipt)) as JsonObject
+  for (const { name, changed } of mutations(whole['lineage'] ?? {})) {
+    const text = (): string => canonicalText({ ...whole, lineage: changed })
+    yield () => caseOf(`altered lineage ${name}`, receipt, { receipt: text() })
   }
 }
 

@@ -23,11 +23,11 @@ interface Written {
 export function provenBy(receipt: string, clusterId: string): JsonObject | null {
   const decoded = decodeReceiptFile(Buffer.from(receipt))
   if (decoded.kind === 'refused') return null
-  const { change } = checkReceiptFile(decoded.value, { kind: 'genesis', clusterId })
+  const { change, keysFrom } = checkReceiptFile(decoded.value, { kind: 'genesis', clusterId })
   if (change === null) return null
   const { changeId, title, author, approvers, index, at, written, emergency, takenBack } = change
   return {
-    ...{ changeId, title, author, approvers, index, at, writes: writesOf(written) },
+    ...{ changeId, title, author, approvers, index, at, writes: writesOf(written), keysFrom },
     ratifiedBy: emergency?.ratifiedBy ?? [],
     rollback: takenBack ? { index: takenBack.index, writes: writesOf(takenBack.written) } : null,
     ...(change.undoneBy && {

@@ -49,6 +49,8 @@ export interface TrustPolicy {
   readonly quorum: string | null
   /** Names of the restores that are believed. These lines are an extension of the C2SP format. */
   readonly restores?: readonly string[]
+  /** The line `require lineage`, which is not C2SP's: receipts must prove keys and rules from genesis. */
+  readonly requiresLineage?: true
 }
 
 const noQuorum = 'none'
@@ -100,6 +102,7 @@ class PolicyReader {
   readonly #publicKeys = new Set<string>()
   readonly #restores: string[] = []
   #quorum: string | null | undefined
+  #requiresLineage = false
 
   read([keyword, ...words]: readonly string[]): string | null {
     switch (keyword) {
@@ -113,6 +116,9 @@ class PolicyReader {
         return this.#setQuorum(words)
       case 'restore':
         return this.#restore(words)
+      case 'require':
+        this.#requiresLineage = true
+        return words.join(' ') === 'lineage' ? null : 'a require line is: require lineage'
       default:
         return 'a line must begin with log, witness, group or quorum'
     }
@@ -126,6 +132,7 @@ class PolicyReader {
       groups: this.#groups,
       quorum: this.#quorum,
       ...(this.#restores.length > 0 && { restores: this.#restores }),
+      ...(this.#requiresLineage && { requiresLineage: true }),
     })
   }
 
@@ -237,6 +244,7 @@ export function renderTrustPolicy(policy: TrustPolicy): string {
     ),
     `quorum ${quorum ?? 'none'}`,
     ...restores.map((name) => `restore ${name}`),
+    ...(policy.requiresLineage ? ['require lineage'] : []),
     '',
   ].join('\n')
 }

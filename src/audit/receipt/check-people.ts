@@ -108,7 +108,7 @@ function checkSignature(envelope: Envelope, person: Id, past: PastState): Receip
 /** By their documents, which the past state keeps: to decode a key costs as much as to check a signature. */
 const publicKeys = new WeakMap<PersonKey, PublicKey>()
 
-function isSignedWith(key: PersonKey, envelope: Envelope): boolean {
+export function isSignedWith(key: PersonKey, envelope: Envelope): boolean {
   let publicKey = publicKeys.get(key)
   if (publicKey === undefined) {
     const decoded = decodePersonKey(key)

@@ -39,6 +39,7 @@ import {
   type Cluster,
   type Trust,
 } from './check-cluster.js'
+import { checkLineage, type KeysFrom } from './check-lineage.js'
 import { checkPeople, rulesIn } from './check-people.js'
 import type { ReceiptFile } from './decode-receipt.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
@@ -80,6 +81,8 @@ export interface ReceiptReport {
   /** Null unless the verdict is `valid`; so is `change`. */
   readonly level: ProvenLevel | null
   readonly change: ProvenChange | null
+  /** Null unless the verdict is `valid`, and for a promise. */
+  readonly keysFrom: KeysFrom | null
   /** Undecided, and cosignatures from outside of the cluster are all that is missing. */
   readonly isUnwitnessed: boolean
 }
@@ -113,6 +116,14 @@ export function checkReceipt(
   if (rollback !== null) findings.push(rollback.finding)
   const undoing = content && checkUndoing(receipt, content)
   if (undoing !== null && !asHistory) findings.push(undoing.finding)
+  const isSound = worstOf(findings.filter(({ step }) => step !== 'cosignatures')) === 'valid'
+  const claims = {
+    takenBack: rollback?.kind === 'proven' ? rollback.rollback : null,
+    ratifiedBy: ratification?.ratifiedBy ?? [],
+  }
+  const lineage =
+    content && isSound ? checkLineage(receipt, { ...claims, content }, cluster, trust) : null
+  if (lineage !== null) findings.push(lineage.finding)
   const isWitnessed = asksForWitnesses(policy, cluster.origin)
   const { verdict } = reportOf(findings)
   if (verdict !== 'valid' || content === null) {
@@ -132,6 +143,7 @@ export function checkReceipt(
     ...reportOf(findings),
     cosignatures: proven.cosignatures,
     level: isWitnessed ? 'witnessed' : 'certified',
+    keysFrom: lineage?.keysFrom ?? null,
     change: {
       ...changeOf(content),
       ...(content.body.stages && {
@@ -250,7 +262,7 @@ function reportOf(findings: readonly ReceiptFinding[]): ReceiptReport {
   const verdict = worstOf(findings)
   return {
     ...{ verdict, findings, cosignatures: [] },
-    ...{ level: null, change: null, isUnwitnessed: false },
+    ...{ level: null, change: null, keysFrom: null, isUnwitnessed: false },
   }
 }
 
@@ -284,6 +296,7 @@ export function checkReceiptFile(
     return {
       ...{ verdict, findings, cosignatures: [], change: null, promised: null, stood },
       ...{ isUnwitnessed: false, level: verdict === 'valid' ? 'certified' : null },
+      keysFrom: verdict === 'valid' ? 'restore' : null,
     }
   }
   const { findings: ofPromise, place: promised } = checkPromise(file.promise, trust)
@@ -298,6 +311,7 @@ export function checkReceiptFile(
       findings,
       cosignatures: [],
       change: null,
+      keysFrom: null,
       promised,
       stood: [],
       isUnwitnessed: false,

@@ -5,6 +5,7 @@
  * Federation reads excerpts with the same helpers and records their messages in the audit log. Do not reword
  * them here: src/cli/audit/plain-reason.ts does that for people.
  */
+import type { Path, ProposeBody } from '../../approval/index.js'
 import {
   decodeCanonical,
   envelopeFromJson,
@@ -20,6 +21,7 @@ import {
 } from '../../signing/index.js'
 import { inclusionPathMax, parseProofFile } from '../index.js'
 import { receiptBytesMax, receiptDepthMax } from './limits.js'
+import type { Lineage, LineageStep } from './lineage.js'
 import { promiseFormat, type NodePromise } from './promise.js'
 import {
   dense,
@@ -58,6 +60,21 @@ export function decodeReceiptFile(bytes: Uint8Array): Parsed<ReceiptFile> {
   })
 }
 
+/**
+ * The paths of the earlier changes that a receipt reveals; the bytes are a node's own, or verified. Only the lineage
+ * of a rollback has changes outside of /sys/, and other receipts are not decoded.
+ */
+export function pathsInLineage(bytes: Uint8Array): readonly Path[] {
+  if (!Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).includes('"takenBack"')) return []
+  const decoded = decodeReceiptFile(bytes)
+  if (decoded.kind === 'refused' || decoded.value.kind !== 'receipt') return []
+  return (decoded.value.receipt.lineage?.before ?? []).flatMap((step) => {
+    if ('rollback' in step) return []
+    const body = JSON.parse(new TextDecoder().decode(step.revision.body)) as ProposeBody
+    return body.ops.map(({ path }) => path)
+  })
+}
+
 function stoodIn(json: Json): StoodFile {
   const given = plainIn(json, 'the file')
   const of = objectIn(json, 'the file', [...stoodFields, ...epochField(given)])
@@ -83,11 +100,11 @@ function promiseIn(json: Json): NodePromise {
 function receiptIn(json: Json): Receipt {
   const given = plainIn(json, 'the receipt')
   const [hasRisk, isRolledBack] = [Object.hasOwn(given, 'risk'), Object.hasOwn(given, 'takenBack')]
-  const more = [...(hasRisk ? ['risk'] : []), ...(isRolledBack ? ['takenBack'] : [])]
+  const more = ['risk', 'takenBack', 'lineage'].filter((name) => Object.hasOwn(given, name))
   const of = objectIn(json, 'the receipt', [...receiptFields, ...more, ...epochField(given)])
   return {
     ...activationIn(of, ''),
-    approvals: listIn(of('approvals'), 'approvals').map((each) => envelopeIn(each, 'approvals')),
+    approvals: envelopesIn(of('approvals'), 'approvals'),
     rules: of('rules'),
     risk: hasRisk ? envelopeIn(of('risk'), 'risk') : null,
     state: stateIn(of('state')),
@@ -97,7 +114,45 @@ function receiptIn(json: Json): Receipt {
     members: listIn(of('members'), 'members').map((each) =>
       activationIn(objectIn(each, 'members', activationFields), 'members.'),
     ),
+    ...(more.includes('lineage') && { lineage: lineageIn(of('lineage')) }),
   }
+}
+
+function lineageIn(json: Json): Lineage {
+  const of = objectIn(json, 'lineage', ['before', 'after', 'ratifications', 'salts'])
+  const salts = Object.entries(plainIn(of('salts'), 'lineage.salts'))
+  return {
+    before: listIn(of('before'), 'lineage.before').map(stepIn),
+    after: listIn(of('after'), 'lineage.after').map(stepIn),
+    ratifications: envelopesIn(of('ratifications'), 'lineage.ratifications'),
+    salts: Object.fromEntries(salts.map(([name, salt]) => [name, textIn(salt, 'lineage.salts')])),
+  }
+}
+
+function stepIn(json: Json): LineageStep {
+  const at = 'a step of the lineage'
+  const given = plainIn(json, at)
+  if (Object.hasOwn(given, 'rollback')) {
+    const of = objectIn(json, at, ['rollback', 'paths'])
+    const paths = listIn(of('paths'), at).map((path) => textIn(path, at))
+    return { rollback: textIn(of('rollback'), at), paths }
+  }
+  const hasRisk = Object.hasOwn(given, 'risk')
+  const of = objectIn(json, at, ['revision', 'approvals', ...(hasRisk ? ['risk'] : [])])
+  return {
+    revision: envelopeIn(of('revision'), at),
+    approvals: envelopesIn(of('approvals'), at),
+    risk: hasRisk ? envelopeIn(of('risk'), at) : null,
+  }
+}
+
+function envelopesIn(json: Json, at: string): readonly Envelope[] {
+  return listIn(json, at).map((each) => envelopeIn(each, at))
+}
+
+function textIn(json: Json, at: string): string {
+  if (typeof json === 'string') return json
+  throw new Misfit(`${at} holds something that is not text`)
 }
 
 /** There only in a cluster that was restored. */

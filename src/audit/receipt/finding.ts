@@ -19,6 +19,8 @@ type ReceiptStep =
   | 'ratification'
   /** The change was rolled back. */
   | 'way-back'
+  /** Whose word the keys, groups and rules rest on. */
+  | 'lineage'
 
 export type ReceiptFinding = Finding<ReceiptStep>
 

@@ -7,7 +7,12 @@ export {
   type ActivationFacts,
   type ProvenRollback,
 } from './check-content.js'
-export { decodeReceiptFile, looksLikeReceipt, type ReceiptFile } from './decode-receipt.js'
+export {
+  decodeReceiptFile,
+  looksLikeReceipt,
+  pathsInLineage,
+  type ReceiptFile,
+} from './decode-receipt.js'
 export { renderPromise, signPromise, type PromisedPlace } from './promise.js'
 export { checkCluster, policyOfNodes, type Trust } from './check-cluster.js'
 export {
@@ -21,5 +26,7 @@ export {
   type ReceiptReport,
 } from './check-receipt.js'
 export { readRestore, whyNotBelieved, type RestoreDocument, type RestoreTrust } from './restores.js'
+export { asksForLineage, requiresLineage, type KeysFrom } from './check-lineage.js'
+export { isGoverning, type Lineage, type LineageStep } from './lineage.js'
 export { receiptBytesMax } from './limits.js'
 export { renderStood, type StoodEntry, type StoodFile } from './stood.js'

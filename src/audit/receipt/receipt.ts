@@ -12,6 +12,7 @@ import {
 } from '../../signing/index.js'
 import { renderProofFile, type ProofFile } from '../index.js'
 import type { Founding } from './check-cluster.js'
+import { lineageJson, type Lineage } from './lineage.js'
 
 export const receiptFormat = 'countersign.receipt.v1'
 
@@ -57,11 +58,13 @@ export interface Receipt extends ProvenActivation, Founding {
   readonly takenBack: PlacedLeaf | null
   /** Changes of the nodes since the log began, in order, each certified by the nodes before it. */
   readonly members: readonly ProvenActivation[]
+  /** Absent where genesis is enough, or the reader of an older cluster did not ask for it. */
+  readonly lineage?: Lineage
 }
 
 /** Canonical JSON, with white space for people. */
 export function renderReceipt(receipt: Receipt): string {
-  const { approvals, rules, risk, state, takenBack, genesis, epoch, members } = receipt
+  const { approvals, rules, risk, state, takenBack, genesis, epoch, members, lineage } = receipt
   return spaced({
     format: receiptFormat,
     ...activationJson(receipt),
@@ -71,6 +74,7 @@ export function renderReceipt(receipt: Receipt): string {
     ...(takenBack !== null && { takenBack: placeJson(takenBack) }),
     state: stateJson(state),
     members: members.map(activationJson),
+    ...(lineage && { lineage: lineageJson(lineage) }),
   })
 }
 

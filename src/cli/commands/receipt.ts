@@ -13,6 +13,7 @@ interface Options {
   readonly out?: string
   readonly level: ReceiptLevel
   readonly local?: true
+  readonly lineage?: true
 }
 
 export function define(command: Command, open: OpenSession): void {
@@ -21,14 +22,22 @@ export function define(command: Command, open: OpenSession): void {
     .option('--out <file>', 'write the receipt to this file (default: stdout)')
     .addOption(levelOption().default('certified'))
     .option('--local', 'accept the answer of any node, even without a leader')
+    .option(
+      '--lineage',
+      'prove keys and rules from genesis, also in a cluster founded below feature level 11',
+    )
     .addHelpText('after', remarks)
-    .action(async (text: string, { out, level, local }: Options) => {
+    .action(async (text: string, { out, level, local, lineage }: Options) => {
       const session = open()
       const { output, environment } = session
       const client = await session.client()
       const trust = trustInFolder(await session.cluster())
       const changeId = await findChangeId(client, text)
-      const bytes = await client.receipt(changeId, { level, local: local === true })
+      const bytes = await client.receipt(changeId, {
+        level,
+        local: local === true,
+        lineage: lineage === true,
+      })
       // A node may lie: what is handed on has been checked here. Genesis names no external witnesses.
       const least = level === 'promised' ? level : 'certified'
       const name = out ?? `The receipt of ${changeId.slice(0, 8)}`

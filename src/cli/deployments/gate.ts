@@ -1,6 +1,7 @@
 /** The gate: find or propose the change for a deployment, wait for it, and verify its receipt. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Hex16, Hex32 } from '../../approval/index.js'
+import { asksForLineage } from '../../audit/receipt/index.js'
 import { CountersignError, errorTable, type ErrorCode } from '../../base/errors.js'
 import type { DeploymentApproval } from '../../client/deployments/index.js'
 import type { CountersignClient } from '../../client/index.js'
@@ -140,8 +141,9 @@ export class Gate {
   }
 
   async #verify(changeId: Hex16): Promise<Passed> {
-    const { deployment, level } = this.#request
-    const receipt = await this.#around.client.receipt(changeId, { level })
+    const { deployment, level, trust } = this.#request
+    const lineage = asksForLineage(trust)
+    const receipt = await this.#around.client.receipt(changeId, { level, lineage })
     const name = `The receipt of change ${changeId.slice(0, 8)}`
     return { receipt, approval: approvalIn({ name, bytes: receipt }, this.#request, deployment) }
   }

@@ -83,9 +83,9 @@ export function checkNamedFile(
 }
 
 function resultOf(file: ReceiptFile, report: FileReport) {
-  const { verdict, level, change, promised, findings, cosignatures } = report
+  const { verdict, level, change, promised, keysFrom, findings, cosignatures } = report
   return {
-    ...{ verdict, level, change, promised },
+    ...{ verdict, level, change, promised, keysFrom },
     ...placeOf(file),
     findings,
     cosignatures: cosignatures.map(cosignatureJson),

@@ -65,8 +65,10 @@ export function serveReceipts(parts: ServedReceiptParts): NodePort['receipt'] {
   const { machine, read, auditLog } = parts
   const receipts = new Receipts(parts)
   const previousValues = new PreviousValues(auditLog)
-  return async (changeId, { level, consistency }) => {
-    const { value: found } = await read(consistency, () => machine.reads.evidence(changeId))
+  return async (changeId, { level, consistency, lineage }) => {
+    const { value: found } = await read(consistency, () =>
+      machine.reads.evidence(changeId, lineage),
+    )
     if (found.kind === 'refused') throw CountersignError.fromRefusal(found.refusal)
     if (found.kind === 'stood') return previousValues.compose(found.evidence)
     return receipts.compose(found.evidence, level)
@@ -107,6 +109,7 @@ export class Receipts {
       state: { ...state, ...stateLeaf, index },
       takenBack,
       members: steps,
+      ...(evidence.lineage && { lineage: evidence.lineage }),
     })
     const bytes = new TextEncoder().encode(text)
     if (bytes.length <= receiptBytesMax) return bytes

@@ -9,7 +9,7 @@ import type {
   ConfigReads,
   Consistency,
   PresentState,
-  ReceiptLevel,
+  ReceiptOptions,
   Subscription,
   WatchBatch,
   WatchRequest,
@@ -27,6 +27,7 @@ export type {
   DifferingNode,
   PresentState,
   ReceiptLevel,
+  ReceiptOptions,
   Subscription,
   WatchBatch,
   WatchRequest,
@@ -119,10 +120,7 @@ export interface NodePort {
    * The receipt of an activation, a file. Rejects as `read` does, and with UNKNOWN_CHANGE, NOT_ACTIVE,
    * FEATURE_LEVEL, NOT_CERTIFIED, UNWITNESSED, UNKNOWN_TILE, TOO_LARGE.
    */
-  receipt(
-    changeId: string,
-    options: { readonly level: ReceiptLevel; readonly consistency: Consistency },
-  ): Promise<Uint8Array>
+  receipt(changeId: string, options: ReceiptOptions): Promise<Uint8Array>
   /**
    * The risk report (docs/risk.md) that a proposal would get here; null for another message. Rejects as
    * `read` does.

@@ -111,6 +111,13 @@ export interface PresentState extends Pick<ConfigReads, 'get' | 'list'> {
   pathsOf(changeId: string): readonly string[]
 }
 
+export interface ReceiptOptions {
+  readonly level: ReceiptLevel
+  readonly consistency: Consistency
+  /** Include the lineage even if the cluster does not require it. An edge serves what it has stored. */
+  readonly lineage?: boolean
+}
+
 /** Who hands out configuration: a node, or an edge that follows one. */
 export interface ConfigPort {
   readonly present: PresentState
@@ -120,10 +127,7 @@ export interface ConfigPort {
     query: (reads: Pick<ConfigReads, 'get' | 'list' | 'history'>) => T,
   ): Promise<{ readonly value: T; readonly revision: number }>
   watch(request: WatchRequest, next: (batch: WatchBatch) => void): WatchSubscription
-  receipt(
-    changeId: string,
-    options: { readonly level: ReceiptLevel; readonly consistency: Consistency },
-  ): Promise<Uint8Array>
+  receipt(changeId: string, options: ReceiptOptions): Promise<Uint8Array>
   readonly audit: Pick<AuditPort, 'checkpoint' | 'upToDate' | 'consistency'>
   status(): {
     readonly ready: boolean

@@ -28,6 +28,7 @@ import type {
   WatchRequest,
   WatchSubscription,
 } from '../../node/ports/index.js'
+import { pathsInLineage } from '../../audit/receipt/index.js'
 import type { Command } from '../../state-machine/index.js'
 import { refusedBecause, type Documents, type NotCounted, type ReaderIdentity } from './callers.js'
 
@@ -81,6 +82,9 @@ export function configFor(port: ConfigPort, reader: ReaderIdentity): ReaderPort 
         changeId === restoreId || changeId === restoreProofId ? restoredPaths(receipt) : null
       if (restored === null) admitChange(changeId)
       else permissions().admitChange(changeId, restored)
+      // Its lineage holds the whole of each change that proves what its rollback restored.
+      const seen = permissions()
+      if (!seen.isWhole) seen.admitChange(changeId, pathsInLineage(receipt))
       return receipt
     },
     admitChange,

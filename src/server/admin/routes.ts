@@ -223,11 +223,12 @@ export function addRoutes(server: FastifyInstance, parts: RouteParts): void {
   server.get('/metrics', async (_request, reply) =>
     reply.type(metrics.contentType).send(await metrics.text()),
   )
-  server.get<{ Params: { changeId: string } }>(
+  server.get<{ Params: { changeId: string }; Querystring: { lineage?: string } }>(
     '/receipts/:changeId',
     { schema: { params: changeParams } },
     async (request, reply) => {
-      const how = { level: 'certified', consistency: 'local' } as const
+      const lineage = request.query.lineage === 'true'
+      const how = { level: 'certified', consistency: 'local', lineage } as const
       const receipt = await parts.readerOf(request).node.receipt(request.params.changeId, how)
       return reply.type('application/json; charset=utf-8').send(Buffer.from(receipt))
     },

@@ -15,9 +15,9 @@ export function auditService(
     getReceipt: unary(context, auditMethods.getReceipt, async (request) => {
       const level = fields.receiptLevel(request.level)
       const how = { level, consistency: fields.consistency(request) }
-      const { changeId } = request
+      const { changeId, lineage = false } = request
       const id = changeId === restoreProofId ? changeId : fields.changeId(changeId)
-      return { receipt: await node.receipt(id, how) }
+      return { receipt: await node.receipt(id, { ...how, lineage }) }
     }),
     getCheckpoint: unary(context, auditMethods.getCheckpoint, async ({ known, size }) => {
       // Who names a size wants a proof, and has its checkpoint already.

@@ -42,7 +42,7 @@ export function configService(
       return { entries, revision, next: isLast ? '' : (entries.at(-1)?.path ?? '') }
     }),
     watch: serverStream(context, configMethods.watch, (request, call) => {
-      const { receipts, consumer: name = '', reader: given, ...rest } = request
+      const { receipts, lineage = false, consumer: name = '', reader: given, ...rest } = request
       const consumer = fields.optionalId(name, 'consumer')
       const reader = fields.reader(given, consumer)
       const wanted = {
@@ -51,7 +51,7 @@ export function configService(
         ...(consumer !== undefined && { consumer }),
         ...(reader !== undefined && { reader }),
       }
-      watches.open(node, call, wanted, fields.watchReceipts(receipts))
+      watches.open(node, call, wanted, fields.watchReceipts(receipts), lineage)
     }),
     history: unary(context, configMethods.history, async (request) => {
       const path = fields.path(request.path)

@@ -227,8 +227,9 @@ export class WatchReceipts {
     { changeId, revision }: { readonly changeId: string; readonly revision: number },
     level: WatchedLevel,
     isWanted: () => boolean,
+    lineage = false,
   ): Promise<Uint8Array | null> {
-    const name = `${level} ${changeId} ${String(revision)}`
+    const name = `${level} ${String(lineage)} ${changeId} ${String(revision)}`
     while (isWanted()) {
       const made = this.#made.get(name)
       if (made !== undefined) return this.#admitted(changeId, made)
@@ -236,7 +237,7 @@ export class WatchReceipts {
       const asked = this.#asked.get(name) ?? { wantedBy: new Set(), receipt: null }
       this.#asked.set(name, asked)
       asked.wantedBy.add(isWanted)
-      asked.receipt ??= this.#untilMade(name, changeId, level, asked.wantedBy)
+      asked.receipt ??= this.#untilMade(name, changeId, { level, lineage }, asked.wantedBy)
       const receipt = await asked.receipt
       if (receipt !== null) return isWanted() ? this.#admitted(changeId, receipt) : null
     }
@@ -257,14 +258,14 @@ export class WatchReceipts {
   async #untilMade(
     name: string,
     changeId: string,
-    level: WatchedLevel,
+    how: { readonly level: WatchedLevel; readonly lineage: boolean },
     wantedBy: ReadonlySet<() => boolean>,
   ): Promise<Uint8Array | null> {
     let pauseMs = firstRetryMs
     try {
       while ([...wantedBy].some((isWanted) => isWanted())) {
         try {
-          const receipt = await this.#node.receipt(changeId, { level, consistency: 'local' })
+          const receipt = await this.#node.receipt(changeId, { ...how, consistency: 'local' })
           this.#keep(name, receipt)
           return receipt
         } catch (thrown) {

@@ -59,6 +59,7 @@ export class Watches {
     call: ServerWritableStream<Buffer, Buffer>,
     request: WatchRequest,
     receipts: WatchedLevel | null,
+    lineage = false,
   ): void {
     if (!this.#isReady()) throw notReady()
     const stream: WatchStream = new WatchStream(call, {
@@ -69,7 +70,7 @@ export class Watches {
       receiptOf:
         receipts === null
           ? null
-          : (batch) => this.#receiptsOf(node).of(batch, receipts, () => !stream.isOver),
+          : (batch) => this.#receiptsOf(node).of(batch, receipts, () => !stream.isOver, lineage),
       closed: (why) => {
         this.#open.delete(stream)
         if (why === 'stalled') {

@@ -12,6 +12,7 @@ import {
   type Path,
   type Revision,
 } from '../../approval/index.js'
+import { requiresLineage, type Lineage } from '../../audit/receipt/index.js'
 import { refusal } from '../../base/errors.js'
 import { detachedDigest, type Envelope, type Json, type JsonObject } from '../../signing/index.js'
 import type { Activation } from '../events.js'
@@ -20,6 +21,8 @@ import { epochRowId, revisionRowId, writeRowId, type ChangeRow } from '../state/
 import type { ReadContext } from '../apply-context.js'
 import { refuse, type Refused } from '../refused.js'
 import type { State } from '../state/state.js'
+import { lineageOf } from './lineage.js'
+import { riskOf, signedBy } from './signed-words.js'
 
 /** The leaf of an activation, by its index, with the signed content that it names. */
 export interface ActivationEvidence {
@@ -49,6 +52,8 @@ export interface ReceiptEvidence extends ActivationEvidence {
   }
   /** Activations since genesis that changed the nodes, in log order. */
   readonly members: readonly ActivationEvidence[]
+  /** Null where genesis is enough, or it is not wanted. */
+  readonly lineage: Lineage | null
 }
 
 /** Its leaf is in the log of an epoch that has ended. */
@@ -63,7 +68,12 @@ export type FoundEvidence =
   | { readonly kind: 'stood'; readonly evidence: StoodEvidence }
   | Refused
 
-export function evidenceOf({ state, constants }: ReadContext, changeId: Hex16): FoundEvidence {
+/** `asksLineage`: a cluster that does not require the lineage leaves it out otherwise, since older verifiers refuse it. */
+export function evidenceOf(
+  { state, constants }: ReadContext,
+  changeId: Hex16,
+  asksLineage = false,
+): FoundEvidence {
   const epoch = state.epochs.get(epochRowId)?.signed ?? null
   const { genesis } = constants
   // Below feature level 11, a change of this epoch may have the restore's id. Then the receipt is its own.
@@ -95,7 +105,7 @@ export function evidenceOf({ state, constants }: ReadContext, changeId: Hex16): 
     kind: 'ok',
     evidence: {
       ...own,
-      approvals: approvalsOf(state, activation),
+      approvals: signedBy(state, changeId, activation.counted),
       ...{ rules, risk: riskOf(state, activation), genesis, epoch },
       takenBack: state.subjects.get(`change/${changeId}`)?.takenBack ?? null,
       state: {
@@ -104,6 +114,7 @@ export function evidenceOf({ state, constants }: ReadContext, changeId: Hex16): 
         nodes: state.map.extract(records.keys()),
       },
       members: memberChanges(state),
+      lineage: asksLineage || requiresLineage(genesis) ? lineageOf(state, change) : null,
     },
   }
 }
@@ -126,17 +137,6 @@ function valueDigests(state: State, change: ChangeRow): readonly string[] {
     const content = state.writes.get(writeRowId(path, index))?.content
     return content?.kind === 'detached' ? [content.digest] : []
   })
-}
-
-function approvalsOf(state: State, { changeId, counted }: Activation): readonly Envelope[] {
-  const digests = new Set(counted.map(({ messageDigest }) => messageDigest))
-  const rows = state.decisionIndex.of(changeId)
-  return rows.flatMap((row) => (digests.has(row.messageDigest) ? [row.envelope] : []))
-}
-
-function riskOf(state: State, { changeId, riskDigest }: Activation): Envelope | null {
-  const rows = state.riskIndex.of(changeId)
-  return rows.find(({ messageDigest }) => messageDigest === riskDigest)?.envelope ?? null
 }
 
 /** The change, and its people, their keys and the groups of its seats as the activation found them. */

@@ -110,7 +110,7 @@ export interface MachineReads {
   /** Null in a cluster that was never restored (epoch/epoch-document.ts). */
   lost(): ReturnType<typeof lostRevisions>
   /** What a receipt of this change is made of. */
-  evidence(changeId: Hex16): FoundEvidence
+  evidence(changeId: Hex16, asksLineage?: boolean): FoundEvidence
   /** The latest changes that took effect and still stand, for those who watch what they do. */
   live(): readonly LiveChange[]
   /** The documents below `/sys/services/` as blame may believe them: what is new waits, as a weakening does. */
@@ -166,7 +166,7 @@ export function createReads(sight: () => ReadContext, attempt: Attempt): Machine
       return proposal && openSubjectOf(sight(), proposal)
     },
     lost: () => lostRevisions(sight().state),
-    evidence: (changeId) => evidenceOf(sight(), changeId),
+    evidence: (changeId, asksLineage) => evidenceOf(sight(), changeId, asksLineage),
     live: () => liveChanges(sight()),
     settledServices: () => settledServices(sight()),
     blameRecord: () => blameRecord(sight()),

@@ -73,7 +73,7 @@ async function prove(change: ChangeView, clusterId: string): Promise<ReceiptChec
 async function receiptOf(
   changeId: string,
 ): Promise<{ readonly receipt: Uint8Array } | { readonly why: string; readonly isLater: boolean }> {
-  const answer = await askBytes(`/receipts/${changeId}`)
+  const answer = await askBytes(`/receipts/${changeId}?lineage=true`)
   if (answer.kind === 'ready') return { receipt: new Uint8Array(answer.value) }
   const { code, message, retryable } = answer.failure
   if (code === 'UNREACHABLE') return { why: 'the node does not answer', isLater: true }

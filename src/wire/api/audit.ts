@@ -1,6 +1,17 @@
 /** Service `Audit` (proto/countersign/v1/audit.proto). */
 import { countersign } from '../protobuf.js'
-import { answer, bytes, flag, list, request, text, uint64, unary, type Codec } from './message.js'
+import {
+  answer,
+  bytes,
+  flag,
+  list,
+  optional,
+  request,
+  text,
+  uint64,
+  unary,
+  type Codec,
+} from './message.js'
 import type { GetCheckpointResponse } from './types.js'
 
 const v1 = countersign.v1
@@ -13,6 +24,7 @@ export const auditMethods = {
       /** Not validated yet; empty: certified. */
       level: text,
       local: flag,
+      lineage: optional(flag),
     }),
     /** A file (src/audit/receipt/). */
     answer(() => v1.GetReceiptResponse, { receipt: bytes }),

@@ -160,6 +160,7 @@ export const configMethods = {
         prefix: text,
         /** The level of the receipts that are wanted. Not validated yet; absent: none. */
         receipts: optional(text),
+        lineage: optional(flag),
         /** The service that reads it. Not validated yet. */
         consumer: optional(text),
         reader: optional(reader),

@@ -14,6 +14,8 @@ import { monday, signerOf, type ProposeFields } from '../../state-machine/world.
 export { founders, quorum } from '../../state-machine/audited-world.js'
 
 export class ReceiptWorld extends AuditedWorld {
+  /** Whether receipts are asked for with their lineage. */
+  asksLineage = false
   #store: AuditLogStore | null = null
   #stored = 0
   #witness: Cosigner | null = null
@@ -60,7 +62,7 @@ export class ReceiptWorld extends AuditedWorld {
   }
 
   async receiptBytes(changeId: string, level: ReceiptLevel = 'certified'): Promise<Uint8Array> {
-    const found = this.machine.reads.evidence(changeId)
+    const found = this.machine.reads.evidence(changeId, this.asksLineage)
     if (found.kind === 'refused') throw CountersignError.fromRefusal(found.refusal)
     if (found.kind === 'stood') {
       return new PreviousValues(await this.#auditLog()).compose(found.evidence)

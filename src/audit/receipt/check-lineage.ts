@@ -1,0 +1,194 @@
+/**
+ * Proves a receipt a second time, without the word of any node: from genesis, by the approved changes that brought
+ * its people, keys, groups and rules (docs/audit.md#lineage). Nodes can leave steps out, so this does not show that
+ * a key was not revoked.
+ */
+import {
+  decodeBody,
+  featureLevelMax,
+  grantTermsOf,
+  levelOfSafeguards,
+  type Genesis,
+  type Id,
+  type Op,
+} from '../../approval/index.js'
+import { encodeCanonical, detachedDigest, messageDigest, sha256Hex } from '../../signing/index.js'
+import type { Cluster, Trust } from './check-cluster.js'
+import type { ProvenContent, ProvenRollback } from './check-content.js'
+import { bad, good, missing, type ReceiptFinding } from './finding.js'
+import { proveApproved, proveRatified, type Proposal } from './lineage-quorum.js'
+import { LineageState, Unproven } from './lineage-state.js'
+import { emptyLineage, stepJson, type ChangeStep, type LineageStep } from './lineage.js'
+import type { Receipt } from './receipt.js'
+
+/** Whose word the people, keys, groups and rules of a valid file rest on. */
+export type KeysFrom = 'genesis' | 'nodes' | 'restore'
+
+/** What the other steps have found, all of them good. */
+interface Claims {
+  readonly content: ProvenContent
+  readonly takenBack: ProvenRollback | null
+  readonly ratifiedBy: readonly Id[]
+}
+
+interface LineageCheck {
+  readonly finding: ReceiptFinding
+  readonly keysFrom: KeysFrom
+}
+
+/** A cluster that was founded at this level has never made a receipt without the proof. */
+export function requiresLineage({ featureLevel }: Pick<Genesis, 'featureLevel'>): boolean {
+  return featureLevel >= levelOfSafeguards
+}
+
+export function asksForLineage(trust: Trust): boolean {
+  return trust.kind === 'policy' && trust.policy.requiresLineage === true
+}
+
+export function checkLineage(
+  receipt: Receipt,
+  claims: Claims,
+  cluster: Cluster,
+  trust: Trust,
+): LineageCheck {
+  const fault = faultOf(receipt, claims, cluster)
+  if (fault === null) {
+    const { before, after } = receipt.lineage ?? emptyLineage
+    const count = before.length + after.length
+    const by = count === 0 ? '' : `, by ${String(count)} approved change${count === 1 ? '' : 's'}`
+    const found = `keys, groups and rules are proven from genesis${by}`
+    return { finding: good('lineage', found), keysFrom: 'genesis' }
+  }
+  if (receipt.lineage !== undefined || requiresLineage(cluster.genesis)) {
+    return { finding: fault, keysFrom: 'nodes' }
+  }
+  const remedy = 'get a receipt that proves them: countersign receipt --lineage'
+  const finding = asksForLineage(trust)
+    ? missing('lineage', `the trust policy requires proof of the keys from genesis; ${remedy}`)
+    : good('lineage', `keys, groups and rules rest on the word of the nodes; ${remedy}`)
+  return { finding, keysFrom: 'nodes' }
+}
+
+/** A step that does not hold is `invalid`. Where all hold and do not suffice, one may be missing: `undecided`. */
+function faultOf(receipt: Receipt, claims: Claims, cluster: Cluster): ReceiptFinding | null {
+  const { before, after, ratifications, salts } = receipt.lineage ?? emptyLineage
+  const { facts, body } = claims.content
+  const proposal = { body, contentDigest: facts.contentDigest }
+  const { floor } = cluster.genesis
+  try {
+    const state = stateAfter(before, cluster)
+    takeChange(state, proposal, receipt, { floor, isVerified: true })
+    if (claims.takenBack !== null) proveRestored(claims.takenBack, proposal, salts, state)
+    takeSteps(state, after, cluster, before.length)
+    if (claims.ratifiedBy.length === 0) return null
+    const authority = { governed: state.governed, floor, isVerified: false }
+    const proven = proveRatified(proposal, ratifications, authority)
+    const isSame =
+      proven.length === claims.ratifiedBy.length &&
+      proven.every((person) => claims.ratifiedBy.includes(person))
+    return isSame ? null : missing('lineage', 'other people ratified it than the nodes say')
+  } catch (thrown) {
+    if (!(thrown instanceof Unproven)) throw thrown
+    return (thrown instanceof BrokenStep ? bad : missing)('lineage', thrown.message)
+  }
+}
+
+class BrokenStep extends Unproven {}
+
+/** The receipts of a watch or an edge repeat a few lineages, one for each set of approvers. */
+const knownStates = new WeakMap<Genesis, Map<string, LineageState>>()
+const knownStatesMax = 64
+
+function stateAfter(steps: readonly LineageStep[], cluster: Cluster): LineageState {
+  const known = knownStates.get(cluster.genesis) ?? new Map<string, LineageState>()
+  knownStates.set(cluster.genesis, known)
+  const name = sha256Hex(new TextEncoder().encode(JSON.stringify(steps.map(stepJson))))
+  let state = known.get(name)
+  if (state === undefined) {
+    state = LineageState.of(cluster.genesis)
+    takeSteps(state, steps, cluster, 0)
+    if (known.size >= knownStatesMax) known.clear()
+    known.set(name, state)
+  }
+  return state.copy()
+}
+
+/** `earlier`: how many steps came before these. */
+function takeSteps(
+  state: LineageState,
+  steps: readonly LineageStep[],
+  { clusterId, genesis: { floor } }: Cluster,
+  earlier: number,
+): void {
+  for (const [at, step] of steps.entries()) {
+    try {
+      if ('rollback' in step) state.takeRollback(step)
+      else takeChange(state, proposalIn(step, clusterId), step, { floor, isVerified: false })
+    } catch (thrown) {
+      if (!(thrown instanceof Unproven)) throw thrown
+      throw new BrokenStep(`step ${String(earlier + at + 1)}: ${thrown.message}`)
+    }
+  }
+}
+
+function takeChange(
+  state: LineageState,
+  proposal: Proposal,
+  step: ChangeStep,
+  how: { readonly floor: Genesis['floor']; readonly isVerified: boolean },
+): void {
+  const rules = proveApproved(proposal, step, { ...how, governed: state.governed })
+  state.takeChange(proposal.body, grantTermsOf(rules, proposal.body).kind === 'granted')
+}
+
+function proposalIn({ revision }: ChangeStep, clusterId: string): Proposal {
+  const decoded = decodeBody(revision, featureLevelMax)
+  if (decoded.kind === 'refused') throw new Unproven(decoded.refusal.message)
+  const { signed } = decoded
+  if (signed.word !== 'propose' || signed.body.clusterId !== clusterId) {
+    throw new Unproven('it is not a proposal of this cluster')
+  }
+  return { body: signed.body, contentDigest: messageDigest(revision.type, revision.body) }
+}
+
+/** Detectors write freezes themselves, so a rollback may restore one that no person signed. */
+const freezesPrefix = '/sys/freezes/'
+
+/** Nodes say that a change was rolled back, but they cannot make up the values that came back. */
+function proveRestored(
+  { written }: ProvenRollback,
+  { body }: Proposal,
+  salts: Readonly<Record<string, string>>,
+  state: LineageState,
+): void {
+  const created = new Set(body.base.filter((one) => one.modRevision === 0).map(({ path }) => path))
+  for (const { path, content } of written) {
+    if (path.startsWith(freezesPrefix) || (content.kind === 'deleted' && created.has(path)))
+      continue
+    const op = opOf(path, content, salts)
+    if (op === null || !state.wasSigned(op)) {
+      throw new Unproven(`no approved change has the value that the rollback wrote at ${path}`)
+    }
+  }
+}
+
+/** Null unless the content is whole: nodes that lie may certify a record of any form. */
+function opOf(
+  path: string,
+  content: ProvenRollback['written'][number]['content'],
+  salts: Readonly<Record<string, string>>,
+): Op | null {
+  const has = (...names: string[]): boolean => names.every((name) => Object.hasOwn(content, name))
+  if (content.kind === 'deleted') return { action: 'delete', path }
+  if (content.kind === 'value' && has('value')) return { action: 'put', path, value: content.value }
+  if (content.kind === 'sealed' && has('ciphertext', 'keyReference')) {
+    const { ciphertext, keyReference } = content
+    return { action: 'put', path, sealed: { ciphertext, keyReference } }
+  }
+  if (content.kind !== 'detached' || !has('digest', 'value')) return null
+  const { digest, size, value } = content
+  const salt =
+    typeof digest === 'string' && Object.hasOwn(salts, digest) ? salts[digest] : undefined
+  if (salt === undefined || detachedDigest(encodeCanonical({ salt, value })) !== digest) return null
+  return { action: 'put', path, detached: { digest, size } }
+}

@@ -1,0 +1,166 @@
+/** The people, keys, groups and policies that follow from genesis and the steps of a lineage so far. */
+import {
+  decodeDocument,
+  genesisDocuments,
+  governedBy,
+  overlay,
+  type Genesis,
+  type Governed,
+  type GovernedDocument,
+  type Hex16,
+  type Op,
+  type Path,
+  type ProposeBody,
+} from '../../approval/index.js'
+import { canonicalText, type Json } from '../../signing/index.js'
+import { isGoverning, type RollbackStep } from './lineage.js'
+
+/** Why a lineage proves nothing; the message is the finding. */
+export class Unproven extends Error {}
+
+interface TakenChange {
+  readonly isGranted: boolean
+  /** What its rollback writes, by governing path. */
+  readonly undo: ReadonlyMap<Path, Op>
+}
+
+interface Standing {
+  readonly op: Op
+  /** Null for genesis and for a rollback: neither can be rolled back. */
+  readonly writer: Hex16 | null
+  /** The highest base revision that a step has named for the path. */
+  readonly base: number
+}
+
+/** What the steps have added to genesis. Values are replaced and never changed, so a copy can be shallow. */
+interface Added {
+  readonly standing: Map<Path, Standing>
+  /** Path and content of each op that people have signed. */
+  readonly signed: Set<string>
+  readonly changes: Map<Hex16, TakenChange>
+}
+
+export class LineageState {
+  readonly #founded: ReadonlyMap<Path, Json>
+  readonly #added: Added
+  #governed: Governed
+
+  static of(genesis: Genesis): LineageState {
+    const added: Added = { standing: new Map(), signed: new Set(), changes: new Map() }
+    return new LineageState(new Map(genesisDocuments(genesis)), governedBy(genesis), added)
+  }
+
+  private constructor(founded: ReadonlyMap<Path, Json>, governed: Governed, added: Added) {
+    this.#founded = founded
+    this.#governed = governed
+    this.#added = added
+  }
+
+  get governed(): Governed {
+    return this.#governed
+  }
+
+  copy(): LineageState {
+    const { standing, signed, changes } = this.#added
+    return new LineageState(this.#founded, this.#governed, {
+      standing: new Map(standing),
+      signed: new Set(signed),
+      changes: new Map(changes),
+    })
+  }
+
+  /** Whether genesis, a step, or the granted rollback plan of a step has this content for the path. */
+  wasSigned(op: Op): boolean {
+    const text = textOf(op)
+    if (this.#added.signed.has(text)) return true
+    const value = this.#founded.get(op.path)
+    return value !== undefined && textOf({ action: 'put', path: op.path, value }) === text
+  }
+
+  /** Applies a change that has its quorum. `isGranted`: its rules allow its rollback. Throws {@link Unproven}. */
+  takeChange(body: ProposeBody, isGranted: boolean): void {
+    const { changeId, ops, base, rollback } = body
+    const { standing, signed, changes } = this.#added
+    if (changes.has(changeId)) throw new Unproven('the change is there twice')
+    const governing = ops.filter(({ path }) => isGoverning(path))
+    const bases = new Map(base.map(({ path, modRevision }) => [path, modRevision]))
+    const previous = governing.map(({ path }) => this.#standingAt(path).op)
+    for (const op of governing) {
+      const { op: stood, base: last } = this.#standingAt(op.path)
+      const named = bases.get(op.path) ?? 0
+      // The signed base orders the changes of a path, so no node can replay an older one after a newer one.
+      if (named === 0 ? stood.action !== 'delete' : named <= last) {
+        throw new Unproven(`the change is out of order at ${op.path}`)
+      }
+      // Rules for rollbacks may ask for other people than those who govern, so a rollback brings nothing new.
+      if (body.kind === 'rollback' && !this.#stoodBefore(op)) {
+        throw new Unproven(`the rollback writes what never stood at ${op.path}`)
+      }
+      standing.set(op.path, { op, writer: changeId, base: Math.max(last, named) })
+    }
+    this.#write(governing)
+    const plan = isGranted ? rollback?.ops : undefined
+    for (const op of [...ops, ...(plan ?? [])]) signed.add(textOf(op))
+    const undo = new Map((plan ?? previous).map((op) => [op.path, op]))
+    changes.set(changeId, { isGranted, undo })
+  }
+
+  /** Throws {@link Unproven}. */
+  takeRollback({ rollback: changeId, paths }: RollbackStep): void {
+    const change = this.#added.changes.get(changeId)
+    if (change?.isGranted !== true) throw new Unproven('no earlier step allows this rollback')
+    const ops = paths.map((path) => {
+      const op = change.undo.get(path)
+      const { writer, base } = this.#standingAt(path)
+      if (op === undefined || writer !== changeId) {
+        throw new Unproven(`the rollback cannot write ${path}`)
+      }
+      this.#added.standing.set(path, { op, writer: null, base })
+      return op
+    })
+    this.#write(ops)
+  }
+
+  #stoodBefore(op: Op): boolean {
+    return this.wasSigned(op) || (op.action === 'delete' && !this.#founded.has(op.path))
+  }
+
+  #standingAt(path: Path): Standing {
+    const standing = this.#added.standing.get(path)
+    if (standing !== undefined) return standing
+    const value = this.#founded.get(path)
+    const op: Op = value === undefined ? { action: 'delete', path } : { action: 'put', path, value }
+    return { op, writer: null, base: 0 }
+  }
+
+  #write(ops: readonly Op[]): void {
+    if (ops.length === 0) return
+    const documents = ops.map((op) => {
+      const decoded = decodeDocument(op)
+      if (decoded.kind === 'refused') throw new Unproven(decoded.refusal.message)
+      if (mayFollow(decoded.document, this.#governed)) return decoded.document
+      throw new Unproven(`${op.path} changes what is final`)
+    })
+    this.#governed = overlay(this.#governed, documents)
+  }
+}
+
+/** The part of the state machine's succession rules that holds with steps left out. */
+function mayFollow(document: GovernedDocument, before: Governed): boolean {
+  if (document.kind === 'key') {
+    const { person, status } = before.key(document.name) ?? document.value
+    const { value } = document
+    return person === value.person && (status !== 'revoked' || value.status === 'revoked')
+  }
+  if (document.kind !== 'person') return true
+  const { kind, status } = before.person(document.name) ?? document.value
+  const { value } = document
+  return kind === value.kind && (status !== 'removed' || value.status === 'removed')
+}
+
+function textOf(op: Op): string {
+  if (op.action === 'delete') return canonicalText([op.path])
+  if ('value' in op) return canonicalText([op.path, 'value', op.value])
+  if ('sealed' in op) return canonicalText([op.path, 'sealed', op.sealed])
+  return canonicalText([op.path, 'detached', op.detached.digest])
+}

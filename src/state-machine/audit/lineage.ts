@@ -1,0 +1,263 @@
+/**
+ * Picks the approved changes that a verifier needs to get from genesis to one activation (docs/audit.md#lineage).
+ *
+ * Of each document it takes the oldest version that has served the purpose ever since: the change that put the
+ * approvers into a group, and none of the thousand edits of that group after it. Whatever other steps write in
+ * between serves as well, so the needs of all steps can be collected independently.
+ */
+import {
+  isMember,
+  matchPolicy,
+  rulesText,
+  rulesThatBind,
+  boundBy,
+  ratifyingRules,
+  seatGroups,
+  type EffectiveRule,
+  type Group,
+  type Hex32,
+  type Id,
+  type Path,
+  type PolicyDocument,
+  type ProposeBody,
+  type Revision,
+} from '../../approval/index.js'
+import { isGoverning, type Lineage, type LineageStep } from '../../audit/receipt/index.js'
+import { invariant } from '../../base/invariant.js'
+import { compareCodeUnits, decodeDetached, detachedDigest, type Json } from '../../signing/index.js'
+import { bodyOf } from '../apply-context.js'
+import type { Activation, CountedApproval } from '../events.js'
+import {
+  activationRowId,
+  revisionRowId,
+  writeRowId,
+  type ChangeRow,
+  type RevisionRow,
+} from '../state/records.js'
+import type { State } from '../state/state.js'
+import { GovernanceHistory, positionOf, type Position } from './governance-history.js'
+import { riskOf, signedBy } from './signed-words.js'
+
+interface Link {
+  readonly step: LineageStep
+  /** The steps that a verifier must have taken before it. */
+  readonly needs: readonly Position[]
+}
+
+/** A lineage has a few dozen at most; these are for the next receipts. */
+const linksKeptMax = 1024
+
+const finders = new WeakMap<State, LineageFinder>()
+
+/** Of a change that took effect. Null when genesis is enough. */
+export function lineageOf(state: State, change: ChangeRow): Lineage | null {
+  const finder = finders.get(state) ?? new LineageFinder(state)
+  finders.set(state, finder)
+  return finder.find(change)
+}
+
+class LineageFinder {
+  readonly #state: State
+  readonly #history: GovernanceHistory
+  readonly #links = new Map<Position, Link>()
+
+  constructor(state: State) {
+    this.#state = state
+    this.#history = new GovernanceHistory(state)
+  }
+
+  find(change: ChangeRow): Lineage | null {
+    const own = change.activation ?? ''
+    const restored = this.#restored(change)
+    const { ratified } = change.review ?? {}
+    const needs = new Set([
+      ...this.#changeNeeds(own),
+      ...restored.map(({ position }) => position),
+      ...(ratified
+        ? this.#quorumNeeds(change, ratified.by, activationRowId(ratified.index, 0))
+        : []),
+    ])
+    const steps: (readonly [Position, LineageStep])[] = []
+    // A set visits what is added while it is walked.
+    for (const position of needs) {
+      if (position === '' || position === own) continue
+      const link = this.#linkAt(position)
+      steps.push([position, link.step])
+      for (const need of link.needs) needs.add(need)
+    }
+    steps.sort(([a], [b]) => compareCodeUnits(a, b))
+    const salts = restored.flatMap(({ position, digest }) => this.#saltOf(position, digest))
+    if (steps.length === 0 && salts.length === 0 && ratified === undefined) return null
+    return {
+      before: steps.flatMap(([position, step]) => (position < own ? [step] : [])),
+      after: steps.flatMap(([position, step]) => (position > own ? [step] : [])),
+      ratifications: signedBy(this.#state, change.changeId, ratified?.by ?? []),
+      salts: Object.fromEntries(salts),
+    }
+  }
+
+  #linkAt(position: Position): Link {
+    let link = this.#links.get(position)
+    if (link === undefined) {
+      const activation = this.#activationAt(position)
+      link =
+        activation.mode === 'rollback'
+          ? this.#rollbackLink(activation)
+          : { step: this.#changeStep(activation), needs: this.#changeNeeds(position) }
+      if (this.#links.size >= linksKeptMax) this.#links.clear()
+      this.#links.set(position, link)
+    }
+    return link
+  }
+
+  #changeStep(activation: Activation): LineageStep {
+    return {
+      revision: this.#revisionOf(activation).envelope,
+      approvals: signedBy(this.#state, activation.changeId, activation.counted),
+      risk: riskOf(this.#state, activation),
+    }
+  }
+
+  /** A verifier restores the version that it had before the change, so that must be the true one. */
+  #rollbackLink({ changeId, written }: Activation): Link {
+    const position = this.#state.changes.get(changeId)?.activation ?? ''
+    const paths = written.map(({ path }) => path).filter(isGoverning)
+    const needs = [position, ...paths.map((path) => this.#latest(path, position))]
+    return { step: { rollback: changeId, paths }, needs }
+  }
+
+  #changeNeeds(position: Position): readonly Position[] {
+    const activation = this.#activationAt(position)
+    const body = bodyOf(this.#revisionOf(activation))
+    const governing = body.base.filter(({ path }) => isGoverning(path))
+    const target = this.#state.activationOf(
+      body.target && this.#state.changes.get(body.target.changeId),
+    )
+    return [
+      ...this.#quorumNeeds(activation, activation.counted, position, body),
+      // A path that is created again needs its deletion.
+      ...governing.flatMap(({ path, modRevision }) =>
+        modRevision === 0 ? [this.#latest(path, position)] : [],
+      ),
+      ...(target ? governing.map(({ path }) => this.#signerBefore(path, target.index)) : []),
+    ]
+  }
+
+  /** What brought the author, these people, their keys, the rules and the groups of the rules. */
+  #quorumNeeds(
+    change: Pick<Activation, 'changeId' | 'revision'>,
+    counted: readonly CountedApproval[],
+    at: Position,
+    body: ProposeBody = bodyOf(this.#revisionOf(change)),
+  ): readonly Position[] {
+    const authors = body.sponsor === undefined ? [body.person] : [body.person, body.sponsor]
+    const approvers = counted.map(({ person }) => person)
+    const keys = [body.keyId, ...counted.map(({ keyId }) => keyId)]
+    const { rules, needs } = this.#rulesAt(body, at)
+    const seated = seatGroups([...rules, ...ratifyingRules(rules)], 'high')
+    const proposing = new Set(rules.flatMap(({ rule }) => rule.propose?.groups ?? []))
+    return [
+      ...needs,
+      ...keys.map((keyId) => this.#latest(`/sys/keys/${keyId}`, at)),
+      ...[...authors, ...approvers].map((person) => this.#latest(`/sys/people/${person}`, at)),
+      ...seated.map((group) => this.#joined(group, approvers, at)),
+      ...[...proposing].map((group) => this.#joined(group, authors, at)),
+    ]
+  }
+
+  /** Policies that bind nothing now count too: an older version of one might. */
+  #rulesAt(
+    { kind, ops, origin }: ProposeBody,
+    at: Position,
+  ): { readonly rules: readonly EffectiveRule[]; readonly needs: readonly Position[] } {
+    const scope = { kind, paths: ops.map(({ path }) => path) }
+    const matched = new Map<Id, readonly EffectiveRule[]>()
+    const needs = this.#history.policyPaths().map((path) => {
+      const name = path.slice(path.lastIndexOf('/') + 1)
+      const rulesIn = (value: Json | undefined): readonly EffectiveRule[] =>
+        value === undefined
+          ? []
+          : matchPolicy({ name, document: value as unknown as PolicyDocument }, scope)
+      const rules = rulesIn(this.#history.before(path, at).at(-1)?.value)
+      matched.set(name, rules)
+      const text = rulesText(rules)
+      return this.#since(path, at, (value) => rulesText(rulesIn(value)) === text)
+    })
+    return { rules: rulesThatBind(kind, matched).map((rule) => boundBy(rule, origin)), needs }
+  }
+
+  /** Since when the group has had those of these people that it has at the position. */
+  #joined(name: Id, people: readonly Id[], at: Position): Position {
+    const path = `/sys/groups/${name}`
+    const has = (value: Json | undefined, person: Id): boolean =>
+      isMember({ group: () => value as Group | undefined }, name, person)
+    const now = this.#history.before(path, at).at(-1)?.value
+    const members = people.filter((person) => has(now, person))
+    return this.#since(path, at, (value) => members.every((person) => has(value, person)))
+  }
+
+  /** The write from which on every version of the path serves; empty if that holds from genesis on. */
+  #since(path: Path, at: Position, serves: (value: Json | undefined) => boolean): Position {
+    const versions = this.#history.before(path, at)
+    const last = versions.findLastIndex(({ value }) => !serves(value))
+    if (last === -1 && serves(undefined)) return ''
+    return versions[last + 1]?.position ?? ''
+  }
+
+  #latest(path: Path, at: Position): Position {
+    return this.#history.before(path, at).at(-1)?.position ?? ''
+  }
+
+  /** For each value that the rollback of the change wrote, the change in which people signed it. */
+  #restored({
+    changeId,
+    takenBack = '',
+  }: ChangeRow): readonly { readonly position: Position; readonly digest: Hex32 | null }[] {
+    const back = this.#state.activations.get(takenBack)
+    if (back?.mode !== 'rollback' || back.changeId !== changeId) return []
+    return back.written.flatMap(({ path, modRevision }) => {
+      const content = this.#state.writes.get(writeRowId(path, modRevision))?.content
+      if (content === undefined) return []
+      const position = this.#signerBefore(path, modRevision + 1)
+      return [{ position, digest: content.kind === 'detached' ? content.digest : null }]
+    })
+  }
+
+  /** The change in which people signed what stood at the path before this revision. */
+  #signerBefore(path: Path, revision: Revision): Position {
+    const { writes, writeIndex, changes } = this.#state
+    for (let before = revision; ;) {
+      const [written] = writeIndex.revisionsBefore(path, before)
+      const row = written === undefined ? undefined : writes.get(writeRowId(path, written))
+      const position = row === undefined ? '' : positionOf(this.#state, row)
+      const change = row && changes.get(row.changeId)
+      if (position === '' || position === change?.activation) return position
+      // A rollback wrote it: out of the change's own plan, or what stood before the change.
+      const { grant, index } = this.#activationAt(change?.activation ?? '')
+      if (grant?.plan === 'ops') return change?.activation ?? ''
+      before = index
+    }
+  }
+
+  #saltOf(position: Position, digest: Hex32 | null): readonly (readonly [Hex32, string])[] {
+    if (position === '' || digest === null) return []
+    const { detached } = this.#revisionOf(this.#activationAt(position))
+    const part = detached.find((each) => detachedDigest(each) === digest)
+    const decoded = part && decodeDetached(part)
+    return decoded?.kind === 'ok' ? [[digest, decoded.salt]] : []
+  }
+
+  #activationAt(position: Position): Activation {
+    const activation = this.#state.activations.get(position)
+    invariant(activation !== undefined, 'A write names an activation that is not kept.', {
+      position,
+    })
+    return activation
+  }
+
+  #revisionOf({ changeId, revision }: Pick<Activation, 'changeId' | 'revision'>): RevisionRow {
+    const row = this.#state.revisions.get(revisionRowId(changeId, revision))
+    invariant(row !== undefined, 'An activation names a revision that is not kept.', { changeId })
+    return row
+  }
+}

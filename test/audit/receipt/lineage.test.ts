@@ -1,0 +1,199 @@
+/** Not even all nodes together can invent an approver, and no honest history is refused for it. */
+import fc from 'fast-check'
+import t from 'tap'
+import { parseTrustPolicy, renderTrustPolicy } from '../../../src/audit/index.js'
+import {
+  checkReceipt,
+  pathsInLineage,
+  renderReceipt,
+  type Receipt,
+  type Trust,
+} from '../../../src/audit/receipt/index.js'
+import { Proofs } from '../../../src/client/proofs.js'
+import { encodeCanonical, type Json } from '../../../src/signing/index.js'
+import '../../property-seed.js'
+import { group, json, policy, rule, signerOf } from '../../state-machine/world.js'
+import {
+  bringingTheKey,
+  companyWorld,
+  forgedLineages,
+  honestLineages,
+  join,
+  settle,
+  signedStep,
+  withInventedKey,
+  withRollback,
+  withSteps,
+} from './lineage-cases.js'
+import { quorum, type ReceiptWorld } from './receipt-world.js'
+import { isThorough } from '../../thorough.js'
+
+const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text)
+
+function trustOf({ proof }: Receipt): Trust {
+  return { kind: 'genesis', clusterId: proof.checkpoint.origin.split('/')[1] ?? '' }
+}
+
+function requiring(world: ReceiptWorld): Trust {
+  const parsed = parseTrustPolicy(bytesOf(`${world.trustPolicy()}require lineage\n`))
+  if (parsed.kind === 'refused') throw new Error(parsed.why)
+  return { kind: 'policy', policy: parsed.value }
+}
+
+function outcome(receipt: Receipt, trust = trustOf(receipt)): string {
+  const { verdict, keysFrom, findings } = checkReceipt(receipt, trust)
+  const { step = '', found = '' } = findings.findLast((each) => each.verdict === verdict) ?? {}
+  return `${verdict} ${String(keysFrom)} ${step}: ${found}`
+}
+
+await t.test(
+  'each honest way to change people and rules is proven, and not without its steps',
+  async (t) => {
+    for (const [name, receipt] of Object.entries(await honestLineages())) {
+      t.match(outcome(receipt), /^valid genesis lineage: .* by \d+ approved change/, name)
+      const { lineage: _lineage, ...bare } = receipt
+      t.match(outcome(bare), /^undecided null lineage/, name)
+    }
+  },
+)
+
+await t.test('what the nodes make up fails at the lineage, and at no earlier step', async (t) => {
+  for (const { name, receipt, verdict, why } of await forgedLineages()) {
+    t.match(outcome(receipt), new RegExp(`^${verdict} null lineage: .*${why.source}`), name)
+  }
+  const { world, receipt } = await withInventedKey()
+  const approved = withSteps(receipt, signedStep(world, bringingTheKey))
+  t.match(
+    outcome(approved),
+    /^valid genesis/,
+    'the same key counts once the admins have approved it',
+  )
+  t.match(outcome(receipt), /^undecided/, 'and the verifier does not remember that')
+  const proofs = new Proofs({ genesis: encodeCanonical(world.genesis as unknown as Json) })
+  t.throws(() => proofs.open(bytesOf(renderReceipt(receipt))), { code: 'UNPROVEN' })
+})
+
+await t.test('an older cluster says whose word counts, and proves it on demand', async (t) => {
+  const world = companyWorld({}, 10)
+  const founded = world.activated({ '/prod/a': 1 })
+  t.match(outcome(await world.receipt(founded), requiring(world)), /^valid genesis/)
+  join(world, 'frank', ['operators'])
+  const { changeId } = world.carry({ by: 'alice', set: { '/prod/b': 1 } }, ['bob', 'frank'])
+  world.certify()
+  const plain = await world.receipt(changeId)
+  t.notMatch(renderReceipt(plain), '"lineage"', 'released verifiers refuse the member')
+  t.match(outcome(plain), /^valid nodes lineage: .* rest on the word of the nodes/)
+  t.match(outcome(plain, requiring(world)), /^undecided null lineage: .*receipt --lineage/)
+  world.asksLineage = true
+  t.match(outcome(await world.receipt(changeId), requiring(world)), /^valid genesis/)
+
+  const forged = await withInventedKey({}, 10)
+  t.match(outcome(forged.receipt), /^valid nodes/)
+  t.match(outcome(forged.receipt, requiring(forged.world)), /^undecided null lineage/)
+})
+
+await t.test('the line of the trust policy has one form, and is written back', (t) => {
+  const text = `${companyWorld().trustPolicy()}require lineage\n`
+  const parsed = parseTrustPolicy(bytesOf(text))
+  t.equal(parsed.kind === 'ok' && renderTrustPolicy(parsed.value), text)
+  t.match(parseTrustPolicy(bytesOf(text.replace('lineage', 'linage'))), {
+    why: /a require line is: require lineage/,
+  })
+  t.end()
+})
+
+await t.test('a lineage reaches back across a restore', async (t) => {
+  const world = companyWorld()
+  join(world, 'frank', ['operators'])
+  world.certify()
+  world.restore()
+  const { changeId } = world.carry({ by: 'alice', set: { '/prod/b': 1 } }, ['bob', 'frank'])
+  world.certify()
+  t.match(outcome(await world.receipt(changeId), world.trust), /^valid genesis .* by 1 approved/)
+})
+
+await t.test('later edits of a group and of a policy add no step', async (t) => {
+  const world = companyWorld()
+  join(world, 'frank', ['admins', 'operators'])
+  for (let n = 0; n < 10; n++) {
+    join(world, `new-${String(n)}`, ['admins', 'operators'], ['bob', 'frank'])
+    const rules = [
+      rule('other', [`/other/${String(n)}`]),
+      ...(world.genesis.policies[2]?.document.rules ?? []),
+    ]
+    world.carry({ by: 'alice', set: { '/sys/policies/prod': json(policy(...rules)) } }, quorum)
+    settle(world)
+  }
+  const { changeId } = world.carry({ by: 'alice', set: { '/prod/a': 1 } }, ['frank', 'new-9'])
+  world.certify()
+  t.match(outcome(await world.receipt(changeId)), /^valid genesis .* by 2 approved changes/)
+})
+
+await t.test('the paths that the lineage of a rollback reveals are known', async (t) => {
+  const { restoredValues } = await honestLineages()
+  const paths = pathsInLineage(bytesOf(renderReceipt(restoredValues)))
+  t.strictSame(paths, ['/prod/a', '/prod/b', '/prod/other'])
+})
+
+await t.test('every activation of a random history of governance is proven', async (t) => {
+  const everybody = ['alice', 'bob', 'carol', 'dave', 'erin', 'frank']
+  const some = fc.subarray(everybody, { minLength: 4 })
+  const name = fc.constantFrom('admins', 'operators', 'extra')
+  const rules = fc.record({ name, paths: fc.constantFrom('/prod/**', '/sys/**', '/other/**') })
+  const write = fc.oneof(
+    fc
+      .tuple(name, some)
+      .map(([id, members]) => ({ [`/sys/groups/${id}`]: json(group(id, members)) })),
+    fc.tuple(fc.constantFrom('a', 'b'), fc.option(rules, { freq: 3 })).map(([id, given]) => ({
+      [`/sys/policies/${id}`]:
+        given &&
+        json(
+          policy(
+            rule('r', [given.paths], { need: [{ count: 2, group: given.name }], ...withRollback }),
+          ),
+        ),
+    })),
+    fc.option(fc.nat(3), { freq: 3 }).map((value) => ({ '/prod/a': value })),
+  )
+  const move = fc.record({
+    write,
+    people: fc.shuffledSubarray(everybody, { minLength: 6 }),
+    then: fc.constantFrom('stays', 'stays', 'granted', 'proposed'),
+  })
+  let [proven, rolledBack] = [0, 0]
+  await fc.assert(
+    fc.asyncProperty(fc.array(move, { minLength: 12, maxLength: 12 }), async (moves) => {
+      const world = companyWorld()
+      join(world, 'frank', ['operators'])
+      const ids: string[] = []
+      for (const { write: set, people, then } of moves) {
+        const [by = '', ...others] = people
+        const before = Object.fromEntries(
+          Object.keys(set).map((path) => [path, world.value(path) ?? null]),
+        )
+        const attempt = (fields: Parameters<typeof world.propose>[0]) => {
+          const { changeId, contentDigest } = world.propose(fields)
+          for (const other of others) {
+            if (world.state(changeId) === 'OPEN')
+              world.decide('approve', other, changeId, {}, signerOf(other))
+          }
+          if (world.state(changeId) === 'ACTIVE') ids.push(changeId)
+          return { changeId, contentDigest }
+        }
+        const target = attempt({ by, set })
+        if (then === 'granted') world.askBack(by, target.changeId)
+        if (then === 'proposed') attempt({ by, kind: 'rollback', target, set: before })
+        if (world.state(target.changeId) === 'ROLLED_BACK') rolledBack++
+        settle(world)
+      }
+      world.certify()
+      for (const changeId of ids) {
+        const found = outcome(await world.receipt(changeId), world.trust)
+        if (!found.startsWith('valid genesis')) throw new Error(`${changeId}: ${found}`)
+        proven++
+      }
+    }),
+    { numRuns: isThorough ? 60 : 6, endOnFailure: true },
+  )
+  t.ok(proven > 20 && rolledBack > 4, `${String(proven)} receipts, ${String(rolledBack)} rollbacks`)
+})
