@@ -40,7 +40,8 @@ export const linesOf = (cases: readonly ReceiptCase[]): string =>
 /** The few that are kept in test/fixtures/receipts.ndjson. */
 export async function publishedCases(): Promise<readonly ReceiptCase[]> {
   const { plain, risky, rolledBack, moved } = await honestReceipts()
-  const good = Object.entries({ plain, risky, rolledBack, moved })
+  const { generations } = await honestLineages()
+  const good = Object.entries({ plain, risky, rolledBack, moved, generations })
   const keyed = (await withAuthenticators()).slice(0, 1)
   return [...good.map(([name, each]) => caseOf(name, each)), ...keyed, ...tampered(plain)].map(
     (each) => ({

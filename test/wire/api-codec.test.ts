@@ -406,7 +406,7 @@ await t.test('a refusal keeps its code; one of a newer node becomes INTERNAL', (
 
 await t.test('a receipt crosses as the bytes that it is', (t) => {
   const { request, response } = auditMethods.getReceipt
-  const asked = { changeId: '00'.repeat(16), level: 'witnessed', local: true }
+  const asked = { changeId: '00'.repeat(16), level: 'witnessed', local: true, lineage: true }
   t.same(request.decode(request.encode(asked)), asked)
   const receipt = new TextEncoder().encode('{}')
   t.same(Buffer.from(response.decode(response.encode({ receipt })).receipt), Buffer.from(receipt))

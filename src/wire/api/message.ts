@@ -140,7 +140,8 @@ export function orNull<Value, Wire>({
 const isAbsent = (wire: unknown): wire is Absent => wire === null || wire === undefined
 
 function isEmpty(wire: unknown): boolean {
-  return isAbsent(wire) || wire === 0 || (wire as { readonly length?: number }).length === 0
+  if (isAbsent(wire) || wire === 0 || wire === false) return true
+  return (wire as { readonly length?: number }).length === 0
 }
 
 export function present<T>(wire: T | Absent, name: string): T {

@@ -50,6 +50,7 @@ await t.test('a stranger who knows genesis sees who changed what, and who agreed
     'state valid',
     'signatures valid',
     'rules valid',
+    'lineage valid',
   ])
   t.equal(report.level, 'certified')
   t.match(report.change, {
