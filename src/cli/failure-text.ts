@@ -1,7 +1,7 @@
 /** An error in words for the person who typed the command: what happened, the facts, and what to do next. */
 import { errorTable, type CountersignError } from '../base/errors.js'
 import { plainWords } from '../client/review/index.js'
-import { escapeLine, escapeLines, type Style } from './terminal-text.js'
+import { escapeLine, escapeSentence, type Style } from './terminal-text.js'
 import { timeText } from './time.js'
 
 export interface FailureContext {
@@ -20,13 +20,13 @@ export function failureLines(
   const { style, isTerminal } = options
   const { code, details } = error
   const { message, next, showsDetails } = explain(error, options)
-  const text = escapeLines(message)
+  const text = message.split('\n').map(escapeSentence).join('\n')
   // Saying no is not an error.
   if (code === 'CANCELLED') return [text]
   const { requestId } = details
   const facts = showsDetails ? detailLines(error) : []
   const request = typeof requestId === 'string' ? [`  request: ${escapeLine(requestId)}`] : []
-  const nextLine = `  ${style.cyan('next')}: ${escapeLine(next)}`
+  const nextLine = `  ${style.cyan('next')}: ${escapeSentence(next)}`
   if (!isTerminal) return [`error ${code}: ${text}`, ...facts, ...request, nextLine]
   return [
     `${style.red('error')}: ${text}`,
@@ -90,7 +90,7 @@ function detailLines({ details, message }: CountersignError): string[] {
     const text = typeof value === 'string' ? value : JSON.stringify(value)
     if (typeof text !== 'string' || text.length > 500) continue
     if (!message.includes(Array.isArray(value) ? value.join(',') : text)) {
-      lines.push(`  ${escapeLine(name)}: ${escapeLine(text)}`)
+      lines.push(`  ${escapeLine(name)}: ${escapeSentence(text)}`)
     }
   }
   return lines.slice(0, 8)

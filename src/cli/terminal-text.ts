@@ -2,7 +2,7 @@
 import path from 'node:path'
 import type { CliEnvironment, TextSink } from './environment.js'
 
-export { escapeLine, escapeLines } from '../client/review/index.js'
+export { escapeJson, escapeLine, escapeLines, escapeSentence } from '../client/review/index.js'
 
 /** Colours for people at a terminal; nothing when output is piped or NO_COLOR is set. */
 export interface Style {

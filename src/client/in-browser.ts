@@ -10,6 +10,8 @@ export {
   type ProposedOp,
   type StageInput,
 } from './messages.js'
+export { createWriteCheck } from './check-writes.js'
+export { verifyOldValues, type ClaimedWrite } from './old-values.js'
 export { composeProposal, type Proposal, type ProposalSource } from './proposals/compose.js'
 export { requestOfInverse } from './proposals/inverse.js'
 export { requestOf, titleOf, type ProposalRequest } from './proposals/request.js'

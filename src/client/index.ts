@@ -41,6 +41,8 @@ export {
   type ProposeInput,
   type StageInput,
 } from './messages.js'
+export { createWriteCheck, type WriteCheck } from './check-writes.js'
+export { verifyOldValues, type ClaimedWrite, type OldValueSource } from './old-values.js'
 export { composeProposal, type Proposal, type ProposalSource } from './proposals/compose.js'
 export { requestOfInverse } from './proposals/inverse.js'
 export { requestOf, titleOf, type ProposalRequest } from './proposals/request.js'

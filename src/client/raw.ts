@@ -30,12 +30,12 @@ import type {
   ChangeView,
   DecisionView,
   DetectionView,
-  DiffView,
   EntryContent,
   EntryView,
   RiskReportView,
   WrittenPath,
 } from '../state-machine/index.js'
+import type { ShownDiff } from './review/index.js'
 import type { CountersignClient, ReadOptions } from './types.js'
 
 /** A revision whose bytes agree with everything that was claimed about it. */
@@ -87,8 +87,27 @@ export function openRevision(
     agree('title', change.title, body.title)
     agree('kind', change.kind, body.kind)
     agree('paths', change.paths.join(' '), body.ops.map((op) => op.path).join(' '))
+  } else {
+    agree('previousDigest', contentDigest, signedDigestOf(change, number))
   }
   return { ...opened, contentDigest }
+}
+
+/**
+ * The digest of an earlier revision, as the later ones name it. Otherwise a node could make up an earlier revision
+ * from which the latest one seems not to differ.
+ */
+function signedDigestOf(change: ChangeView, revision: number): Hex32 | undefined {
+  const envelopes = new Map(change.revisions.map((view) => [view.revision, view.envelope]))
+  let digest: Hex32 | undefined = change.contentDigest
+  for (let later = change.revision; later > revision; later -= 1) {
+    const envelope = envelopes.get(later)
+    if (envelope === undefined || messageDigest(envelope.type, envelope.body) !== digest) {
+      return undefined
+    }
+    digest = openContent(envelope, []).body.previousDigest
+  }
+  return revision < change.revision ? digest : undefined
 }
 
 /** What a signed revision puts where; says nothing about who signed. Throws NON_CANONICAL, BAD_TYPE. */
@@ -181,11 +200,11 @@ export function openComment(said: DecisionView | ActionView): string | undefined
   return typeof value === 'string' ? value : undefined
 }
 
-/** What the ops would do to what stands now. A value that is missing shows as no content. */
+/** What the ops would do to what stands now. A value that is missing has no content, and its digest in `missing`. */
 export function diffOps(
   opened: Pick<OpenedRevision, 'values'> & { readonly ops: readonly Op[] },
   current: Pick<CurrentEntries, 'entries'>,
-): readonly DiffView[] {
+): readonly ShownDiff[] {
   return opened.ops.map((op) => {
     const entry = current.entries.get(op.path)
     const after = contentOf(op, opened.values)
@@ -194,6 +213,7 @@ export function diffOps(
       modRevision: entry?.modRevision ?? 0,
       ...(entry === undefined ? {} : { before: entry.content }),
       ...(after === undefined ? {} : { after }),
+      ...(after === undefined && 'detached' in op && { missing: op.detached.digest }),
     }
   })
 }
@@ -202,7 +222,7 @@ export function diffOps(
 export function diffWayBack({
   body,
   values,
-}: Pick<OpenedRevision, 'body' | 'values'>): readonly DiffView[] {
+}: Pick<OpenedRevision, 'body' | 'values'>): readonly ShownDiff[] {
   return diffOps({ ops: body.rollback?.ops ?? [], values }, { entries: new Map() })
 }
 

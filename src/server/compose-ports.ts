@@ -49,6 +49,7 @@ export async function startPorts(
   const leader = client.proposeStream()
   const status = await startStatus({
     ...shared,
+    genesis: parts.genesis,
     webhooks: () => notifier.facts(),
     logLinesLost: parts.logLinesLost,
     listen: config.listen.status,

@@ -13,6 +13,7 @@ import { CountersignError } from '../../src/base/errors.js'
 import { createMachine, type Machine } from '../../src/state-machine/index.js'
 import { payloadType, signBody, verifyStrict } from '../../src/signing/index.js'
 import { readKeyFile } from '../../src/signing/key-file.js'
+import { receiptOnDemand } from '../audit/receipt/receipts-on-demand.js'
 
 export interface LoneMachine extends CountersignClient {
   readonly machine: Machine
@@ -23,8 +24,18 @@ export async function loneMachine(directory: string): Promise<LoneMachine> {
   const decoded = decodeGenesis(await readFile(path.join(directory, 'genesis.json')))
   if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
   const machine = createMachine(decoded.genesis, decoded.clusterId)
+  const leaves = [...machine.genesisLeaves()]
+  // Tests apply entries of their own too, and receipts need the leaves of all.
+  const apply = machine.apply.bind(machine)
+  machine.apply = (...given) => {
+    const applied = apply(...given)
+    leaves.push(...applied.leaves)
+    return applied
+  }
   // The first leader's no-op is entry 1.
-  machine.skip(1, 1)
+  leaves.push(...machine.skip(1, 1).leaves)
+  const keyOf = (node: string, use: string) =>
+    readKeyFile(path.join(directory, 'nodes', node, `${use}.key.pem`))
   const revision = (): number => machine.status().appliedIndex
 
   const submit = (message: SignedMessage): Promise<SubmitResult> => {
@@ -81,7 +92,7 @@ export async function loneMachine(directory: string): Promise<LoneMachine> {
       }),
     history: (at, query) =>
       Promise.resolve({
-        value: machine.reads.history(at, { limit: query?.limit ?? 1000 }),
+        value: machine.reads.history(at, { ...query, limit: query?.limit ?? 1000 }),
         revision: revision(),
       }),
     async *watch({ prefix, afterRevision, reader }): AsyncGenerator<WatchEvent, void> {
@@ -92,7 +103,7 @@ export async function loneMachine(directory: string): Promise<LoneMachine> {
         yield { kind: 'batch', more: false, ...batch }
       }
     },
-    receipt: () => Promise.reject(new CountersignError('NOT_CERTIFIED', 'nobody cosigns here')),
+    receipt: (changeId) => receiptOnDemand({ machine, leaves }, keyOf, changeId),
     checkpoint: () => Promise.reject(new CountersignError('NOT_CERTIFIED', 'nobody cosigns here')),
     signals: () => Promise.reject(new CountersignError('UNREACHABLE', 'no node collects here')),
     postSamples: () => Promise.reject(new CountersignError('UNREACHABLE', 'no node collects here')),

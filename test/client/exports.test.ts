@@ -5,11 +5,14 @@ import * as client from '../../src/client/index.js'
 import * as openfeature from '../../src/client/openfeature/index.js'
 
 const clientNames = `composeAck composeAction composeDecision composeProposal composePropose
-  composeReadToken composeReadTokenAsync composeSamples composeStage connect currentCa
+  composeReadToken composeReadTokenAsync composeSamples composeStage connect createWriteCheck
+  currentCa
   diffOps diffWayBack featureLevelMax generateIdentity kindOfPaths messageLifeMs
   nextRevisionOf openComment openEvidence openReport openRevision openRisk openSealed
   outcomeOfRejection readClusterDirectory readCurrent readFailure recipientsOf requestOf
-  requestOfInverse sealValue sign signAsync signForPreview titleOf valueOf`.split(/\s+/)
+  requestOfInverse sealValue sign signAsync signForPreview titleOf valueOf verifyOldValues`.split(
+  /\s+/,
+)
 
 await t.test('the entries of the package export what they have exported', (t) => {
   t.same(Object.keys(config), ['CountersignError', 'openConfig'])

@@ -1,12 +1,9 @@
-/** Health, times and users' text in words, without a browser. */
-import fc from 'fast-check'
+/** Health and times in words, without a browser. */
 import t from 'tap'
-import { escapeLine } from '../../src/client/review/index.js'
 import { statusView, type StatusView } from '../../src/server/admin/status-view.js'
 import { healthOf } from '../../src/web/nodes/health.js'
 import { pageOf } from '../../src/web/nodes/other-pages.js'
 import { ageText, momentText } from '../../src/web/parts/moments.js'
-import { readable } from '../../src/web/parts/readable.js'
 import { FakeNode } from '../server/admin/fake-node.js'
 
 const fake = statusView(new FakeNode().status(), { nowMs: 0, tickMs: 10 })
@@ -84,30 +81,3 @@ await t.test('ages, and exact times with 24 hours and their zone', async (t) => 
     ],
   )
 })
-
-await t.test(
-  'emoji and Persian stay whole; what could hide or reorder text does not',
-  async (t) => {
-    const whole = ['\u26a0\ufe0f', '👩\u200d💻', '1\ufe0f\u20e3', '🇺🇦', 'می\u200cخواهم', 'שלום']
-    for (const text of whole) t.equal(readable(`a ${text} b`), `a ${text} b`)
-    const escaped = [
-      'a\u200db',
-      'a\u200cb',
-      'a\ufe0f',
-      '😀\u202e',
-      '😀\u{e0041}',
-      '😀\u200d😀',
-      'a\nb',
-    ]
-    for (const text of escaped) t.equal(readable(text), escapeLine(text))
-    const unit = fc.constantFrom(...whole, ...escaped, '\u2066', '\u200f', '\u001b', '\u200d')
-    fc.assert(
-      fc.property(fc.string({ unit }), (text) => {
-        const shown = readable(text)
-        const isLossless = escapeLine(shown) === escapeLine(text)
-        return isLossless && !/[\p{Cc}\p{Bidi_Control}\u{e0041}]/u.test(shown)
-      }),
-      { seed: 1 },
-    )
-  },
-)

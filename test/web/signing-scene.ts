@@ -8,6 +8,8 @@ import { CountersignError } from '../../src/base/errors.js'
 import type { ConfigCallers } from '../../src/node/config/index.js'
 import { writeKeyFile } from '../../src/signing/key-file.js'
 import { costMin } from '../../src/signing/sealed-container.js'
+import { receiptOnDemand } from '../audit/receipt/receipts-on-demand.js'
+import { AuditedWorld } from '../state-machine/audited-world.js'
 import { signerOf, World } from '../state-machine/world.js'
 import { FakeNode } from '../server/admin/fake-node.js'
 import { scene, type Scene } from './browser.js'
@@ -52,10 +54,14 @@ export async function sceneOf<W extends World>(
   const node = new FakeNode()
   node.machine = world.machine
   node.clusterId = world.clusterId
+  if (world instanceof AuditedWorld) {
+    node.receipt = (changeId) =>
+      receiptOnDemand(world, (id, use) => signerOf(`${id} ${use}`), changeId)
+  }
   const here = await scene(t, {
     node,
     view,
-    status: { config: callers },
+    status: { config: callers, genesis: world.genesis },
     messages: {
       callers,
       noise: { waitMs: () => 0, charge: () => undefined },

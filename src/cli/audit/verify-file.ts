@@ -27,7 +27,7 @@ import {
   type StateProof,
 } from '../../state-machine/index.js'
 import { plainReason } from '../../client/review/index.js'
-import { escapeLine } from '../terminal-text.js'
+import { escapeJson, escapeLine } from '../terminal-text.js'
 
 interface StateCheck {
   readonly proof: StateProof
@@ -55,7 +55,7 @@ export function provenStateLine({ path, record }: StateProof): string {
   if (record === null) return `  ${escapeLine(path)}  did not exist`
   const { content, modRevision } = record
   const value = content.kind === 'sealed' ? '(sealed)' : JSON.stringify(content.value)
-  return `  ${escapeLine(path)} = ${escapeLine(value)}  (since revision ${String(modRevision)})`
+  return `  ${escapeLine(path)} = ${escapeJson(value)}  (since revision ${String(modRevision)})`
 }
 
 /**

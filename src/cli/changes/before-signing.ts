@@ -6,8 +6,8 @@ import {
   type Preview,
   type Read,
 } from '../../client/index.js'
+import type { ShownDiff } from '../../client/review/index.js'
 import type { AsyncSigner } from '../../signing/index.js'
-import type { DiffView } from '../../state-machine/index.js'
 import { badInput } from '../failures.js'
 import { unchangedPaths } from '../present/diff.js'
 import { reviewLines, signatoryLines, type Reviewed } from '../present/review.js'
@@ -33,10 +33,12 @@ export async function reviewBeforeSigning(
 }
 
 /** People are not asked to look at a change that changes nothing. */
-export function refuseUnchanged(diff: readonly DiffView[]): void {
+export function refuseUnchanged(diff: readonly ShownDiff[]): void {
   const unchanged = unchangedPaths(diff)
   if (unchanged.length === diff.length && unchanged.length > 0) {
-    throw badInput('Every path already has this value.', 'There is nothing to propose.')
+    const why = diff.find(({ unverified }) => unverified !== undefined)?.unverified
+    const doubt = why === undefined ? '' : ` That is the word of one node: ${why}.`
+    throw badInput('Every path already has this value.', `There is nothing to propose.${doubt}`)
   }
 }
 

@@ -47,7 +47,7 @@ export async function composeChange(
     )
   }
   const dependsOn = await findChangeIds(client, request.dependsOn)
-  const { message, diff, rollbackDiff } = await composeProposal(
+  const { message, diff, rollbackDiff, writers } = await composeProposal(
     client,
     { ...request, title, dependsOn },
     { ...author, ...next },
@@ -56,6 +56,7 @@ export async function composeChange(
   const { reason, deployment } = request
   const reviewed: Reviewed = {
     ...{ body: message.body, contentDigest: message.digest, diff, rollbackDiff, missing: [] },
+    writers,
     ...(reason === undefined ? {} : { rationale: reason }),
     ...(deployment?.risk === undefined ? {} : { deploymentRisk: deployment.risk }),
   }

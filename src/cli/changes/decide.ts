@@ -16,7 +16,7 @@ import {
   type SignedMessage,
   type SubmitResult,
 } from '../../client/index.js'
-import { movedSince, plainWords } from '../../client/review/index.js'
+import { movedSince, plainWords, refuseUnread } from '../../client/review/index.js'
 import type { AsyncSigner } from '../../signing/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import {
@@ -103,6 +103,7 @@ export async function decide(
   const read = await readAll(decider, ids)
   checkCodes(read, options.code ?? [])
   for (const { change } of read) refuseProductionChange(await session.cluster(), change)
+  for (const { opened } of read) refuseUnread(word, opened)
   if (word === 'rollback') for (const { change } of read) refuseRollback(change, author.person)
   // Before somebody reads in vain, or signs some of several.
   if (asks || read.length > 1) await checkAll(decider, read)
@@ -221,6 +222,7 @@ async function agree(
       decider,
       shown.map(({ change }) => change.changeId),
     )
+    for (const { opened } of now) refuseUnread(word, opened)
     await checkAll(decider, now)
     const moved = now.flatMap((found, at) => {
       const before = shown[at]
@@ -301,7 +303,7 @@ function commandOf(word: DecisionWord): string {
 }
 
 function readOne({ session, client, author }: Decider, id: string): Promise<OpenChange> {
-  return openChange(session, client, id, { asker: author.person })
+  return openChange(session, client, id, { asker: author.person, showsDiff: !session.output.json })
 }
 
 function readAll(decider: Decider, ids: readonly string[]): Promise<readonly OpenChange[]> {

@@ -1,4 +1,4 @@
-/** A change as its signed bytes say, together with the current values. Every decision starts from this. */
+/** A change as its signed bytes say, together with the verified old values. Every decision starts from this. */
 import { CountersignError } from '../../base/errors.js'
 import {
   diffOps,
@@ -11,7 +11,9 @@ import {
 import { compareRevisions, differenceText } from '../../client/review/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
+import { unasked, verifiedDiff } from './old-values.js'
 import { usage } from '../failures.js'
+import { isShownAsDiff } from '../present/diff.js'
 import type { Reviewed } from '../present/review.js'
 import type { Session } from '../session.js'
 import { gather } from '../shared-options.js'
@@ -30,11 +32,19 @@ export interface OpenChange {
   readonly revision: number
 }
 
+interface OpenOptions {
+  readonly asker?: string
+  readonly revision?: number
+  readonly local?: boolean
+  /** False where the difference is not shown: its old values then stay unverified. */
+  readonly showsDiff?: boolean
+}
+
 export async function openChange(
   session: Session,
   client: CountersignClient,
   text: string,
-  options: { readonly asker?: string; readonly revision?: number; readonly local?: boolean } = {},
+  options: OpenOptions = {},
 ): Promise<OpenChange> {
   const { clusterId } = await session.cluster()
   const changeId = await findChangeId(client, text)
@@ -55,6 +65,11 @@ export async function openChange(
   )
   const isOpen = isOpenState(change.state)
   const now = new Map(current.base.map((item) => [item.path, item.modRevision]))
+  const writers = new Map([...current.entries].map(([path, entry]) => [path, entry.changeId]))
+  const diff = diffOps({ ops: body.ops, values: opened.values }, current)
+  const claimed = { diff, base: body.base, writers }
+  const checked = async () =>
+    options.showsDiff === false ? unasked(claimed) : verifiedDiff(session, claimed, read)
   return {
     change,
     opened,
@@ -62,7 +77,7 @@ export async function openChange(
     reviewed: {
       body,
       contentDigest: opened.contentDigest,
-      diff: diffOps({ ops: body.ops, values: opened.values }, current),
+      diff: isShownAsDiff(change.state, body.kind) ? await checked() : diff,
       rollbackDiff: diffWayBack(opened),
       missing: opened.missing,
       ...(opened.rationale === undefined ? {} : { rationale: opened.rationale }),
@@ -70,7 +85,7 @@ export async function openChange(
     moved: body.base.flatMap(({ path, modRevision }) =>
       !isOpen || now.get(path) === modRevision ? [] : [path],
     ),
-    writers: new Map([...current.entries].map(([path, entry]) => [path, entry.changeId])),
+    writers,
   }
 }
 

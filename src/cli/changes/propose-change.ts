@@ -21,6 +21,7 @@ import type { Session } from '../session.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { timeText } from '../time.js'
 import { previewMessage, refuseUnchanged, reviewBeforeSigning } from './before-signing.js'
+import { verifiedSheet } from './old-values.js'
 import { reportSubmitted } from './outcome.js'
 
 /** `compose` is called again when something has moved, with what was typed and read the first time. */
@@ -50,7 +51,8 @@ async function agree(
   let shown = await compose()
   let news: readonly string[] = []
   for (;;) {
-    refuseUnchanged(shown.reviewed.diff)
+    const reviewed = await verifiedSheet(session, shown.reviewed, !output.json)
+    refuseUnchanged(reviewed.diff)
     // Beside --json nobody reads remarks. With --yes they decide nothing, and are not worth a touch.
     const needsTouch = signer.description !== undefined
     const isUnread = output.json || (needsTouch && !asks)
@@ -65,7 +67,7 @@ async function agree(
     const worst = worstIn(preview?.risk ?? undefined)
     await reviewBeforeSigning(
       session,
-      shown.reviewed,
+      reviewed,
       proposalQuestion([{ title, ...(worst !== undefined && { worst }) }], revision),
       [...riskLines(preview, output.remarkStyle), ...(news.length === 0 ? [] : ['', ...news])],
     )

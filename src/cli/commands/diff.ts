@@ -14,7 +14,7 @@ export function define(command: Command, open: OpenSession): void {
     .option('--revision <number>', 'an earlier revision of the change', countOption)
     .addHelpText(
       'after',
-      '\nAn open change is compared with the current values. For a closed change, it\nshows what the change wrote or would have written.',
+      '\nAn open change is compared with the values that it was proposed on. For a\nclosed change, it shows what the change wrote or would have written.',
     )
     .action(async (text: string, options: { readonly revision?: number }) => {
       const session = open()
@@ -36,7 +36,12 @@ export function define(command: Command, open: OpenSession): void {
           revision,
         },
         () => [
-          ...changeLines(reviewed.diff, output.style, isPassed ? 'SUPERSEDED' : change.state),
+          ...changeLines(
+            reviewed.diff,
+            output.style,
+            isPassed ? 'SUPERSEDED' : change.state,
+            reviewed.body.kind,
+          ),
           output.style.dim(`short code ${shortCode(reviewed.contentDigest)}`),
         ],
       )

@@ -7,6 +7,7 @@ import type { OpenSession } from '../command-module.js'
 import { usage } from '../failures.js'
 import { explain } from '../failure-text.js'
 import { countOption, gather } from '../shared-options.js'
+import { verifiedDiff } from '../changes/old-values.js'
 import { diffLines } from '../present/diff.js'
 import { plainJson } from '../present/plain-json.js'
 import { decisionQuestion, proposalQuestion } from '../present/review.js'
@@ -122,7 +123,13 @@ async function importOnce(session: Session, client: CountersignClient, task: Tas
   const { wish, options, done } = task
   const { plan, prepared, secrets } = await prepare(session, client, task)
   const { overtaken } = plan
-  const shown = maskSecrets(plan.differences, secrets)
+  const writers = new Map(plan.entries.map(({ path, changeId }) => [path, changeId]))
+  const verified = await verifiedDiff(session, {
+    diff: plan.differences,
+    base: plan.differences,
+    writers,
+  })
+  const shown = maskSecrets(verified, secrets)
   const result = (): object => ({
     ...{ below: wish.origin.below, same: plan.same, waiting: plan.waiting },
     ...{ differences: plainJson(shown), changes: done.changes },

@@ -9,6 +9,7 @@ import { needText, plainWords } from '../../client/review/index.js'
 import type { OpenSession } from '../command-module.js'
 import { titleOf } from '../../client/index.js'
 import { composeChange } from '../changes/compose-change.js'
+import { verifiedSheet } from '../changes/old-values.js'
 import { escapeLine } from '../terminal-text.js'
 import { plainJson } from '../present/plain-json.js'
 import { reviewLines } from '../present/review.js'
@@ -34,7 +35,8 @@ export function define(command: Command, open: OpenSession): void {
       const asked = await readRequest(options, session)
       // Nobody else reads it.
       const request = { ...asked, title: titleOf(asked) ?? 'Preview' }
-      const { message, reviewed: composed } = await composeChange(client, request, author)
+      const { message, reviewed: claimed } = await composeChange(client, request, author)
+      const composed = await verifiedSheet(session, claimed)
       const { value: preview, revision } = await needPreview(client, message, signer)
       const secrets = pathsWithSecrets(composed.diff, [preview.risk])
       const reviewed = {

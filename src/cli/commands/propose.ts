@@ -37,6 +37,6 @@ async function requestLike(
   text: string,
   wanted: ChangeRequest,
 ): Promise<ChangeRequest> {
-  const { opened } = await openChange(session, client, text)
+  const { opened } = await openChange(session, client, text, { showsDiff: false })
   return requestOf(opened, wanted.ops.length > 0)
 }

@@ -25,7 +25,10 @@ export function define(command: Command, open: OpenSession): void {
       const wanted = await readRequest(options, session)
 
       async function compose(): Promise<ComposedChange> {
-        const found = await openChange(session, client, changeId, { asker: person })
+        const found = await openChange(session, client, changeId, {
+          asker: person,
+          showsDiff: false,
+        })
         const { change, opened } = found
         if (!isOpenState(change.state)) {
           throw new CountersignError(

@@ -33,7 +33,7 @@ async function proposeInverse(
   const client = await session.client()
   const changeId = await findChangeId(client, text)
   await proposeChange(session, async () => {
-    const found = await openChange(session, client, changeId)
+    const found = await openChange(session, client, changeId, { showsDiff: false })
     checkCodes([found], code)
     const request = {
       ...(await requestOfInverse(client, found.change)),

@@ -11,6 +11,7 @@ import { readCurrent, signAsync, valueOf, type CountersignClient } from '../../c
 import { plainWords } from '../../client/review/index.js'
 import { encodeCanonical, sha256Hex } from '../../signing/index.js'
 import { composeChange } from '../changes/compose-change.js'
+import { verifiedSheet } from '../changes/old-values.js'
 import type { Output } from '../output.js'
 import { proposalQuestion, reviewLines } from '../present/review.js'
 import type { Session } from '../session.js'
@@ -71,7 +72,7 @@ export async function proposeDeployment(
     { changeId },
   )
   if (message.body.base[0]?.modRevision !== standing.modRevision) return false
-  log.note(...reviewLines(reviewed, log.remarkStyle), '')
+  log.note(...reviewLines(await verifiedSheet(session, reviewed), log.remarkStyle), '')
   // A pipeline has nobody to ask, even where its runner gives it a terminal.
   if (!isAgent) await session.confirm(proposalQuestion([{ title: message.body.title }]))
   try {

@@ -15,6 +15,7 @@ import { sha256Hex, type Json, type JsonObject, type AsyncSigner } from '../../s
 import { needPreview, refuseUnchanged } from '../changes/before-signing.js'
 import type { ChangeRequest } from '../changes/change-request.js'
 import { composeChange } from '../changes/compose-change.js'
+import { verifiedSheet } from '../changes/old-values.js'
 import { openChange } from '../changes/open-change.js'
 import { badInput, usage } from '../failures.js'
 import { tierIn } from '../present/risk.js'
@@ -131,7 +132,7 @@ export function proposingTools(
       async run({ change, comment }, { signal }) {
         await readAgent(client, person)
         const { clusterId } = await session.cluster()
-        const found = await openChange(session, client, change, { asker: person })
+        const found = await openChange(session, client, change, { asker: person, showsDiff: false })
         const remark = comment === undefined ? {} : { comment }
         const notAfter = await client.notAfter()
         const signatory = { clusterId, person, keyId: signer.keyId, notAfter, change: found.change }
@@ -155,7 +156,10 @@ export function proposingTools(
     const author = { clusterId, person, keyId: signer.keyId }
     const request = requestOf(given, caller.name, model)
     if (given.revises === undefined) return composeChange(client, request, author)
-    const { change } = await openChange(session, client, given.revises, { asker: person })
+    const { change } = await openChange(session, client, given.revises, {
+      asker: person,
+      showsDiff: false,
+    })
     return composeChange(client, request, author, nextRevisionOf(change, { clusterId }))
   }
 
@@ -167,7 +171,7 @@ export function proposingTools(
     shown.previewed(message.body)
     return {
       verdict: 'would be accepted',
-      diff: diffOf(reviewed.diff),
+      diff: diffOf((await verifiedSheet(session, reviewed)).diff),
       needs: rules.map(
         ({ policy, rule }) => `${policy}/${rule.id}: ${needText(rule, tierIn(risk))}`,
       ),

@@ -3,6 +3,7 @@ import { isPath, isSystemPath } from '../../approval/index.js'
 import type { CountersignClient } from '../../client/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { Json } from '../../signing/index.js'
+import { jsonText } from './marked-text.js'
 import { plainContent } from './views.js'
 
 interface Named {
@@ -55,7 +56,7 @@ export function configurationResources(client: CountersignClient): Resources {
     async read(uri) {
       const path = uri.startsWith(scheme) ? uri.slice(scheme.length) : ''
       const found = path.endsWith('/') ? await below(path) : await at(path)
-      return found === undefined ? null : [{ uri, mimeType, text: JSON.stringify(found) }]
+      return found === undefined ? null : [{ uri, mimeType, text: jsonText(found) }]
     },
   }
 

@@ -6,6 +6,7 @@
  */
 import { CountersignError } from '../../base/errors.js'
 import type { Json } from '../../signing/index.js'
+import { jsonText, withMarks } from './marked-text.js'
 import type { Resources } from './resources.js'
 import {
   CLIENT_INFO_META_KEY,
@@ -73,8 +74,9 @@ function serverOf({ version, instructions, tools, resources }: Offer): McpServer
     const { signal } = context.mcpReq
     const caller = { name: clientName(server, context), signal }
     const { value, isError } = await tool.call((params.arguments ?? {}) as Json, caller)
-    const text = JSON.stringify(value)
-    return { content: [{ type: 'text', text }], structuredContent: { ...value }, isError }
+    const marked = withMarks(value)
+    const text = jsonText(marked)
+    return { content: [{ type: 'text', text }], structuredContent: { ...marked }, isError }
   })
   server.setRequestHandler('resources/list', ({ params }) =>
     explained(() => resources.list(params?.cursor)),

@@ -5,7 +5,13 @@
 import type { PathRevision, ProposeBody } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { openComment, openReport } from '../../client/index.js'
-import { groupSeats, plainWords, shownReport } from '../../client/review/index.js'
+import {
+  groupSeats,
+  plainWords,
+  shownReport,
+  unverifiedText,
+  type ShownDiff,
+} from '../../client/review/index.js'
 import { readReport } from '../../risk/index.js'
 import { shortCode, type Json, type JsonObject } from '../../signing/index.js'
 import type {
@@ -18,6 +24,7 @@ import type {
 } from '../../state-machine/index.js'
 import type { OpenChange } from '../changes/open-change.js'
 import type { Content } from '../present/content.js'
+import { isShownAsDiff } from '../present/diff.js'
 import { termLines } from '../present/review.js'
 import { rollbackLines } from '../present/rollout.js'
 import { plainStyle } from '../terminal-text.js'
@@ -42,11 +49,17 @@ export function summaryOf(change: ChangeSummary): JsonObject {
   return { change: changeId, state, title, author, approvals, paths, opened }
 }
 
-export function diffOf(diff: readonly DiffView[]): readonly Json[] {
-  return diff.map(({ path, before, after }) => ({
+/** An old value that is not verified is left out: a model would take it for a fact. */
+export function diffOf(diff: readonly ShownDiff[]): readonly Json[] {
+  return diff.map(({ path, before, after, unverified, missing }) => ({
     path,
-    ...(before === undefined ? {} : { before: plainContent(before) }),
-    ...(after === undefined ? { deleted: true } : { after: plainContent(after) }),
+    ...(before !== undefined && unverified === undefined && { before: plainContent(before) }),
+    ...(unverified !== undefined && {
+      unverified: unverifiedText(unverified, after === undefined && missing === undefined),
+    }),
+    ...(after !== undefined && { after: plainContent(after) }),
+    ...(after === undefined && missing === undefined && { deleted: true }),
+    ...(missing !== undefined && { missing: 'The node did not send the new value.' }),
   }))
 }
 
@@ -80,7 +93,11 @@ export function changeOf(found: OpenChange, nowMs: number): JsonObject {
     shortCode: shortCode(opened.contentDigest),
     terms: termLines(reviewed).map((line) => line.trim()),
     ...(reviewed.rationale === undefined ? {} : { reason: reviewed.rationale }),
-    diff: diffOf(isWaiting ? reviewed.diff : reviewed.diff.map(withoutBefore)),
+    diff: diffOf(
+      isShownAsDiff(change.state, opened.body.kind)
+        ? reviewed.diff
+        : reviewed.diff.map(withoutBefore),
+    ),
     ...(reviewed.rollbackDiff.length === 0
       ? {}
       : { rollbackWrites: diffOf(reviewed.rollbackDiff) }),

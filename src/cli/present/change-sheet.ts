@@ -40,7 +40,7 @@ export function decisionSheet(found: OpenChange, options: Options): string[] {
     moved.length === 0
       ? []
       : [
-          `${style.yellow('warning')}: ${movedText(moved)} The diff above is against the current values.`,
+          `${style.yellow('warning')}: ${movedText(moved)} The diff above is against the values that it was proposed on.`,
         ],
     ratificationLines(change, { style, nowMs }),
     rolloutLines(change, { style, nowMs }),

@@ -1,41 +1,59 @@
-/** What a change does to the current values, line by line. Computed from raw data, never fetched. */
+/** What a change does to the old values, line by line. Computed from raw data, never fetched. */
 import stringWidth from 'string-width'
-import type { ChangeState } from '../../approval/index.js'
+import type { ChangeKind, ChangeState } from '../../approval/index.js'
 import {
   compareContents,
   compareLines,
+  exactLine,
+  isSameWritten,
   keyFacts,
+  unverifiedText,
+  wholeContent,
+  type ContentDifference,
   type DiffLine,
   type RevisionDifference,
+  type ShownDiff,
   type Written,
 } from '../../client/review/index.js'
-import type { DiffView } from '../../state-machine/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { contentLine, contentLines, type Content } from './content.js'
 import { isOpenState } from './state.js'
 
-export function diffLines(diff: readonly DiffView[], style: Style): string[] {
+export function diffLines(diff: readonly ShownDiff[], style: Style): string[] {
   return diff.flatMap((item) => itemLines(item, style))
 }
 
-/**
- * Of an open change the difference against the current values. When it is closed, that difference would
- * say nothing (an active one differs from nothing): then what it wrote, or would have written.
- */
-export function changeLines(diff: readonly DiffView[], style: Style, state: ChangeState): string[] {
+/** Whether people still have to judge what it changes. An emergency is ratified after it took effect. */
+export function isShownAsDiff(state: ChangeState, kind?: ChangeKind): boolean {
+  return isOpenState(state) || (kind === 'emergency' && state === 'ACTIVE')
+}
+
+/** The difference against its base, or of a closed change all that it wrote or would have written. */
+export function changeLines(
+  diff: readonly ShownDiff[],
+  style: Style,
+  state: ChangeState,
+  kind?: ChangeKind,
+): string[] {
   if (isOpenState(state)) return diffLines(diff, style)
   const hasWritten = state === 'ACTIVE' || state === 'ROLLED_BACK'
   const heading = hasWritten ? 'What it wrote:' : 'What it would have written:'
-  return [style.dim(heading), ...writtenLines(diff, style)]
+  const lines = isShownAsDiff(state, kind) ? diffLines : writtenLines
+  return [style.dim(heading), ...lines(diff, style)]
 }
 
-/** What the ops write, without the current values. */
-export function writtenLines(diff: readonly DiffView[], style: Style): string[] {
-  return diff.flatMap(({ path, after }) =>
-    after === undefined
+/** What the ops write, without the old values. */
+export function writtenLines(diff: readonly ShownDiff[], style: Style): string[] {
+  return diff.flatMap(({ path, after, missing }) => {
+    if (missing !== undefined) return missingLine(path, style)
+    return after === undefined
       ? [`${style.red(escapeLine(path))} (deletes it)`]
-      : [style.green(escapeLine(path)), ...linesAt(path, after).map((line) => `    ${line}`)],
-  )
+      : [style.green(escapeLine(path)), ...linesAt(path, after).map((line) => `    ${line}`)]
+  })
+}
+
+function missingLine(path: string, style: Style): string {
+  return `${style.red(`? ${escapeLine(path)}`)}  (the node did not send the new value)`
 }
 
 const namesMax = 10
@@ -47,16 +65,16 @@ export function namesOf(paths: readonly string[]): string {
 }
 
 /** Paths whose value would stay exactly as it is. */
-export function unchangedPaths(diff: readonly DiffView[]): string[] {
+export function unchangedPaths(diff: readonly ShownDiff[]): string[] {
   return diff
-    .filter(
-      ({ before, after }) => before !== undefined && after !== undefined && isSame(before, after),
-    )
+    .filter(({ before, after }) => after !== undefined && isSameWritten(before, after))
     .map(({ path }) => path)
 }
 
-function itemLines(item: DiffView, style: Style): string[] {
-  const { before, after } = item
+function itemLines(item: ShownDiff, style: Style): string[] {
+  const { before, after, unverified, missing } = item
+  if (missing !== undefined) return [missingLine(item.path, style)]
+  if (unverified !== undefined) return unverifiedLines(item, unverified, style)
   const path = escapeLine(item.path)
   if (before === undefined && after === undefined)
     return [`${style.yellow(`- ${path}`)}  (deletes it, but it does not exist)`]
@@ -67,29 +85,44 @@ function itemLines(item: DiffView, style: Style): string[] {
   if (after === undefined) {
     return [style.red(`- ${path}`) + revision, ...marked(linesOf(before), '-', style.red)]
   }
-  if (isSame(before, after)) return [`= ${path}${revision}  unchanged`]
-  if (textOf(before) === textOf(after)) {
-    const [line = ''] = linesOf(after)
-    return [
-      style.yellow(`~ ${path}`) + revision,
-      ...marked([`${line}, sealed again`], '~', style.yellow),
-    ]
+  if (isSameWritten(before, after)) return [`= ${path}${revision}  unchanged`]
+  const head = style.yellow(`~ ${path}`) + revision
+  if (after.kind === 'sealed' && contentLine(before) === contentLine(after)) {
+    const line = exactLine(after).replace(/ (#\w+)$/, ', sealed again $1')
+    return [head, ...marked([line], '~', style.yellow)]
   }
-  const [oldKey, newKey] = [keyLines(item.path, before), keyLines(item.path, after)]
-  const { form, rows, isExact } =
-    oldKey === undefined || newKey === undefined
-      ? compareContents(before, after)
-      : { form: 'value', ...compareLines(oldKey, newKey) }
-  const isFormat = form === 'json' && rows.every((row) => 'leftOut' in row || row.mark === ' ')
+  return differenceLines(head, differenceOf(item.path, before, after), style)
+}
+
+function unverifiedLines({ path, after }: ShownDiff, why: string, style: Style): string[] {
+  const warning = `  ${style.yellow('warning')}: ${unverifiedText(why, after === undefined)}`
+  if (after === undefined) return [`${style.red(`- ${escapeLine(path)}`)}  (deletes it)`, warning]
+  const key = keyLines(path, after)
+  const whole = key === undefined ? wholeContent(after) : ofFacts([], key)
+  return [...differenceLines(style.yellow(`~ ${escapeLine(path)}`), whole, style), warning]
+}
+
+/** Keys are compared by their facts, unless they differ in something that the facts leave out. */
+function differenceOf(path: string, before: Content, after: Content): ContentDifference {
+  const [was, is] = [keyLines(path, before), keyLines(path, after)]
+  return was === undefined || is === undefined || was.join('\n') === is.join('\n')
+    ? compareContents(before, after)
+    : ofFacts(was, is)
+}
+
+function ofFacts(before: readonly string[], after: readonly string[]): ContentDifference {
+  return { form: 'value', remarks: [], ...compareLines(before, after) }
+}
+
+function differenceLines(head: string, difference: ContentDifference, style: Style): string[] {
+  const { form, rows, isExact } = difference
   const remarks = [
     ...(form === 'value' ? [] : [form === 'text' ? 'text' : 'JSON text']),
-    ...(isFormat ? ['only the formatting changes'] : []),
+    ...difference.remarks,
     ...(isExact ? [] : ['too different to detect moved lines']),
   ]
-  const head = [style.yellow(`~ ${path}`) + revision, remarks.join(', ')].filter(Boolean).join('  ')
-  if (isFormat) return [head]
   return [
-    head,
+    [head, remarks.join(', ')].filter(Boolean).join('  '),
     ...rows.flatMap((row) =>
       'leftOut' in row
         ? [style.dim(`    ... ${String(row.leftOut)} unchanged lines`)]
@@ -98,20 +131,9 @@ function itemLines(item: DiffView, style: Style): string[] {
   ]
 }
 
-/** Two sealed values may look the same and hold different secrets. */
-function isSame(before: Content, after: Content): boolean {
-  if (before.kind === 'sealed' && after.kind === 'sealed') {
-    return before.ciphertext === after.ciphertext
-  }
-  return textOf(before) === textOf(after)
-}
-
-function textOf(content: Content): string {
-  return linesOf(content).join('\n')
-}
-
 function linesOf(content: Content | undefined): string[] {
-  return content === undefined ? [] : contentLines(content)
+  if (content === undefined) return []
+  return content.kind === 'sealed' ? [exactLine(content)] : contentLines(content)
 }
 
 function linesAt(path: string, content: Content | undefined): string[] {
@@ -174,10 +196,11 @@ function writeLines({ path, before, after }: WriteDifference, style: Style): str
   if (after === undefined) return [`  ${name}: no longer changed`]
   const [was, is] = [before && writtenLine(before), writtenLine(after)]
   if (was === undefined) return [`  ${name}: ${is} (added)`]
-  const isShort = was.length + is.length <= shortColumns
+  // Only the lines of a difference point out characters that look the same.
+  const isShort = was.length + is.length <= shortColumns && /^[ -~]*$/.test(was + is)
   if (isShort || !isContent(before) || !isContent(after)) return [`  ${name}: ${was} -> ${is}`]
   const [, ...lines] = diffLines([{ path, modRevision: 0, before, after }], style)
-  return lines.length === 0 ? [`  ${name}: only the formatting differs`] : [`  ${name}:`, ...lines]
+  return [`  ${name}:`, ...lines]
 }
 
 /** Of both values in one line. */
@@ -190,5 +213,5 @@ function isContent(written: Written | undefined): written is StoredContent {
 }
 
 function writtenLine(written: Written): string {
-  return written.kind === 'missing' ? '(value not available)' : contentLine(written)
+  return written.kind === 'missing' ? '(value not available)' : exactLine(written)
 }

@@ -6,6 +6,7 @@ import {
   sealedTexts,
   signatoryText,
   stageText,
+  type ShownDiff,
   type Signatory,
   type questions,
 } from '../../client/review/index.js'
@@ -25,7 +26,9 @@ export interface Reviewed {
   readonly body: ProposeBody
   /** Computed here, from the exact bytes. */
   readonly contentDigest: string
-  readonly diff: readonly DiffView[]
+  readonly diff: readonly ShownDiff[]
+  /** Of a proposal whose old values are still to be verified: by path, the change that wrote it. */
+  readonly writers?: ReadonlyMap<string, string>
   /** What the change names for its own rollback. */
   readonly rollbackDiff: readonly DiffView[]
   readonly rationale?: string
@@ -52,7 +55,7 @@ export function reviewLines(
     ...termLines(reviewed),
     ...rationaleLines(reviewed),
     '',
-    ...changeLines(reviewed.diff, style, state),
+    ...changeLines(reviewed.diff, style, state, body.kind),
     ...(reviewed.rollbackDiff.length === 0
       ? []
       : [style.bold('A rollback would write:'), ...writtenLines(reviewed.rollbackDiff, style)]),

@@ -18,6 +18,8 @@ export interface Proposal {
   readonly diff: readonly DiffView[]
   /** What the change names for its own rollback. */
   readonly rollbackDiff: readonly DiffView[]
+  /** By path, the change that wrote its current value, as the node says. */
+  readonly writers: ReadonlyMap<string, string>
 }
 
 /** With `changeId`: a further revision of a change that exists, or a new one with an id of its own. */
@@ -85,6 +87,7 @@ function differencesOf(
   return {
     diff: diffOps({ ops: body.ops, values }, current),
     rollbackDiff: diffWayBack({ body, values }),
+    writers: new Map([...current.entries].map(([path, { changeId }]) => [path, changeId])),
   }
 }
 

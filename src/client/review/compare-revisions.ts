@@ -1,7 +1,7 @@
 /** What two revisions of a change would do differently: for people who have read or signed the earlier one. */
 import type { Path, ProposeBody } from '../../approval/index.js'
 import { canonicalText, compareCodeUnits, type Json } from '../../signing/index.js'
-import type { ChangeView, DecisionView, DiffView } from '../../state-machine/index.js'
+import type { ChangeView, DecisionView } from '../../state-machine/index.js'
 import {
   contentLine,
   isSameWritten,
@@ -10,6 +10,7 @@ import {
   type Written,
 } from './content.js'
 import { escapeLine } from './escape.js'
+import type { ShownDiff } from './shown-diff.js'
 
 export interface RevisionDifference {
   /** Paths at which the later revision writes something else, in order. */
@@ -154,11 +155,16 @@ export function differenceText({ writes, rollbackWrites, terms }: RevisionDiffer
 }
 
 /** What a change does at one path: `/prod/a: 25 -> 60`, `/prod/a: deleted`. */
-export function pathText({ path, before, after }: DiffView): string {
+export function pathText({ path, before, after, unverified, missing }: ShownDiff): string {
   const place = escapeLine(path)
+  if (missing !== undefined) return `${place}: (value not available)`
   if (after === undefined) return `${place}: deleted`
-  const [was, is] = [before === undefined ? undefined : contentLine(before), contentLine(after)]
-  if (was !== undefined) return `${place}: ${was === is ? 'unchanged' : fromTo(was, is)}`
+  const is = contentLine(after)
+  if (unverified !== undefined) {
+    return `${place}: ${is.length > lengthMax ? 'replaced' : is} (old value not verified)`
+  }
+  if (isSameWritten(before, after)) return `${place}: unchanged`
+  if (before !== undefined) return `${place}: ${fromTo(contentLine(before), is)}`
   return `${place}: ${is.length > lengthMax ? 'new' : is}`
 }
 

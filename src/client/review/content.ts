@@ -6,9 +6,9 @@ import {
   type Path,
   type ProposeBody,
 } from '../../approval/index.js'
-import { canonicalText, compareCodeUnits, type Json } from '../../signing/index.js'
+import { canonicalText, compareCodeUnits, sha256Hex, type Json } from '../../signing/index.js'
 import type { EntryContent } from '../../state-machine/index.js'
-import { escapeLine } from './escape.js'
+import { escapeJson, escapeLine } from './escape.js'
 
 /** A revision as its signed bytes say: what `openRevision` of the client returns. */
 export interface SignedRevision {
@@ -53,7 +53,7 @@ function meaningOf(written: Written): string {
     case 'detached':
       return `value ${canonicalText(written.value)}`
     case 'sealed':
-      return `sealed ${written.ciphertext}`
+      return `sealed ${canonicalText([written.keyReference, written.ciphertext])}`
     case 'missing':
       return `missing ${written.digest}`
     case 'deleted':
@@ -66,7 +66,7 @@ export function contentLine(content: Written): string {
   switch (content.kind) {
     case 'value':
     case 'detached':
-      return escapeLine(canonicalText(content.value))
+      return escapeJson(canonicalText(content.value))
     case 'sealed':
       return `(sealed for ${sealedReaders(content.keyReference)})`
     case 'missing':
@@ -76,34 +76,38 @@ export function contentLine(content: Written): string {
   }
 }
 
+/** As `contentLine`, with a fingerprint that tells two sealed values for the same readers apart. */
+export function exactLine(content: Written): string {
+  if (content.kind !== 'sealed') return contentLine(content)
+  const fingerprint = sha256Hex(new TextEncoder().encode(meaningOf(content)))
+  return `${contentLine(content)} #${fingerprint.slice(0, 16)}`
+}
+
 /**
  * A value for people who compare: exact, names in canonical order, and nothing in it can disguise itself. Several
  * lines for what does not fit in one.
  */
 export function valueLines(value: Json): string[] {
-  return layOut(value, '', ',').map(escapeLine)
+  return layOut(value, '', ',').map((line) => escapeJson(line))
 }
 
 /**
- * Two values to hold against each other. Without commas, which differ where only the next line does; and an
+ * Two values to hold against each other, not escaped yet. Without commas, which differ where only the next line does; and an
  * object or list stands in one line only where both have it, so that a longer one is not laid out differently.
  */
 export function comparableLines(before: Json, after: Json): readonly [string[], string[]] {
   const whole = [before, after].map((value) => canonicalText(value))
   if (whole.every((text) => text.length <= lineColumns)) {
-    const [was = '', is = ''] = whole.map(escapeLine)
+    const [was = '', is = ''] = whole
     return [[was], [is]]
   }
   const [inBefore, inAfter] = [shortTexts(before), shortTexts(after)]
   const isWhole = (text: string): boolean => inBefore.has(text) && inAfter.has(text)
-  return [
-    layOut(before, '', '', isWhole).map(escapeLine),
-    layOut(after, '', '', isWhole).map(escapeLine),
-  ]
+  return [layOut(before, '', '', isWhole), layOut(after, '', '', isWhole)]
 }
 
 /** Columns that an object or array may take and still stand in one line. */
-const lineColumns = 72
+export const lineColumns = 72
 
 /** Of all objects and arrays inside of a value that fit into a line. */
 function shortTexts(value: Json, found = new Set<string>()): ReadonlySet<string> {

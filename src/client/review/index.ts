@@ -1,7 +1,8 @@
 /** What a person sees before signing, the same in a terminal and in a browser. Pure. */
-export { escapeLine, escapeLines } from './escape.js'
+export { escapeJson, escapeLine, escapeLines, escapeSentence, revealingJson } from './escape.js'
 export {
   contentLine,
+  exactLine,
   sealedReaders,
   valueLines,
   writtenAt,
@@ -9,14 +10,15 @@ export {
   type SignedRevision,
   type Written,
 } from './content.js'
+export { compareContents, wholeContent, type ContentDifference } from './compare-contents.js'
+export { compareLines, type DiffLine, type DiffPart, type LeftOut } from './compare-lines.js'
 export {
-  compareContents,
-  compareLines,
-  type ContentDifference,
-  type DiffLine,
-  type DiffPart,
-  type LeftOut,
-} from './compare-contents.js'
+  refuseUnread,
+  unverifiedText,
+  withoutProof,
+  type ClaimedDiff,
+  type ShownDiff,
+} from './shown-diff.js'
 export { contentMove, movedSince, questions, type Move, type ShownChange } from './moved-since.js'
 export { consequenceOf, type Consequence } from './consequence.js'
 export { rulesText, signatoryText, type Signatory } from './signature.js'

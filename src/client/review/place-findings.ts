@@ -3,7 +3,8 @@
  * the value, its message begins with that member: `tls.verify: true -> false ...`, `listeners[0].port ...`.
  */
 import type { Finding } from '../../risk/index.js'
-import type { ContentDifference, DiffLine } from './compare-contents.js'
+import type { ContentDifference } from './compare-contents.js'
+import type { DiffLine } from './compare-lines.js'
 
 export interface AnnotatedLine extends DiffLine {
   readonly findings: readonly Finding[]

@@ -146,6 +146,7 @@ export const routes: readonly RouteRow[] = [
     what: 'the same log, as far as external witnesses have cosigned it',
   },
   { path: '/receipts/<changeId>', what: 'the receipt of an activated change' },
+  { path: '/genesis', what: 'the founding document; its hash is the cluster id' },
   { path: '/verify', what: 'a page that verifies a receipt' },
   {
     path: '/v1/metrics',

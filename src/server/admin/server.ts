@@ -3,6 +3,8 @@
  * what exporters send.
  */
 import type { FastifyInstance, FastifyReply } from 'fastify'
+import type { Genesis } from '../../approval/index.js'
+import { canonicalText, type Json } from '../../signing/index.js'
 import { Callers, everybody, nodeFor } from '../access/index.js'
 import type { ConfigCallers } from '../../node/config/index.js'
 import type {
@@ -43,6 +45,8 @@ import { addValueRoutes } from './value-routes.js'
 
 export interface StatusOptions {
   readonly node: NodePort
+  /** The page verifies the values that genesis wrote against it. */
+  readonly genesis?: Genesis
   /** Absent: the node collects none. */
   readonly signals?: SignalsPort
   readonly response?: ResponsePort
@@ -146,6 +150,12 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
   addValueRoutes(server, readers.of, readers.callers)
   if (options.messages !== undefined) addMessageRoutes(server, node, options.messages, readers)
   addRoutes(server, { node, readerOf: readers.of, signals, response, metrics, live, clock })
+  const { genesis } = options
+  if (genesis !== undefined) {
+    server.get('/genesis', (_request, reply) =>
+      reply.type('application/json; charset=utf-8').send(canonicalText(genesis as unknown as Json)),
+    )
+  }
   addPageRoutes(server)
   addFailures(server, routes, (error, request) => {
     const facts = { err: error.cause ?? error, url: request.url, requestId: request.id }

@@ -75,10 +75,15 @@ export function Differences({
   )
 }
 
-function matches({ path, before, after }: PathDifference, words: string): boolean {
+function matches({ path, before, after, unverified }: PathDifference, words: string): boolean {
   const wanted = words.toLowerCase().match(/\S+/g)
   if (wanted === null) return true
-  const text = [path, ...[before, after].map((side) => side && contentLine(side))]
+  const text = [
+    path,
+    ...[unverified === undefined ? before : undefined, after].map(
+      (side) => side && contentLine(side),
+    ),
+  ]
     .join(' ')
     .toLowerCase()
   return wanted.every((word) => text.includes(word))
@@ -87,7 +92,7 @@ function matches({ path, before, after }: PathDifference, words: string): boolea
 /** `52 changed, 5 new, 3 deleted`. */
 function editsText(diff: readonly PathDifference[]): string {
   const edits = diff.map(editOf)
-  return (['changed', 'new', 'deleted', 'unchanged'] as const)
+  return (['changed', 'replaced', 'new', 'deleted', 'unchanged'] as const)
     .map((edit) => [edits.filter((each) => each === edit).length, edit] as const)
     .flatMap(([count, edit]) => (count === 0 ? [] : `${count} ${edit}`))
     .join(', ')

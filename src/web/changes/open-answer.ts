@@ -11,8 +11,13 @@ import {
   type OpenedRevision,
 } from '../../client/in-browser.js'
 import { CountersignError } from '../../base/errors.js'
-import { compareRevisions, type RevisionDifference } from '../../client/review/index.js'
-import type { ChangeView, DiffView, EntryView } from '../../state-machine/index.js'
+import {
+  compareRevisions,
+  withoutProof,
+  type RevisionDifference,
+  type ShownDiff,
+} from '../../client/review/index.js'
+import type { ChangeView, EntryView } from '../../state-machine/index.js'
 import { readReport, type RiskReport } from '../../risk/index.js'
 import { envelopeFromJson, fromBase64, type Envelope, type Json } from '../../signing/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
@@ -22,7 +27,8 @@ import { momentText } from '../parts/moments.js'
 export interface OpenedChange {
   readonly change: ChangeView
   readonly opened: OpenedRevision
-  readonly diff: readonly DiffView[]
+  /** Its old values are unverified until `useVerified` has checked them. */
+  readonly diff: readonly ShownDiff[]
   /** Paths that others have written since this was proposed. */
   readonly moved: readonly string[]
   /** Null while there is none, or its reasons are not at hand. */
@@ -71,11 +77,12 @@ function opened(
   const opened = openRevision(change, { clusterId })
   const entries = new Map(before.map((entry) => [entry.path, entry as EntryView]))
   const { body, values } = opened
+  const diff = diffOps({ ops: body.ops, values }, { entries })
   const risk = openRisk(change, opened) ?? latestReport(change)
   return {
     change,
     opened,
-    diff: diffOps({ ops: body.ops, values }, { entries }),
+    diff: withoutProof({ diff, base: body.base }, 'its proof has not arrived yet'),
     moved: body.base.flatMap(({ path, modRevision }) =>
       !isOpen(change) || (entries.get(path)?.modRevision ?? 0) === modRevision ? [] : [path],
     ),

@@ -13,6 +13,7 @@ import {
 import {
   consequenceOf,
   movedSince,
+  refuseUnread,
   type Consequence,
   type Word,
 } from '../../client/review/index.js'
@@ -108,6 +109,7 @@ async function submit(
   const head = { clusterId, person, keyId, notAfter }
   const signatory = { ...head, change, seq, ...(comment !== '' && { comment }) }
   try {
+    refuseUnread(word, shown.opened)
     return await node.send(composed(word, signatory), signer)
   } catch (thrown) {
     const { code, message } = CountersignError.from(thrown)

@@ -1,4 +1,4 @@
-import { escapeLine } from '../../client/review/index.js'
+import { escapeJson } from '../../client/review/index.js'
 import { canonicalText } from '../../signing/index.js'
 import type { WrittenPath } from '../../state-machine/index.js'
 
@@ -10,5 +10,5 @@ type Content =
 
 /** The value at a path, in one line. */
 export function contentText(content: Content): string {
-  return 'value' in content ? escapeLine(canonicalText(content.value)) : `(${content.kind})`
+  return 'value' in content ? escapeJson(canonicalText(content.value)) : `(${content.kind})`
 }

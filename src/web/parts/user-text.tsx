@@ -1,9 +1,9 @@
 /** What people wrote. It stays text, runs in its own direction, and cannot reorder the words around it. */
-import { readable } from './readable.js'
+import { escapeLine } from '../../client/review/index.js'
 
 /** A title or a name, within a line. */
 export function UserText({ of }: { readonly of: string }) {
-  return <bdi dir="auto">{readable(of)}</bdi>
+  return <bdi dir="auto">{escapeLine(of)}</bdi>
 }
 
 /** A reason or a comment: each line has its own direction. */
@@ -12,7 +12,7 @@ export function UserProse({ of }: { readonly of: string }) {
     <div class="prose">
       {of.split('\n').map((line, at) => (
         <p key={at} dir="auto">
-          {readable(line)}
+          {escapeLine(line)}
         </p>
       ))}
     </div>

@@ -10,17 +10,20 @@ import {
   keyFacts,
   newKeyCheck,
   placeFindings,
+  unverifiedText,
+  wholeContent,
   type ContentDifference,
   type DiffLine,
   type DiffPart,
   type Fact,
   type PlacedFindings,
+  type ShownDiff,
   type Written,
 } from '../../client/review/index.js'
 import type { Finding } from '../../risk/index.js'
 import { RiskFindings } from './risk-findings.js'
 
-export interface PathDifference {
+export interface PathDifference extends Pick<ShownDiff, 'unverified' | 'missing'> {
   readonly path: string
   /** The revision of `before`. */
   readonly modRevision?: number
@@ -37,24 +40,50 @@ interface Props extends PathDifference {
   readonly note?: string | undefined
 }
 
-export type Edit = 'new' | 'deleted' | 'unchanged' | 'changed'
+/** `replaced`: how it differs from the old value is not known. */
+export type Edit = 'replaced' | 'new' | 'deleted' | 'unchanged' | 'changed'
 
-export function editOf({ before, after }: PathDifference): Edit {
+export function editOf(item: PathDifference): Edit {
+  const { before, after } = sidesOf(item)
   if (after === undefined || after.kind === 'deleted') return 'deleted'
+  if (item.unverified !== undefined) return 'replaced'
   if (before === undefined || before.kind === 'deleted') return 'new'
   return isSameWritten(before, after) ? 'unchanged' : 'changed'
+}
+
+/** An old value that is not verified is left out, and a new one that is missing is not a deletion. */
+function sidesOf({
+  before,
+  after,
+  unverified,
+  missing,
+}: PathDifference): Omit<PathDifference, 'path'> {
+  return {
+    ...(before !== undefined && unverified === undefined && { before }),
+    ...(after !== undefined && { after }),
+    ...(missing !== undefined && { after: { kind: 'missing', digest: missing } }),
+  }
 }
 
 const none: readonly Finding[] = []
 
 export function ValueDiff(props: Props) {
-  const { path, modRevision, before, after, findings = none, href } = props
-  const [difference, edit] = useMemo(
-    () => [compareContents(before, after), editOf(props)] as const,
-    [before, after],
+  const { path, modRevision, unverified, findings = none, href } = props
+  const sides = useMemo(
+    () => ({ path, ...sidesOf(props) }),
+    [path, props.before, props.after, unverified, props.missing],
   )
-  const document = useMemo(() => documentOf(props), [path, before, after])
-  const row = document === undefined ? oneRowOf(difference, props) : undefined
+  const { before, after } = sides
+  const [difference, edit] = useMemo(
+    () =>
+      [
+        unverified === undefined ? compareContents(before, after) : wholeContent(after),
+        editOf(props),
+      ] as const,
+    [sides],
+  )
+  const document = useMemo(() => documentOf(sides), [sides])
+  const row = document === undefined ? oneRowOf(difference, sides) : undefined
   const { note = edit === 'changed' ? undefined : edit } = props
   const hasRevision = before !== undefined && modRevision !== undefined
   return (
@@ -62,9 +91,12 @@ export function ValueDiff(props: Props) {
       <p class="diff-place" title={hasRevision ? `Replaces revision ${modRevision}` : undefined}>
         <Place path={path} href={href} isKnown={document !== undefined} />
         {note !== undefined && <span class="tag">{note}</span>}
-        {edit === 'changed' && <Remarks {...difference} />}
+        {(edit === 'changed' || edit === 'replaced') && <Remarks {...difference} />}
       </p>
-      {row !== undefined && <OneRow lines={row} />}
+      {unverified !== undefined && (
+        <p class="diff-unverified">{unverifiedText(unverified, edit === 'deleted')}</p>
+      )}
+      {row !== undefined && (row.length > 0 || unverified === undefined) && <OneRow lines={row} />}
       {row !== undefined && <RiskFindings findings={findings} />}
       {document !== undefined && (
         <DocumentFacts {...document} findings={findings}>
@@ -95,13 +127,15 @@ function Place({
   return href === undefined ? code : <a href={href}>{code}</a>
 }
 
-function Remarks({ form, rows, isExact }: ContentDifference) {
-  const isSame = rows.every((row) => 'leftOut' in row || row.mark === ' ')
+function Remarks({ form, remarks, isExact }: ContentDifference) {
+  const tags = [...(form === 'value' ? [] : [form === 'json' ? 'JSON text' : 'text']), ...remarks]
   return (
     <>
-      {form === 'json' && (
-        <span class="tag">{isSame ? 'JSON text, only the formatting changes' : 'JSON text'}</span>
-      )}
+      {tags.map((tag) => (
+        <span key={tag} class="tag">
+          {tag}
+        </span>
+      ))}
       {!isExact && <span class="quiet">too many differences to detect moved lines</span>}
     </>
   )
@@ -235,6 +269,8 @@ function documentOf({ path, before, after }: PathDifference): KnownDocument | un
   if (was === undefined && is === undefined) return undefined
   if ((was === undefined) !== (before === undefined)) return undefined
   if ((is === undefined) !== (after === undefined)) return undefined
+  // Two documents may differ in something that their facts leave out.
+  if (JSON.stringify(was) === JSON.stringify(is) && !isSameWritten(before, after)) return undefined
   return { was, is, remark: remarkOn(path, before, after) }
 }
 

@@ -8,6 +8,7 @@ import {
 } from '../../client/in-browser.js'
 import { escapeLine, isSameWritten } from '../../client/review/index.js'
 import type { PreviewAnswer } from '../../server/admin/index.js'
+import { verifyDiff } from '../changes/old-values.js'
 import { preview, type Signer } from '../keys/signer.js'
 import { opOf, type Edit } from './edits.js'
 import { nodeValues, valueIn } from './node-values.js'
@@ -62,7 +63,8 @@ export async function prepare(
     return seen !== undefined && seen !== modRevision
   })
   const news = await Promise.all(moved.map(({ path }) => newsOf(path)))
-  return { ...proposal, news, answer: valueIn(await preview(proposal.message, signer)) }
+  const diff = await verifyDiff({ ...proposal, base: proposal.message.body.base }, clusterId)
+  return { ...proposal, diff, news, answer: valueIn(await preview(proposal.message, signer)) }
 }
 
 async function newsOf(path: string): Promise<string> {

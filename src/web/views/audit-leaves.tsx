@@ -1,5 +1,6 @@
 /** A page of leaves: what each says, and whether it lies in the signed tree. */
 import { useEffect, useState } from 'preact/hooks'
+import { escapeLine } from '../../client/review/index.js'
 import { askWorker } from '../audit-log/ask-worker.js'
 import {
   changeIn,
@@ -12,7 +13,6 @@ import type { Look } from '../audit-log/look.js'
 import type { Answer } from '../http.js'
 import { Answered, Empty } from '../parts/answered.js'
 import { Badge } from '../parts/badge.js'
-import { readable } from '../parts/readable.js'
 import { Time } from '../parts/time.js'
 import { UserText } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
@@ -44,7 +44,7 @@ export function Leaves({ look, place }: { readonly look: Look; readonly place: P
                 leaf={leaf}
                 titleOf={(id) =>
                   titleIn(found, id) ??
-                  latest.flatMap((one) => (one.changeId === id ? readable(one.title) : []))[0]
+                  latest.flatMap((one) => (one.changeId === id ? escapeLine(one.title) : []))[0]
                 }
                 isOpen={leaf.index === place.leaf}
               />
@@ -65,7 +65,7 @@ function titleIn({ leaves }: FoundLeaves, changeId: string): string | undefined 
     ({ fields }) => fields?.type === 'proposed' && changeIn(fields) === changeId,
   )
   const title = proposal?.fields?.body['title']
-  return typeof title === 'string' ? readable(title) : undefined
+  return typeof title === 'string' ? escapeLine(title) : undefined
 }
 
 /** What was found stays while the next answer is on its way. */
@@ -140,7 +140,7 @@ function Leaf({
 function Sentence({ of }: { readonly of: string }) {
   const parts = of.split(/(?<=“)(.*)(?=”)/su)
   return (
-    <>{parts.map((part, at) => (at === 1 ? <UserText key={at} of={part} /> : readable(part)))}</>
+    <>{parts.map((part, at) => (at === 1 ? <UserText key={at} of={part} /> : escapeLine(part)))}</>
   )
 }
 

@@ -1,6 +1,6 @@
 /** One change, as its signed bytes say, and the place to sign. */
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { contentMove, escapeLine, shownReport, writtenAt } from '../../client/review/index.js'
+import { contentMove, escapeLine, shownReport } from '../../client/review/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
@@ -10,6 +10,7 @@ import { Moved } from '../changes/confirm.js'
 import { Decide, type DecideProps } from '../changes/decide.js'
 import { Differences } from '../changes/differences.js'
 import { Discussion } from '../changes/discussion.js'
+import { useVerified } from '../changes/old-values.js'
 import { changePath, isOpen, openAnswer, type OpenedChange } from '../changes/open-answer.js'
 import { Outcome } from '../changes/outcome.js'
 import { RiskSummary } from '../changes/risk.js'
@@ -89,7 +90,8 @@ function Reading({ latest: given }: { readonly latest: OpenedChange }) {
   useEffect(() => {
     if (moved === null) setRead(latest)
   }, [latest])
-  const shown = moved === null ? latest : read
+  const shown = useVerified(moved === null ? latest : read)
+  if (shown === null) return <p class="quiet">Verifying the old values …</p>
   return (
     <>
       {moved !== null && (
@@ -206,27 +208,13 @@ function Risk({ change, report }: Pick<OpenedChange, 'change' | 'report'>) {
 
 function Values({ shown }: { readonly shown: OpenedChange }) {
   const { change, opened, diff, moved, report } = shown
-  const { body, values, missing } = opened
-  // In `diff`, a value that this node lacks looks like a deletion.
-  const items = useMemo(() => {
-    const written = writtenAt(body.ops, values)
-    return diff.map((item) => {
-      const after = written.get(item.path)
-      return after?.kind === 'missing' ? { ...item, after } : item
-    })
-  }, [diff])
-  const isWithoutEffect = !isOpen(change) && change.activation === undefined
-  const remark = isWithoutEffect && <span class="quiet small">Against the current values</span>
+  const { missing } = opened
   return (
-    <Panel
-      title={titleOf(change)}
-      count={diff.length > 1 ? diff.length : undefined}
-      actions={remark}
-    >
+    <Panel title={titleOf(change)} count={diff.length > 1 ? diff.length : undefined}>
       {moved.length > 0 && (
         <Notice tone="warn">
           Somebody changed {moved.map(escapeLine).join(', ')} after this was proposed. The
-          difference below is against the current values.
+          difference below is against the values that it was proposed on.
         </Notice>
       )}
       {missing.length > 0 && (
@@ -235,7 +223,7 @@ function Values({ shown }: { readonly shown: OpenedChange }) {
           node. Do not approve a change that you cannot read in full.
         </Notice>
       )}
-      <Differences diff={items} findings={report?.findings} isLinked />
+      <Differences diff={diff} findings={report?.findings} isLinked />
     </Panel>
   )
 }

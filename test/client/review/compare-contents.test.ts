@@ -62,7 +62,7 @@ await t.test('words within a line', (t) => {
     ['all is old\n', 'nothing remains\n', ['-all is old', '+nothing remains']],
     ['a: 1\nb: 2\n', 'a: 3\nb: 4\n', ['-a: [1]', '-b: [2]', '+a: [3]', '+b: [4]']],
     ['x\u202ey z\n', 'x\u202dy z\n', ['-x[\\u{202e}]y z', '+x[\\u{202d}]y z']],
-    ['e\u0301a b\n', 'e\u0300a b\n', ['-[e\u0301a] b', '+[e\u0300a] b']],
+    ['e\u0301a b\n', 'e\u0300a b\n', ['-e[\\u{301}]a b', '+e[\\u{300}]a b']],
   ]
   for (const [before, after, expected] of cases) t.same(changed(compare(before, after)), expected)
   t.same(changed(compare(2000, 2500)), ['-2000', '+2500'])
@@ -79,31 +79,57 @@ await t.test('an object that outgrows its line shows only what it gained', (t) =
   t.end()
 })
 
-await t.test('JSON in a text: the format and the order of names are no difference', (t) => {
+await t.test('JSON in one long line is compared member by member, in its own order', (t) => {
   const config = { limits: { daily: 60, weekly: 400 }, names: ['a', 'b'], text: 'x'.repeat(60) }
-  const { limits, ...rest } = config
-  const pretty = JSON.stringify({ ...rest, limits }, null, 4)
-  const same = compare(JSON.stringify(config), pretty)
-  t.equal(same.form, 'json')
-  t.same(changed(same), [])
-  t.same(changed(compare(JSON.stringify(config), pretty.replace('60', '525600'))), [
-    ...['-    "daily": [60]', '+    "daily": [525600]'],
-  ])
+  const before = JSON.stringify(config)
+  const raised = compare(before, before.replace('60', '525600'))
+  t.equal(raised.form, 'json')
+  t.same(changed(raised), ['-    "daily": [60]', '+    "daily": [525600]'])
+  const swapped = JSON.stringify({ ...config, limits: { weekly: 400, daily: 60 } })
+  t.same(changed(compare(before, swapped)), ['-    "daily": 60', '+    "daily": 60'])
   t.end()
 })
 
-await t.test('JSON that programs read in different ways is compared as text', (t) => {
+await t.test('order, spelling, blanks and line ends of a text are changes', (t) => {
   const pairs = [
-    ['{"limit":60,"limit":525600}', '{"limit":525600}'],
-    ['{"id":9007199254740993}', '{"id":9007199254740992}'],
-    ['{"share":0.12345678901234567}', '{"share":0.12345678901234568}'],
-    ['{"tiny":1e-400}', '{"tiny":2e-400}'],
-    ['{"a":1}', '{"a":1,}'],
+    ['"first":"deny","then":"allow"', '"then":"allow","first":"deny"'],
+    ['"limit":60,"limit":525600', '"limit":525600'],
+    ['"id":9007199254740993', '"id":9007199254740992'],
+    ['"n":1', '"n":1.0'],
+    ['"n":100', '"n":1e2'],
+    ['"n":0', '"n":-0'],
+    ['"s":"a"', '"s":"\\u0061"'],
+    ['"a":1', '"a": 1'],
+    ['"a":1\n', '"a":1\r\n'],
+    ['"a":1', '"a":1,'],
   ] as const
-  for (const [before, after] of pairs) {
-    const difference = compare(before, after)
-    t.not(difference.form, 'json', before)
-    t.equal(changed(difference).length, 2, before)
+  for (const more of ['', `"more":"${'x'.repeat(80)}",`]) {
+    for (const [before, after] of pairs) {
+      t.not(changed(compare(`{${more}${before}}`, `{${more}${after}}`)).length, 0, after)
+    }
+  }
+  t.same(compare('{}', '{}\n').remarks, ['the final newline is added'])
+  t.same(compare('a\r\nb', 'a\nb').remarks, ['line ends change'])
+  t.same(compare(1, '1').remarks, ['a number becomes a text'])
+  t.end()
+})
+
+await t.test('lines that would look the same are told apart', (t) => {
+  const cases: readonly (readonly [string, string, string, string])[] = [
+    ['a\\tb', 'a\tb', 'a\\\\tb', 'a\\tb'],
+    ['\\u{1b}', '\u001b', '\\\\u{1b}', '\\u{1b}'],
+    ['end', 'end ', 'end', 'end\\u{20}'],
+    ['кот c мышью', 'кот \u0441 мышью', 'кот c мышью', 'кот \\u{441} мышью'],
+    ['1-2', '1\u20132', '1-2', '1\\u{2013}2'],
+    ['\u2764', '\u2764\ufe0f', '\\u{2764}', '\\u{2764}\\u{fe0f}'],
+    ['\uac00', '\u1100\u1161', '\\u{ac00}', '\\u{1100}\\u{1161}'],
+  ]
+  for (const [before, after, was, is] of cases) {
+    const lines = changed(compare(`${before}\n`, `${after}\n`))
+    t.same(
+      lines.map((line) => line.replace(/[[\]]/g, '')),
+      [`-${was}`, `+${is}`],
+    )
   }
   t.end()
 })
@@ -117,8 +143,7 @@ await t.test('property: nothing that differs is hidden, and every line is whole'
     fc.property(json, json, (before, after) => {
       const difference = compare(before, after)
       const isSame = canonicalText(before) === canonicalText(after)
-      const isFormat = difference.form === 'json'
-      return isFormat || isSame === (changed(difference).length === 0)
+      return isSame === (changed(difference).length === 0)
     }),
   )
   const word = fc.constantFrom('a', 'b', 'c d', 'e: 1', '')

@@ -1,0 +1,135 @@
+/**
+ * The old values of a difference, verified against the base that the change is signed on. A difference leaves out
+ * what equals the old value, so a node that could choose the old value could hide any part of the new one.
+ */
+import type { Path } from '../approval/index.js'
+import { CountersignError, errorTable } from '../base/errors.js'
+import type { EntryView } from '../state-machine/index.js'
+import type { ClaimedDiff, ShownDiff } from './review/index.js'
+import type { CountersignClient } from './types.js'
+
+/** What a node says that a change wrote. */
+export type ClaimedWrite = Pick<EntryView, 'path' | 'modRevision' | 'changeId' | 'content'>
+
+export interface OldValueSource {
+  readonly history: CountersignClient['history']
+  /** Of the writes of one change, the paths that its receipt does not confirm. Rejects without a valid receipt. */
+  readonly unconfirmed: (
+    changeId: string,
+    writes: readonly ClaimedWrite[],
+  ) => Promise<readonly Path[]>
+}
+
+/** A node bounds what one caller may ask at a time. */
+const callsAtOnce = 8
+
+/** Slow answers must not keep a person waiting: what is not verified by then is shown whole. */
+const verifyingMsMax = 15_000
+
+/**
+ * Each item has the value at the revision that the base names, or says in `unverified` why that is not proven. A base
+ * of 0 needs no proof: the change takes effect only if the path does not exist.
+ */
+export async function verifyOldValues(
+  { diff, base, writers }: ClaimedDiff,
+  source: OldValueSource,
+): Promise<readonly ShownDiff[]> {
+  const signed = new Map(base.map(({ path, modRevision }) => [path, modRevision]))
+  const asking = new Asking()
+  const byWriter = new Map<string, ClaimedWrite[]>()
+  const found = new Map<Path, ClaimedWrite>()
+  await asking.each(
+    diff.filter(({ path }) => signed.get(path) !== 0),
+    ({ path }) => [path],
+    async (item) => {
+      const write = await writeAt(item, signed.get(item.path), writers?.get(item.path), source)
+      if (write === undefined) return [item.path]
+      found.set(item.path, write)
+      byWriter.set(write.changeId, [...(byWriter.get(write.changeId) ?? []), write])
+      return []
+    },
+    'the node does not send the value that this change is based on',
+  )
+  await asking.each(
+    [...byWriter],
+    ([, writes]) => writes.map(({ path }) => path),
+    ([changeId, writes]) => source.unconfirmed(changeId, writes),
+    'the node sent a value that does not match its proof. Tell the operator of that node',
+  )
+  return diff.map((item) => {
+    const { before: _claimed, unverified: _earlier, ...rest } = item
+    const unverified = asking.faults.get(item.path)
+    if (unverified !== undefined) return { ...item, unverified }
+    const write = found.get(item.path)
+    return write === undefined
+      ? { ...rest, modRevision: 0 }
+      : { ...rest, modRevision: write.modRevision, before: write.content }
+  })
+}
+
+async function writeAt(
+  { path, modRevision: claimed, before }: ShownDiff,
+  modRevision: number | undefined,
+  changeId: string | undefined,
+  source: OldValueSource,
+): Promise<ClaimedWrite | undefined> {
+  if (modRevision === undefined) return undefined
+  if (claimed === modRevision && before !== undefined && changeId !== undefined) {
+    return { path, modRevision, changeId, content: before }
+  }
+  const [row] = (await source.history(path, { limit: 1, before: modRevision + 1 })).value
+  if (row?.modRevision !== modRevision || row.content.kind === 'deleted') return undefined
+  return { path, modRevision, changeId: row.changeId, content: row.content }
+}
+
+/** Asks a few things at a time, and notes for each path why it stays unverified. */
+class Asking {
+  readonly faults = new Map<Path, string>()
+  readonly #endAtMs = performance.now() + verifyingMsMax
+  /** Set when the node cannot answer at present: further calls would only wait as long again. */
+  #outage: string | undefined
+
+  /** `ask` returns the paths that fail for the reason `why`. */
+  async each<Item>(
+    items: readonly Item[],
+    pathsOf: (item: Item) => readonly Path[],
+    ask: (item: Item) => Promise<readonly Path[]>,
+    why: string,
+  ): Promise<void> {
+    const left = items.values()
+    const work = async (): Promise<void> => {
+      for (const item of left) {
+        if (performance.now() > this.#endAtMs) this.#outage ??= 'the proofs took too long'
+        if (this.#outage !== undefined) {
+          this.#note(pathsOf(item), this.#outage)
+          continue
+        }
+        try {
+          this.#note(await ask(item), why)
+        } catch (thrown) {
+          const error = CountersignError.from(thrown)
+          if (errorTable[error.code].retryable) this.#outage = reasonOf(error)
+          this.#note(pathsOf(item), reasonOf(error))
+        }
+      }
+    }
+    await Promise.all(Array.from({ length: callsAtOnce }, work))
+  }
+
+  #note(paths: readonly Path[], why: string): void {
+    for (const path of paths) this.faults.set(path, why)
+  }
+}
+
+/** In our own words: a sentence of the node could tell the reader anything. */
+function reasonOf({ code }: CountersignError): string {
+  const reasons: Partial<Record<typeof code, string>> = {
+    FEATURE_LEVEL: 'the node says that it was written before the audit log began',
+    NOT_CERTIFIED: 'the nodes have not certified it yet. Try again in a moment',
+    NOT_A_READER: 'you may not read all of the change that wrote it',
+    TOKEN_NEEDED: 'not everybody may read all of the change that wrote it',
+    UNPROVEN:
+      'the receipt of the change that wrote it is not accepted. `countersign receipt` says why',
+  }
+  return `${reasons[code] ?? 'the node sent no proof of it'} (${code})`
+}

@@ -1,0 +1,40 @@
+/** Receipts of a state machine that no node runs: the tree is cosigned when one is asked for, outside of the log. */
+import { cosign, renderCheckpoint } from '../../../src/audit/index.js'
+import { CountersignError } from '../../../src/base/errors.js'
+import { Receipts } from '../../../src/node/certification/receipts.js'
+import { systemClock } from '../../../src/node/clock.js'
+import { renderNote, signNote, type Signer } from '../../../src/signing/index.js'
+import type { Leaf, Machine } from '../../../src/state-machine/index.js'
+import { MemoryAuditLogDisk } from '../../../src/storage/index.js'
+
+export async function receiptOnDemand(
+  { machine, leaves }: { readonly machine: Machine; readonly leaves: readonly Leaf[] },
+  keyOf: (node: string, use: 'log' | 'cosigner') => Signer | Promise<Signer>,
+  changeId: string,
+): Promise<Uint8Array> {
+  const found = machine.reads.evidence(changeId)
+  if (found.kind === 'refused') throw CountersignError.fromRefusal(found.refusal)
+  const facts = machine.audit()
+  if (found.kind === 'stood' || facts === null) throw new Error('there is no such receipt here')
+  const { origin, size, root } = facts
+  const kept = [...leaves]
+  const text = renderCheckpoint({ origin, size: BigInt(size), root })
+  const nodes = found.evidence.genesis.nodes.map(({ id }) => id)
+  const [nodeId = ''] = nodes
+  const log = await keyOf(nodeId, 'log')
+  const signatures = [signNote(text, origin, log)]
+  for (const node of nodes) {
+    const cosigner = { name: `${origin}/node/${node}`, signer: await keyOf(node, 'cosigner') }
+    signatures.push(cosign(text, BigInt(Math.floor(machine.logTime / 1000)), cosigner))
+  }
+  const auditLog = new MemoryAuditLogDisk().open()
+  await auditLog.startAt({ size: 0, frontier: [] })
+  await auditLog.append(kept)
+  return new Receipts({
+    ...{ auditLog, clock: systemClock, nodeKey: log },
+    checkpoint: () => renderNote({ text, signatures }),
+    cosigned: { covering: () => Promise.resolve(null) },
+    identity: { nodeId, clusterId: machine.status().clusterId },
+    onStored: () => ({ close: () => undefined }),
+  }).compose(found.evidence, 'certified')
+}
