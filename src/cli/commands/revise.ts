@@ -64,5 +64,6 @@ const remarks = `
 --set, --delete and --file replace all operations of the change. Without them,
 the operations stay and are based on the current values. Title, reason, schedule
 and the rest stay unless you give new ones.
+Only the change's authors can revise it. Others use \`countersign propose --like\`.
 Approvals do not carry over: everybody must approve the new revision.
 --code makes sure that you revise the revision that you have read.`
