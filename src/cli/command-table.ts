@@ -620,8 +620,8 @@ const governing: CommandRows = {
         load: () => import('./commands/person-groups.js'),
       },
       rename: {
-        summary: 'propose a new display name for a person',
-        examples: ['person rename bob "Robert Smith" --as alice'],
+        summary: 'propose a new display name for a person, or their accounts in CI systems',
+        examples: ['person rename bob "Robert Smith" --as alice', 'person rename bob --account github:bob --as alice'],
         load: personEdit('rename'),
       },
       suspend: {

@@ -10,6 +10,7 @@ import {
   pipelineId,
   warningsOf,
   withDeployments,
+  withExampleAccounts,
   type Founding,
 } from '../founding/genesis.js'
 import { exists, hasDraft, refuseExisting } from '../founding/draft.js'
@@ -258,5 +259,6 @@ async function foundingOf(
   const pipeline = generateSigner()
   peopleKeys.set(pipelineId, pipeline)
   const pipelineKey = genesisKey(pipelineId, pipeline, ['propose'])
-  return { founding: withDeployments(exampleFounding(keys), pipelineKey), peopleKeys, places }
+  const founding = withExampleAccounts(exampleFounding(keys), options.featureLevel)
+  return { founding: withDeployments(founding, pipelineKey), peopleKeys, places }
 }

@@ -6,6 +6,7 @@ import { generateSigner, writeKeyFile } from '../../signing/key-file.js'
 import type { OpenSession } from '../command-module.js'
 import { cancelled, usage } from '../failures.js'
 import { exists } from '../founding/draft.js'
+import { accountOption, readAccounts } from '../people/accounts.js'
 import {
   clusterFor,
   defaultUses,
@@ -21,6 +22,7 @@ import type { Session } from '../session.js'
 
 interface Options {
   readonly uses: string
+  readonly account?: readonly string[]
   readonly out?: string
   readonly encrypt?: true
   readonly fromSsh?: string | true
@@ -48,17 +50,19 @@ export function define(command: Command, open: OpenSession): void {
       '--cluster-id <id>',
       'the cluster that the key is for (default: the one in --dir, if any)',
     )
+    .option(...accountOption)
     .addHelpText('after', remarks)
     .action(async (argument: string | undefined, options: Options) => {
       const session = open()
       const person = ownerOf(session, argument)
       const uses = usesOf(options.uses)
+      const accounts = readAccounts(options.account)
       const cluster = await clusterFor(session, options.clusterId)
       const named = options.out ?? session.options.key
       const ssh = sshKeyNamed(options, named)
       if (ssh !== undefined) {
         const key = await openNamedKey(session, ssh, { person, option: '--from-ssh ' })
-        await writeKeyRequest(session, { ...key, person, uses, isSsh: true }, cluster)
+        await writeKeyRequest(session, { ...key, person, uses, accounts, isSsh: true }, cluster)
         return
       }
       const folder = keyFolder(session, cluster)
@@ -71,7 +75,7 @@ export function define(command: Command, open: OpenSession): void {
       await mkdir(path.dirname(keyFile), { recursive: true, mode: 0o700 })
       await writeKeyFile(keyFile, signer, passphrase === undefined ? {} : { passphrase })
       const isProtected = passphrase !== undefined
-      await writeKeyRequest(session, { person, signer, keyFile, uses, isProtected }, cluster)
+      await writeKeyRequest(session, { person, signer, keyFile, uses, accounts, isProtected }, cluster)
     })
 }
 

@@ -1,10 +1,12 @@
 import type { Command } from 'commander'
 import type { OpenSession } from '../command-module.js'
+import { accountOption, readAccounts } from '../people/accounts.js'
 import { clusterFor, defaultUses, writeKeyRequest, ownerOf, usesOf } from '../people/key-request.js'
 import { openNamedKey, usualKeyFile } from '../people/own-key.js'
 
 interface Options {
   readonly uses: string
+  readonly account?: readonly string[]
   readonly clusterId?: string
 }
 
@@ -20,6 +22,7 @@ export function define(command: Command, open: OpenSession): void {
       '--cluster-id <id>',
       'the cluster that the key is for (default: the one in --dir, if any)',
     )
+    .option(...accountOption)
     .addHelpText(
       'after',
       '\nUse it for a key that was created without a cluster, or for another cluster.\nWorks offline.',
@@ -28,9 +31,10 @@ export function define(command: Command, open: OpenSession): void {
       const session = open()
       const person = ownerOf(session, argument)
       const uses = usesOf(options.uses)
+      const accounts = readAccounts(options.account)
       const cluster = await clusterFor(session, options.clusterId)
       const named = session.options.key ?? usualKeyFile(session, person)
       const key = await openNamedKey(session, named, { person })
-      await writeKeyRequest(session, { ...key, person, uses }, cluster)
+      await writeKeyRequest(session, { ...key, person, uses, accounts }, cluster)
     })
 }

@@ -92,6 +92,7 @@ function keyText(key: PersonKey, standing: KeyStanding | undefined, style: Style
 function remark(person: Person): string {
   const parts: string[] = []
   if (person.displayName.toLowerCase() !== person.id) parts.push(escapeLine(person.displayName))
+  if (person.accounts !== undefined) parts.push(person.accounts.map(escapeLine).join(', '))
   if (person.sponsor !== undefined) parts.push(`sponsor ${escapeLine(person.sponsor)}`)
   if (person.scope !== undefined) parts.push(`scope ${person.scope.map(escapeLine).join(', ')}`)
   return parts.join('; ')

@@ -6,6 +6,7 @@ import type { OpenSession } from '../command-module.js'
 import { composeChange } from '../changes/compose-change.js'
 import { badInput, usage } from '../failures.js'
 import { readGovernance } from '../documents/governed-documents.js'
+import { accountOption, withAccounts } from '../people/accounts.js'
 import { keyDocument, type KeyRequest } from '../people/key-request.js'
 import { countOption, gather, addTextOptions, type TextOptions } from '../shared-options.js'
 import { groupNamed, putKey, putPerson, withMember } from '../people/propose-identity.js'
@@ -17,6 +18,7 @@ interface Options extends TextOptions {
   readonly kind: string
   readonly group?: readonly string[]
   readonly displayName?: string
+  readonly account?: readonly string[]
   readonly keyFile?: string
   readonly sponsor?: string
   readonly beside?: string
@@ -31,6 +33,7 @@ export function define(command: Command, open: OpenSession): void {
     .option('--kind <kind>', 'human, agent or service', 'human')
     .option('--group <name>', 'a group to join; repeatable', gather)
     .option('--display-name <text>', 'name shown to people (default: the id)')
+    .option(...accountOption)
     .option('--key-file <file>', 'key request from `key new` (or the private key itself)')
     .option('--sponsor <person>', 'for an agent: the human who is responsible for it')
     .option(
@@ -49,8 +52,9 @@ export function define(command: Command, open: OpenSession): void {
     const session = open()
     const author = await session.author()
     const { genesis } = await session.cluster()
-    const document = personOf(id, options)
-    const request = await readKeyRequest(session, id, document.kind, options.keyFile)
+    const person = personOf(id, options)
+    const request = await readKeyRequest(session, id, person.kind, options.keyFile)
+    const document = withAccounts(person, [...(options.account ?? []), ...(request.accounts ?? [])])
     const client = await session.client()
     if (document.kind === 'human' && options.group === undefined) {
       session.output.warn(

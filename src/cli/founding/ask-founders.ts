@@ -173,6 +173,7 @@ function wordsIn(text: string): readonly string[] {
  */
 export interface Founder extends KeyDescription {
   readonly id: string
+  readonly accounts?: readonly string[]
   /** To compare with what its owner sees. */
   readonly keyCode: string
   /** Where the key came from, as it was typed. */
@@ -207,7 +208,7 @@ export function genesisDocument({ name, founders, approvals, coolOff, paths }: A
   })
   return {
     name,
-    people: ids.map((id) => ({ id, kind: 'human' })),
+    people: founders.map(({ id, accounts }) => ({ id, kind: 'human', ...(accounts && { accounts }) })),
     keys: founders.map((one) => ({ person: one.id, ...(descriptionOf(one) as object) })),
     groups: [{ name: group, purpose: 'Propose and approve changes', members: ids }],
     policies: {
@@ -235,7 +236,7 @@ export async function readFounder(file: string, typed: string): Promise<Founder>
       'Use the key request that `countersign key new` wrote, or name the owner in a genesis file.',
     )
   }
-  const { person, uses } = request
+  const { person, uses, accounts } = request
   if (!uses.includes('approve')) {
     throw badInput(
       `The key of ${person} cannot approve. A founder needs a key that can.`,
@@ -245,7 +246,7 @@ export async function readFounder(file: string, typed: string): Promise<Founder>
   if (person === analyserId || person.startsWith(detectorOf(''))) {
     throw badInput(`${person} is reserved for a service of the nodes.`, 'Choose another id.')
   }
-  return { id: person, ...key, keyCode: shortCode(keyId), file: typed }
+  return { id: person, ...key, ...(accounts && { accounts }), keyCode: shortCode(keyId), file: typed }
 }
 
 export function refuseTwice(founders: readonly Founder[]): void {

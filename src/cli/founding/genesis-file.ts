@@ -16,7 +16,8 @@ import { windowsInUtc } from '../documents/policy-windows.js'
 import { readDocument } from '../documents/read-document.js'
 import { readTextFile } from '../documents/read-text.js'
 import { badInput } from '../failures.js'
-import { decodeKeyRequest, descriptionIn } from '../people/key-request.js'
+import { withAccounts } from '../people/accounts.js'
+import { decodeKeyRequest, descriptionIn, type KeyRequest } from '../people/key-request.js'
 import type { Founding } from './genesis.js'
 
 export async function readFounding(file: string): Promise<Founding> {
@@ -26,10 +27,14 @@ export async function readFounding(file: string): Promise<Founding> {
 /** `folder`: where the files are that the document names. */
 export async function foundingIn(document: Json, folder: string): Promise<Founding> {
   const fields = new Fields(document, '')
-  const people = fields.list('people').map(person)
+  let people = fields.list('people').map(person)
   const keys: PersonKey[] = []
   for (const [index, item] of fields.list('keys').entries()) {
-    keys.push(await key(item, `keys[${String(index)}]`, folder, people))
+    const { accounts, ...found } = await key(item, `keys[${String(index)}]`, folder, people)
+    keys.push(found)
+    people = people.map((one) =>
+      one.id === found.person ? withAccounts(one, [...(one.accounts ?? []), ...accounts]) : one,
+    )
   }
   const floor = new Fields(fields.any('floor'), 'floor')
   const limits = fields.has('limits') ? new Fields(fields.any('limits'), 'limits') : undefined
@@ -86,17 +91,19 @@ function person(item: Json, index: number): Person {
       ? {}
       : { quota: { open: quota.whole('open'), perDay: quota.whole('perDay') } }),
   }
+  const accounts = fields.texts('accounts')
   quota?.end()
   fields.end()
-  return found
+  return withAccounts(found, accounts)
 }
 
+/** With the accounts that its request names. */
 async function key(
   item: Json,
   where: string,
   folder: string,
   people: readonly Person[],
-): Promise<PersonKey> {
+): Promise<PersonKey & { readonly accounts: readonly string[] }> {
   const fields = new Fields(item, where)
   const owner = fields.text('person')
   const file = fields.textOrNone('publicKeyFile')
@@ -121,6 +128,7 @@ async function key(
     // decodeGenesis refuses a use that does not exist.
     uses: [...uses].sort() as KeyUse[],
     status: 'active',
+    accounts: handed?.request?.accounts ?? [],
   }
 }
 
@@ -167,7 +175,7 @@ function oneOf<Word extends string>(fields: Fields, name: string, words: readonl
 interface HandedKey extends KeyDescription {
   readonly keyId: string
   /** Only a request says whose key it is, and proves that its owner has the private half. */
-  readonly request?: { readonly person: string; readonly uses: readonly KeyUse[] }
+  readonly request?: Pick<KeyRequest, 'person' | 'uses' | 'accounts'>
 }
 
 /** Throws INPUT_INVALID. */
@@ -181,8 +189,8 @@ export async function readHandedKey(file: string): Promise<HandedKey> {
     )
   }
   if (text.trimStart().startsWith('{')) {
-    const { person, keyId, uses, ...key } = decodeKeyRequest(await readDocument(file), file)
-    return { ...descriptionOf(key), keyId, request: { person, uses } }
+    const { person, keyId, uses, accounts, ...key } = decodeKeyRequest(await readDocument(file), file)
+    return { ...descriptionOf(key), keyId, request: { person, uses, ...(accounts && { accounts }) } }
   }
   const publicKey = text.includes('BEGIN PUBLIC KEY') ? fromPem(text, file) : text.trim()
   if (fromBase64(publicKey) === null) {

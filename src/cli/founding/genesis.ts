@@ -1,6 +1,7 @@
 /** The founding document: the example's, or one made from a file that people wrote. */
 import {
   featureLevelMax,
+  levelOfSafeguards,
   limits,
   type Genesis,
   type GenesisNode,
@@ -159,6 +160,15 @@ export function withDeployments(founding: Founding, key: PersonKey): Founding {
     keys: [...founding.keys, key],
     policies: [...founding.policies, { name: 'deployments', document }],
   }
+}
+
+/** Each human of the example has a GitHub account of the same name, at the feature levels that have accounts. */
+export function withExampleAccounts(founding: Founding, level = featureLevelMax): Founding {
+  if (level < levelOfSafeguards) return founding
+  const people = founding.people.map((person) =>
+    person.kind === 'human' ? { ...person, accounts: [`github:${person.id}`] } : person,
+  )
+  return { ...founding, people }
 }
 
 /** Signs the risk reports: one service with a key on each node (docs/decisions/034). */

@@ -3,32 +3,59 @@ import type { Command } from 'commander'
 import type { Person } from '../../approval/index.js'
 import type { OpenSession } from '../command-module.js'
 import type { Governance } from '../documents/governed-documents.js'
-import { badInput } from '../failures.js'
-import { addTextOptions, type TextOptions } from '../shared-options.js'
+import { badInput, usage } from '../failures.js'
+import { addTextOptions, gather, type TextOptions } from '../shared-options.js'
+import { accountOption, readAccounts, withAccounts } from './accounts.js'
 import { findPerson, nameOf } from './find-person.js'
 import { proposeIdentity, putPerson, type IdentityPlan } from './propose-identity.js'
 
 interface PersonEdit {
   /** Whom it is about; then what is given beside them, if anything. */
   readonly takes: readonly (readonly [name: string, meaning: string])[]
+  readonly options?: readonly (readonly [flags: string, meaning: string, parse: typeof gather])[]
   readonly remark?: string
   readonly edit: (
     person: Person,
-    value: string,
+    value: string | undefined,
     found: Governance,
+    options: AccountOptions,
   ) => { readonly person: Person } & Omit<IdentityPlan, 'ops' | 'json'>
+}
+
+interface AccountOptions {
+  readonly account?: readonly string[]
+  readonly removeAccount?: readonly string[]
 }
 
 const anyPerson = ['<person>', 'id or full name'] as const
 
 const edits = {
   rename: {
-    takes: [anyPerson, ['<name>', 'the new display name']],
+    takes: [anyPerson, ['[name]', 'the new display name']],
+    options: [
+      accountOption,
+      ['--remove-account <system:name>', 'an account to take from them; repeatable', gather],
+    ],
     remark: 'The id cannot change, because signatures refer to it.',
-    edit: (person, displayName) => ({
-      person: { ...person, displayName },
-      title: `${person.id} is called ${displayName}`,
-    }),
+    edit(person, name, _found, options) {
+      const { id, accounts = [] } = person
+      const [added, removed] = [readAccounts(options.account), readAccounts(options.removeAccount)]
+      const unknown = removed.find((account) => !accounts.includes(account))
+      if (unknown !== undefined) throw badInput(`${id} does not have the account ${unknown}.`)
+      const both = added.find((account) => removed.includes(account))
+      if (both !== undefined) throw usage(`${both} is in both --account and --remove-account.`)
+      const parts = [
+        ...(name === undefined ? [] : [`is called ${name}`]),
+        ...(added.length === 0 ? [] : ['gets an account']),
+        ...(removed.length === 0 ? [] : ['loses an account']),
+      ]
+      if (parts.length === 0) throw usage('Give a name, --account or --remove-account.')
+      const kept = accounts.filter((account) => !removed.includes(account))
+      return {
+        person: withAccounts({ ...person, displayName: name ?? person.displayName }, [...kept, ...added]),
+        title: `${id} ${parts.join(' and ')}`,
+      }
+    },
   },
   suspend: {
     takes: [anyPerson],
@@ -56,7 +83,7 @@ const edits = {
       if (person.kind !== 'agent') {
         throw badInput(`${person.id} is a ${person.kind}. Only an agent has a sponsor.`)
       }
-      const sponsor = findPerson(found, human)
+      const sponsor = findPerson(found, human ?? '')
       if (sponsor.kind !== 'human' || sponsor.status !== 'active') {
         throw badInput(
           `${sponsor.id} is not an active human.`,
@@ -74,13 +101,14 @@ const edits = {
 export type PersonEditName = keyof typeof edits
 
 export function definePersonEdit(command: Command, open: OpenSession, name: PersonEditName): void {
-  const { takes, remark, edit }: PersonEdit = edits[name]
+  const { takes, options = [], remark, edit }: PersonEdit = edits[name]
   for (const [argument, meaning] of takes) command.argument(argument, meaning)
+  for (const option of options) command.option(...option)
   addTextOptions(command)
   if (remark !== undefined) command.addHelpText('after', `\n${remark}`)
   command.action(async (text: string, ...given: readonly unknown[]) => {
     // After the arguments of the command come its options.
-    const value = takes.length > 1 ? String(given[0]) : ''
+    const value = typeof given[0] === 'string' ? given[0] : undefined
     await proposeIdentity(
       open(),
       (found) => {
@@ -91,7 +119,7 @@ export function definePersonEdit(command: Command, open: OpenSession, name: Pers
             'Add them again with a new id: `countersign person add`.',
           )
         }
-        const { person: after, ...plan } = edit(person, value, found)
+        const { person: after, ...plan } = edit(person, value, found, command.opts())
         return { ...plan, ops: [putPerson(after)], json: { person: person.id } }
       },
       command.opts<TextOptions>(),

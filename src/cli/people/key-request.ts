@@ -31,6 +31,7 @@ import { badInput, usage } from '../failures.js'
 import { replaceFile } from '../replace-file.js'
 import type { Session } from '../session.js'
 import { shellWord, shortPath } from '../terminal-text.js'
+import { readAccounts } from './accounts.js'
 import { agentPrefix } from './ssh-keys.js'
 
 /** `algorithm` and `authenticator` only for a passkey or security key. */
@@ -39,6 +40,8 @@ export interface KeyRequest extends KeyDescription {
   readonly person: string
   readonly keyId: string
   readonly uses: readonly KeyUse[]
+  /** In CI systems, as the holder says. The proof does not cover them: approvers read them in the change. */
+  readonly accounts?: readonly string[]
   /** DSSE envelope of the `ack`. */
   readonly proof: Json
 }
@@ -81,6 +84,7 @@ export function decodeKeyRequest(document: Json, file: string): KeyRequest {
     ...descriptionIn(fields, fields.text('publicKey')),
     // The nodes refuse a use that does not exist, or does not suit the person's kind.
     uses: fields.texts('uses') as KeyUse[],
+    ...(fields.has('accounts') && { accounts: readAccounts(fields.texts('accounts')) }),
     proof: fields.any('proof') ?? null,
   }
   fields.end()
@@ -145,6 +149,7 @@ export interface HeldKey {
   /** It is one of the person's ssh keys: nothing is written beside it. */
   readonly isSsh?: boolean
   readonly uses: readonly KeyUse[]
+  readonly accounts: readonly string[]
   readonly isProtected: boolean
 }
 
@@ -213,13 +218,16 @@ export async function writeKeyRequest(
   key: HeldKey,
   cluster: Awaited<ReturnType<typeof clusterFor>>,
 ): Promise<void> {
-  const { person, signer, keyFile, uses, isProtected } = key
+  const { person, signer, keyFile, uses, accounts, isProtected } = key
   const holder = {
     clusterId: cluster?.clusterId ?? noCluster,
     person,
     nowMs: session.environment.wallMs(),
   }
-  const request = await makeKeyRequest(holder, signer, uses)
+  const request = {
+    ...(await makeKeyRequest(holder, signer, uses)),
+    ...(accounts.length > 0 && { accounts }),
+  }
   const beside = key.isSsh ? path.join(keyFolder(session, cluster), person) : keyFile
   const requestFile = `${beside.replace(/\.key\.pem$|\.pem$/, '')}.key-request.json`
   await mkdir(path.dirname(requestFile), { recursive: true, mode: 0o700 })

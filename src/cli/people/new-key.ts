@@ -8,6 +8,7 @@ import { readTextFile } from '../documents/read-text.js'
 import { badInput, usage } from '../failures.js'
 import { readSigner } from '../read-material.js'
 import type { Session } from '../session.js'
+import { withAccounts } from './accounts.js'
 import { findPerson, nameOf, refuseKnownKey, shortKeyId } from './find-person.js'
 import {
   decodeKeyRequest,
@@ -16,7 +17,7 @@ import {
   refuseOtherCluster,
   type KeyRequest,
 } from './key-request.js'
-import { putKey, revokeKey, type IdentityPlan } from './propose-identity.js'
+import { putKey, putPerson, revokeKey, type IdentityPlan } from './propose-identity.js'
 
 /** A further key of somebody; those that `instead` names are revoked in the same change. */
 export async function planNewKey(
@@ -38,9 +39,12 @@ export async function planNewKey(
   refuseKnownKey(found, request)
   const old = instead(person)
   const key = keyDocument(request)
+  const had = person.accounts ?? []
+  const added = (request.accounts ?? []).filter((account) => !had.includes(account))
+  const edited = added.length === 0 ? [] : [putPerson(withAccounts(person, [...had, ...added]))]
   const gone = old.length === 0 ? '' : ` instead of ${old.map(shortKeyId).join(', ')}`
   return {
-    ops: [putKey(key), ...old.map(revokeKey)],
+    ops: [putKey(key), ...old.map(revokeKey), ...edited],
     title: `New key of ${id}${gone}`,
     remarks: [compareCodeText(request)],
     next: [acknowledgeText(request)],

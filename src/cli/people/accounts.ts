@@ -1,0 +1,39 @@
+/** Accounts of people in other systems, such as `github:bob`, as they are typed. */
+import { isAccount, type Person } from '../../approval/index.js'
+import { compareCodeUnits } from '../../signing/index.js'
+import { usage } from '../failures.js'
+import { gather } from '../shared-options.js'
+
+export const accountOption = [
+  '--account <system:name>',
+  'an account of the person in a CI system, e.g. github:bob; repeatable',
+  gather,
+] as const
+
+/** The one spelling of an account: lower case, with percent escapes for what is not visible ASCII. */
+export function spellAccount(text: string): string {
+  const escape = (characters: string): string =>
+    Buffer.from(characters).toString('hex').replace(/../g, '%$&')
+  return text.toLowerCase().replace(/[^!-~]+/g, escape)
+}
+
+/** A sorted set. Throws USAGE. */
+export function readAccounts(texts: readonly string[] = []): string[] {
+  const accounts = texts.map((text) => {
+    const account = spellAccount(text.trim())
+    if (isAccount(account)) return account
+    throw usage(
+      `"${text}" is not an account.`,
+      'Write SYSTEM:NAME, e.g. github:bob, gitlab:bob or jenkins:bob.',
+    )
+  })
+  return [...new Set(accounts)].sort(compareCodeUnits)
+}
+
+/** The person with exactly these accounts. Throws USAGE. */
+export function withAccounts(person: Person, texts: readonly string[]): Person {
+  const { accounts: _before, ...rest } = person
+  if (texts.length === 0) return rest
+  if (person.kind !== 'human') throw usage(`Only a human has accounts, and ${person.id} is not one.`)
+  return { ...rest, accounts: readAccounts(texts) }
+}
