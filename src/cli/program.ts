@@ -59,6 +59,10 @@ function createProgram(
   sessions: Session[],
 ): Command {
   const program = new Command('countersign')
+  // Before commander's own listener: `gate "$IMAGE"` must not end with 0 because the variable holds --version.
+  program.on('option:version', () => {
+    if (running.command !== 'countersign') throw usage('--version cannot be used with a command.')
+  })
   const layout = helpLayout(environment.stdout)
   program
     .description('A Raft-consensus change-approval cluster: nobody pushes to production alone.')
@@ -77,10 +81,6 @@ function createProgram(
     })
   addSharedOptions(program)
   refuseRepeatedOptions(program)
-  // `gate "$IMAGE"` must not end with 0 because the variable holds --version.
-  program.prependListener('option:version', () => {
-    if (running.command !== 'countersign') throw usage('--version cannot be used with a command.')
-  })
   for (const { title, commands } of commandGroups) addCommands(program, title, commands)
   nameWhatRuns(program)
   program.hook('postAction', () => {

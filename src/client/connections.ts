@@ -43,8 +43,10 @@ const channelOptions: ClientOptions = {
   'grpc.enable_channelz': 0,
 }
 
+type ConnectionOptions = Pick<ConnectOptions, 'ca' | 'plaintext' | 'readAs' | 'nodeCertified'>
+
 export class Connections {
-  readonly #options: Pick<ConnectOptions, 'ca' | 'plaintext' | 'readAs'>
+  readonly #options: ConnectionOptions
   readonly #tokenClocks: TokenClocks
   readonly #tokens: ReadTokens | undefined
   readonly #clients = new Map<string, Client>()
@@ -52,7 +54,7 @@ export class Connections {
   #isClosed = false
 
   /** Throws INPUT_INVALID when there is neither a CA nor leave to do without. */
-  constructor(options: Pick<ConnectOptions, 'ca' | 'plaintext' | 'readAs'>) {
+  constructor(options: ConnectionOptions) {
     this.#options = options
     this.#tokenClocks = new TokenClocks(options.readAs?.clockWrong ?? warn)
     this.#tokens = options.readAs && new ReadTokens(options.readAs)
@@ -167,7 +169,11 @@ export class Connections {
     const text = typeof ca === 'function' ? ca() : ca
     try {
       return credentials.createSsl(Buffer.from(text as string), null, null, {
-        checkServerIdentity: (_name, certificate) => tls.checkServerIdentity(host, certificate),
+        checkServerIdentity: (_name, certificate) => {
+          const fault = tls.checkServerIdentity(host, certificate)
+          if (fault === undefined) this.#options.nodeCertified?.(nodeIn(certificate))
+          return fault
+        },
       })
     } catch (error) {
       throw new CountersignError('INPUT_INVALID', 'The CA is not a PEM certificate.', {
@@ -175,6 +181,13 @@ export class Connections {
       })
     }
   }
+}
+
+/** A node's certificate has the DNS name `<id>.node`. Node.js quotes a name with unusual characters, such as a comma. */
+function nodeIn({ subjectaltname = '' }: tls.PeerCertificate): string | null {
+  const names = subjectaltname.includes('"') ? [] : subjectaltname.split(', ')
+  const [id = null, ...others] = names.flatMap((name) => /^DNS:([^.]+)\.node$/.exec(name)?.[1] ?? [])
+  return others.length === 0 ? id : null
 }
 
 function warn(problem: string): void {

@@ -18,6 +18,7 @@ export {
   openRevision,
   openRisk,
   readCurrent,
+  readLevel,
   valueOf,
   type CurrentEntries,
   type OpenedRevision,

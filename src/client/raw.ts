@@ -6,6 +6,7 @@ import {
   decodeBody,
   epochPath,
   featureLevelMax,
+  featureLevelPath,
   kindOfPath,
   type ChangeKind,
   type Hex16,
@@ -362,4 +363,11 @@ export function valueOf(content: EntryView['content'] | WrittenPath['content']):
     case 'deleted':
       return undefined
   }
+}
+
+/** The feature level in force, on the word of the node. */
+export async function readLevel(client: Pick<CountersignClient, 'get'>): Promise<number> {
+  const { entries } = await readCurrent(client, [featureLevelPath])
+  const content = entries.get(featureLevelPath)?.content
+  return content?.kind === 'value' ? Number(content.value) : 1
 }

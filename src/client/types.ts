@@ -40,6 +40,8 @@ export interface ConnectOptions {
    * new connection: so a program that runs on takes up a CA that was replaced.
    */
   readonly ca?: CaText | (() => CaText)
+  /** Told at each TLS handshake which node the verified certificate names; null if none, as for an edge, or several. */
+  readonly nodeCertified?: (nodeId: string | null) => void
   /** Without TLS. Refused for anything but loopback addresses. */
   readonly plaintext?: boolean
   /** Time for one call, retries included, in ms. Default 10 000. */

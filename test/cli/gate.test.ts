@@ -87,6 +87,8 @@ await t.test('jobs that start at once get one change', async (t) => {
   const jobs = await Promise.all([gate('b'), gate('b'), gate('b')])
   t.same(jobs.map(idOf), Array(3).fill((await changesOf('b'))[0]?.changeId))
   t.equal((await changesOf('b')).length, 1)
+  const commits = await Promise.all(['1', '2'].map((commit) => gate('b2', ['--commit', commit])))
+  t.equal(new Set([...commits, await gate('b2')].map(idOf)).size, 1, 'also from other commits')
 })
 
 await t.test('a change on another path that holds the id is passed over', async (t) => {
@@ -146,9 +148,13 @@ await t.test('a rejection holds until somebody asks again by its id', async (t) 
 })
 
 await t.test('so does a withdrawal', async (t) => {
-  const ran = await waiting('g', (id) => cs('withdraw', id, '--as', 'carol'))
-  t.match(ran, { exit: 12, json: { error: { code: 'DEPLOYMENT_WITHDRAWN', message: /by carol/ } } })
+  const ran = await waiting('g', (id) => cs('withdraw', id, '--as', 'alice'))
+  t.match(ran, { exit: 12, json: { error: { code: 'DEPLOYMENT_WITHDRAWN', message: /by alice/ } } })
   t.equal((await gate('g')).exit, 12)
+
+  const set = ['--set', `${pathOf('g2')}=${JSON.stringify(valueOf('g2'))}`, '--title', 'x']
+  await cs('withdraw', idOf(await cs('propose', '--as', 'carol', ...set)), '--as', 'carol')
+  t.equal((await gate('g2')).exit, 15, "but not that of somebody else's change")
 })
 
 await t.test('a change that is revised to something else is stale', async (t) => {
@@ -257,7 +263,7 @@ await t.test('the CI system gives the source, and its run goes into the reason',
     const { body, rationale } = await signedOf(changeId)
     const source = { repository: 'https://git.example/shop', commit: 'c0ffee' }
     t.match(body.ops, [{ value: { source } }])
-    t.match(rationale, /^Started by dave in [\w ]+: https:\S+\/7$/)
+    t.match(rationale, /^Started by dave in [\w ]+: https:\S+\/7\nNo person has the account \w+:dave,/)
     const later = { ...environment, GITHUB_RUN_ID: '8', CI_JOB_URL: '8', BUILD_URL: '8' }
     t.equal(idOf(await gate(`ci ${at}`, [], { environment: later })), changeId)
   }

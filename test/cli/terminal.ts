@@ -22,6 +22,8 @@ export interface TerminalOptions {
   readonly isTerminal?: boolean
   /** The width of the terminal; 80 if not given. */
   readonly columns?: number
+  /** What the clock of the machine shows, if not the time. */
+  readonly wallMs?: number
   /** What `top` draws on. */
   readonly screen?: (events: ScreenEvents) => Screen
   /** Ctrl-C is pressed as soon as the command listens for it. */
@@ -85,7 +87,7 @@ export async function run(argv: readonly string[], options: TerminalOptions): Pr
       options.screen === undefined
         ? Promise.reject(new Error('there is no screen'))
         : Promise.resolve(options.screen(events)),
-    wallMs: () => Date.now(),
+    wallMs: () => options.wallMs ?? Date.now(),
     connect: (where) =>
       Promise.resolve(
         options.client ?? connect({ ...where, plaintext: options.plaintext === true }),

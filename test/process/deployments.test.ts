@@ -120,6 +120,36 @@ await t.test('with a trust policy the gate trusts its keys, not those of genesis
   t.equal(await exitWith('other'), 10)
 })
 
+await t.test('that an approval holds takes a majority of the nodes', async (t) => {
+  const file = JSON.parse(await readFile(path.join(stage.directory, 'cluster.json'), 'utf8')) as {
+    nodes: { id: string; client: string }[]
+  }
+  const leader = await stage.leader()
+  const client = file.nodes.find(({ id }) => id === leader)?.client ?? ''
+  const folder = path.join(cwd, 'one-node')
+  await mkdir(folder)
+  for (const name of ['genesis.json', 'ca.pem']) {
+    await copyFile(path.join(stage.directory, name), path.join(folder, name))
+  }
+  const nodes = file.nodes.map((node) => ({ ...node, client }))
+  await writeFile(path.join(folder, 'cluster.json'), JSON.stringify({ ...file, nodes }))
+  const words = ['gate', 'app.tar', '--for', target, '--wait', '0', '--timeout', '2s']
+  const alone = (...more: string[]) =>
+    run([...words, '--dir', folder, ...more], { workingDirectory: cwd })
+  t.match(await alone(), { exit: 8, stderr: /Only 1 of 3 nodes confirm[^]*--trust-one-node/ })
+  t.equal((await alone('--trust-one-node')).exit, 0)
+  t.equal((await cs('gate', 'app.tar', '--for', target, '--address', client)).exit, 0)
+})
+
+await t.test('an approval from the future has no age', async (t) => {
+  const argv = ['verify-artifact', 'app.tar', '--for', target, '--dir', stage.directory]
+  const { at } = (await run([...argv, '--json'], { workingDirectory: cwd })).json.result
+  const aheadBy = (ms: number) =>
+    run([...argv, '--max-age', '1h'], { workingDirectory: cwd, wallMs: Number(at) - ms })
+  t.equal((await aheadBy(60_000)).exit, 0)
+  t.match(await aheadBy(60_001), { exit: 13, stderr: /in the future/ })
+})
+
 await t.test('a closed pipe does not turn a no into 0', async (t) => {
   const line = `"$0" "$1" verify-artifact other.tar --for ${target} --dir "$2" --json | :`
   const words = ['-o', 'pipefail', '-c', line, process.execPath, programPath, stage.directory]
@@ -223,14 +253,10 @@ async function gitlabCi(): Promise<Snippet> {
 
 function jenkins(): Snippet {
   const text = snippetOf('Jenkinsfile')
-  const settings = [...text.matchAll(/^ +([A-Z_]+) = '(.*)'$/gm)]
   return {
     shell: ['/bin/sh', '-xe'],
     steps: [...text.matchAll(/sh '''([^]*?)'''/g)].map(([, step = '']) => step),
-    variables: {
-      ...Object.fromEntries(settings.map(([, name = '', value]) => [name, value])),
-      PIPELINE_KEY: keyFile,
-    },
+    variables: { PIPELINE_KEY: keyFile },
   }
 }
 
@@ -248,13 +274,13 @@ await t.test('each snippet deploys what is approved, and stops at a rejection', 
   const snippets = { github: githubActions(), gitlab: await gitlabCi(), jenkins: jenkins() }
   for (const [name, { shell, steps, variables }] of Object.entries(snippets)) {
     const IMAGE = `shop/payments@${digestOf(name)}`
-    const pipeline = async (inputs: object, decide: (id: string) => Promise<unknown>) => {
+    const pipeline = async (inputs: object, decide?: (id: string) => Promise<unknown>) => {
       const PATH = `${cwd}:${process.env['PATH'] ?? ''}`
       const environment = { ...variables, PATH, IMAGE, REASON: '', AGAIN: '', ...inputs }
       const [program = '', ...flags] = shell
       for (const [at, step] of steps.entries()) {
         const job = started(new PipelineJob(program, [...flags, '-c', step], { cwd, environment }))
-        if (at === 0) await decide(await job.says(changeIn))
+        if (at === 0 && decide) await decide(await job.says(changeIn))
         const exit = await job.ended
         t.notMatch(job.log, 'PRIVATE KEY')
         if (exit !== 0) return exit
@@ -267,6 +293,16 @@ await t.test('each snippet deploys what is approved, and stops at a rejection', 
     t.notOk(existsSync(deployed))
     t.equal(await pipeline({ AGAIN, REASON: 'Bob agrees now' }, approve), 0, name)
     t.equal(await readFile(deployed, 'utf8'), IMAGE)
+    await rm(deployed)
+
+    const elsewhere = { TARGET: 'test', COUNTERSIGN_DIR: 'other' }
+    const inputs = [
+      ...['', '-h', '--version'].map((IMAGE) => ({ IMAGE })),
+      { IMAGE: `shop/b@${digestOf('b')}`, REASON: '--version', AGAIN: '-V' },
+    ]
+    for (const given of inputs) t.equal(await pipeline(given), 2, JSON.stringify(given))
+    t.notOk(existsSync(deployed))
+    t.equal(await pipeline(elsewhere), 0, 'no variable names the cluster or the target')
     await rm(deployed)
   }
 })

@@ -8,7 +8,7 @@ import {
   type CountersignClient,
   type OpenedRevision,
 } from '../../client/index.js'
-import { compareRevisions, differenceText } from '../../client/review/index.js'
+import { compareRevisions, differenceText, earlierObjections, type Objection } from '../../client/review/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import { unasked, verifiedDiff } from './old-values.js'
@@ -29,6 +29,8 @@ export interface OpenChange {
   readonly moved: readonly string[]
   /** For each of its paths that has a value: the id of the change that wrote it last. */
   readonly writers: ReadonlyMap<string, string>
+  /** Earlier rejections and revocations of the deployments that it would approve. */
+  readonly objections: readonly Objection[]
   readonly revision: number
 }
 
@@ -86,6 +88,7 @@ export async function openChange(
       !isOpen || now.get(path) === modRevision ? [] : [path],
     ),
     writers,
+    objections: await earlierObjections(client, change, body, read),
   }
 }
 

@@ -10,6 +10,7 @@ import {
   type Deployment,
 } from '../../client/deployments/index.js'
 import { readTrustPolicy, trustInFolder } from '../audit/trust.js'
+import { requestedByOption, requestersOf } from '../changes/requesters.js'
 import type { OpenSession } from '../command-module.js'
 import {
   approvalJson,
@@ -43,6 +44,8 @@ interface Options extends TextOptions {
   readonly commit?: string
   readonly page?: string
   readonly model?: string
+  readonly requestedBy?: readonly string[]
+  readonly trustOneNode?: true
   readonly policy?: string
   readonly level: ProvenLevel
 }
@@ -61,6 +64,8 @@ export function define(command: Command, open: OpenSession): void {
     .option('--commit <hash>', 'what it was built from (default: from the CI system)')
     .option('--page <url>', 'address of the web page, for the link (default: $COUNTERSIGN_PAGE)')
     .option('--model <name>', 'for an AI agent: the model that asks')
+    .option(...requestedByOption)
+    .option('--trust-one-node', 'do not ask a majority of the nodes whether the approval was revoked')
     .option(...policyOption)
     .addOption(provenLevelOption())
     .addHelpText('after', remarks)
@@ -80,7 +85,8 @@ export function define(command: Command, open: OpenSession): void {
         stop.abort()
         client.close()
       })
-      const gate = new Gate({ session, client, clusterId, log, signal: stop.signal }, request)
+      const asker = { client, clusterId, person: session.person() }
+      const gate = new Gate({ ...asker, session, log, signal: stop.signal }, request)
       const { approval, receipt } = await gate.pass().finally(done)
       await writeFile(file, receipt).catch((thrown: unknown) => {
         throw unwritable(file, thrown)
@@ -114,6 +120,8 @@ async function requestOf(session: Session, text: string, options: Options): Prom
     ...{ level, trust: await trustOf(session, options) },
     waitMs: wait === '0' ? 0 : parseTime(wait),
     reasons: [reason, run.started].flatMap((line) => (line?.trim() ? line : [])),
+    requesters: requestersOf(session, options.requestedBy),
+    trustsOneNode: options.trustOneNode === true,
     ...againOf(options),
     ...(title !== undefined && { title }),
     ...(open !== undefined && { open: parseDurationText(open) }),

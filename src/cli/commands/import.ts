@@ -3,6 +3,12 @@ import { limits } from '../../approval/index.js'
 import { recipientsOf, signAsync, type CountersignClient } from '../../client/index.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
 import { shortCode } from '../../signing/index.js'
+import {
+  explainUnsatisfiable,
+  lookUpRequesters,
+  requestedByOption,
+  requestersOf,
+} from '../changes/requesters.js'
 import type { OpenSession } from '../command-module.js'
 import { usage } from '../failures.js'
 import { explain } from '../failure-text.js'
@@ -32,6 +38,7 @@ interface Options extends PlacingOptions {
   readonly title?: string
   readonly reason?: string
   readonly model?: string
+  readonly requestedBy?: readonly string[]
   readonly dryRun?: true
 }
 
@@ -52,6 +59,7 @@ export function define(command: Command, open: OpenSession): void {
     .option('--title <text>', 'title of the changes (default: "Import <place>")')
     .option('--reason <text>', 'why the changes are needed; stored with each')
     .option('--model <name>', 'for agents: what wrote the files, e.g. "terraform 1.9"')
+    .option(...requestedByOption)
     .option('--dry-run', 'only show what would be proposed')
     .addHelpText('after', remarks)
     .action(async (place: string, options: Options) => {
@@ -61,6 +69,7 @@ export function define(command: Command, open: OpenSession): void {
         throw usage(`--per-change is at most ${String(limits.opsMax)}.`)
       }
       const placing = placingOf(options)
+      const requesters = requestersOf(session, options.requestedBy)
       output.progress('reading the files and the active values ...')
       const resolved = session.resolve(place)
       const leftOut: LeftOut[] = []
@@ -75,13 +84,20 @@ export function define(command: Command, open: OpenSession): void {
         sealFor: services.length === 0 ? [] : await recipientsOf(client, services),
       }
       const done: Done = { changes: [], withdrawn: [] }
-      const named = { ...options, title: options.title ?? `Import ${place}` }
+      const asked = await lookUpRequesters(session, client, requesters)
+      output.note(...asked.caveats.map(escapeLine))
+      const reason = [options.reason ?? [], asked.caveats].flat().join('\n')
+      const named = {
+        ...options,
+        ...{ title: options.title ?? `Import ${place}`, requestedBy: asked.requestedBy },
+        ...(reason !== '' && { reason }),
+      }
       for (let round = 1; ; round += 1) {
         try {
           await importOnce(session, client, { wish, options: named, done })
           return
         } catch (thrown) {
-          const error = CountersignError.from(thrown)
+          const error = explainUnsatisfiable(thrown, asked)
           if (!movedCodes.has(error.code) || round === roundsMax) throw error
           const why = escapeLine(explain(error).message)
           output.note('', `Something changed in the meantime: ${why}`, 'Comparing again.', '')

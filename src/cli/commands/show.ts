@@ -26,6 +26,7 @@ export function define(command: Command, open: OpenSession): void {
           shortCode: shortCode(found.opened.contentDigest),
           diff: plainJson(found.reviewed.diff),
           moved: found.moved,
+          ...(found.objections.length > 0 && { objections: found.objections }),
           risk: riskJson(found.change),
           ...(found.reviewed.rationale === undefined
             ? {}

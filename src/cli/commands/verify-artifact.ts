@@ -24,7 +24,7 @@ import { readBytes } from '../documents/read-text.js'
 import { badInput, usage } from '../failures.js'
 import type { Session } from '../session.js'
 import { restoreOption } from '../shared-options.js'
-import { distanceText, parseTime } from '../time.js'
+import { distanceText, parseTime, timeText } from '../time.js'
 
 interface Options extends TrustFlags {
   readonly for: string
@@ -74,7 +74,7 @@ Works offline, so it cannot know whether the approval was revoked since. Exit co
    3  the file is not a receipt
    9  the receipt is not valid
   10  cannot tell: something is missing
-  13  older than --max-age
+  13  older than --max-age, or dated more than a minute ahead
   16  the receipt shows that the approval was revoked`
 
 async function readReceipt({ resolve }: Session, name: string): Promise<Uint8Array> {
@@ -91,11 +91,19 @@ async function trustOf(session: Session, options: Options): Promise<Trust> {
   throw usage('Use --genesis or --policy, not both.')
 }
 
+/** The clock of this machine may be so far behind the cluster's. */
+const clockSkewMs = 60_000
+
 /** The age of the approval, not of the file: a node hands out a fresh receipt of a change that was undone by another. */
 function refuseOld(
   { signed, changeId }: DeploymentApproval,
   { nowMs, maxAgeMs }: { readonly nowMs: number; readonly maxAgeMs: number },
 ): void {
+  if (signed !== null && signed.at > nowMs + clockSkewMs) {
+    const message = `The age of the approval is not known: it is dated ${timeText(signed.at)}, which is in the future.`
+    const next = "Check this machine's clock, and the cluster's with `countersign status`."
+    throw new CountersignError('APPROVAL_TOO_OLD', message, { details: { changeId, next } })
+  }
   if (signed !== null && nowMs - signed.at <= maxAgeMs) return
   const message =
     signed === null

@@ -1,4 +1,4 @@
-/** What a CI system says about the job that runs this command. Approvers read it; nothing is decided by it. */
+/** What a CI system says about the job that runs this command. It is the job's own claim. */
 import type { DeploymentSource } from '../../client/deployments/index.js'
 import type { CliEnvironment } from '../environment.js'
 
@@ -7,31 +7,38 @@ export interface CiRun {
   readonly source: DeploymentSource
   /** Who started the job, and its address. It differs between attempts, so it goes into the reason only. */
   readonly started?: string
+  /** Of who started the job or ran it again, such as `github:Bob`. */
+  readonly accounts: readonly string[]
 }
 
 export function ciRunOf(variables: CliEnvironment['variables']): CiRun {
   const read = (name: string): string | undefined =>
     variables[name] === '' ? undefined : variables[name]
+  const accountsIn = (system: string, ...names: readonly string[]): string[] =>
+    names.flatMap((name) => read(name) ?? []).map((login) => `${system}:${login}`)
   if (read('GITHUB_ACTIONS') !== undefined) {
     const repository = joined(read('GITHUB_SERVER_URL'), read('GITHUB_REPOSITORY'))
     return runOf('GitHub Actions', {
       ...{ repository, commit: read('GITHUB_SHA'), by: read('GITHUB_ACTOR') },
       url: joined(repository, 'actions/runs', read('GITHUB_RUN_ID')),
+      accounts: accountsIn('github', 'GITHUB_ACTOR', 'GITHUB_TRIGGERING_ACTOR'),
     })
   }
   if (read('GITLAB_CI') !== undefined) {
     return runOf('GitLab CI', {
       ...{ repository: read('CI_PROJECT_URL'), commit: read('CI_COMMIT_SHA') },
       ...{ by: read('GITLAB_USER_LOGIN'), url: read('CI_JOB_URL') },
+      accounts: accountsIn('gitlab', 'GITLAB_USER_LOGIN'),
     })
   }
   if (read('JENKINS_URL') !== undefined) {
     return runOf('Jenkins', {
       ...{ repository: read('GIT_URL'), commit: read('GIT_COMMIT') },
       ...{ by: read('BUILD_USER_ID'), url: read('BUILD_URL') },
+      accounts: accountsIn('jenkins', 'BUILD_USER_ID'),
     })
   }
-  return { source: {} }
+  return { source: {}, accounts: [] }
 }
 
 /** Everybody who reads the change would read a token in a clone's address, for good. */
@@ -39,9 +46,10 @@ export function withoutCredentials(address: string): string {
   return address.replace(/^([a-z+]+:\/\/)[^/]*@/i, '$1')
 }
 
-type Facts = Readonly<Record<'repository' | 'commit' | 'by' | 'url', string | undefined>>
+type Facts = Readonly<Record<'repository' | 'commit' | 'by' | 'url', string | undefined>> &
+  Pick<CiRun, 'accounts'>
 
-function runOf(system: string, { repository, commit, by, url }: Facts): CiRun {
+function runOf(system: string, { repository, commit, by, url, accounts }: Facts): CiRun {
   const who = by === undefined ? '' : ` by ${by}`
   const where = url === undefined ? '.' : `: ${withoutCredentials(url)}`
   return {
@@ -50,6 +58,7 @@ function runOf(system: string, { repository, commit, by, url }: Facts): CiRun {
       ...(commit !== undefined && { commit }),
     },
     started: `Started${who} in ${system}${where}`,
+    accounts,
   }
 }
 

@@ -1,21 +1,23 @@
 /** The gate: find or propose the change for a deployment, wait for it, and verify its receipt. */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Hex16, Hex32 } from '../../approval/index.js'
+import type { Hex16 } from '../../approval/index.js'
 import { asksForLineage } from '../../audit/receipt/index.js'
 import { CountersignError, errorTable, type ErrorCode } from '../../base/errors.js'
 import type { DeploymentApproval } from '../../client/deployments/index.js'
-import type { CountersignClient } from '../../client/index.js'
-import { plainWords } from '../../client/review/index.js'
+import { isClosedAsTwin, plainWords, revocationIn, type Objection } from '../../client/review/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import { explain } from '../failure-text.js'
 import type { Output } from '../output.js'
 import { isOpenState } from '../present/state.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
+import { parseTime } from '../time.js'
 import { approvalIn, type Trusted } from './approval.js'
+import { askMajority } from './ask-majority.js'
 import { Progress, waitsFor } from './progress.js'
 import { changeIdFor, proposeDeployment, type DeploymentRequest } from './propose-deployment.js'
-import { asksExactly, objectionIn, standingOf, type Objection, type Unasked } from './standing.js'
+import { asksFor, objectionFor, standingOf, type Asker, type Unasked } from './standing.js'
+import { votersOf } from './voters.js'
 
 export interface GateRequest extends DeploymentRequest, Trusted {
   readonly waitMs: number
@@ -23,6 +25,8 @@ export interface GateRequest extends DeploymentRequest, Trusted {
   readonly again?: string
   /** Address of the page, if people do not open a node's own. */
   readonly page?: string
+  /** The word of the node that answers is enough for "not revoked". */
+  readonly trustsOneNode: boolean
 }
 
 export interface Passed {
@@ -30,10 +34,8 @@ export interface Passed {
   readonly receipt: Uint8Array
 }
 
-interface Surroundings {
+interface Surroundings extends Asker {
   readonly session: Session
-  readonly client: CountersignClient
-  readonly clusterId: Hex32
   /** For people, also beside `--json`. */
   readonly log: Output
   readonly signal: AbortSignal
@@ -87,7 +89,7 @@ export class Gate {
     const { client, clusterId } = this.#around
     const { deployment } = this.#request
     while (this.#followed === null) {
-      const standing = await standingOf(client, clusterId, deployment)
+      const standing = await standingOf(this.#around, deployment)
       if (standing.kind === 'approved') return this.#verify(standing.changeId)
       if (standing.kind === 'unasked') await this.#propose(standing)
       else {
@@ -97,12 +99,15 @@ export class Gate {
     }
     const { value: change } = await client.getChange(this.#followed.changeId)
     this.#progress.seen(change)
-    if (isOpenState(change.state) && asksExactly(change, clusterId, deployment)) return change
+    if (isOpenState(change.state) && asksFor(change, clusterId, deployment)) return change
     // The value decides: another change may have approved the same digest, or this one may be revoked already.
-    const standing = await standingOf(client, clusterId, deployment)
+    const standing = await standingOf(this.#around, deployment)
     if (standing.kind === 'approved') return this.#verify(standing.changeId)
-    const isUndone = change.activation !== undefined && standing.kind === 'unasked'
-    const objection = isUndone ? standing.objection : objectionIn(change)
+    const isOverruled = change.activation !== undefined || isClosedAsTwin(change)
+    const objection =
+      isOverruled && standing.kind === 'unasked'
+        ? standing.objection
+        : objectionFor(this.#around, change)
     throw objection === null ? this.#lapsed(change) : this.#refused(objection)
   }
 
@@ -145,7 +150,29 @@ export class Gate {
     const lineage = asksForLineage(trust)
     const receipt = await this.#around.client.receipt(changeId, { level, lineage })
     const name = `The receipt of change ${changeId.slice(0, 8)}`
-    return { receipt, approval: approvalIn({ name, bytes: receipt }, this.#request, deployment) }
+    const approval = approvalIn({ name, bytes: receipt }, this.#request, deployment)
+    if (!this.#request.trustsOneNode) await this.#confirm({ receipt, approval })
+    return { receipt, approval }
+  }
+
+  async #confirm({ receipt, approval }: Passed): Promise<void> {
+    const { session, client, signal } = this.#around
+    const cluster = await session.cluster()
+    const { nodes, caNow: ca } = cluster
+    const reader = await session.readAs()
+    const timeoutMs = parseTime(session.options.timeout ?? '10s')
+    const dissent = await askMajority({
+      ...{ approval, timeoutMs, signal },
+      voters: await votersOf(client, receipt, cluster, this.#request.trust),
+      addresses: [...new Set([...client.addresses, ...nodes.map((node) => node.client)])],
+      dial: (address, nodeCertified) =>
+        session.environment.connect({
+          ...{ addresses: [address], ca, deadlineMs: timeoutMs, nodeCertified, ...reader },
+        }),
+    })
+    if (dissent === null) return
+    const objection = revocationIn(dissent.write)
+    throw this.#refused({ ...objection, text: `${dissent.nodeId} says: ${objection.text}` })
   }
 
   #refused({ kind, changeId, text }: Objection): CountersignError {
@@ -176,7 +203,8 @@ export class Gate {
 
   /** One exit code, whatever was the last reason to try again. */
   #unanswered(error: CountersignError): CountersignError {
-    const next = 'Check the cluster with `countersign status`. Running the job again is safe.'
+    const { next: own } = error.details
+    const next = `${typeof own === 'string' ? own : 'Check the cluster with `countersign status`.'} Running the job again is safe.`
     return this.#failure('DEPLOYMENT_UNANSWERED', `${explain(error).message} (${error.code})`, next)
   }
 

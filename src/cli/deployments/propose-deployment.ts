@@ -1,4 +1,5 @@
 /** The change that asks for a deployment. */
+import { randomUUID } from 'node:crypto'
 import type { Hex16, Hex32 } from '../../approval/index.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
 import {
@@ -12,16 +13,19 @@ import { plainWords } from '../../client/review/index.js'
 import { encodeCanonical, sha256Hex } from '../../signing/index.js'
 import { composeChange } from '../changes/compose-change.js'
 import { verifiedSheet } from '../changes/old-values.js'
+import { explainUnsatisfiable, lookUpRequesters } from '../changes/requesters.js'
 import type { Output } from '../output.js'
 import { proposalQuestion, reviewLines } from '../present/review.js'
 import type { Session } from '../session.js'
-import type { Unasked } from './standing.js'
+import { askedAgain, type Unasked } from './standing.js'
 
 export interface DeploymentRequest {
   readonly deployment: Deployment
   readonly title?: string
   /** Lines of the reason. */
   readonly reasons: readonly string[]
+  /** Accounts of who asked for it. */
+  readonly requesters: readonly string[]
   /** Time to collect approvals, if shorter than the policy's. */
   readonly open?: string
   /** Of an AI agent that runs the gate. */
@@ -31,9 +35,12 @@ export interface DeploymentRequest {
 /** Somebody else was quicker, with this id or on this path. */
 const overtaken: ReadonlySet<ErrorCode> = new Set(['WRONG_REVISION', 'NOT_OPEN', 'STALE_BASE'])
 
+const derivedIdsMax = 4
+
 /**
  * Jobs that see the same history derive the same id, so the cluster takes one proposal and refuses the others.
- * `taken` counts such refusals: a change on other paths may hold an id too.
+ * `taken` counts such refusals: a change on other paths may hold an id too. Anybody can work these ids out and
+ * take them first, so after a few the id is random.
  */
 export function changeIdFor(
   clusterId: Hex32,
@@ -41,22 +48,26 @@ export function changeIdFor(
   { newest }: Unasked,
   taken: number,
 ): Hex16 {
-  const named = ['countersign gate', clusterId, deploymentValue(deployment), newest, taken]
+  const what = [deploymentPath(deployment), deployment.artifact]
+  const attempt = taken < derivedIdsMax ? taken : randomUUID()
+  const named = ['countersign gate', clusterId, what, newest, attempt]
   return sha256Hex(encodeCanonical(named)).slice(0, 32)
 }
 
 /** False when somebody else was quicker: then look again. */
 export async function proposeDeployment(
   { session, client, log }: { session: Session; client: CountersignClient; log: Output },
-  { deployment, title, reasons, open, model }: DeploymentRequest,
+  { deployment, title, reasons, requesters, open, model }: DeploymentRequest,
   { changeId, standing }: { readonly changeId: Hex16; readonly standing: Unasked },
 ): Promise<boolean> {
   const author = await session.author()
   const { signer } = await session.signer()
   const isAgent = await isAgentIn(client, author.person)
+  const asked = await lookUpRequesters(session, client, requesters)
   const { objection } = standing
   // Approvers must know what was said before.
-  const reason = [...(objection ? [`Asked again. ${objection.text}`] : []), ...reasons].join('\n')
+  const before = objection ? [`${askedAgain} ${objection.text}`] : []
+  const reason = [...before, ...reasons, ...asked.caveats].join('\n')
   const { message, reviewed } = await composeChange(
     client,
     {
@@ -64,6 +75,7 @@ export async function proposeDeployment(
         { action: 'put', path: deploymentPath(deployment), value: deploymentValue(deployment) },
       ],
       ...{ title: title ?? titleFor('Deploy', deployment), asserts: [], dependsOn: [] },
+      requestedBy: asked.requestedBy,
       ...(reason !== '' && { reason }),
       ...(open !== undefined && { open }),
       ...(isAgent && { provenance: { model: model ?? 'none', tool: 'countersign gate' } }),
@@ -79,7 +91,7 @@ export async function proposeDeployment(
     await client.propose(await signAsync(message, signer))
     return true
   } catch (thrown) {
-    const error = CountersignError.from(thrown)
+    const error = explainUnsatisfiable(thrown, asked)
     if (overtaken.has(error.code)) return false
     if (error.code !== 'AUTHOR_NOT_ALLOWED') throw error
     const next = `Check --for, and that a rule lets ${author.person} propose on ${deploymentPath(deployment).replace(/[^/]+$/, '')}. See docs/deployments.md#set-it-up.`

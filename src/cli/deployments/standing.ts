@@ -2,30 +2,23 @@
  * Where a deployment stands: approved, asked for, refused, or none of these. All of it is read from the cluster, so
  * the gate keeps no state, and every attempt of a job comes to the same answer.
  */
-import type { Hex16, Hex32, Path, Revision } from '../../approval/index.js'
+import type { Hex16, Hex32, Id, Revision } from '../../approval/index.js'
 import {
   deploymentPath,
-  deploymentValue,
   judgeEntry,
   type Deployment,
+  type DeploymentKey,
 } from '../../client/deployments/index.js'
-import { openComment, openRevision, type CountersignClient } from '../../client/index.js'
-import { canonicalText } from '../../signing/index.js'
-import type {
-  ActionView,
-  ChangeView,
-  DecisionView,
-  HistoryView,
-} from '../../state-machine/index.js'
+import { openRevision, type CountersignClient, type OpenedRevision } from '../../client/index.js'
+import {
+  isClosedAsTwin,
+  objectionIn,
+  revocationIn,
+  setsPath,
+  type Objection,
+} from '../../client/review/index.js'
+import type { ChangeSummary, ChangeView, HistoryView } from '../../state-machine/index.js'
 import { isOpenState } from '../present/state.js'
-
-/** People have said no. It holds until somebody asks again on purpose, by naming this change. */
-export interface Objection {
-  readonly kind: 'rejected' | 'withdrawn' | 'revoked'
-  readonly changeId: Hex16
-  /** Who did what, as a sentence. Not escaped. */
-  readonly text: string
-}
 
 export type Standing =
   | { readonly kind: 'approved'; readonly changeId: Hex16 }
@@ -34,7 +27,7 @@ export type Standing =
 
 export interface Unasked {
   readonly kind: 'unasked'
-  /** The latest one. */
+  /** The latest one. It holds until somebody asks again on purpose, by naming its change. */
   readonly objection: Objection | null
   /** The newest change of the path, whatever it says. */
   readonly newest: Hex16 | null
@@ -42,32 +35,45 @@ export interface Unasked {
   readonly modRevision: Revision
 }
 
-export async function standingOf(
-  client: CountersignClient,
-  clusterId: Hex32,
-  deployment: Deployment,
-): Promise<Standing> {
+export interface Asker {
+  readonly client: CountersignClient
+  readonly clusterId: Hex32
+  /** Who runs the gate; undefined when nobody is named. */
+  readonly person: Id | undefined
+}
+
+/** The reason of a change that the gate proposes after an objection begins with this. */
+export const askedAgain = 'Asked again.'
+
+export async function standingOf(asker: Asker, deployment: Deployment): Promise<Standing> {
+  const { client, clusterId } = asker
   const path = deploymentPath(deployment)
   // The changes first: one that becomes active between the two reads then shows in the write.
   const { value: listed } = await client.listChanges({ prefix: path })
   const [write] = (await client.history(path, { limit: 1 })).value
-  if (write !== undefined && judgeEntry(write, deployment).kind === 'approved') {
-    return { kind: 'approved', changeId: write.changeId }
-  }
   const summaries = listed.filter(({ paths }) => paths.includes(path))
+  const isApproved = write !== undefined && judgeEntry(write, deployment).kind === 'approved'
+  const overruled = isApproved ? await vetoAgainst(write, summaries, asker, deployment) : undefined
+  if (isApproved && overruled === undefined) return { kind: 'approved', changeId: write.changeId }
+
   const changes: ChangeView[] = []
-  // The oldest first, so that all jobs wait for the same one.
-  for (const { changeId, updatedIndex, state } of summaries.toReversed()) {
-    const isOpen = isOpenState(state)
+  for (const { changeId, updatedIndex, state } of summaries) {
     // The last write of the path has settled all that was said before it.
-    if (!isOpen && updatedIndex <= (write?.modRevision ?? 0)) continue
+    if (!isOpenState(state) && updatedIndex <= (write?.modRevision ?? 0)) continue
     const { value: change } = await client.getChange(changeId)
-    if (isOpen && asksExactly(change, clusterId, deployment)) return { kind: 'asked', change }
-    changes.unshift(change)
+    if (setsPath(change, clusterId, path) && !isClosedAsTwin(change)) changes.push(change)
   }
-  const [said] = changes
-    .filter((change) => setsPath(change, clusterId, path))
-    .flatMap((change) => objectionIn(change) ?? [])
+  if (overruled !== undefined) changes.push(overruled)
+  const veto = lastVeto(changes)
+  // The oldest one, so that all jobs wait for the same.
+  const asked = changes.findLast(
+    (change) =>
+      isOpenState(change.state) &&
+      asksFor(change, clusterId, deployment) &&
+      (veto === undefined || isAskedAgain(change, veto, clusterId)),
+  )
+  if (asked !== undefined) return { kind: 'asked', change: asked }
+  const [said] = changes.flatMap((change) => objectionFor(asker, change) ?? [])
   return {
     kind: 'unasked',
     objection: said ?? (write === undefined ? null : revocationIn(write)),
@@ -76,63 +82,68 @@ export async function standingOf(
   }
 }
 
-/** By its signed bytes: this value and nothing else, so that nothing rides along with a deployment. */
-export function asksExactly(change: ChangeView, clusterId: Hex32, deployment: Deployment): boolean {
-  const { body, values } = openRevision(change, { clusterId })
-  const [op, ...others] = body.ops
-  if (op?.action !== 'put' || others.length > 0 || 'sealed' in op) return false
-  const value = 'value' in op ? op.value : values.get(op.detached.digest)
+/** Anybody who may propose can withdraw a change of their own, so only that of the gate's own change is a no. */
+export function objectionFor({ person }: Asker, change: ChangeView): Objection | null {
+  const objection = objectionIn(change)
+  const isOthers = person !== undefined && change.revisions[0]?.author !== person
+  return objection?.kind === 'withdrawn' && isOthers ? null : objection
+}
+
+/** The vetoed change that this approval went around. Below feature level 11 a veto closes no twin. */
+async function vetoAgainst(
+  write: HistoryView,
+  summaries: readonly ChangeSummary[],
+  { client, clusterId }: Asker,
+  key: DeploymentKey,
+): Promise<ChangeView | undefined> {
+  const rejected = summaries.filter(
+    ({ state, updatedIndex }) => state === 'REJECTED' && updatedIndex < write.modRevision,
+  )
+  // A rollback has no author, and restores an approval that was given before.
+  if (rejected.length === 0 || write.author === '') return undefined
+  const vetoed: ChangeView[] = []
+  for (const { changeId } of rejected) {
+    const { value: change } = await client.getChange(changeId)
+    const isOfThis = approvalIn(openRevision(change, { clusterId }), key) !== null
+    if (isOfThis && !isClosedAsTwin(change)) vetoed.push(change)
+  }
+  const veto = lastVeto(vetoed)
+  if (veto === undefined) return undefined
+  const { value: approving } = await client.getChange(write.changeId)
+  return isAskedAgain(approving, veto, clusterId) ? undefined : veto
+}
+
+function lastVeto(changes: readonly ChangeView[]): ChangeView | undefined {
+  const vetoed = changes.filter(({ state }) => state === 'REJECTED')
+  return vetoed.sort((a, b) => a.updatedIndex - b.updatedIndex).at(-1)
+}
+
+/**
+ * Proposed after the veto and on purpose: with `--again`, or by a person by hand. So its approvers have seen the
+ * veto, which those of a twin that was open at the time may not have.
+ */
+function isAskedAgain(change: ChangeView, veto: ChangeView, clusterId: Hex32): boolean {
+  const { body, rationale = '' } = openRevision(change, { clusterId })
+  const isLater = (change.revisions.at(-1)?.index ?? 0) > veto.updatedIndex
+  return isLater && (body.sponsor === undefined || rationale.startsWith(askedAgain))
+}
+
+/**
+ * By its signed bytes: it approves this artifact and does nothing else, so that nothing rides along. Its source may
+ * differ, because two commits can build the same digest.
+ */
+export function asksFor(change: ChangeView, clusterId: Hex32, deployment: Deployment): boolean {
+  const opened = openRevision(change, { clusterId })
   return (
-    op.path === deploymentPath(deployment) &&
-    value !== undefined &&
-    canonicalText(value) === canonicalText(deploymentValue(deployment))
+    opened.body.ops.length === 1 && approvalIn(opened, deployment)?.artifact === deployment.artifact
   )
 }
 
-/** Whatever value: another name or commit for the same digest does not get around a rejection. */
-function setsPath(change: ChangeView, clusterId: Hex32, path: Path): boolean {
-  const { ops } = openRevision(change, { clusterId }).body
-  return ops.some((op) => op.path === path && op.action === 'put')
-}
-
-/** Also a rejection that was no veto: a new change would reach approvers without it. */
-export function objectionIn(change: ChangeView): Objection | null {
-  const { changeId, decisions, actions, activation } = change
-  if (activation !== undefined) return null
-  const id = changeId.slice(0, 8)
-  const latest = new Map(decisions.map((decision) => [decision.person, decision]))
-  const rejections = [...latest.values()].filter(({ decision }) => decision === 'reject')
-  if (rejections.length > 0 || change.state === 'REJECTED') {
-    const text = `Change ${id} was rejected by ${rejections.map(withComment).join(', ')}.`
-    return { kind: 'rejected', changeId, text }
-  }
-  if (change.state !== 'WITHDRAWN') return null
-  const by = actions.filter(({ action }) => action === 'withdraw').map(withComment)
-  return { kind: 'withdrawn', changeId, text: `Change ${id} was withdrawn by ${by.join(', ')}.` }
-}
-
-function withComment(said: DecisionView | ActionView): string {
-  const comment = commentLine(said)
-  return comment === undefined ? said.person : `${said.person} ("${comment}")`
-}
-
-/** `show` has all of it. */
-const commentCharactersMax = 300
-
-export function commentLine(said: DecisionView | ActionView): string | undefined {
-  const line = openComment(said)?.replace(/\s+/g, ' ').trim()
-  if (line === undefined || line.length <= commentCharactersMax) return line
-  // Half of a surrogate pair could not be signed.
-  return `${line.slice(0, commentCharactersMax).replace(/\p{Cs}$/u, '')}…`
-}
-
-/** The last write of a path that approves nothing now. */
-function revocationIn({ changeId, author, approvers, content }: HistoryView): Objection {
-  const id = changeId.slice(0, 8)
-  const people = approvers.join(', ')
-  const how =
-    author === ''
-      ? `Change ${id} was rolled back${people === '' ? '' : ` by ${people}`}`
-      : `Change ${id} by ${author} ${content.kind === 'deleted' ? 'revoked the approval' : 'wrote a value that is not an approval'}`
-  return { kind: 'revoked', changeId, text: `${how}.` }
+function approvalIn({ body, values }: OpenedRevision, key: DeploymentKey): Deployment | null {
+  const op = body.ops.find(({ path }) => path === deploymentPath(key))
+  if (op?.action !== 'put' || 'sealed' in op) return null
+  const value = 'value' in op ? op.value : values.get(op.detached.digest)
+  if (value === undefined) return null
+  const judged = judgeEntry({ path: op.path, content: { kind: 'value', value } }, key)
+  return judged.kind === 'approved' ? judged.deployment : null
 }

@@ -117,6 +117,7 @@ export function changeOf(found: OpenChange, nowMs: number): JsonObject {
     ...(change.activation === undefined
       ? {}
       : { activeSince: timeText(change.activation.at), atRevision: change.activation.index }),
+    ...(found.objections.length > 0 && { saidBefore: found.objections.map(({ text }) => text) }),
     decisions: decisions.map(decisionOf),
     risk: riskOf(shownReport(change)),
     wayBack: rollbackLines(change.wayBack, {

@@ -35,6 +35,7 @@ export function decisionSheet(found: OpenChange, options: Options): string[] {
     reviewLines(reviewed, style, change.state),
     options.word === 'approve' || options.word === 'ratify' ? [`Rules: ${rulesText(change)}`] : [],
     riskLines(change, style),
+    objectionLines(found, style),
     decisions.length === 0 ? [] : ['Decisions so far', ...decisions],
     sinceDecisionLines(sinceDecision(found, person), style),
     moved.length === 0
@@ -88,6 +89,7 @@ export function wholeChangeLines(
   }
   const decisions = decisionLines(change, style)
   const risk = riskLines(change, style)
+  const objections = objectionLines(found, style)
   const ratification = ratificationLines(change, { style, nowMs })
   const rollout = rolloutLines(change, { style, nowMs })
   const isStaged = change.rollout !== undefined
@@ -97,12 +99,21 @@ export function wholeChangeLines(
     ...reviewLines(reviewed, style, change.state),
     ...lines,
     ...(risk.length === 0 ? [] : ['', ...risk]),
+    ...(objections.length === 0 ? [] : ['', ...objections]),
     ...(ratification.length === 0 ? [] : ['', ...ratification]),
     ...(rollout.length === 0 ? [] : ['', ...rollout]),
     ...(rollback.length === 0 ? [] : ['', ...rollback]),
     ...(decisions.length === 0 ? [] : ['', 'Decisions', ...decisions]),
     ...(since === undefined ? [] : ['', ...sinceDecisionLines(since, style)]),
     ...explanationSection(found, style, nowMs),
+  ]
+}
+
+function objectionLines({ objections }: OpenChange, style: Style): string[] {
+  if (objections.length === 0) return []
+  return [
+    `${style.yellow('warning')}: This deployment was rejected or revoked before.`,
+    ...objections.map(({ text }) => `  ${escapeLine(text)}`),
   ]
 }
 

@@ -8,7 +8,7 @@ import { previewMessage } from '../changes/before-signing.js'
 import { composeChange } from '../changes/compose-change.js'
 import type { Questioned } from '../present/review.js'
 import { previewLines, tierIn, worstIn } from '../present/risk.js'
-import { needText } from '../../client/review/index.js'
+import { needText, requestersText } from '../../client/review/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { nextIdOf, type ImportOrigin } from './earlier-imports.js'
@@ -27,6 +27,7 @@ interface Wanted {
   readonly perChange: number
   readonly reason?: string
   readonly model?: string
+  readonly requestedBy?: readonly string[]
   readonly origin: ImportOrigin
   /** Older changes are withdrawn first: until then there may be more open ones than the author may have. */
   readonly freesQuota: boolean
@@ -59,7 +60,7 @@ export async function prepareChanges(
   session: Session,
   client: CountersignClient,
   differences: readonly DiffView[],
-  { title, perChange, reason, model, origin, freesQuota }: Wanted,
+  { title, perChange, reason, model, requestedBy = [], origin, freesQuota }: Wanted,
 ): Promise<readonly Prepared[]> {
   const { output } = session
   const { signer } = await session.signer()
@@ -71,7 +72,7 @@ export async function prepareChanges(
     const place = batches.length === 1 ? '' : ` (${String(index + 1)} of ${String(batches.length)})`
     output.progress(`checking${place}`)
     const request = {
-      ...{ ops, title: `${title}${place}`, asserts: [], dependsOn: [] },
+      ...{ ops, title: `${title}${place}`, asserts: [], dependsOn: [], requestedBy },
       ...(reason !== undefined && { reason }),
       ...(model !== undefined && { provenance: { model, tool: 'countersign import' } }),
     }
@@ -89,11 +90,13 @@ export async function prepareChanges(
     const needs = rules.map(({ rule }) => needText(rule, tierIn(risk))).join('; ')
     const worst = worstIn(risk)
     const { remarkStyle } = output
+    const requesters = requestersText(message.body)
     prepared.push({
       ...{ message, paths: ops.length, title: request.title, risk },
       ...(worst !== undefined && { worst }),
       remarks: [
         `${remarkStyle.bold(escapeLine(request.title))}: ${String(ops.length)} paths${needs && `, needs ${needs}`}`,
+        ...(requesters === undefined ? [] : [`  started by ${requesters}`]),
         ...(risk === null ? [] : previewLines(risk, remarkStyle)),
       ],
     })

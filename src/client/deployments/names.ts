@@ -1,8 +1,8 @@
 /** How a deployment is named: its target, its digest, and the path that the two give. */
-import { isPath, type Path } from '../../approval/index.js'
+import { deploymentsPrefix, digestSegmentStart, isPath, type Path } from '../../approval/index.js'
 import { deploymentLimits } from './limits.js'
 
-export const deploymentsPrefix = '/deployments/'
+export { deploymentsPrefix }
 
 /** `sha256:` and 64 lower-case hex digits, as registries write it. */
 export type Digest = string
@@ -15,7 +15,6 @@ export interface DeploymentKey {
 }
 
 const digestForm = /^sha256:[0-9a-f]{64}$/
-const inPath = 'sha256-'
 
 export function isDigest(text: string): boolean {
   return digestForm.test(text)
@@ -27,7 +26,7 @@ export function isTarget(text: string): boolean {
   const segments = text.split('/')
   return (
     segments.length <= deploymentLimits.targetSegmentsMax &&
-    !segments.some((segment) => segment.startsWith(inPath))
+    !segments.some((segment) => segment.startsWith(digestSegmentStart))
   )
 }
 
@@ -42,7 +41,7 @@ export function deploymentAt(path: Path): DeploymentKey | null {
   const rest = path.slice(deploymentsPrefix.length)
   const cut = rest.lastIndexOf('/')
   const [target, last] = [rest.slice(0, Math.max(cut, 0)), rest.slice(cut + 1)]
-  if (!last.startsWith(inPath)) return null
+  if (!last.startsWith(digestSegmentStart)) return null
   const digest = last.replace('-', ':')
   return isTarget(target) && isDigest(digest) ? { target, digest } : null
 }

@@ -2,12 +2,13 @@
  * From a request to a message that is ready to be signed, based on the current values. The command line and the page
  * both propose through it.
  */
-import { isId, isPath, type ProposeBody } from '../../approval/index.js'
+import { isId, isPath, levelOfSafeguards, type ProposeBody } from '../../approval/index.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
 import { decodeDetached, detachedDigest, type Json } from '../../signing/index.js'
 import type { DiffView } from '../../state-machine/index.js'
+import { deploymentAt } from '../deployments/index.js'
 import { composePropose, type Composed, type ProposeInput } from '../messages.js'
-import { diffOps, diffWayBack, readCurrent, type CurrentEntries } from '../raw.js'
+import { diffOps, diffWayBack, readCurrent, readLevel, type CurrentEntries } from '../raw.js'
 import type { CountersignClient } from '../types.js'
 import type { ProposalRequest } from './request.js'
 
@@ -44,11 +45,12 @@ export async function composeProposal(
       'A path looks like /prod/payments/timeout_ms: letters, digits and . _ ~ - in each segment.',
     )
   }
-  const [notAfter, current, asserts, accountable] = await Promise.all([
+  const [notAfter, current, asserts, accountable, rollback] = await Promise.all([
     client.notAfter(),
     readCurrent(client, paths),
     assertsOf(client, request),
     accountability(client, request, author.person),
+    request.rollback ?? planOfRevocation(client, request),
   ])
   const { title, dependsOn } = request
   const message = composePropose({
@@ -65,10 +67,11 @@ export async function composeProposal(
     ...(request.activate === undefined ? {} : { activate: request.activate }),
     ...(request.open === undefined ? {} : { open: request.open }),
     ...(request.use === undefined ? {} : { use: request.use }),
-    ...(request.rollback === undefined ? {} : { rollback: request.rollback }),
+    ...(rollback === undefined ? {} : { rollback }),
     ...(request.emergency === true ? { kind: 'emergency' } : {}),
     ...(request.target === undefined ? {} : { kind: 'rollback', target: request.target }),
     ...(request.reason === undefined ? {} : { rationale: request.reason }),
+    ...(request.requestedBy === undefined ? {} : { requestedBy: request.requestedBy }),
     ...accountable,
   })
   return { message, ...differencesOf(message, current) }
@@ -115,6 +118,22 @@ async function assertsOf(
     path,
     modRevision: modRevision ?? found.get(path) ?? 0,
   }))
+}
+
+/** The first feature level with rollback plans. */
+const levelOfRollback = 5
+
+/**
+ * A change that revokes a deployment allows no rollback, or the few people who may roll back could approve the digest
+ * again. From `levelOfSafeguards` on the nodes see to that.
+ */
+async function planOfRevocation(
+  client: ProposalSource,
+  { ops }: ProposalRequest,
+): Promise<ProposeBody['rollback']> {
+  if (!ops.some(({ action, path }) => action === 'delete' && deploymentAt(path))) return undefined
+  const level = await readLevel(client)
+  return level >= levelOfRollback && level < levelOfSafeguards ? { plan: 'none' } : undefined
 }
 
 /** An agent must name who asked and what wrote the change; a human need not. */

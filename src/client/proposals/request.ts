@@ -26,6 +26,8 @@ export interface ProposalRequest {
   /** The change that it rolls back. */
   readonly target?: ProposeBody['target']
   readonly sponsor?: string
+  /** Accounts of who asked a pipeline for it, such as `github:bob`. Their owners count as authors. */
+  readonly requestedBy?: readonly string[]
   readonly provenance?: Partial<NonNullable<ProposeBody['provenance']>>
 }
 
@@ -67,6 +69,7 @@ export function requestOf(opened: OpenedRevision, opsAreReplaced: boolean): Prop
     ...(body.rollback === undefined ? {} : { rollback: body.rollback }),
     ...(body.target === undefined ? {} : { target: body.target }),
     ...(body.sponsor === undefined ? {} : { sponsor: body.sponsor }),
+    ...(body.requestedBy === undefined ? {} : { requestedBy: body.requestedBy }),
     ...(body.provenance === undefined ? {} : { provenance: body.provenance }),
   }
 }

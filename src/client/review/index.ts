@@ -50,3 +50,13 @@ export {
   type TimeText,
   type WriteDifference,
 } from './compare-revisions.js'
+export {
+  commentLine,
+  earlierObjections,
+  isClosedAsTwin,
+  objectionIn,
+  revocationIn,
+  setsPath,
+  type Objection,
+  type ObjectionSource,
+} from './objections.js'

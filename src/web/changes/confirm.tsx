@@ -20,6 +20,7 @@ import { momentText } from '../parts/text.js'
 import { UserText } from '../parts/user-text.js'
 import { useLive } from '../store.js'
 import { clockSetBy, WholeId } from './conditions.js'
+import { Objections } from './objections.js'
 import type { OpenedChange } from './open-answer.js'
 import { namesOf, signShown } from './sign-shown.js'
 import { useSignatory, useSignatoryText } from './signatory.js'
@@ -126,6 +127,7 @@ export function Confirm({ word, shown, latest, signer, comment, close, look }: C
           <p class="change-consequence">{told.current.text}</p>
           {told.current.waitsFor !== undefined && <p>{told.current.waitsFor}</p>}
         </div>
+        {(word === 'approve' || word === 'ratify') && <Objections shown={shown} />}
         <Warnings {...{ word, shown, logTimeMs }} />
         <Field
           label={word === 'reject' ? 'Reason' : 'Comment (optional)'}

@@ -64,13 +64,7 @@ function opened(
   { change: json, before, groups }: ChangeAnswer,
   { changeId, clusterId }: { readonly changeId: string; readonly clusterId: string },
 ): OpenedChange {
-  const change: ChangeView = {
-    ...json,
-    revisions: json.revisions.map(withBytes),
-    decisions: json.decisions.map(withBytes),
-    actions: json.actions.map(withBytes),
-    reports: json.reports.map(withBytes),
-  }
+  const change = changeIn(json)
   if (change.changeId !== changeId) {
     throw new CountersignError('CONTENT_MISMATCH', 'The node sent a different change.')
   }
@@ -89,6 +83,16 @@ function opened(
     report: readReport(risk?.report),
     groups,
     writers: new Map(before.map(({ path, changeId: writer }) => [path, writer])),
+  }
+}
+
+export function changeIn(json: ChangeAnswer['change']): ChangeView {
+  return {
+    ...json,
+    revisions: json.revisions.map(withBytes),
+    decisions: json.decisions.map(withBytes),
+    actions: json.actions.map(withBytes),
+    reports: json.reports.map(withBytes),
   }
 }
 

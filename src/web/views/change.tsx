@@ -11,6 +11,7 @@ import { Decide, type DecideProps } from '../changes/decide.js'
 import { Differences } from '../changes/differences.js'
 import { Discussion } from '../changes/discussion.js'
 import { useVerified } from '../changes/old-values.js'
+import { Objections } from '../changes/objections.js'
 import { changePath, isOpen, openAnswer, type OpenedChange } from '../changes/open-answer.js'
 import { Outcome } from '../changes/outcome.js'
 import { RiskSummary } from '../changes/risk.js'
@@ -148,6 +149,7 @@ function Opened({ shown, latest, look }: DecideProps) {
       </aside>
       <div class="content stack">
         {change.state === 'ROLLED_BACK' && <RollbackNotice changeId={body.changeId} />}
+        <Objections shown={shown} />
         <About opened={opened} />
         <SinceRevision shown={shown} />
         <Risk change={change} report={report} />

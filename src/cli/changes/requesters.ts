@@ -1,0 +1,76 @@
+/**
+ * Who asked a pipeline for a change. The people who have these accounts count as its authors, so they cannot approve
+ * it. It is the pipeline's claim: nothing proves it.
+ */
+import { isAccount, levelOfSafeguards, limits, ownersOf } from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { readLevel, type CountersignClient } from '../../client/index.js'
+import { plainWords } from '../../client/review/index.js'
+import { ciRunOf } from '../deployments/ci-run.js'
+import { readGovernance } from '../documents/governed-documents.js'
+import { usage } from '../failures.js'
+import { readAccounts, spellAccount } from '../people/accounts.js'
+import type { Session } from '../session.js'
+import { gather } from '../shared-options.js'
+
+export const requestedByOption = [
+  '--requested-by <system:name>',
+  'account of who asked, besides the one that the CI system names; they cannot approve; repeatable',
+  gather,
+] as const
+
+/** From the option and the CI system. The option only adds, so it cannot hide who started the job. */
+export function requestersOf({ environment }: Session, given?: readonly string[]): string[] {
+  const ofJob = ciRunOf(environment.variables).accounts.map(spellAccount).filter(isAccount)
+  const accounts = readAccounts([...(given ?? []), ...ofJob])
+  if (accounts.length <= limits.requestersMax) return accounts
+  throw usage(
+    `A change names at most ${String(limits.requestersMax)} accounts that asked for it: ${accounts.join(', ')}.`,
+    'Give --requested-by less often.',
+  )
+}
+
+export interface Requesters {
+  /** For the proposal; empty below the feature level that has the field. */
+  readonly requestedBy: readonly string[]
+  /** The people who have these accounts. */
+  readonly people: readonly string[]
+  /** Lines for the reason: where nothing keeps the one who asked from approving, the approvers must know. */
+  readonly caveats: readonly string[]
+}
+
+export async function lookUpRequesters(
+  session: Session,
+  client: CountersignClient,
+  accounts: readonly string[],
+): Promise<Requesters> {
+  const nobody = { requestedBy: [], people: [] }
+  if (accounts.length === 0) {
+    const isJob = ciRunOf(session.environment.variables).started !== undefined
+    const caveat = 'The job does not say who started it, so that person can approve this change.'
+    return { ...nobody, caveats: isJob ? [caveat] : [] }
+  }
+  const { genesis } = await session.cluster()
+  // The level never falls, so a node cannot talk it below that of genesis.
+  if (genesis.featureLevel < levelOfSafeguards && (await readLevel(client)) < levelOfSafeguards) {
+    const caveat = `Requested by ${accounts.join(', ')}. Below feature level ${String(levelOfSafeguards)}, that person can approve this change.`
+    return { ...nobody, caveats: [caveat] }
+  }
+  const { governed } = await readGovernance(client, genesis)
+  const caveats = accounts
+    .filter((account) => ownersOf(governed, [account]).length === 0)
+    .map((account) => `No person has the account ${account}, so its owner can approve this change.`)
+  return { requestedBy: accounts, people: ownersOf(governed, accounts), caveats }
+}
+
+/** The refusal of the nodes does not say that the one who asked is missing among the approvers. */
+export function explainUnsatisfiable(thrown: unknown, { people }: Requesters): CountersignError {
+  const error = CountersignError.from(thrown)
+  if (error.code !== 'POLICY_UNSATISFIABLE' || people.length === 0) return error
+  const message = `${people.join(', ')} asked for this change, and so cannot approve it. Nor can its author and sponsor. ${plainWords(error.message)}`
+  const next =
+    'Have the sponsor, or somebody who is no approver, start the job. Or add an approver: `countersign person add`.'
+  return new CountersignError(error.code, message, {
+    ...{ cause: error, details: { ...error.details, next } },
+  })
+}

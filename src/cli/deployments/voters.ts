@@ -1,0 +1,36 @@
+/** The nodes that vote, as far as signatures lead to them from what the gate trusts. */
+import { decodeReceiptFile, signersOf, type Trust } from '../../audit/receipt/index.js'
+import { CountersignError } from '../../base/errors.js'
+import type { ClusterDirectory, CountersignClient } from '../../client/index.js'
+import { trustInFolder } from '../audit/trust.js'
+
+/** `receipt`: verified against `trust`. Throws UNPROVEN. */
+export async function votersOf(
+  client: CountersignClient,
+  receipt: Uint8Array,
+  cluster: ClusterDirectory,
+  trust: Trust,
+): Promise<readonly string[]> {
+  let file = fileOf(receipt)
+  // A value from before a restore comes without the later changes of the nodes. The receipt of the last one has them.
+  if (file !== null && !('members' in file)) {
+    const query = { prefix: '/sys/nodes/', states: ['ACTIVE'], limit: 1 } as const
+    const [last] = (await client.listChanges(query)).value
+    if (last !== undefined) file = fileOf(await client.receipt(last.changeId))
+  }
+  // A trust policy may list only some of the nodes, so it counts only where genesis does not lead to them.
+  const signers =
+    file && (signersOf(file, trustInFolder(cluster)) ?? signersOf(file, trust))
+  const names = [...(signers?.witnesses.values() ?? [])].map(({ key }) => key.name)
+  const voters = names.flatMap((name) => /\/node\/([^/]+)$/.exec(name)?.[1] ?? [])
+  if (voters.length > 0) return [...new Set(voters)]
+  throw new CountersignError('UNPROVEN', 'The gate cannot prove which nodes vote.', {
+    details: { next: 'List the nodes in the trust policy: `countersign audit policy` prints one.' },
+  })
+}
+
+function fileOf(bytes: Uint8Array): Parameters<typeof signersOf>[0] | null {
+  const decoded = decodeReceiptFile(bytes)
+  if (decoded.kind === 'refused' || decoded.value.kind === 'promise') return null
+  return decoded.value.kind === 'receipt' ? decoded.value.receipt : decoded.value.stood
+}

@@ -1,0 +1,53 @@
+/** Earlier rejections and revocations of the deployments that a change would approve. */
+import { earlierObjections, type ObjectionSource } from '../../client/review/index.js'
+import type { ChangeAnswer, ChangesView } from '../../server/admin/index.js'
+import { ask } from '../http.js'
+import { useSigner } from '../keys/signer.js'
+import { Notice } from '../parts/layout.js'
+import { UserText } from '../parts/user-text.js'
+import { linkTo } from '../routes.js'
+import { useLive } from '../store.js'
+import { nodeValues, routeWith, useSettled, valueIn } from '../values/node-values.js'
+import { changeIn, changePath, type OpenedChange } from './open-answer.js'
+
+const source: ObjectionSource = {
+  history: nodeValues.history,
+  async listChanges({ prefix, limit, states }) {
+    const route = routeWith('/changes', { prefix, limit, state: states?.join().toLowerCase() })
+    return { value: valueIn(await ask<ChangesView>(route)).changes }
+  },
+  async getChange(changeId) {
+    const answer = valueIn(await ask<ChangeAnswer>(changePath(changeId, undefined)))
+    return { value: changeIn(answer.change), revision: 0 }
+  },
+}
+
+export function Objections({ shown: { change, opened } }: { readonly shown: OpenedChange }) {
+  const rejected = useLive(({ heard }) => heard?.status.changes.byState['REJECTED'])
+  const answer = useSettled(
+    () => earlierObjections(source, change, opened.body),
+    [opened.contentDigest, change.state, rejected, useSigner()?.keyId].join(),
+  )
+  if (answer.kind === 'failed') {
+    return (
+      <Notice tone="warn">
+        Earlier rejections of this deployment could not be read: {answer.failure.message}
+      </Notice>
+    )
+  }
+  if (answer.kind === 'waiting' || answer.value.length === 0) return null
+  return (
+    <Notice tone="warn">
+      <strong>This deployment was rejected or revoked before.</strong>
+      <ul aria-label="Earlier objections">
+        {answer.value.map(({ changeId, text }) => (
+          <li key={text}>
+            <a href={linkTo(['changes', changeId])}>
+              <UserText of={text} />
+            </a>
+          </li>
+        ))}
+      </ul>
+    </Notice>
+  )
+}
