@@ -5,6 +5,9 @@
 #   secret PIPELINE_KEY    the text of pipeline.key.pem
 #   variable INSTALL_FROM  git+URL#COMMIT of Countersign
 #   a runner that reaches the client ports of the nodes
+#
+# A manual run can choose any branch, with its own copy of this file and of genesis.json. So keep the secrets of
+# deploy.sh in the environment "production", and let only protected branches deploy to it.
 name: Deploy
 
 on:
@@ -24,10 +27,9 @@ permissions:
 jobs:
   deploy:
     runs-on: ubuntu-latest
+    environment: production
     timeout-minutes: 70
     env:
-      COUNTERSIGN_DIR: deploy/countersign
-      TARGET: prod/payments
       IMAGE: ${{ inputs.image }}
     steps:
       - uses: actions/checkout@v4
@@ -49,8 +51,9 @@ jobs:
           key=$(mktemp)
           trap 'rm -f "$key"' EXIT
           printf '%s\n' "$PIPELINE_KEY" > "$key"
-          countersign gate "$IMAGE" --for "$TARGET" --as pipeline --key "$key" \
-            --wait 1h --reason "$REASON" --again "$AGAIN"
+          # With = and --, no input can be read as an option.
+          countersign gate --dir deploy/countersign --for prod/payments --as pipeline --key "$key" \
+            --wait 1h --reason="$REASON" --again="$AGAIN" -- "$IMAGE"
       - uses: actions/upload-artifact@v4
         with:
           name: receipt-${{ github.run_attempt }}

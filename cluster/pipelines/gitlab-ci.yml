@@ -5,11 +5,12 @@
 #   variable PIPELINE_KEY  protected, of type File: pipeline.key.pem
 #   variable INSTALL_FROM  git+URL#COMMIT of Countersign
 #   a runner that reaches the client ports of the nodes
+#
+# The variables of a manual run override all others, so the cluster and the target are written out below. Such a run
+# can still set PATH or BASH_ENV, and so run its own code: docs/deployments.md#what-a-manual-run-can-change
 stages: [approval, deploy]
 
 variables:
-  COUNTERSIGN_DIR: deploy/countersign
-  TARGET: prod/payments
   IMAGE:
     description: The image with its digest, NAME@sha256:...
     value: ''
@@ -37,8 +38,10 @@ approval:
     - trap 'rm -f "$key"' EXIT
     # A key file that others can read is refused, and the runner's is one.
     - cat "$PIPELINE_KEY" > "$key"
-    - countersign gate "$IMAGE" --for "$TARGET" --as pipeline --key "$key"
-      --wait 1h --reason "$REASON" --again "$AGAIN"
+    - unset NODE_OPTIONS
+    # With = and --, no variable can be read as an option.
+    - countersign gate --dir deploy/countersign --for prod/payments --as pipeline --key "$key"
+      --wait 1h --reason="$REASON" --again="$AGAIN" -- "$IMAGE"
   artifacts:
     paths: [countersign-receipt.json]
 
@@ -47,7 +50,8 @@ deploy:
   stage: deploy
   environment: production
   script:
+    - unset NODE_OPTIONS
     # This job can be run again much later, so it asks the cluster whether the approval still holds.
     # A runner that cannot reach the cluster uses verify-artifact with --max-age instead.
-    - countersign gate "$IMAGE" --for "$TARGET" --wait 0
+    - countersign gate --dir deploy/countersign --for prod/payments --wait 0 -- "$IMAGE"
     - ./deploy.sh "$IMAGE"
