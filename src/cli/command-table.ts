@@ -56,6 +56,7 @@ const setUp: CommandRows = {
       'init',
       'init --example',
       'init --person alice.key-request.json --person bob.key-request.json --person carol.key-request.json --person dave.key-request.json --yes',
+      'init --genesis-file founding.yaml --node node-1.node-request.json',
       'init --genesis-file founding.yaml --node node-1=10.0.0.11',
     ],
     load: () => import('./commands/init.js'),
@@ -76,8 +77,8 @@ const setUp: CommandRows = {
     load: () => import('./commands/node.js'),
     commands: {
       add: {
-        summary: 'create the files of a new node and propose it as a member',
-        examples: ['node add node-4 --as alice --peer 10.0.0.14:7100'],
+        summary: 'certify a new node and propose it as a member',
+        examples: ['node add node-4 --as alice --key-file node-4.node-request.json', 'node add node-4 --as alice --peer 10.0.0.14:7100'],
         load: () => import('./commands/node-add.js'),
       },
       replace: {
@@ -650,6 +651,7 @@ const governing: CommandRows = {
           'key new dave',
           'key new dave --from-ssh',
           'key new bob --out bob-laptop.key.pem',
+          'key new --node node-1=10.0.0.11',
         ],
         load: () => import('./commands/key-new.js'),
       },
@@ -675,7 +677,7 @@ const governing: CommandRows = {
       },
       ack: {
         summary: 'acknowledge the log with a newly registered key, so that it can be used',
-        examples: ['key ack --as dave'],
+        examples: ['key ack --as dave', 'key ack --node node-1.enrolment.json'],
         load: () => import('./commands/key-ack.js'),
       },
     },

@@ -14,6 +14,7 @@ import {
   type ClusterNode,
 } from '../../client/index.js'
 import { syncFolder, writeFileSynced } from '../founding/draft.js'
+import type { Certified } from '../founding/enrolment.js'
 import { askEveryNode } from '../nodes/ask-every-node.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
@@ -146,6 +147,8 @@ export interface CertificatePlace {
   readonly key: string
   /** The folder of the node is on this machine: the files are made here to be copied there. */
   readonly copyTo?: string
+  /** The node made its own key, and keeps it. */
+  readonly kept?: Certified
 }
 
 /** Of the nodes whose folders are in this directory, by id. */

@@ -23,13 +23,14 @@ import { escapeLine, shellWord } from '../terminal-text.js'
 import { badInput, usage } from '../failures.js'
 import {
   authorityOf,
+  certifyNodeKey,
   issueNodeCertificate,
   issueServerCertificate,
   usualKeyFile,
   type Authority,
-  type PemPair,
   type Validity,
 } from '../founding/authority.js'
+import { certifiedFor } from '../founding/enrolment.js'
 import type { Session } from '../session.js'
 import { gather } from '../shared-options.js'
 
@@ -86,7 +87,7 @@ export function define(command: Command, open: OpenSession): void {
           renewed: renewed.map(({ place, ends, use }) => ({
             ...(place.node !== null && { node: place.node }),
             certificate: place.certificate,
-            certificateKey: place.key,
+            certificateKey: place.kept === undefined ? place.key : '',
             endsAt: ends.toISOString(),
             ...(use !== null && { inUse: use === 'in use' }),
           })),
@@ -103,15 +104,17 @@ export function define(command: Command, open: OpenSession): void {
 const remarks = `
 The certificates keep their names and addresses. A running node loads the new
 files within seconds, and no connection is interrupted. The old files are kept
-as *.old. This also works after the old certificates have expired.`
+as *.old. This also works after the old certificates have expired.
+A node with a file in <dir>/enrolments keeps its key, which stays on its machine.`
 
 function stepsFor(place: CertificatePlace, use: Use | null): readonly string[] {
   if (place.copyTo !== undefined) {
     const from = shellWord(path.dirname(place.certificate))
     const to = shellWord(place.node ?? '')
+    const key = place.kept === undefined ? ' certificate.key.pem' : ''
     return [
       '  Copy the files into the folder of the node:',
-      `    tar -C ${from} -cz ca.pem certificate.pem certificate.key.pem | ssh ${shellWord(place.copyTo)} 'tar -C ${to} -xz'`,
+      `    tar -C ${from} -cz ca.pem certificate.pem${key} | ssh ${shellWord(place.copyTo)} 'tar -C ${to} -xz'`,
       `  Then delete ${from}.`,
     ]
   }
@@ -171,14 +174,15 @@ async function placesOf(
         (file) => path.join(folder, file),
       )
       const files = { ca: ca ?? '', certificate: certificate ?? '', key: key ?? '' }
-      return { node: name, ...files, copyTo: hostOf(node) }
+      const kept = await certifiedFor(directory, name)
+      return { node: name, ...files, copyTo: hostOf(node), ...(kept && { kept }) }
     }),
   )
 }
 
 /** Those of now; of a node that is elsewhere, what it shows, and at least where it is dialled. */
 async function namesFor(
-  { node: id, certificate }: CertificatePlace,
+  { node: id, certificate, kept }: CertificatePlace,
   { nodes }: ClusterDirectory,
   waitMs: number,
 ): Promise<readonly string[]> {
@@ -193,13 +197,20 @@ async function namesFor(
   }
   const shown = await shownBy(node, waitMs)
   const names = shown === null || shown === 'nobody' ? null : namesOf(shown.subjectAltName)
-  return [...(names ?? []), hostOf(node)]
+  // A node that keeps its keys does not choose its names, and anybody can answer in its place.
+  return [...(namesOf(kept?.subjectAltName) ?? names ?? []), hostOf(node)]
 }
 
-function issue(
+/** Without `privateKey`, the node keeps the key that it has. */
+interface Renewed {
+  readonly certificate: string
+  readonly privateKey?: string
+}
+
+async function issue(
   authority: Authority,
   {
-    place: { node },
+    place: { node, kept },
     names,
     validity,
   }: {
@@ -207,13 +218,14 @@ function issue(
     readonly names: readonly string[]
     readonly validity: Validity
   },
-): Promise<PemPair> {
-  return node === null
-    ? issueServerCertificate(authority, names, validity)
-    : issueNodeCertificate(authority, { id: node, names, validity })
+): Promise<Renewed> {
+  if (node === null) return issueServerCertificate(authority, names, validity)
+  const subject = { id: node, names, validity }
+  if (kept === undefined) return issueNodeCertificate(authority, subject)
+  return { certificate: await certifyNodeKey(authority, subject, kept.tlsKey) }
 }
 
-async function put(place: CertificatePlace, pair: PemPair, ca: string): Promise<void> {
+async function put(place: CertificatePlace, pair: Renewed, ca: string): Promise<void> {
   const { ca: caFile } = place
   const trusted =
     caFile === null
@@ -223,11 +235,11 @@ async function put(place: CertificatePlace, pair: PemPair, ca: string): Promise<
           .catch(() => null)
   if (caFile !== null && trusted !== ca) await replaceFile(caFile, ca)
   // A node takes them only together, so it does not matter that one comes first.
-  await replaceFile(place.key, pair.privateKey, 0o600)
+  if (pair.privateKey !== undefined) await replaceFile(place.key, pair.privateKey, 0o600)
   await replaceFile(place.certificate, pair.certificate)
 }
 
-function fingerprintOf({ certificate }: PemPair): { readonly fingerprint: string } {
+function fingerprintOf({ certificate }: Renewed): { readonly fingerprint: string } {
   const [own] = certificatesIn(certificate)
   return { fingerprint: own === undefined ? '' : summaryOf(own).fingerprint }
 }

@@ -16,14 +16,8 @@ import {
 import { exists, hasDraft, refuseExisting } from '../founding/draft.js'
 import { foundingIn, readFounding } from '../founding/genesis-file.js'
 import { foundCluster, genesisKey, type Founded } from '../founding/material.js'
-import {
-  checkPlaces,
-  hostPort,
-  loopbackPlaces,
-  parseBasePort,
-  parsePlace,
-  type NodePlace,
-} from '../founding/places.js'
+import { planNodes, requestCode, requestLine, type PlannedNode } from '../founding/node-request.js'
+import { hostPort, loopbackPlaces, parseBasePort } from '../founding/places.js'
 import type { Session } from '../session.js'
 import { countOption, gather } from '../shared-options.js'
 import { shortCode, type Signer } from '../../signing/index.js'
@@ -52,8 +46,8 @@ export function define(command: Command, open: OpenSession): void {
       'read people, keys, groups and policies from this file (docs/operating.md#found-a-cluster)',
     )
     .option(
-      '--node <id=host[:peer:client:status]>',
-      'a node, with ports 7100:7200:7300 unless given; repeatable (default: three nodes on this machine)',
+      '--node <request | id=host[:peer:client:status]>',
+      'a node: the .json request of `key new --node`, or its place if its keys are to be created here; repeatable (default: three nodes on this machine)',
       gather,
     )
     .option(
@@ -79,7 +73,7 @@ export function define(command: Command, open: OpenSession): void {
     .action(async (options: Options) => {
       const session = open()
       const { output, directory, environment } = session
-      const given = placesOf(options)
+      const given = await placesOf(session, options)
       const elsewhere = placementOf(options.place ?? [], given ?? loopbackPlaces(), session.resolve)
       const lost = options.ifMissing === true ? await lostOf(directory, elsewhere) : null
       if (lost !== null) {
@@ -94,6 +88,9 @@ export function define(command: Command, open: OpenSession): void {
       const begun = await foundingOf(session, options, given)
       if (begun === null) return
       const { founding, peopleKeys, places } = begun
+      if (options.listen !== undefined && places.every(({ request }) => request !== undefined)) {
+        throw usage('--listen does not apply to a request.', 'Give it to `countersign key new --node`.')
+      }
       const { featureLevel } = options
       const stop = new AbortController()
       const done = environment.onInterrupt(() => {
@@ -126,12 +123,13 @@ export function define(command: Command, open: OpenSession): void {
           clusterId: founded.clusterId,
           shortCode: shortCode(founded.clusterId),
           name: founded.genesis.name,
-          nodes: founded.nodes.map(({ id, folder }) => {
+          nodes: founded.nodes.map(({ id, folder, enrolment }) => {
             const place = places.find((each) => each.id === id)
             return {
               id,
               folder,
-              configuration: path.join(folder, 'node.json'),
+              configuration: enrolment === undefined ? path.join(folder, 'node.json') : '',
+              ...(place?.request && { enrolment, shortCode: requestCode(place.request) }),
               peer: place === undefined ? '' : hostPort(place.host, place.peerPort),
               client: place === undefined ? '' : hostPort(place.host, place.clientPort),
               status: place === undefined ? '' : hostPort(place.host, place.statusPort),
@@ -145,6 +143,7 @@ export function define(command: Command, open: OpenSession): void {
           `  short code  ${shortCode(founded.clusterId)}`,
           `  cluster id  ${founded.clusterId}`,
           `  nodes       ${places.map(({ id }) => id).join(', ')}`,
+          ...places.flatMap(({ request }) => (request ? [`    ${requestLine(request)}`] : [])),
           `  people      ${founded.genesis.people
             .filter(({ kind }) => kind !== 'service')
             .map(({ id }) => id)
@@ -165,20 +164,18 @@ function levelOption(text: string): number {
 }
 
 /** Undefined when nobody has said anything about nodes. */
-function placesOf(options: Options): NodePlace[] | undefined {
+async function placesOf(session: Session, options: Options): Promise<PlannedNode[] | undefined> {
   if (options.node !== undefined && options.basePort !== undefined) {
     throw usage('Use --base-port or --node, not both. --node sets its own ports.')
   }
   if (options.basePort !== undefined) return loopbackPlaces(parseBasePort(options.basePort))
   if (options.node === undefined) return undefined
-  const places = options.node.map(parsePlace)
-  checkPlaces(places)
-  return places
+  return planNodes(options.node, session.resolve)
 }
 
 function placementOf(
   given: readonly string[],
-  places: readonly NodePlace[],
+  places: readonly PlannedNode[],
   resolve: (file: string) => string,
 ): Map<string, string> {
   const placement = new Map<string, string>()
@@ -188,6 +185,8 @@ function placementOf(
     if (split < 1 || split === text.length - 1) throw usage(`--place ${text}: write ID=FOLDER.`)
     if (!places.some((place) => place.id === id))
       throw usage(`--place ${text}: there is no node ${id}.`)
+    if (places.some((place) => place.id === id && place.request !== undefined))
+      throw usage(`--place ${text}: ${id} made its own folder.`)
     if (placement.has(id)) throw usage(`--place names ${id} twice.`)
     placement.set(id, resolve(text.slice(split + 1)))
   }
@@ -226,14 +225,14 @@ function lossOf(what: string): string {
 interface Begun {
   readonly founding: Founding
   readonly peopleKeys: ReadonlyMap<string, Signer>
-  readonly places: readonly NodePlace[]
+  readonly places: readonly PlannedNode[]
 }
 
 /** Null when only a draft was asked for. */
 async function foundingOf(
   session: Session,
   options: Options,
-  given: readonly NodePlace[] | undefined,
+  given: readonly PlannedNode[] | undefined,
 ): Promise<Begun | null> {
   const { example = false, genesisFile } = options
   if (example && genesisFile !== undefined) {

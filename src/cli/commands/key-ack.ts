@@ -3,17 +3,27 @@ import { composeAck, signAsync, type CountersignClient } from '../../client/inde
 import type { OpenSession } from '../command-module.js'
 import { readGovernance } from '../documents/governed-documents.js'
 import { signatoryLines } from '../present/review.js'
+import { usage } from '../failures.js'
 import type { Session } from '../session.js'
 import { timeText } from '../time.js'
 
 export function define(command: Command, open: OpenSession): void {
   command
+    .option('--node <file>', "on a node's machine: check this enrolment, and complete the node's folder")
+    .option('--place <folder>', 'with --node: the folder of the node (default: ./<id>)')
     .addHelpText(
       'after',
       '\nA new key cannot sign anything else until its owner has run this command.',
     )
-    .action(async () => {
+    .action(async ({ node, place }: { readonly node?: string; readonly place?: string }) => {
       const session = open()
+      if (node !== undefined) {
+        // Only this needs the stores of a node.
+        const { acceptEnrolment } = await import('../nodes/accept-enrolment.js')
+        await acceptEnrolment(session, node, place)
+        return
+      }
+      if (place !== undefined) throw usage('--place needs --node.')
       const { signer } = await session.signer()
       const author = await session.author()
       // The key cannot prove who reads before it is acknowledged.

@@ -27,6 +27,9 @@ interface Options {
   readonly encrypt?: true
   readonly fromSsh?: string | true
   readonly clusterId?: string
+  readonly node?: string
+  readonly place?: string
+  readonly listen?: string
 }
 
 export function define(command: Command, open: OpenSession): void {
@@ -51,9 +54,28 @@ export function define(command: Command, open: OpenSession): void {
       'the cluster that the key is for (default: the one in --dir, if any)',
     )
     .option(...accountOption)
+    .option(
+      '--node <id=host[:peer:client:status]>',
+      'create all keys of a node on its own machine; ports are 7100:7200:7300 unless given',
+    )
+    .option('--place <folder>', 'with --node: the folder of the node (default: ./<id>)')
+    .option('--listen <address>', 'with --node: listen here instead of the host, e.g. 0.0.0.0')
     .addHelpText('after', remarks)
     .action(async (argument: string | undefined, options: Options) => {
       const session = open()
+      const { node } = options
+      if (node !== undefined) {
+        const ofPeople = ['uses', 'out', 'encrypt', 'fromSsh', 'clusterId', 'account']
+        if (argument !== undefined || ofPeople.some((name) => command.getOptionValueSource(name) === 'cli')) {
+          throw usage('--node goes only with --place and --listen.', "Create a person's key with another command.")
+        }
+        const { newNodeKeys } = await import('../nodes/new-node-keys.js')
+        await newNodeKeys(session, { ...options, node })
+        return
+      }
+      if (options.place !== undefined || options.listen !== undefined) {
+        throw usage('--place and --listen need --node.', 'To name a key file, use --out.')
+      }
       const person = ownerOf(session, argument)
       const uses = usesOf(options.uses)
       const accounts = readAccounts(options.account)
@@ -81,7 +103,7 @@ export function define(command: Command, open: OpenSession): void {
 
 const remarks = `
 Works offline and without a cluster. It writes a private key and a key request;
-with --from-ssh, only the request.
+with --from-ssh, only the request; with --node, a folder with keys and a request.
 The request contains no secret: send it to the person who adds you.
 See docs/operating.md#people-and-keys.`
 

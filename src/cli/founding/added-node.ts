@@ -6,7 +6,7 @@ import { readFile, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
 import type { GenesisNode } from '../../approval/index.js'
 import { jsonBytes, textIn } from '../../base/text.js'
-import type { Json } from '../../signing/index.js'
+import type { Json, Signer } from '../../signing/index.js'
 import type { ClusterDirectory } from '../../client/index.js'
 import { badInput } from '../failures.js'
 import { Fields } from '../documents/fields.js'
@@ -14,8 +14,10 @@ import { generateSigner } from '../../signing/key-file.js'
 import { makeKeyRequest } from '../people/key-request.js'
 import { authorityOf } from './authority.js'
 import { draftBeside, exists, refuseExisting, syncFolder, writeFileSynced } from './draft.js'
-import { detectorOf } from './genesis.js'
-import { jsonText, namesOf, newNodeKeys, nodeDocument, writeNodeFolder } from './material.js'
+import { memberOf, writeEnrolment, type Member } from './enrolment.js'
+import { detectorOf, detectorsGroup } from './genesis.js'
+import { certifyRequest, jsonText, namesOf, newNodeKeys, nodeDocument, writeNodeFolder } from './material.js'
+import type { NodeRequest } from './node-request.js'
 import { nodeFile, type NodePlace } from './places.js'
 
 export interface AddedNodeRequest {
@@ -59,23 +61,9 @@ export async function addedNode(request: AddedNodeRequest): Promise<GenesisNode>
       ...(request.dataLater && { dataLater: true }),
     })
     await writeFileSynced(path.join(draft.at, memberFile), jsonText(document))
-    const { nowMs } = request
-    const { clusterId } = cluster
-    for (const [file, keyRequest] of [
-      [
-        analyserRequestFile,
-        await makeKeyRequest({ clusterId, person: analyserOf(place.id), nowMs }, analyser, [
-          'analyse',
-        ]),
-      ],
-      [
-        detectorRequestFile,
-        await makeKeyRequest({ clusterId, person: detectorOf(place.id), nowMs }, detector, [
-          'detect',
-        ]),
-      ],
-    ] as const) {
-      await writeFileSynced(path.join(draft.at, file), jsonText(keyRequest))
+    const holder = { id: place.id, clusterId: cluster.clusterId, nowMs: request.nowMs }
+    for (const [name, text] of await serviceRequests(holder, keys)) {
+      await writeFileSynced(path.join(draft.at, name), text)
     }
     await syncFolder(draft.at)
     await rename(draft.at, folder)
@@ -87,25 +75,63 @@ export async function addedNode(request: AddedNodeRequest): Promise<GenesisNode>
   return document
 }
 
+/** For a node that made its own keys: writes its enrolment. */
+export async function enrolledNode(
+  request: Omit<AddedNodeRequest, 'place' | 'folder' | 'listen' | 'nowMs'>,
+  handed: NodeRequest,
+): Promise<GenesisNode> {
+  const { cluster, alsoNames } = request
+  const { place, keys } = handed
+  const authority = await authorityOf(cluster, request.authorityKeyFile)
+  await writeEnrolment(cluster.directory, {
+    ...{ place, genesis: textIn(cluster.genesisBytes), ca: cluster.ca },
+    certificate: await certifyRequest(authority, handed, alsoNames),
+    members: request.members.map(memberOf),
+    ...(request.dataLater && { restored: true }),
+  })
+  return nodeDocument(place, keys, request)
+}
+
 const memberFile = 'member.json'
 /** Asks for the registration of the key with which the node signs its risk reports. */
-export const analyserRequestFile = 'analyser.key-request.json'
+const analyserRequestFile = 'analyser.key-request.json'
 /** The same for the key with which it blames changes. */
-export const detectorRequestFile = 'detector.key-request.json'
+const detectorRequestFile = 'detector.key-request.json'
 
 /** The service that signs the risk reports of an added node. */
-export function analyserOf(nodeId: string): string {
+function analyserOf(nodeId: string): string {
   return `analyser-${nodeId}`
 }
 
-function joiningNodeFile(request: AddedNodeRequest, self: GenesisNode): object {
+/** Name and text of the files that ask to register the node's analyser and detector. */
+export async function serviceRequests(
+  { id, ...holder }: { readonly id: string; readonly clusterId: string; readonly nowMs: number },
+  keys: { readonly analyser: Signer; readonly detector: Signer },
+): Promise<readonly (readonly [name: string, text: string])[]> {
+  const analyser = await makeKeyRequest({ ...holder, person: analyserOf(id) }, keys.analyser, ['analyse'])
+  const detector = await makeKeyRequest({ ...holder, person: detectorOf(id) }, keys.detector, ['detect'])
+  return [
+    [analyserRequestFile, jsonText(analyser)],
+    [detectorRequestFile, jsonText(detector)],
+  ]
+}
+
+/** How `person` registers them, with the files in `folder`. */
+export function serviceSteps(id: string, person: string, folder: string): string[] {
+  return [
+    'Register its analyser key, so that it can sign risk reports as the leader:',
+    `  countersign person add ${analyserOf(id)} --as ${person} --kind service --key-file ${path.join(folder, analyserRequestFile)}`,
+    'Register its detector key, so that it can report harmful changes:',
+    `  countersign person add ${detectorOf(id)} --as ${person} --kind service --beside ${id} --group ${detectorsGroup} --key-file ${path.join(folder, detectorRequestFile)}`,
+  ]
+}
+
+export function joiningNodeFile(
+  request: Pick<AddedNodeRequest, 'place' | 'listen'> & { readonly members: readonly Member[] },
+  self: GenesisNode,
+): object {
   // Itself too: so the node can tell that its key file is its own.
-  const members = [...request.members, self].map(({ id, address, incarnation: life, nodeKey }) => ({
-    id,
-    address,
-    incarnation: life,
-    nodeKey,
-  }))
+  const members = [...request.members.filter(({ id }) => id !== self.id), self].map(memberOf)
   return {
     ...nodeFile(request.place, request.listen),
     join: true,

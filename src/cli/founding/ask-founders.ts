@@ -10,10 +10,11 @@ import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { analyserId, detectorOf } from './genesis.js'
 import { readHandedKey } from './genesis-file.js'
-import { checkPlaces, loopbackPlaces, parsePlace, type NodePlace } from './places.js'
+import { isRequestFile, nodeRequestSuffix, planNodes, type PlannedNode } from './node-request.js'
+import { loopbackPlaces, parsePlace, placeText } from './places.js'
 
 export interface Asked extends Answers {
-  readonly places: readonly NodePlace[]
+  readonly places: readonly PlannedNode[]
 }
 
 /** `given`: what needs no question. Throws CANCELLED when the person stops. */
@@ -57,24 +58,28 @@ function nameIn(text: string): string {
   return text === '' ? usual.name : parseName(text)
 }
 
-async function askPlaces(session: Session): Promise<readonly NodePlace[]> {
+async function askPlaces(session: Session): Promise<readonly PlannedNode[]> {
+  const here = await readdir(session.resolve('.'))
+  const requests = here.filter((name) => name.endsWith(nodeRequestSuffix)).sort()
   session.output.note(
     '',
-    'Enter the host name or IP address of each machine that will run a node.',
+    'Enter the request file of each machine that will run a node. It comes from',
+    '`countersign key new --node` there. For a host name or IP address in its place,',
+    'the keys of that node are created on this computer.',
     'Use three (one may fail) or five (two may fail).',
   )
-  return ask(session, 'Machines, separated by spaces [three nodes on this machine]:', (text) => {
-    const words = wordsIn(text)
-    if (words.length === 0) return loopbackPlaces()
-    const places = words.map(placeIn)
-    checkPlaces(places)
-    return places
+  const usually = requests.length === 0 ? 'three nodes on this machine' : escapeLine(requests.join(' '))
+  return ask(session, `Machines, separated by spaces [${usually}]:`, (text) => {
+    const words = text === '' ? requests : wordsIn(text)
+    return words.length === 0 ? loopbackPlaces() : planNodes(words.map(nodeIn), session.resolve)
   })
 }
 
-function placeIn(word: string, at: number): NodePlace {
+/** As `--node` takes it. */
+function nodeIn(word: string, at: number): string {
+  if (isRequestFile(word)) return word
   try {
-    return parsePlace(word.includes('=') ? word : `node-${String(at + 1)}=${word}`)
+    return placeText(parsePlace(word.includes('=') ? word : `node-${String(at + 1)}=${word}`))
   } catch {
     throw badInput(
       `"${word}" is not a host name or an IP address.`,

@@ -73,13 +73,32 @@ export async function makeAuthority(
 }
 
 /** `names`: DNS names and IP addresses beside `<nodeId>.node`. Without `validity` it ends with the CA. */
-export function issueNodeCertificate(
+export function issueNodeCertificate(authority: Authority, node: IssuedNode): Promise<PemPair> {
+  return issue(authority, subjectOf(node))
+}
+
+/** The same for a key that the node keeps. `spki` is DER, and the result PEM. */
+export async function certifyNodeKey(
   authority: Authority,
-  { id, names, validity }: Issued & { readonly id: string },
-): Promise<PemPair> {
+  node: IssuedNode,
+  spki: Uint8Array,
+): Promise<string> {
+  const publicKey = await webcrypto.subtle.importKey('spki', spki, curve, true, ['verify'])
+  return certify(authority, subjectOf(node), publicKey)
+}
+
+function subjectOf({ id, names, validity }: IssuedNode): Subject {
   const uses = [ExtendedKeyUsage.serverAuth, ExtendedKeyUsage.clientAuth]
-  const all = [`${id}.node`, ...names]
-  return issue(authority, { commonName: id, names: all, uses, ...(validity && { validity }) })
+  return { commonName: id, names: [`${id}.node`, ...names], uses, ...(validity && { validity }) }
+}
+
+interface IssuedNode extends Issued {
+  readonly id: string
+}
+
+interface Subject extends Issued {
+  readonly commonName: string
+  readonly uses: readonly ExtendedKeyUsage[]
 }
 
 interface Issued {
@@ -97,26 +116,24 @@ export function issueServerCertificate(
   return issue(authority, { commonName: 'edge', names, uses, ...(validity && { validity }) })
 }
 
-async function issue(
-  authority: Authority,
-  {
-    commonName,
-    names,
-    uses,
-    validity = authority.validity,
-  }: Issued & {
-    readonly commonName: string
-    readonly uses: readonly ExtendedKeyUsage[]
-  },
-): Promise<PemPair> {
+async function issue(authority: Authority, subject: Subject): Promise<PemPair> {
   const keys = await makeKeys()
+  const certificate = await certify(authority, subject, keys.publicKey)
+  return { certificate, privateKey: await privateKeyPem(keys) }
+}
+
+async function certify(
+  authority: Authority,
+  { commonName, names, uses, validity = authority.validity }: Subject,
+  publicKey: webcrypto.CryptoKey,
+): Promise<string> {
   const certificate = await X509CertificateGenerator.create({
     subject: [{ CN: [commonName] }],
     issuer: authority.certificate.subjectName,
     serialNumber: serialNumber(),
     ...validity,
     signingAlgorithm,
-    publicKey: keys.publicKey,
+    publicKey,
     signingKey: authority.keys.privateKey,
     extensions: [
       new BasicConstraintsExtension(false, undefined, true),
@@ -127,11 +144,11 @@ async function issue(
           (value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value }) as const,
         ),
       ),
-      await SubjectKeyIdentifierExtension.create(keys.publicKey),
+      await SubjectKeyIdentifierExtension.create(publicKey),
       await AuthorityKeyIdentifierExtension.create(authority.certificate),
     ],
   })
-  return { certificate: pemOf(certificate), privateKey: await privateKeyPem(keys) }
+  return pemOf(certificate)
 }
 
 export async function authorityPem(authority: Authority): Promise<PemPair> {

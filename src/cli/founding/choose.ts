@@ -27,7 +27,8 @@ import {
   type Founder,
 } from './ask-founders.js'
 import type { Founded } from './material.js'
-import { hostPort, loopbackPlaces, type NodePlace } from './places.js'
+import { requestLine, type PlannedNode } from './node-request.js'
+import { hostPort, loopbackPlaces, placeText } from './places.js'
 
 export interface Choices {
   readonly name?: string
@@ -66,8 +67,8 @@ export function addChoices(command: Command): Command {
 export async function choose(
   session: Session,
   options: Choices,
-  places: readonly NodePlace[] | undefined,
-): Promise<{ readonly document: Json; readonly places: readonly NodePlace[] } | null> {
+  places: readonly PlannedNode[] | undefined,
+): Promise<{ readonly document: Json; readonly places: readonly PlannedNode[] } | null> {
   const { output, environment, options: shared } = session
   const isAsked = environment.stdinIsTerminal && !output.json && shared.yes !== true
   const given = { ...(await readChoices(session, options)), ...(places && { places }) }
@@ -129,7 +130,8 @@ function summaryOf(session: Session, chosen: Asked): string[] {
     '',
     `Cluster "${name}", in ${escapeLine(session.directory)}`,
     '  nodes',
-    ...places.map((place) => `    ${place.id}  ${hostPort(place.host, place.peerPort)}`),
+    ...places.map(({ id, host, peerPort, request }) =>
+ request === undefined ? `    ${id}  ${hostPort(host, peerPort)}  (keys are created on this computer)` : `    ${requestLine(request)}`),
     '  people (ask each whether `countersign key new` showed the same code)',
     ...founders.map((founder) => `  ${founderLine(founder)}`),
     '  rules',
@@ -166,17 +168,13 @@ function optionsOf(chosen: Asked): string[] {
 function nodeOptions({ places }: Asked): string[] {
   const isUsual = JSON.stringify(places) === JSON.stringify(loopbackPlaces())
   if (isUsual) return []
-  return places.map((place) => {
-    const host = hostPort(place.host, place.peerPort)
-    const ports = [place.clientPort, place.statusPort].map(String).join(':')
-    return `--node ${place.id}=${host}:${ports}`
-  })
+  return places.map((place) => `--node ${place.file === undefined ? placeText(place) : shellWord(place.file)}`)
 }
 
 /** What to type after `init`. */
 export function nextSteps(
   session: Session,
-  places: readonly NodePlace[],
+  places: readonly PlannedNode[],
   { genesis, nodes }: Founded,
 ): string[] {
   const { directory, dirAgain, resolve, environment } = session
@@ -198,7 +196,9 @@ export function nextSteps(
       !existsSync(path.join(directory, 'people', `${id}.key.pem`)),
   )
   const isHere = places.every(({ host }) => host === 'localhost' || host.startsWith('127.'))
-  if (isHere) {
+  const enrolments = nodes.flatMap(({ enrolment }) => enrolment ?? [])
+  const madeHere = nodes.filter(({ enrolment }) => enrolment === undefined)
+  if (isHere && enrolments.length === 0) {
     return [
       'Next:',
       ...mine,
@@ -218,8 +218,21 @@ export function nextSteps(
   }
   return [
     'Next (see docs/operating.md#found-a-cluster):',
-    '  Move the folder of each node to its machine:',
-    ...nodes.map(({ id, folder: at }) => `    ${id}  ${at}`),
+    ...(enrolments.length === 0
+      ? []
+      : [
+          '  Send each of these files to the operator of its node. They contain no secret:',
+          ...enrolments.map((file) => `    ${escapeLine(file)}`),
+          '  The operator runs: countersign key ack --node <file>',
+        ]),
+    ...(madeHere.length === 0
+      ? []
+      : [
+          '  Move the folder of each node to its machine:',
+          ...madeHere.map(({ id, folder: at }) => `    ${id}  ${at}`),
+          '  They have the private keys of the nodes: whoever keeps copies can act as those nodes.',
+          '  With `countersign key new --node`, a node creates its keys on its own machine.',
+        ]),
     '  Start each node there: countersign node --config <folder>/node.json',
     '  Send the public files to everybody:',
     `    ${pack}`,

@@ -4,6 +4,7 @@
  *   cluster.json genesis.json ca.pem ca.key.pem   what a client needs, and the CA
  *   people/<person>.key.pem                       keys of people (the example only)
  *   nodes/<id>/                                   one folder a node: configuration, keys, data
+ *   enrolments/<id>.enrolment.json                in its place, for a node that made its own keys
  *
  * It is written beside, synced, and renamed into place: an interrupted founding leaves nothing that
  * could be taken for a cluster. Folders of nodes may be placed elsewhere (volumes of containers).
@@ -19,12 +20,14 @@ import {
   type PersonKey,
 } from '../../approval/index.js'
 import { CountersignError, type Refusal } from '../../base/errors.js'
+import { textIn } from '../../base/text.js'
 import { encodeCanonical, toBase64, type Json, type Signer } from '../../signing/index.js'
 import { generateSigner, writeKeyFile } from '../../signing/key-file.js'
 import { initialiseDataDirectory } from '../../storage/index.js'
 import type { ClusterFile } from '../../client/index.js'
-import { authorityPem, issueNodeCertificate, makeAuthority, type Authority } from './authority.js'
+import { authorityPem, certifyNodeKey, issueNodeCertificate, makeAuthority, type Authority } from './authority.js'
 import { draftBeside, refuseExisting, syncFolder, writeFileSynced, type Draft } from './draft.js'
+import { enrolmentFileOf, writeEnrolment } from './enrolment.js'
 import {
   analyserId,
   detectorOf,
@@ -34,11 +37,12 @@ import {
   withDetectors,
   type Founding,
 } from './genesis.js'
+import type { NodeRequest, PlannedNode, PublicHalf } from './node-request.js'
 import { hostPort, nodeFile, type NodePlace } from './places.js'
 
 export interface FoundingRequest {
   readonly directory: string
-  readonly places: readonly NodePlace[]
+  readonly places: readonly PlannedNode[]
   /** Bind here instead of at the node's own host: `0.0.0.0` in containers. */
   readonly listen?: string
   /** More names or addresses that clients may dial; they go into every node's certificate. */
@@ -56,31 +60,30 @@ export interface Founded {
   readonly clusterId: string
   readonly genesis: Genesis
   readonly directory: string
-  readonly nodes: readonly { readonly id: string; readonly folder: string }[]
+  /** A node that made its own keys has an `enrolment`, and an empty `folder`. */
+  readonly nodes: readonly { readonly id: string; readonly folder: string; readonly enrolment?: string }[]
 }
 
 export async function foundCluster(request: FoundingRequest): Promise<Founded> {
   await refuseExisting([request.directory, ...request.elsewhere.values()])
   const hasOwnAnalysers = request.founding.people.some(({ id }) => id === analyserId)
   const hasOwnDetectors = request.founding.groups.some(({ name }) => name === detectorsGroup)
-  const nodes = request.places.map((place) => ({
-    place,
-    keys: {
-      ...newNodeKeys(),
-      analyser: hasOwnAnalysers ? null : generateSigner(),
-      detector: hasOwnDetectors ? null : generateSigner(),
-    },
-  }))
+  const nodes = request.places.map((place): FoundingNode => {
+    if (place.request !== undefined) return { place, handed: place.request, keys: place.request.keys }
+    const analyser = hasOwnAnalysers ? null : generateSigner()
+    const detector = hasOwnDetectors ? null : generateSigner()
+    return { place, handed: null, keys: { ...newNodeKeys(), analyser, detector } }
+  })
   const genesis = makeGenesis(
     withDetectors(
       withAnalyser(
         request.founding,
         nodes.flatMap(({ keys: { analyser } }) =>
-          analyser === null ? [] : [genesisKey(analyserId, analyser, ['analyse'])],
+          analyser === null || hasOwnAnalysers ? [] : [genesisKey(analyserId, analyser, ['analyse'])],
         ),
       ),
       nodes.flatMap(({ place: { id }, keys: { detector } }) =>
-        detector === null
+        detector === null || hasOwnDetectors
           ? []
           : [{ node: id, key: genesisKey(detectorOf(id), detector, ['detect']) }],
       ),
@@ -103,6 +106,14 @@ export async function foundCluster(request: FoundingRequest): Promise<Founded> {
     await mkdir(path.join(main.at, 'nodes'))
     for (const node of nodes) {
       request.progress(`creating ${node.place.id}`)
+      if (node.handed !== null) {
+        await writeEnrolment(main.at, {
+          ...{ place: node.place, genesis: textIn(bytes), members: [] },
+          ca: (await authorityPem(authority)).certificate,
+          certificate: await certifyRequest(authority, node.handed, request.alsoNames),
+        })
+        continue
+      }
       const target = request.elsewhere.get(node.place.id)
       const draft = target === undefined ? undefined : await draftBeside(target)
       if (draft !== undefined) drafts.unshift(draft)
@@ -136,11 +147,28 @@ export async function foundCluster(request: FoundingRequest): Promise<Founded> {
     clusterId,
     genesis: decoded.genesis,
     directory: request.directory,
-    nodes: request.places.map(({ id }) => ({
-      id,
-      folder: request.elsewhere.get(id) ?? path.join(request.directory, 'nodes', id),
-    })),
+    nodes: nodes.map(({ place: { id }, handed }) =>
+      handed === null
+        ? { id, folder: request.elsewhere.get(id) ?? path.join(request.directory, 'nodes', id) }
+        : { id, folder: '', enrolment: enrolmentFileOf(request.directory, id) },
+    ),
   }
+}
+
+type FoundingNode = { readonly place: NodePlace } & (
+  | { readonly handed: null; readonly keys: NodeKeys }
+  | { readonly handed: NodeRequest; readonly keys: NodeRequest['keys'] }
+)
+
+/** The certificate for a node's request, as PEM. Further names are for the holder of the CA key to give. */
+export function certifyRequest(
+  authority: Authority,
+  request: NodeRequest,
+  alsoNames: readonly string[],
+): Promise<string> {
+  const { place, tlsKey } = request
+  const names = namesOf(place, { ...request, alsoNames })
+  return certifyNodeKey(authority, { id: place.id, names }, tlsKey)
 }
 
 function invalidGenesis({ code, message, details }: Refusal): CountersignError {
@@ -178,14 +206,16 @@ export function newNodeKeys(): NodeKeys {
   }
 }
 
-function genesisNode(place: NodePlace, keys: NodeKeys): GenesisNode {
+type DocumentKeys = Readonly<Record<'node' | 'log' | 'cosigner', PublicHalf>> & Pick<NodeKeys, 'incarnation'>
+
+function genesisNode(place: NodePlace, keys: DocumentKeys): GenesisNode {
   return nodeDocument(place, keys, { owner: 'founder', role: 'voter' })
 }
 
 /** The document of a node with these keys at this place. */
 export function nodeDocument(
   place: Pick<NodePlace, 'id' | 'host' | 'peerPort'>,
-  keys: NodeKeys,
+  keys: DocumentKeys,
   { owner, role }: Pick<GenesisNode, 'owner' | 'role'>,
 ): GenesisNode {
   return {
@@ -286,7 +316,7 @@ export function namesOf(
 }
 
 /** A founded cluster's public key entry for a person, as genesis has it. */
-export function genesisKey(person: string, signer: Signer, uses: PersonKey['uses']): PersonKey {
+export function genesisKey(person: string, signer: PublicHalf, uses: PersonKey['uses']): PersonKey {
   return {
     keyId: signer.keyId,
     person,

@@ -55,6 +55,11 @@ export function parsePlace(text: string): NodePlace {
   return { id, host, peerPort, clientPort, statusPort }
 }
 
+/** What {@link parsePlace} reads. */
+export function placeText({ id, host, peerPort, clientPort, statusPort }: NodePlace): string {
+  return `${id}=${hostPort(host, peerPort)}:${String(clientPort)}:${String(statusPort)}`
+}
+
 /** Refuses what cannot be one cluster: an id twice, or two nodes that want the same port. */
 export function checkPlaces(places: readonly NodePlace[]): void {
   const ids = new Set<string>()
@@ -75,7 +80,7 @@ export function hostPort(host: string, port: number): string {
   return isIP(host) === 6 ? `[${host}]:${String(port)}` : `${host}:${String(port)}`
 }
 
-function isHost(host: string): boolean {
+export function isHost(host: string): boolean {
   return isIP(host) !== 0 || (host.length <= 253 && hostName.test(host))
 }
 

@@ -6,18 +6,15 @@ import { isAddress, isId, type GenesisNode } from '../../approval/index.js'
 import { splitAddress } from '../../base/address.js'
 import { textIn } from '../../base/text.js'
 import type { ClusterFile, ClusterNode, CountersignClient, ProposedOp } from '../../client/index.js'
+import { nodeCode } from '../../client/review/index.js'
 import { shortCode, type Json } from '../../signing/index.js'
 import { composeChange } from '../changes/compose-change.js'
 import { nodePath, openChangeOf, readNodes } from '../documents/governed-documents.js'
 import { badInput, usage } from '../failures.js'
-import {
-  addedNode,
-  analyserOf,
-  analyserRequestFile,
-  detectorRequestFile,
-} from '../founding/added-node.js'
+import { addedNode, enrolledNode, serviceSteps } from '../founding/added-node.js'
 import { usualKeyFile } from '../founding/authority.js'
-import { detectorOf, detectorsGroup } from '../founding/genesis.js'
+import { enrolmentFileOf } from '../founding/enrolment.js'
+import { readNodeRequest, requestCode, requestLine, type NodeRequest } from '../founding/node-request.js'
 import { hostPort, type NodePlace } from '../founding/places.js'
 import { proposeChange } from '../changes/propose-change.js'
 import { replaceFile } from '../replace-file.js'
@@ -25,7 +22,8 @@ import type { Session } from '../session.js'
 import { gather, addTextOptions, type TextOptions } from '../shared-options.js'
 
 export interface NewNodeOptions extends TextOptions {
-  readonly peer: string
+  readonly keyFile?: string
+  readonly peer?: string
   readonly clientPort?: string
   readonly statusPort?: string
   readonly place?: string
@@ -38,7 +36,8 @@ export interface NewNodeOptions extends TextOptions {
 
 export function addNewNodeOptions(command: Command): Command {
   const described = command
-    .requiredOption('--peer <host:port>', 'address at which the other nodes reach it')
+    .option('--key-file <file>', 'the request that the node wrote with `key new --node`')
+    .option('--peer <host:port>', 'without a request: create its keys here, for this peer address')
     .option('--client-port <port>', 'port for clients (default: peer port + 100)')
     .option('--status-port <port>', 'port for status and the web page (default: peer port + 200)')
     .option('--place <folder>', 'write its folder here (default: <dir>/nodes/<id>)')
@@ -64,39 +63,50 @@ export async function proposeNewNode(
   options: NewNodeOptions,
   instead?: string,
 ): Promise<void> {
-  const place = placeOf(id, options)
+  const handed = await handedRequest(session, id, options)
+  const place = handed?.place ?? placeOf(id, options)
   const { person } = await session.signer()
   const cluster = await session.cluster()
   const client = await session.client()
   const members = await readNodes(client)
   const present = members.find((node) => node.id === id)
+  if (handed !== null && present !== undefined && nodeCode(present) !== requestCode(handed)) {
+    throw badInput(`${id} is already a member, with other keys.`, 'Choose an id that was never used before.')
+  }
   const role = options.learner === true ? 'learner' : 'voter'
-  const folder =
-    options.place === undefined
-      ? path.join(session.directory, 'nodes', id)
-      : session.resolve(options.place)
-  const document = await addedNode({
+  const common = {
     cluster,
-    place,
     owner: options.owner ?? person,
     role,
-    folder,
     authorityKeyFile:
       options.caKey === undefined
         ? usualKeyFile(session.directory)
         : session.resolve(options.caKey),
-    ...(options.listen === undefined ? {} : { listen: options.listen }),
     alsoNames: options.alsoName ?? [],
     members: members.filter((node) => node.id !== id && node.id !== instead),
-    nowMs: session.environment.wallMs(),
-  })
+  } as const
+  const folder =
+    options.place === undefined
+      ? path.join(session.directory, 'nodes', id)
+      : session.resolve(options.place)
+  const document =
+    handed === null
+      ? await addedNode({
+          ...{ ...common, place, folder, nowMs: session.environment.wallMs() },
+          ...(options.listen === undefined ? {} : { listen: options.listen }),
+        })
+      : present === undefined ? await enrolledNode(common, handed) : { ...present, role }
   await putClusterNode(session.directory, {
     id,
     client: hostPort(place.host, place.clientPort),
     status: hostPort(place.host, place.statusPort),
     joined: true,
   })
-  const material = { node: id, folder, configuration: path.join(folder, 'node.json') }
+  const enrolment = enrolmentFileOf(cluster.directory, id)
+  const material =
+    handed === null
+      ? { node: id, folder, configuration: path.join(folder, 'node.json') }
+      : { node: id, folder: '', configuration: '', enrolment, nodeCode: requestCode(handed) }
   if (present !== undefined && isSame(present, document)) {
     reportAsItIs(session, material, `${id} is already a member.`)
     return
@@ -111,22 +121,55 @@ export async function proposeNewNode(
         ...(instead === undefined ? [] : [{ action: 'delete', path: nodePath(instead) } as const]),
       ],
       title: titleFor(id, role, instead),
-      next: [
-        `Folder of ${id}: ${folder}`,
-        'Next, in any order:',
-        `  Start it:     countersign node --config ${material.configuration}`,
-        '                (move the folder to its machine first)',
-        '  Approve it:   countersign approve <change>    (each approver)',
-        'The node catches up before it votes. Watch it with `countersign status`.',
-        'Register its analyser key, so that it can sign risk reports as the leader:',
-        `  countersign person add ${analyserOf(id)} --as ${person} --kind service --key-file ${path.join(folder, analyserRequestFile)}`,
-        'Register its detector key, so that it can report harmful changes:',
-        `  countersign person add ${detectorOf(id)} --as ${person} --kind service --beside ${id} --group ${detectorsGroup} --key-file ${path.join(folder, detectorRequestFile)}`,
-      ],
+      next: handed === null ? stepsWithFolder(id, person, folder) : stepsWithEnrolment(enrolment),
       json: material,
     },
     options,
   )
+}
+
+/** Null: the keys are to be made here. */
+async function handedRequest(
+  session: Session,
+  id: string,
+  { keyFile, peer, clientPort, statusPort, place, listen }: NewNodeOptions,
+): Promise<NodeRequest | null> {
+  if (keyFile === undefined) return null
+  if ([peer, clientPort, statusPort, place, listen].some((given) => given !== undefined)) {
+    throw usage(
+      'With --key-file, the request says where the node is.',
+      'Leave out --peer, --client-port, --status-port, --place and --listen.',
+    )
+  }
+  const request = await readNodeRequest(session.resolve(keyFile))
+  if (request.place.id !== id) {
+    throw badInput(`${keyFile} is the request of ${request.place.id}, not of ${id}.`)
+  }
+  session.output.note(requestLine(request), 'Ask its operator whether `key new --node` showed that code.')
+  return request
+}
+
+function stepsWithEnrolment(file: string): string[] {
+  return [
+    'Next, in any order:',
+    `  Send ${file} to its operator, who runs:`,
+    `                countersign key ack --node ${path.basename(file)}`,
+    '  Approve it:   countersign approve <change>    (each approver)',
+    'The node catches up before it votes. Watch it with `countersign status`.',
+  ]
+}
+
+function stepsWithFolder(id: string, person: string, folder: string): string[] {
+  return [
+    `Folder of ${id}: ${folder}`,
+    'It has the private keys of the node: whoever keeps a copy can act as that node.',
+    'Next, in any order:',
+    `  Start it:     countersign node --config ${path.join(folder, 'node.json')}`,
+    '                (move the folder to its machine first)',
+    '  Approve it:   countersign approve <change>    (each approver)',
+    'The node catches up before it votes. Watch it with `countersign status`.',
+    ...serviceSteps(id, person, folder),
+  ]
 }
 
 interface NodeProposal {
@@ -197,6 +240,12 @@ export function reportAsItIs(session: Session, json: object, sentence: string): 
 function placeOf(id: string, options: NewNodeOptions): NodePlace {
   if (!isId(id)) throw badInput(`"${id}" is not a valid id. Use a-z, 0-9 and "-".`)
   const { peer: address } = options
+  if (address === undefined) {
+    throw usage(
+      'The request of the node is missing.',
+      `Run \`countersign key new --node ${id}=HOST\` on its machine, and add --key-file <file>. To create its keys here, add --peer <host:port>.`,
+    )
+  }
   if (!isAddress(address)) {
     throw usage(`--peer ${address} is not host:port.`, 'Write it like 10.0.0.14:7100.')
   }

@@ -1,0 +1,134 @@
+/** `key ack --node`: on the machine of a node, checks its enrolment against its own keys, and completes its folder. */
+import { readFile } from 'node:fs/promises'
+import path from 'node:path'
+import { decodeGenesis, type Genesis, type GenesisNode } from '../../approval/index.js'
+import { identityProblem } from '../../base/certificates.js'
+import { CountersignError } from '../../base/errors.js'
+import { textIn } from '../../base/text.js'
+import { nodeCode } from '../../client/review/index.js'
+import { shortCode } from '../../signing/index.js'
+import { readKeyFile } from '../../signing/key-file.js'
+import { initialiseDataDirectory } from '../../storage/index.js'
+import { badInput } from '../failures.js'
+import { joiningNodeFile, serviceRequests, serviceSteps } from '../founding/added-node.js'
+import { exists } from '../founding/draft.js'
+import { readEnrolment } from '../founding/enrolment.js'
+import { detectorOf } from '../founding/genesis.js'
+import { jsonText, nodeDocument } from '../founding/material.js'
+import { nodeRequestSuffix, readNodeRequest, type NodeRequest } from '../founding/node-request.js'
+import { nodeFile } from '../founding/places.js'
+import { replaceFile } from '../replace-file.js'
+import type { Session } from '../session.js'
+import { escapeLine, shellWord, shortPath } from '../terminal-text.js'
+
+/** `place`: the folder that `key new --node` made, if it is not `./<id>`. */
+export async function acceptEnrolment(
+  session: Session,
+  file: string,
+  place: string | undefined,
+): Promise<void> {
+  const { output, environment } = session
+  const enrolment = await readEnrolment(session.resolve(file))
+  const { ca, certificate, members } = enrolment
+  const { id } = enrolment.place
+  const folder = session.resolve(place ?? id)
+  const inFolder = (name: string): string => path.join(folder, name)
+  const request = await waitingRequest(folder, id)
+  const decoded = decodeGenesis(Buffer.from(enrolment.genesis))
+  if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
+  const { genesis, clusterId } = decoded
+
+  const self = nodeDocument(request.place, request.keys, { owner: '', role: 'voter' })
+  const isFounder = genesis.nodes.some((node) => node.id === id)
+  const nowMs = environment.wallMs()
+  const key = textIn(await readFile(inFolder('certificate.key.pem')))
+  const problem =
+    genesisProblem(genesis, self, request) ??
+    identityProblem({ ca, certificate, key }, { nowMs, name: `${id}.node` })
+  if (problem !== null) {
+    throw badInput(
+      `${file} does not fit the keys in ${folder}: ${problem}.`,
+      `Nothing was changed. Ask the sender whether they used the request with the short code ${nodeCode(self)}.`,
+    )
+  }
+
+  const hasData = await exists(inFolder('data'))
+  if (enrolment.restored && !hasData) {
+    throw badInput(
+      `${id} is a node of a restore, and its data is not in ${folder} yet.`,
+      `After \`countersign restore finish\`, copy nodes/${id}/data of that cluster folder here.`,
+    )
+  }
+  await replaceFile(inFolder('genesis.json'), enrolment.genesis)
+  await replaceFile(inFolder('ca.pem'), ca)
+  await replaceFile(inFolder('certificate.pem'), certificate)
+  const services = {
+    analyser: await readKeyFile(inFolder('analyser.key.pem')),
+    detector: await readKeyFile(inFolder('detector.key.pem')),
+  }
+  const hasServices = Object.values(services).every((signer) =>
+    genesis.keys.some(({ keyId }) => keyId === signer.keyId),
+  )
+  const requests = hasServices ? [] : await serviceRequests({ id, clusterId, nowMs }, services)
+  for (const [name, text] of requests) await replaceFile(inFolder(name), text)
+  if (!hasData) {
+    const { incarnation } = self
+    await initialiseDataDirectory({ directory: inFolder('data'), clusterId, nodeId: id, incarnation })
+  }
+  // It comes last: with it the node can run, and the folder is never given new data again.
+  const configuration = inFolder('node.json')
+  await replaceFile(
+    configuration,
+    jsonText(
+      isFounder ? nodeFile(request.place, request.listen) : joiningNodeFile({ ...request, members }, self),
+    ),
+  )
+
+  const code = shortCode(clusterId)
+  output.result({ node: id, folder, configuration, clusterId, shortCode: code }, () => [
+    `${id} is ready for the cluster "${escapeLine(genesis.name)}"`,
+    `  short code of the cluster  ${code}`,
+  ])
+  output.note(
+    'Compare that code with the one that `countersign genesis` shows the others. Then start the node:',
+    `  countersign node --config ${shellWord(shortPath(environment, configuration))}`,
+    ...(isFounder || enrolment.restored ? [] : ['It takes part once the change that adds it is approved.']),
+    ...(hasServices
+      ? []
+      : [
+          `Send ${requests.map(([name]) => name).join(' and ')} from its folder to a person who may add people.`,
+          ...serviceSteps(id, '<person>', '.'),
+        ]),
+  )
+}
+
+/** A folder is completed once. A node that got empty data a second time could vote twice. */
+async function waitingRequest(folder: string, id: string): Promise<NodeRequest> {
+  const file = path.join(folder, `${id}${nodeRequestSuffix}`)
+  if (!(await exists(file))) {
+    throw badInput(
+      `The keys of ${id} are not in ${folder}.`,
+      'Run this where you ran `countersign key new --node`, or name the folder of the node with --place.',
+    )
+  }
+  if (await exists(path.join(folder, 'node.json'))) {
+    const next = 'Start it with `countersign node`. If it has lost its data, use `countersign node replace`.'
+    throw new CountersignError('ALREADY_INITIALISED', `${id} is already enrolled in ${folder}.`, {
+      details: { directory: folder, next },
+    })
+  }
+  return readNodeRequest(file)
+}
+
+/** Null unless genesis lets somebody else speak for this node, or for its detector. */
+function genesisProblem(genesis: Genesis, self: GenesisNode, { keys }: NodeRequest): string | null {
+  const listed = genesis.nodes.find(({ id }) => id === self.id)
+  const fields = ['nodeKey', 'logKey', 'cosignerKey', 'incarnation', 'address'] as const
+  const other = fields.find((field) => listed !== undefined && listed[field] !== self[field])
+  if (other !== undefined) return `genesis has another ${other} for ${self.id}`
+  const detector = detectorOf(self.id)
+  const hasOtherKey = genesis.keys.some(
+    ({ person, keyId }) => person === detector && keyId !== keys.detector.keyId,
+  )
+  return hasOtherKey ? `genesis has another key for ${detector}` : null
+}

@@ -1,0 +1,77 @@
+/** `key new --node`: on the machine of a node, makes its folder with every private key, and its request. */
+import { generateKeyPairSync, randomBytes } from 'node:crypto'
+import { chmod, rename, rm } from 'node:fs/promises'
+import path from 'node:path'
+import { generateSigner, writeKeyFile } from '../../signing/key-file.js'
+import { usage } from '../failures.js'
+import { draftBeside, refuseExisting, syncFolder, writeFileSynced } from '../founding/draft.js'
+import {
+  eachNodeKey,
+  nodeKeyNames,
+  nodeRequestSuffix,
+  requestCode,
+  signNodeRequest,
+  type NodeRequest,
+} from '../founding/node-request.js'
+import { isHost, parsePlace } from '../founding/places.js'
+import type { Session } from '../session.js'
+import { escapeLine, shellWord } from '../terminal-text.js'
+
+export interface NodeKeyOptions {
+  readonly node: string
+  readonly place?: string
+  readonly listen?: string
+}
+
+export async function newNodeKeys(session: Session, options: NodeKeyOptions): Promise<void> {
+  const { listen } = options
+  const place = parsePlace(options.node)
+  if (listen !== undefined && !isHost(listen)) {
+    throw usage(`--listen ${listen} is not an address.`, 'Write it like 0.0.0.0, without a port.')
+  }
+  const folder = session.resolve(options.place ?? place.id)
+  await refuseExisting([folder])
+  const signers = eachNodeKey(generateSigner)
+  const tls = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+  const request: NodeRequest = {
+    place,
+    ...(listen !== undefined && { listen }),
+    keys: { ...signers, incarnation: randomBytes(16).toString('hex') },
+    tlsKey: tls.publicKey.export({ type: 'spki', format: 'der' }),
+  }
+  const requestName = `${place.id}${nodeRequestSuffix}`
+  const { at } = await draftBeside(folder)
+  try {
+    await chmod(at, 0o700)
+    for (const name of nodeKeyNames) {
+      await writeKeyFile(path.join(at, `${name}.key.pem`), signers[name])
+    }
+    const pem = tls.privateKey.export({ type: 'pkcs8', format: 'pem' })
+    await writeFileSynced(path.join(at, 'certificate.key.pem'), pem, 0o600)
+    const signed = signNodeRequest(request, signers, tls.privateKey)
+    await writeFileSynced(path.join(at, requestName), `${JSON.stringify(signed, null, 2)}\n`)
+    await syncFolder(at)
+    await rename(at, folder)
+    await syncFolder(path.dirname(folder))
+  } catch (thrown) {
+    await rm(at, { recursive: true, force: true })
+    throw thrown
+  }
+  const requestFile = path.join(folder, requestName)
+  const shortCode = requestCode(request)
+  session.output.result({ node: place.id, folder, requestFile, shortCode }, () => [
+    `keys of the node ${place.id}`,
+    `  folder      ${escapeLine(folder)}`,
+    `  request     ${escapeLine(requestFile)}`,
+    `  short code  ${shortCode}`,
+  ])
+  const placeAgain = options.place === undefined ? '' : ` --place ${shellWord(options.place)}`
+  session.output.note(
+    'The folder stays on this machine. The request contains no secret.',
+    'Next: send the request to the person who has the CA key, and compare the short code. They run one of',
+    `  countersign init --node ${requestName} ...`,
+    `  countersign node add ${place.id} --key-file ${requestName}`,
+    'They send you a file back. Then run here:',
+    `  countersign key ack --node ${place.id}.enrolment.json${placeAgain}`,
+  )
+}
