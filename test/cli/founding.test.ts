@@ -1,5 +1,5 @@
 /** How people found a cluster of their own: by questions, by options, by a file; and how they compare it. */
-import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
+import { copyFile, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { decodeGenesis, type Genesis } from '../../src/approval/index.js'
@@ -217,6 +217,13 @@ await t.test(
         .filter((line) => start.test(line))
         .map((line) => wordsOf(line.replace(/^.*?countersign /, '')))
 
+    for (const n of [1, 2, 3]) {
+      const [words = []] = commands(/^node-1\$ countersign key new/)
+      const own = words.map((word) => word.replace('1=10.0.0.11', `${n}=10.0.0.1${n}`))
+      await run(own, { workingDirectory: folder })
+      const request = `node-${n}.node-request.json`
+      await copyFile(path.join(folder, `node-${n}`, request), path.join(folder, request))
+    }
     const foundings = [
       ...commands(/^countersign init --genesis/),
       ...commands(/^countersign init --yes/),

@@ -142,6 +142,7 @@ function isSignedByP256(spki: Uint8Array, signed: Uint8Array, signature: Uint8Ar
 export function requestCode({ place, keys }: NodeRequest): string {
   return nodeCode({
     id: place.id,
+    incarnation: keys.incarnation,
     nodeKey: toBase64(keys.node.publicKeySpki),
     logKey: toBase64(keys.log.publicKeySpki),
     cosignerKey: toBase64(keys.cosigner.publicKeySpki),

@@ -1,6 +1,6 @@
 /** Everything in a genesis file that has an effect. Its founders agree to all of it by comparing one code. */
-import { nodesDigest, type Genesis, type Person, type PersonKey } from '../../approval/index.js'
-import { keyKindText, needText, valueLines } from '../../client/review/index.js'
+import { type Genesis, type Person, type PersonKey } from '../../approval/index.js'
+import { keyKindText, needText, nodeCode, valueLines } from '../../client/review/index.js'
 import { shortCode, type Json } from '../../signing/index.js'
 import { table } from '../columns.js'
 import { escapeLine } from '../terminal-text.js'
@@ -95,7 +95,7 @@ function nodeLines({ nodes }: Genesis): string[] {
     ['NODE', 'ADDRESS', 'ROLE', 'OWNER', 'CODE'],
     nodes.map((node) => [
       ...[node.id, escapeLine(node.address), node.role, escapeLine(node.owner)],
-      shortCode(nodesDigest([node])),
+      nodeCode(node),
     ]),
   )
 }

@@ -2,6 +2,7 @@
 import { clockPath, kindOfPath, type ChangeState, type ProposeBody } from '../../approval/index.js'
 import {
   newKeyCheck,
+  newNodeCheck,
   requestersText,
   sealedTexts,
   signatoryText,
@@ -108,7 +109,10 @@ export function fact(name: string, value: string): string[] {
 }
 
 function newKeyLines({ path, before, after }: DiffView): string[] {
-  const key = before === undefined ? newKeyCheck(path, after) : undefined
+  if (before !== undefined) return []
+  const node = newNodeCheck(path, after)
+  if (node !== undefined) return [node]
+  const key = newKeyCheck(path, after)
   if (key === undefined) return []
   return [`New key of ${key.owner}: its short code is ${key.code}. ${key.check}`]
 }

@@ -24,7 +24,7 @@ export { consequenceOf, type Consequence } from './consequence.js'
 export { rulesText, signatoryText, type Signatory } from './signature.js'
 export { shownReport } from './shown-report.js'
 export { requestersText, sealedTexts } from './signed-terms.js'
-export { nodeCode } from './node-code.js'
+export { newNodeCheck, nodeCode } from './node-code.js'
 export { stageText, whyNoRollback } from './rollout-texts.js'
 export {
   lacksApprovals,
