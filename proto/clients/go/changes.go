@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"sort"
+	"strings"
 	"time"
 
 	pb "example.com/countersign/countersignv1"
@@ -31,6 +32,8 @@ type Proposal struct {
 	Base map[string]uint64
 	// Fields are more fields of the body, such as deploy or stages (docs/protocol.md#message-bodies).
 	Fields map[string]any
+	// RequestedBy has the accounts of those who started this job, such as github:bob. Their owners cannot approve.
+	RequestedBy []string
 }
 
 // Result is the answer to a signed message.
@@ -57,6 +60,9 @@ func (c *Client) Propose(ctx context.Context, signer *Signer, proposal Proposal)
 		m.body["kind"] = kind
 	}
 	if err := m.add(proposal.Fields); err != nil {
+		return Result{}, err
+	}
+	if err := m.addRequesters(proposal.RequestedBy); err != nil {
 		return Result{}, err
 	}
 	base := make([]object, len(ops))
@@ -126,6 +132,10 @@ func (c *Client) submitAbout(ctx context.Context, signer *Signer, word string, r
 		m.method = "Changes/Decide"
 		m.body["decision"], m.body["rulesDigest"], m.body["riskDigest"] = word, review.rulesDigest, review.riskDigest
 		m.body["seen"] = object{"size": 0, "root": hex.EncodeToString(sum())}
+		// A change has a challenge from feature level 11 on.
+		if challenge := change.GetChallenge(); challenge != nil {
+			m.body["seen"] = object{"size": challenge.Size, "root": challenge.Root}
+		}
 	}
 	if err := m.attach("commentDigest", comment); err != nil {
 		return Result{}, err
@@ -191,6 +201,23 @@ func (m *message) add(more map[string]any) error {
 		return err
 	}
 	return json.Unmarshal(data, &m.body)
+}
+
+// addRequesters names the accounts as a sorted set, in lower case.
+func (m *message) addRequesters(given []string) error {
+	accounts := object{}
+	for _, each := range given {
+		// The lengths differ if lower case has turned another letter into one of ASCII.
+		lower := strings.ToLower(each)
+		if !account(lower) || len(lower) != len(each) {
+			return refuse("INPUT_INVALID", "RequestedBy has %q, which is not an account such as github:bob.", each)
+		}
+		accounts[lower] = true
+	}
+	if len(accounts) > 0 {
+		m.body["requestedBy"] = sortedNames(accounts)
+	}
+	return nil
 }
 
 // attach detaches a text, and names it in a field. An empty one is left out.

@@ -156,8 +156,18 @@ func (c *Client) List(ctx context.Context, prefix string) (entries []Entry, revi
 
 // Receipt returns the receipt of an active change. It is not verified yet: pass it to VerifyReceipt.
 func (c *Client) Receipt(ctx context.Context, changeID string) ([]byte, error) {
+	return c.receipt(ctx, &pb.GetReceiptRequest{ChangeId: changeID})
+}
+
+// ReceiptWithLineage also asks for the proof of its keys from genesis. A cluster that was founded at
+// feature level 11 or later always sends it.
+func (c *Client) ReceiptWithLineage(ctx context.Context, changeID string) ([]byte, error) {
+	return c.receipt(ctx, &pb.GetReceiptRequest{ChangeId: changeID, Lineage: true})
+}
+
+func (c *Client) receipt(ctx context.Context, request *pb.GetReceiptRequest) ([]byte, error) {
 	var response pb.GetReceiptResponse
-	err := c.call(ctx, "Audit/GetReceipt", &pb.GetReceiptRequest{ChangeId: changeID}, &response)
+	err := c.call(ctx, "Audit/GetReceipt", request, &response)
 	return response.Receipt, err
 }
 

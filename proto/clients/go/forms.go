@@ -5,17 +5,21 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 )
 
 // The forms of signed bodies and documents, as strict as in src/approval/. An unknown field is
 // refused: it may change what a message means, so nothing with one is approved or called valid.
 
 const (
-	featureLevelMax = 10
-	bodyBytesMax    = 40 * 1024
-	idPattern       = `[a-z0-9][a-z0-9-]{0,62}`
-	pathCharacter   = `[A-Za-z0-9._~-]`
-	digits          = `(0|[1-9][0-9]{0,4})`
+	featureLevelMax = 11
+	// A cluster that was founded at this level has never made a receipt without its lineage.
+	levelOfLineage = 11
+
+	bodyBytesMax  = 40 * 1024
+	idPattern     = `[a-z0-9][a-z0-9-]{0,62}`
+	pathCharacter = `[A-Za-z0-9._~-]`
+	digits        = `(0|[1-9][0-9]{0,4})`
 )
 
 var (
@@ -27,6 +31,7 @@ var (
 	id          = matching(idPattern, 63)
 	hex16       = matching(`[0-9a-f]{32}`, 32)
 	hex32       = matching(`[0-9a-f]{64}`, 64)
+	account     = matching(idPattern+`:[!-@\[-~]+`, 128)
 	hex32OrNone = either(hex32, oneOf("none"))
 
 	durationPattern = regexp.MustCompile(`^(?:` + digits + `d)?(?:` + digits + `h)?(?:` + digits + `m)?(?:` + digits + `s)?$`)
@@ -102,6 +107,14 @@ var (
 		"v": integer(1, 1), "clusterId": hex32, "person": id, "keyId": hex32, "notAfter": count,
 		"changeId": hex16, "revision": positive,
 	}
+	decisionFields = head.and(fields{
+		"contentDigest":  hex32,
+		"rulesDigest":    hex32,
+		"riskDigest":     hex32OrNone,
+		"seq":            integer(0, safeIntegerMax-1),
+		"seen":           record(fields{"size": count, "root": hex32}),
+		"commentDigest?": hex32,
+	})
 
 	bodyForms = map[string]form{
 		"propose": record(head.and(fields{
@@ -126,17 +139,11 @@ var (
 			"rationaleDigest?": hex32,
 			"origin?":          record(fields{"from": id, "changeId": hex16, "contentDigest": hex32, "stood": duration, "proofDigest": hex32}),
 			"sponsor?":         id,
+			"requestedBy?":     setOf(account, 1, 4, ""),
 			"provenance?":      record(fields{"model": text(1, 200), "promptDigest": text(1, 200), "tool": text(1, 200)}),
 		}), pathsFit, fieldsFit, stagesFit, originFits),
-		"approve": record(head.and(fields{
-			"decision":       oneOf("approve"),
-			"contentDigest":  hex32,
-			"rulesDigest":    hex32,
-			"riskDigest":     hex32OrNone,
-			"seq":            integer(0, safeIntegerMax-1),
-			"seen":           record(fields{"size": count, "root": hex32}),
-			"commentDigest?": hex32,
-		})),
+		"approve": record(decisionFields.and(fields{"decision": oneOf("approve")})),
+		"ratify":  record(decisionFields.and(fields{"decision": oneOf("ratify")})),
 		"risk": record(head.and(fields{
 			"contentDigest": hex32, "basedOn": count, "tier": oneOf("low", "medium", "high"), "reportDigest": hex32,
 		})),
@@ -178,7 +185,7 @@ func originFits(proposal object) bool {
 		contains(proposal.column("asserts", "path"), "/sys/federation/"+proposal.object("origin").text("from"))
 }
 
-// Rules (docs/policies.md), without their notes, as they are signed.
+// Rules (docs/policies.md).
 var (
 	ids    = uniqueListOf(id, 1, 32, "")
 	lines  = uniqueListOf(record(fields{"count": integer(1, 16), "group": id}), 1, 8, "group")
@@ -189,7 +196,7 @@ var (
 			return durationMs(window.text("from")) < to && to <= durationMs("24h")
 		},
 	)
-	rulesForm = listOf(record(fields{"policy": anyText, "rule": record(fields{
+	ruleFields = fields{
 		"id":        id,
 		"kind?":     oneOf("ordinary", "rollback", "emergency"),
 		"paths":     uniqueListOf(glob, 1, 32, ""),
@@ -211,7 +218,9 @@ var (
 		"ttl?":            duration,
 		"ratify?":         record(fields{"need": lines, "within": duration, "else": oneOf("inverse")}),
 		"origins?":        listOf(record(fields{"from": id, "stood": duration, "need": lines}), 1, 8),
-	}, ruleFitsItsKind)}), 0, unbounded)
+	}
+	// Without their notes, as they are signed.
+	rulesForm = listOf(record(fields{"policy": anyText, "rule": record(ruleFields, ruleFitsItsKind)}), 0, unbounded)
 )
 
 func ruleFitsItsKind(rule object) bool {
@@ -225,6 +234,12 @@ func ruleFitsItsKind(rule object) bool {
 
 // Documents under /sys/.
 var (
+	noteForm   = textThat(func(note string) bool { return utf8.RuneCountInString(note) <= 1000 })
+	policyForm = record(fields{
+		"format": integer(1, 1),
+		"rules":  uniqueListOf(record(ruleFields.and(fields{"note?": noteForm}), ruleFitsItsKind), 1, 64, "id"),
+	})
+
 	personForm = record(fields{
 		"id":          id,
 		"kind":        oneOf("human", "agent", "service"),
@@ -234,10 +249,12 @@ var (
 		"node?":       id,
 		"scope?":      setOf(glob, 1, 64, ""),
 		"quota?":      record(fields{"open": integer(0, 1000), "perDay": integer(0, 100_000)}),
+		"accounts?":   setOf(account, 1, 16, ""),
 	}, func(person object) bool {
 		isAgent := person.text("kind") == "agent"
 		return isAgent == person.has("sponsor") && (isAgent || !person.hasAny("scope", "quota")) &&
-			(person.text("kind") == "service" || !person.has("node"))
+			(person.text("kind") == "service" || !person.has("node")) &&
+			(person.text("kind") == "human" || !person.has("accounts"))
 	})
 
 	keyForm = record(fields{
@@ -272,8 +289,14 @@ var (
 		"name":         matching(idPattern+`(\.`+idPattern+`)*`, 253),
 		"featureLevel": integer(1, featureLevelMax),
 		"coolOff":      duration,
-		"floor":        record(fields{"config": integer(2, 16), "sys": integer(2, 16), "lowRisk": setOf(glob, 0, 32, "")}),
-		"nodes":        setOf(openRecord(signingNode), 1, 64, "id"),
+		"people":       listOf(personForm, 1, unbounded),
+		// The whole form of a key is checked when the key is used, because that is slow.
+		"keys":     listOf(openRecord(fields{"keyId": hex32}), 1, unbounded),
+		"groups":   listOf(groupForm, 0, unbounded),
+		"policies": listOf(record(fields{"name": id, "document": policyForm}), 1, unbounded),
+		"schemas":  listOf(record(fields{"name": id, "document": anyValue}), 0, unbounded),
+		"floor":    record(fields{"config": integer(2, 16), "sys": integer(2, 16), "lowRisk": setOf(glob, 0, 32, "")}),
+		"nodes":    setOf(openRecord(signingNode), 1, 64, "id"),
 	})
 )
 
@@ -287,6 +310,14 @@ var (
 	activation = fields{"leaf": anyObject, "proof": anyText, "revision": envelopeForm, "parts": listOf(anyBytes, 0, unbounded)}
 	placedLeaf = fields{"leaf": anyObject, "index": count, "path": listOf(base64Of(32, 32), 0, 64)}
 
+	stepsForm = listOf(either(
+		record(fields{"revision": envelopeForm, "approvals": listOf(envelopeForm, 0, unbounded), "risk?": envelopeForm}),
+		record(fields{"rollback": anyText, "paths": listOf(anyText, 0, unbounded)}),
+	), 0, unbounded)
+	saltsForm = openRecord(nil, func(salts object) bool {
+		return every(sortedNames(salts), func(name string) bool { return anyText(salts[name]) })
+	})
+
 	receiptForm = record(activation.and(fields{
 		"format":     oneOf("countersign.receipt.v1"),
 		"approvals":  listOf(envelopeForm, 0, unbounded),
@@ -297,6 +328,7 @@ var (
 		"genesis":    anyObject,
 		"epoch?":     anyObject,
 		"members":    listOf(record(activation), 0, unbounded),
+		"lineage?":   record(fields{"before": stepsForm, "after": stepsForm, "ratifications": listOf(envelopeForm, 0, unbounded), "salts": saltsForm}),
 	}))
 	activationLeaf = leafOf("activated", fields{
 		"revision": positive, "riskDigest": hex32OrNone, "tier": oneOf("none", "low", "medium", "high"),
@@ -313,8 +345,9 @@ var (
 		record(fields{"kind": oneOf("detached"), "digest": hex32, "size": count, "value": anyValue}),
 		record(fields{"kind": oneOf("sealed"), "ciphertext": anyText, "keyReference": anyText}),
 	)
-	keyTimesForm = openRecord(fields{"registeredAt?": count, "acknowledgedAt?": count, "revokedAt?": count})
-	changeRecord = openRecord(fields{"openedAt": count, "authorSet": listOf(id, 0, unbounded)})
+	keyTimesForm     = openRecord(fields{"registeredAt?": count, "acknowledgedAt?": count, "revokedAt?": count})
+	activationRecord = openRecord(fields{"changeId": hex16, "index": count, "at": count})
+	changeRecord     = openRecord(fields{"openedAt": count, "authorSet": listOf(id, 0, unbounded)})
 )
 
 func leafOf(leafType string, body fields) form {

@@ -114,6 +114,8 @@ func TestOfflineReceipts(t *testing.T) {
 			equal(t, each.text("name"), CodeOf(err), each.text("code"))
 		case err == nil:
 			equal(t, each.text("name"), string(must(CanonicalJSON(proven(change)))), string(encode(each["proves"])))
+			strict := codeOf(VerifyReceiptWithLineage([]byte(each.text("receipt")), each.text("clusterId")))
+			equal(t, each.text("name"), strict, map[string]string{"genesis": "", "nodes": "PROOF_UNDECIDED"}[change.KeysFrom])
 		case each["proves"] != nil && !each.has("isOdd"):
 			t.Errorf("%s: %v", each.text("name"), err)
 		}
@@ -137,11 +139,15 @@ func proven(change *VerifiedChange) object {
 	if change.Rollback != nil {
 		rollback = object{"index": change.Rollback.Index, "writes": contents(change.Rollback.Writes)}
 	}
-	return object{
+	facts := object{
 		"changeId": change.ChangeID, "title": change.Title, "author": change.Author, "approvers": change.Approvers,
 		"index": change.Index, "at": change.At.UnixMilli(), "writes": contents(change.Writes),
-		"ratifiedBy": append([]string{}, change.RatifiedBy...), "rollback": rollback,
+		"ratifiedBy": append([]string{}, change.RatifiedBy...), "rollback": rollback, "keysFrom": change.KeysFrom,
 	}
+	if by := change.UndoneBy; by != nil {
+		facts["undoneBy"] = object{"changeId": by.ChangeID, "index": by.Index}
+	}
+	return facts
 }
 
 func TestOfflineAWatchThatBreaksWithinARevisionDeliversEachChangeOnce(t *testing.T) {

@@ -1,9 +1,6 @@
 package countersign
 
-import (
-	"regexp"
-	"strings"
-)
+import "strings"
 
 // What the rules of a change require (docs/protocol.md#when-an-approval-counts).
 
@@ -52,6 +49,16 @@ func countsOf(rule object, tier string) map[string]uint64 {
 	return counts
 }
 
+// seatGroups returns the groups whose approval counts at some tier.
+func seatGroups(rules []object) (groups []string) {
+	for _, rule := range rules {
+		for group := range countsOf(rule, "high") {
+			groups = append(groups, group)
+		}
+	}
+	return groups
+}
+
 // canFill is a bipartite matching: somebody who is in two groups is moved to where they are needed.
 func canFill(seats []seat) bool {
 	seatOf := map[string]seat{}
@@ -74,9 +81,7 @@ func canFill(seats []seat) bool {
 
 func minimumApprovals(floor, proposal object, isByHuman bool) uint64 {
 	paths := proposal.column("ops", "path")
-	isLowRisk := func(path string) bool {
-		return some(floor.texts("lowRisk"), func(glob string) bool { return globMatches(glob, path) })
-	}
+	isLowRisk := func(path string) bool { return covers(floor.texts("lowRisk"), path) }
 	switch {
 	case proposal.text("kind") == "emergency":
 		return 1
@@ -88,10 +93,24 @@ func minimumApprovals(floor, proposal object, isByHuman bool) uint64 {
 	return floor.number("config")
 }
 
-var wildcards = strings.NewReplacer(`/\*\*`, `(/[^/]+)*`, `\*`, `[^/]*`)
+// covers says whether one of the globs matches the path.
+func covers(globs []string, path string) bool {
+	names := strings.Split(path, "/")
+	return some(globs, func(glob string) bool { return segmentsMatch(strings.Split(glob, "/"), names) })
+}
 
-func globMatches(glob, path string) bool {
-	return regexp.MustCompile("^" + wildcards.Replace(regexp.QuoteMeta(glob)) + "$").MatchString(path)
+func segmentsMatch(glob, names []string) bool {
+	switch {
+	case len(glob) == 0:
+		return len(names) == 0
+	case glob[0] == "**":
+		return segmentsMatch(glob[1:], names) || len(names) > 0 && segmentsMatch(glob, names[1:])
+	case len(names) == 0:
+		return false
+	}
+	prefix, suffix, hasStar := strings.Cut(glob[0], "*")
+	fits := glob[0] == names[0] || hasStar && strings.HasPrefix(names[0], prefix) && strings.HasSuffix(names[0][len(prefix):], suffix)
+	return fits && segmentsMatch(glob[1:], names[1:])
 }
 
 // coversRollback says whether the approvals of a change also approved its rollback (docs/protocol.md#rollback).

@@ -32,8 +32,21 @@ type VerifiedChange struct {
 	Proposal json.RawMessage
 	// RatifiedBy is empty until enough people have ratified an emergency.
 	RatifiedBy []string
-	// Rollback is nil unless the receipt shows that the change was rolled back.
+	// Rollback is nil unless the receipt shows that the change was rolled back, as its approvers had signed with it.
 	Rollback *Rollback
+	// UndoneBy is nil unless the receipt shows that another change has rolled it back.
+	UndoneBy *UndoingChange
+	// KeysFrom is "genesis" if approved changes prove its people, keys, groups and rules. It is "nodes" if
+	// these rest on the word of the nodes.
+	KeysFrom string
+}
+
+// UndoingChange is a change of kind rollback, with the log index and log time of its activation. Its own
+// receipt has the values.
+type UndoingChange struct {
+	ChangeID string
+	Index    uint64
+	At       time.Time
 }
 
 // Rollback has the values that the paths of a change got back.
@@ -57,7 +70,8 @@ func VerifyReceipt(receipt []byte, clusterID string) (*VerifiedChange, error) {
 		return nil, err
 	}
 	for _, step := range []func() error{
-		v.checkCluster, v.checkLog, v.checkContent, v.checkState, v.checkSignatures, v.checkRules, v.checkRollback,
+		v.checkCluster, v.checkLog, v.checkContent, v.checkState, v.checkSignatures, v.checkRules,
+		v.checkRollback, v.checkUndoing, v.checkLineage,
 	} {
 		err := step()
 		if v.past.err != nil {
@@ -67,23 +81,31 @@ func VerifyReceipt(receipt []byte, clusterID string) (*VerifiedChange, error) {
 			return nil, err
 		}
 	}
-	change := &VerifiedChange{
-		ChangeID:  v.proposal.text("changeId"),
-		Kind:      v.proposal.text("kind"),
-		Title:     v.proposal.text("title"),
-		Author:    v.proposal.text("person"),
-		Approvers: v.facts.column("counted", "person"),
-		Index:     v.facts.number("index"),
-		At:        time.UnixMilli(int64(v.facts.number("at"))),
-		Writes:    v.writes,
-		Proposal:  envelopeIn(file.object("revision")).Body,
-		Rollback:  v.rollback,
+	return &VerifiedChange{
+		ChangeID:   v.proposal.text("changeId"),
+		Kind:       v.proposal.text("kind"),
+		Title:      v.proposal.text("title"),
+		Author:     v.proposal.text("person"),
+		Approvers:  v.facts.column("counted", "person"),
+		Index:      v.facts.number("index"),
+		At:         time.UnixMilli(int64(v.facts.number("at"))),
+		Writes:     v.writes,
+		Proposal:   envelopeIn(file.object("revision")).Body,
+		RatifiedBy: v.ratifiedBy(),
+		Rollback:   v.rollback,
+		UndoneBy:   v.undoneBy,
+		KeysFrom:   v.keysFrom,
+	}, nil
+}
+
+// VerifyReceiptWithLineage also refuses a receipt whose keys rest on the word of the nodes. For a cluster
+// that was founded at feature level 11 or later, VerifyReceipt does that too.
+func VerifyReceiptWithLineage(receipt []byte, clusterID string) (*VerifiedChange, error) {
+	change, err := VerifyReceipt(receipt, clusterID)
+	if err == nil && change.KeysFrom != "genesis" {
+		return nil, undecided("The keys rest on the word of the nodes. Get a receipt that proves them: Client.ReceiptWithLineage.")
 	}
-	ratifiers := v.past.change(change.ChangeID).object("review").object("ratified").column("by", "person")
-	if change.Kind == "emergency" && !contains(ratifiers, "") {
-		change.RatifiedBy = ratifiers
-	}
-	return change, nil
+	return change, err
 }
 
 // verifier follows src/audit/receipt/. Each step fills in what the later ones use.
@@ -96,6 +118,10 @@ type verifier struct {
 	past              pastState
 	rules             []object
 	rollback          *Rollback
+	// The contents that the rollback wrote, by path.
+	restored object
+	undoneBy *UndoingChange
+	keysFrom string
 }
 
 // decodeReceipt reads canonical JSON, but for white space.
@@ -386,6 +412,7 @@ func (v *verifier) checkRollback() error {
 		return invalid("The approvals did not include a rollback.")
 	}
 	v.rollback = &Rollback{Index: rollback.number("index"), At: time.UnixMilli(int64(rollback.number("at")))}
+	v.restored = object{}
 	for _, path := range rollback.column("written", "path") {
 		base, planned := withPath(v.proposal.objects("base"), path), withPath(v.proposal.object("rollback").objects("ops"), path)
 		if base == nil {
@@ -399,6 +426,7 @@ func (v *verifier) checkRollback() error {
 		if planned != nil && !isWrittenBy(planned, content) {
 			return invalid("%s got another value than the change names.", path)
 		}
+		v.restored[path] = map[string]any(content)
 		write := Write{Path: path, Deleted: content.text("kind") == "deleted"}
 		if content.has("value") {
 			write.Value = encode(content["value"])
@@ -406,6 +434,42 @@ func (v *verifier) checkRollback() error {
 			write.Sealed = sealedIn(content)
 		}
 		v.rollback.Writes = append(v.rollback.Writes, write)
+	}
+	return nil
+}
+
+// checkUndoing demands a rollback for a record that says ROLLED_BACK: its leaf, or the change that did it.
+func (v *verifier) checkUndoing() error {
+	change := v.past.change(v.proposal.text("changeId"))
+	if v.rollback != nil || change.text("state") != "ROLLED_BACK" {
+		return nil
+	}
+	record := v.past.records["activation/"+change.text("takenBack")]
+	other := asObject(record)
+	if !anyText(change["takenBack"]) || !activationRecord(record) || other.agrees(v.proposal, "changeId") {
+		return undecided("The change was rolled back, and its rollback is not in the receipt.")
+	}
+	v.undoneBy = &UndoingChange{other.text("changeId"), other.number("index"), time.UnixMilli(int64(other.number("at")))}
+	return nil
+}
+
+func (v *verifier) ratifiedBy() []string {
+	ratifiers := v.past.change(v.proposal.text("changeId")).object("review").object("ratified").column("by", "person")
+	if v.proposal.text("kind") != "emergency" || contains(ratifiers, "") {
+		return nil
+	}
+	return ratifiers
+}
+
+func (v *verifier) checkLineage() error {
+	err := proveLineage(v.file, v.clusterID, v.restored, v.ratifiedBy())
+	switch {
+	case err == nil:
+		v.keysFrom = "genesis"
+	case v.file.has("lineage") || v.file.object("genesis").number("featureLevel") >= levelOfLineage:
+		return err
+	default:
+		v.keysFrom = "nodes"
 	}
 	return nil
 }

@@ -3,11 +3,11 @@ from ._canonical import canonical_json
 from ._client import Batch, Client, Entry, Listing, Result
 from ._envelope import Signer, cluster_id_of
 from ._errors import CountersignError
-from ._receipt import Rollback, VerifiedChange, verify_receipt
+from ._receipt import Rollback, UndoingChange, VerifiedChange, verify_receipt
 from ._review import Review
 from ._values import DELETED, Sealed
 
 __all__ = [
     'DELETED', 'Batch', 'Client', 'CountersignError', 'Entry', 'Listing', 'Result', 'Review', 'Rollback', 'Sealed',
-    'Signer', 'VerifiedChange', 'canonical_json', 'cluster_id_of', 'verify_receipt',
+    'Signer', 'UndoingChange', 'VerifiedChange', 'canonical_json', 'cluster_id_of', 'verify_receipt',
 ]

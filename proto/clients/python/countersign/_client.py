@@ -140,21 +140,28 @@ class Client:
                 complete = message.revision
                 delivered.clear()
 
-    def receipt(self, change_id: str) -> bytes:
-        """The receipt of an active change. It is not verified yet: pass it to `verify_receipt`."""
-        request = audit_pb2.GetReceiptRequest(change_id=change_id)
+    def receipt(self, change_id: str, *, lineage: bool = False) -> bytes:
+        """The receipt of an active change. It is not verified yet: pass it to `verify_receipt`.
+
+        `lineage` asks for the proof of its keys from genesis. A cluster founded at feature level 11 or later always sends it.
+        """
+        request = audit_pb2.GetReceiptRequest(change_id=change_id, lineage=lineage)
         return self._nodes.call('Audit/GetReceipt', request, audit_pb2.GetReceiptResponse).receipt
 
     def propose(
         self, signer: Signer, title: str, writes: Mapping[str, Any], *,
         reason: str | None = None, base: Mapping[str, int] | None = None, fields: Mapping[str, Any] | None = None,
+        requested_by: Sequence[str] = (),
     ) -> Result:
         """Proposes new values for paths: JSON, Sealed or DELETED.
 
         `base` has the `mod_revision` of values that you have read. If one was changed since, this raises STALE_BASE.
         `fields` are more fields of the body, such as `deploy` or `stages` (docs/protocol.md#message-bodies).
+        `requested_by` has the accounts of those who started this job, such as `github:bob`. Their owners cannot approve.
         """
         require(writes, 'INPUT_INVALID', 'A change needs at least one path.')
+        accounts = sorted({each.lower() if each.isascii() else each for each in requested_by})
+        require(all(map(forms.account, accounts)), 'INPUT_INVALID', "`requested_by` takes a list of accounts, such as ['github:bob'].")
         base, paths, parts = base or {}, sorted(writes), []
         require(base.keys() <= writes.keys(), 'INPUT_INVALID', '`base` names a path that the change does not write.')
         body = {
@@ -169,6 +176,8 @@ class Client:
         if epoch := self._mod_revision(_EPOCH_PATH):
             asserts = [*body.get('asserts', ()), {'path': _EPOCH_PATH, 'modRevision': epoch}]
             body['asserts'] = sorted(asserts, key=lambda each: each['path'])
+        if accounts:
+            body['requestedBy'] = accounts
         if reason:
             body['rationaleDigest'] = _detach(reason, parts)
         return self._submit('Changes/Propose', signer, 'propose', body, parts)
@@ -191,17 +200,19 @@ class Client:
 
     def _decide(self, signer: Signer, word: str, review: Review, comment: str | None) -> Result:
         require(isinstance(review, Review), 'INPUT_INVALID', 'Pass what `client.review(change_id)` returned, after you have checked it.')
-        fields = {'decision': word, 'rulesDigest': review.rules_digest, 'riskDigest': review.risk_digest, 'seen': _GENESIS_HEAD}
+        fields = {'decision': word, 'rulesDigest': review.rules_digest, 'riskDigest': review.risk_digest}
         return self._submit_about('Changes/Decide', signer, word, review, comment, fields)
 
     def _submit_about(self, method: str, signer: Signer, word: str, review: Review, comment: str | None, fields: Any) -> Result:
         parts: Any = []
+        change = self._change(review.change_id, signer.person)
         return self._submit(method, signer, word, {
             **fields,
             'changeId': review.change_id,
             'revision': review.revision,
             'contentDigest': review.content_digest,
-            'seq': self._change(review.change_id, signer.person).next_seq,
+            'seq': change.next_seq,
+            **({'seen': _seen(change)} if 'decision' in fields else {}),
             **({'commentDigest': _detach(comment, parts)} if comment else {}),
         }, parts)
 
@@ -240,6 +251,11 @@ class Client:
         fields = {'clusterId': self.cluster_id, 'audience': 'countersign', 'notAfter': _now_ms() + _READ_TOKEN_MS}
         token = base64.urlsafe_b64encode(self._read_as._sign('read', fields).to_json()).rstrip(b'=')
         return (('authorization', f'Bearer {token.decode()}'),)
+
+
+def _seen(change: Any) -> dict[str, Any]:
+    """A change has a challenge from feature level 11 on."""
+    return {'size': change.challenge.size, 'root': change.challenge.root} if change.HasField('challenge') else _GENESIS_HEAD
 
 
 def _op(path: str, value: Any, parts: list[bytes]) -> dict[str, Any]:

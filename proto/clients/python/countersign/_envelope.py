@@ -47,6 +47,12 @@ class Envelope:
     signature: bytes
     key_id: str
 
+    @classmethod
+    def from_dsse(cls, dsse: dict[str, Any]) -> 'Envelope':
+        """From the JSON form, once that has been checked."""
+        [signature] = dsse['signatures']
+        return cls(dsse['payloadType'], base64.b64decode(dsse['payload']), base64.b64decode(signature['sig']), signature['keyid'])
+
     @property
     def signed_bytes(self) -> bytes:
         return pae(self.payload_type, self.body)

@@ -13,7 +13,9 @@ from ._shapes import (
     Form, any_value, base64_of, either, integer, list_of, matching, one_of, record, rises, set_of, text, unique_list_of,
 )
 
-FEATURE_LEVEL_MAX = 10
+FEATURE_LEVEL_MAX = 11
+#: A cluster that was founded at this level has never made a receipt without its lineage.
+LEVEL_OF_LINEAGE = 11
 _BODY_BYTES_MAX = 40 * 1024
 
 
@@ -43,6 +45,7 @@ hex16 = matching('[0-9a-f]{32}')
 hex32 = matching('[0-9a-f]{64}')
 hex32_or_none = either(hex32, one_of('none'))
 duration = matching(_DURATION)
+account = matching(rf'{_ID}:[!-@\[-~]+', 128)
 path = matching(rf'(/(?!\.\.?(/|\Z)){_CHARACTER}{{1,128}}){{1,32}}', 512)
 _starred_segment = matching(rf'{_CHARACTER}*\*{_CHARACTER}*', 128)
 
@@ -96,6 +99,15 @@ _head = {
     'v': integer(1, 1), 'clusterId': hex32, 'person': name, 'keyId': hex32, 'notAfter': integer(),
     'changeId': hex16, 'revision': integer(1),
 }
+_decision = {
+    **_head,
+    'contentDigest': hex32,
+    'rulesDigest': hex32,
+    'riskDigest': hex32_or_none,
+    'seq': integer(0, SAFE_INTEGER_MAX - 1),
+    'seen': record({'size': integer(), 'root': hex32}),
+    'commentDigest?': hex32,
+}
 
 
 def _is_consistent(body: dict[str, Any]) -> bool:
@@ -146,18 +158,11 @@ _bodies = {
         'origin?': record(
             {'from': name, 'changeId': hex16, 'contentDigest': hex32, 'stood': duration, 'proofDigest': hex32}),
         'sponsor?': name,
+        'requestedBy?': set_of(account, 1, 4),
         'provenance?': record({'model': text(1, 200), 'promptDigest': text(1, 200), 'tool': text(1, 200)}),
     }, _is_consistent),
-    'approve': record({
-        **_head,
-        'decision': one_of('approve'),
-        'contentDigest': hex32,
-        'rulesDigest': hex32,
-        'riskDigest': hex32_or_none,
-        'seq': integer(0, SAFE_INTEGER_MAX - 1),
-        'seen': record({'size': integer(), 'root': hex32}),
-        'commentDigest?': hex32,
-    }),
+    'approve': record({**_decision, 'decision': one_of('approve')}),
+    'ratify': record({**_decision, 'decision': one_of('ratify')}),
     'risk': record({
         **_head, 'contentDigest': hex32, 'basedOn': integer(), 'tier': one_of('low', 'medium', 'high'),
         'reportDigest': hex32,
@@ -184,8 +189,7 @@ def _fits_its_kind(rule: dict[str, Any]) -> bool:
     )
 
 
-#: Without their notes, as they are signed.
-rules = list_of(record({'policy': text(), 'rule': record({
+_rule = {
     'id': name,
     'kind?': one_of('ordinary', 'rollback', 'emergency'),
     'paths': unique_list_of(glob, 1, 32),
@@ -204,9 +208,16 @@ rules = list_of(record({'policy': text(), 'rule': record({
     'ttl?': duration,
     'ratify?': record({'need': _lines, 'within': duration, 'else': one_of('inverse')}),
     'origins?': list_of(record({'from': name, 'stood': duration, 'need': _lines}), 1, 8),
-}, _fits_its_kind)}), 0)
+}
+#: Without their notes, as they are signed.
+rules = list_of(record({'policy': text(), 'rule': record(_rule, _fits_its_kind)}), 0)
 
 # Documents under /sys/
+
+policy = record({
+    'format': integer(1, 1),
+    'rules': unique_list_of(record({**_rule, 'note?': matching('(?s).*', 1000)}, _fits_its_kind), 1, 64, by='id'),
+})
 
 person = record(
     {
@@ -218,9 +229,11 @@ person = record(
         'node?': name,
         'scope?': set_of(glob, 1, 64),
         'quota?': record({'open': integer(0, 1000), 'perDay': integer(0, 100_000)}),
+        'accounts?': set_of(account, 1, 16),
     },
     lambda one: 'sponsor' in one if one['kind'] == 'agent' else one.keys().isdisjoint({'sponsor', 'scope', 'quota'}),
     lambda one: one['kind'] == 'service' or 'node' not in one,
+    lambda one: one['kind'] == 'human' or 'accounts' not in one,
 )
 
 key = record(
@@ -266,6 +279,12 @@ genesis = record({
     'name': matching(rf'{_ID}(\.{_ID})*', 253),
     'featureLevel': integer(1, FEATURE_LEVEL_MAX),
     'coolOff': duration,
+    'people': list_of(person, 1),
+    # The whole form of a key is checked when the key is used, because that is slow.
+    'keys': list_of(record({'keyId': hex32, 'person': name, 'status': text()}, is_open=True), 1),
+    'groups': list_of(group, 0),
+    'policies': list_of(record({'name': name, 'document': policy}), 1),
+    'schemas': list_of(record({'name': name, 'document': any_value}), 0),
     'floor': record({'config': integer(2, 16), 'sys': integer(2, 16), 'lowRisk': set_of(glob, 0, 32)}),
     'nodes': set_of(record(
         {'id': name, 'role': one_of('voter', 'learner'), 'logKey': _node_key, 'cosignerKey': _node_key}, is_open=True,
@@ -295,6 +314,11 @@ _envelope = record({
 })
 _activation = {'leaf': _object, 'proof': text(), 'revision': _envelope, 'parts': list_of(base64_of(), 0)}
 _placed_leaf = {'leaf': _object, 'index': integer(), 'path': list_of(base64_of(32, 32), 0, 64)}
+_steps = list_of(either(
+    record({'revision': _envelope, 'approvals': list_of(_envelope, 0), 'risk?': _envelope}),
+    record({'rollback': text(), 'paths': list_of(text(), 0)}),
+), 0)
+_salts = record({}, lambda salts: all(map(text(), salts.values())), is_open=True)
 
 activation_leaf = _leaf(one_of('activated'), {
     'revision': integer(1), 'riskDigest': hex32_or_none, 'tier': one_of('none', 'low', 'medium', 'high'),
@@ -315,6 +339,7 @@ receipt = record({
     'genesis': _object,
     'epoch?': _object,
     'members': list_of(record(_activation), 0),
+    'lineage?': record({'before': _steps, 'after': _steps, 'ratifications': list_of(_envelope, 0), 'salts': _salts}),
 })
 
 stored_content = either(
@@ -324,4 +349,5 @@ stored_content = either(
     record({'kind': one_of('sealed'), 'ciphertext': text(), 'keyReference': text()}),
 )
 key_times = record({'registeredAt?': integer(), 'acknowledgedAt?': integer(), 'revokedAt?': integer()}, is_open=True)
+activation_record = record({'changeId': hex16, 'index': integer(), 'at': integer()}, is_open=True)
 change_record = record({'openedAt': integer(), 'authorSet': list_of(name, 0)}, is_open=True)

@@ -37,6 +37,10 @@ class PastState:
     def change(self, change_id: str) -> dict[str, Any]:
         return _known(self._records.get(f'change/{change_id}'), forms.change_record, 'the change')
 
+    def activation(self, row_id: Any) -> dict[str, Any] | None:
+        found = self._records.get(f'activation/{row_id}') if isinstance(row_id, str) else None
+        return found if forms.activation_record(found) else None
+
     def content(self, path: str, revision: int) -> dict[str, Any]:
         """What was written to the path at this revision."""
         if revision == 0:

@@ -19,13 +19,18 @@ def has_quorum(
     return all(map(_can_fill, seats)) and len(set().union(*together)) >= minimum
 
 
+def seat_groups(rules: list[dict[str, Any]]) -> set[str]:
+    """The groups whose approval counts at some tier."""
+    return {group for rule in rules for group in _groups(rule, 'high')}
+
+
 def minimum_approvals(floor: dict[str, Any], proposal: dict[str, Any], is_by_human: bool) -> int:
     paths = [op['path'] for op in proposal['ops']]
     if proposal['kind'] == 'emergency':
         return 1
     if any(kind_of(path) != 'config' for path in paths):
         return floor['sys']
-    is_low_risk = all(any(_matches(glob, path) for glob in floor['lowRisk']) for path in paths)
+    is_low_risk = all(any(matches(glob, path) for glob in floor['lowRisk']) for path in paths)
     return 1 if is_low_risk and is_by_human else floor['config']
 
 
@@ -68,7 +73,7 @@ def _can_fill(seats: list[set[str]]) -> bool:
     return all(fill(seat, set()) for seat in range(len(seats)))
 
 
-def _matches(glob: str, path: str) -> bool:
+def matches(glob: str, path: str) -> bool:
     segments = glob.split('/')[1:]
     pattern = ''.join('(/[^/]+)*' if each == '**' else '/' + re.escape(each).replace(r'\*', '[^/]*') for each in segments)
     return re.fullmatch(pattern, path) is not None

@@ -8,8 +8,9 @@ from typing import Any
 from . import _forms as forms
 from ._canonical import canonical_json
 from ._envelope import Envelope, digest
-from ._errors import require
+from ._errors import CountersignError, require
 from ._keys import is_device_bound, is_signed_by
+from ._lineage import check_lineage
 from ._log import Proof, map_holds
 from ._past_state import PastState, member
 from ._quorum import covers_rollback, has_quorum, minimum_approvals
@@ -31,6 +32,15 @@ class Rollback:
 
 
 @dataclass(frozen=True)
+class UndoingChange:
+    """A change of kind `rollback`, with the log index and log time of its activation. Its own receipt has the values."""
+
+    change_id: str
+    index: int
+    at: int
+
+
+@dataclass(frozen=True)
 class VerifiedChange:
     """What a valid receipt proves. It does not prove that the values are still current."""
 
@@ -48,14 +58,20 @@ class VerifiedChange:
     proposal: dict[str, Any]
     #: Of an emergency. Empty until enough people have ratified it.
     ratified_by: list[str]
-    #: None unless the receipt shows that the change was rolled back.
+    #: None unless the receipt shows that the change was rolled back, as its approvers had signed with it.
     rollback: Rollback | None
+    #: None unless the receipt shows that another change has rolled it back.
+    undone_by: UndoingChange | None = None
+    #: `genesis` if approved changes prove its people, keys, groups and rules. `nodes` if these rest on the nodes' word.
+    keys_from: str = 'nodes'
 
 
-def verify_receipt(receipt: bytes, cluster_id: str) -> VerifiedChange:
+def verify_receipt(receipt: bytes, cluster_id: str, *, require_lineage: bool = False) -> VerifiedChange:
     """Raises PROOF_MALFORMED, PROOF_INVALID or PROOF_UNDECIDED at the first step that fails.
 
     All trust comes from `cluster_id`. Compute it with `cluster_id_of` from a genesis.json that you trust.
+    `require_lineage` refuses a receipt whose keys rest on the word of the nodes. For a cluster that was founded at
+    feature level 11 or later, that is always refused.
     """
     file = _decode(receipt)
     proof = Proof.parse(file['proof'])
@@ -72,6 +88,13 @@ def verify_receipt(receipt: bytes, cluster_id: str) -> VerifiedChange:
     past = _check_state(file['state'], proof, facts['index'])
     _check_signatures(file, proposal, past)
     rules = _check_rules(file, proposal, past)
+    ratified_by = _ratified_by(proposal, past)
+    rollback, undone_by, restored = None, None, {}
+    if 'takenBack' in file:
+        undoing, restored = _check_rollback(file['takenBack'], proof, facts, proposal, rules, past)
+        rollback = Rollback(undoing['index'], undoing['at'], {path: _value_of(each) for path, each in restored.items()})
+    elif past.change(proposal['changeId']).get('state') == 'ROLLED_BACK':
+        undone_by = _undone_by(proposal['changeId'], past)
     return VerifiedChange(
         change_id=proposal['changeId'],
         title=proposal['title'],
@@ -81,8 +104,10 @@ def verify_receipt(receipt: bytes, cluster_id: str) -> VerifiedChange:
         at=facts['at'],
         writes=writes,
         proposal=proposal,
-        ratified_by=_ratified_by(proposal, past),
-        rollback=_check_rollback(file['takenBack'], proof, facts, proposal, rules, past) if 'takenBack' in file else None,
+        ratified_by=ratified_by,
+        rollback=rollback,
+        undone_by=undone_by,
+        keys_from=_keys_from(file, cluster_id, restored, ratified_by, require_lineage),
     )
 
 
@@ -125,7 +150,7 @@ def _follow_members(steps: list[Any], founders: list[Any], origin: str, cluster_
 
 def _check_content(activation: dict[str, Any], origin: str, cluster_id: str) -> tuple[dict[str, Any], dict[str, Any]]:
     """The proposal that the leaf names, and what it writes."""
-    leaf, revision = activation['leaf'], _envelope(activation['revision'])
+    leaf, revision = activation['leaf'], Envelope.from_dsse(activation['revision'])
     _valid(forms.activation_leaf(leaf) and leaf['origin'] == origin, 'The leaf is not an activation in this log.')
     facts = leaf['body']
     _valid(revision.digest == facts['contentDigest'], 'The proposal does not match the fingerprint in the leaf.')
@@ -154,11 +179,11 @@ def _check_signatures(file: dict[str, Any], proposal: dict[str, Any], past: Past
     facts, change = file['leaf']['body'], past.change(proposal['changeId'])
     authors = {*change['authorSet'], proposal['person'], proposal.get('sponsor')} - {None}
     authors |= {past.person(author).get('sponsor') for author in authors}
-    _check_signer(_envelope(file['revision']), proposal['person'], past)
+    _check_signer(Envelope.from_dsse(file['revision']), proposal['person'], past)
     revoked_at = past.key_times(proposal['keyId']).get('revokedAt', change['openedAt'])
     _valid(revoked_at >= change['openedAt'], 'The key of the author was revoked before the change was proposed.')
 
-    approvals = {each.digest: each for each in map(_envelope, file['approvals'])}
+    approvals = {each.digest: each for each in map(Envelope.from_dsse, file['approvals'])}
     _valid(len(approvals) == len(file['approvals']) <= len(facts['counted']), 'The receipt holds an approval that was not counted.')
     cool_off_ms = forms.duration_ms(file['genesis']['coolOff'])
     for counted in facts['counted']:
@@ -214,7 +239,7 @@ def _check_tier(file: dict[str, Any], rules: list[dict[str, Any]], past: PastSta
         _valid((tier, facts['riskDigest']) == ('high' if is_asked else 'none', 'none'), 'The risk tier does not match the rules.')
         return 'high' if is_asked else 'low'
     _known('risk' in file, 'The risk report is not in the receipt.')
-    envelope = _envelope(file['risk'])
+    envelope = Envelope.from_dsse(file['risk'])
     _valid(envelope.digest == facts['riskDigest'], 'The risk report does not match the leaf.')
     report = _body(envelope, 'risk')
     _valid(_agree(report, facts, 'changeId', 'contentDigest'), 'The risk report is for another change.')
@@ -233,7 +258,8 @@ def _ratified_by(proposal: dict[str, Any], past: PastState) -> list[str]:
 
 def _check_rollback(
     placed: dict[str, Any], proof: Proof, facts: dict[str, Any], proposal: dict[str, Any], rules: list[Any], past: PastState,
-) -> Rollback:
+) -> tuple[dict[str, Any], dict[str, Any]]:
+    """The facts of the rollback, and the contents that it wrote, by path."""
     leaf = placed['leaf']
     _valid(proof.includes(leaf, placed['index'], placed['path']), 'The leaf of the rollback is not in the log.')
     is_this = forms.rollback_leaf(leaf) and leaf['origin'] == proof.origin and _agree(leaf['body'], facts, 'changeId', 'contentDigest')
@@ -243,14 +269,36 @@ def _check_rollback(
     _valid(is_unratified or covers_rollback(rules, proposal), 'The approvals did not include a rollback.')
     base = {each['path']: each['modRevision'] for each in proposal['base']}
     planned = {op['path']: op for op in proposal.get('rollback', {}).get('ops', ())}
-    writes = {}
+    restored = {}
     for path in (each['path'] for each in rollback['written']):
         _valid(path in base, 'The rollback wrote a path that the change did not write.')
         content = past.content(path, rollback['index'] if path in planned else base[path])
         _valid(path not in planned or _is_written_by(planned[path], content), f'{path} got another value than the change names.')
-        is_sealed = content['kind'] == 'sealed'
-        writes[path] = Sealed(content['ciphertext'], content['keyReference']) if is_sealed else content.get('value', DELETED)
-    return Rollback(rollback['index'], rollback['at'], writes)
+        restored[path] = content
+    return rollback, restored
+
+
+def _value_of(content: dict[str, Any]) -> Any:
+    return Sealed(content['ciphertext'], content['keyReference']) if content['kind'] == 'sealed' else content.get('value', DELETED)
+
+
+def _undone_by(change_id: str, past: PastState) -> UndoingChange:
+    """For a change whose record says ROLLED_BACK, in a receipt without the leaf of a rollback."""
+    other: Any = past.activation(past.change(change_id).get('takenBack'))
+    _known(other and other['changeId'] != change_id, 'The change was rolled back, and its rollback is not in the receipt.')
+    return UndoingChange(other['changeId'], other['index'], other['at'])
+
+
+def _keys_from(file: dict[str, Any], cluster_id: str, restored: dict[str, Any], ratified_by: list[str], is_required: bool) -> str:
+    try:
+        check_lineage(file, cluster_id, restored, ratified_by)
+    except CountersignError:
+        if 'lineage' in file or file['genesis']['featureLevel'] >= forms.LEVEL_OF_LINEAGE:
+            raise
+    else:
+        return 'genesis'
+    _known(not is_required, 'The keys rest on the word of the nodes. Get a receipt that proves them: `client.receipt(change_id, lineage=True)`.')
+    return 'nodes'
 
 
 def _is_written_by(op: dict[str, Any], content: dict[str, Any]) -> bool:
@@ -261,11 +309,6 @@ def _is_written_by(op: dict[str, Any], content: dict[str, Any]) -> bool:
     if 'detached' in op:
         return op['detached']['digest'] == content.get('digest')
     return content['kind'] == 'deleted'
-
-
-def _envelope(dsse: dict[str, Any]) -> Envelope:
-    [signature] = dsse['signatures']
-    return Envelope(dsse['payloadType'], base64.b64decode(dsse['payload']), base64.b64decode(signature['sig']), signature['keyid'])
 
 
 def _body(envelope: Envelope, word: str) -> dict[str, Any]:

@@ -5,6 +5,7 @@ import os
 import pickle
 import tempfile
 import unittest
+from functools import partial
 from pathlib import Path
 from unittest import mock
 
@@ -82,6 +83,9 @@ class Vectors(unittest.TestCase):
                 else:
                     self.assertNotIn('code', case.keys())
                     self.assertEqual(canonical_json(proven(change)), canonical_json(case['proves']))
+                    strict = partial(verify_receipt, require_lineage=True)
+                    expected = None if change.keys_from == 'genesis' else 'PROOF_UNDECIDED'
+                    self.assertEqual(code_of(strict, case['receipt'].encode(), case['clusterId']), expected)
 
 
 def proven(change):
@@ -95,6 +99,8 @@ def proven(change):
         'changeId': change.change_id, 'title': change.title, 'author': change.author, 'approvers': change.approvers,
         'index': change.index, 'at': change.at, 'writes': contents(change.writes), 'ratifiedBy': change.ratified_by,
         'rollback': change.rollback and {'index': change.rollback.index, 'writes': contents(change.rollback.writes)},
+        'keysFrom': change.keys_from,
+        **({'undoneBy': {'changeId': change.undone_by.change_id, 'index': change.undone_by.index}} if change.undone_by else {}),
     }
 
 

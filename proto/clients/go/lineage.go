@@ -1,0 +1,208 @@
+package countersign
+
+import (
+	"errors"
+	"strings"
+
+	pb "example.com/countersign/countersignv1"
+)
+
+// proveLineage proves a receipt a second time, without the word of any node: from genesis, by the approved
+// changes that brought its people, keys, groups and rules (docs/audit.md#lineage). Nodes can leave steps out,
+// so this does not show that a key was not revoked. It follows src/audit/receipt/check-lineage.ts.
+//
+// The other steps of the receipt hold. restored has the contents that its rollback wrote, by path. A step that
+// does not hold is PROOF_INVALID. Where all hold and do not suffice, one may be missing: PROOF_UNDECIDED.
+func proveLineage(file object, clusterID string, restored object, ratifiedBy []string) error {
+	given, genesis := file.object("lineage"), file.object("genesis")
+	l := &lineage{state: newLineageState(genesis), floor: genesis.object("floor"), clusterID: clusterID}
+	if err := l.takeSteps(given.objects("before")); err != nil {
+		return err
+	}
+	change, err := l.takeChange(file)
+	if err != nil {
+		return err
+	}
+	if err := l.checkRestored(change.proposal, restored, given.object("salts")); err != nil {
+		return err
+	}
+	if err := l.takeSteps(given.objects("after")); err != nil || len(ratifiedBy) == 0 {
+		return err
+	}
+	return l.checkRatified(change, given.objects("ratifications"), ratifiedBy)
+}
+
+// lineage leaves out what depends on time, which is the word of the nodes.
+type lineage struct {
+	state      *lineageState
+	floor      object
+	clusterID  string
+	stepsTaken int
+}
+
+// boundChange is a revision with the rules that its decisions must meet.
+type boundChange struct {
+	proposal                   object
+	rules                      []object
+	contentDigest, rulesDigest string
+}
+
+func (l *lineage) takeSteps(steps []object) (err error) {
+	for _, step := range steps {
+		l.stepsTaken++
+		if step.has("rollback") {
+			err = l.state.takeRollback(step.text("rollback"), step.texts("paths"))
+		} else {
+			_, err = l.takeChange(step)
+		}
+		if fault := new(Error); errors.As(err, &fault) {
+			return invalid("Step %d of the lineage does not hold. %s", l.stepsTaken, fault.Message)
+		}
+	}
+	return nil
+}
+
+func (l *lineage) takeChange(step object) (change boundChange, err error) {
+	revision := envelopeIn(step.object("revision"))
+	proposal := bodyOf(revision, "propose")
+	switch {
+	case proposal.text("clusterId") != l.clusterID:
+		return change, undecided("It is not a proposal of this cluster.")
+	// A change from another cluster needs fewer people. The form of a proposal keeps the other kinds from these paths.
+	case proposal.has("origin") && some(proposal.column("ops", "path"), isGoverning):
+		return change, undecided("A change from another cluster cannot write who governs.")
+	}
+	author := proposal.text("person")
+	if _, err := l.keyThatSigned(revision, author); err != nil {
+		return change, err
+	}
+	change.proposal, change.contentDigest = proposal, digestOf(revision)
+	change.rules, change.rulesDigest = effectiveRules(l.state.policies(), proposal)
+	// Nodes hold the keys of their detectors. As the author, one of those would spare them a person.
+	if !admitsAuthor(change.rules, proposal, l.state) {
+		return change, undecided("No approved policy lets %s propose this change.", author)
+	}
+	approvals, err := l.decisions(step.objects("approvals"), "approve", change)
+	if err != nil {
+		return change, err
+	}
+	minimum := minimumApprovals(l.floor, proposal, l.state.person(author).text("kind") == "human")
+	if !hasQuorum(change.rules, tierOf(step, approvals), peopleOf(approvals), l.state.members, minimum) {
+		return change, undecided("The quorum is not reached by the approved groups and rules.")
+	}
+	return change, l.state.takeChange(proposal, coversRollback(change.rules, proposal))
+}
+
+// checkRestored lets the nodes say that a change was rolled back, but not make up the values that came back.
+func (l *lineage) checkRestored(proposal, restored, salts object) error {
+	for _, path := range sortedNames(restored) {
+		content := restored.object(path)
+		op, kind := object{"path": path}, content.text("kind")
+		isWhole := true
+		switch {
+		// Detectors write freezes themselves, so a rollback may restore one that no person signed.
+		case strings.HasPrefix(path, "/sys/freezes/"),
+			kind == "deleted" && withPath(proposal.objects("base"), path).number("modRevision") == 0:
+			continue
+		case kind == "value":
+			op[kind] = content["value"]
+		case kind == "sealed":
+			op[kind] = restored[path]
+		case kind == "detached":
+			part := map[string]any{"salt": salts[content.text("digest")], "value": content["value"]}
+			op[kind], isWhole = restored[path], digest("detached", encode(part)) == content.text("digest")
+		}
+		if !isWhole || !l.state.wasSigned(op) {
+			return undecided("No approved change has the value that the rollback wrote at %s.", path)
+		}
+	}
+	return nil
+}
+
+func (l *lineage) checkRatified(change boundChange, ratifications []object, ratifiedBy []string) error {
+	binding, rulesDigest := effectiveRules(l.state.policies(), change.proposal)
+	change.rules, change.rulesDigest = ratifyingRules(binding), rulesDigest
+	decisions, err := l.decisions(ratifications, "ratify", change)
+	people, minimum := peopleOf(decisions), minimumApprovals(l.floor, object{"ops": change.proposal["ops"]}, true)
+	switch {
+	case err != nil:
+		return err
+	case !hasQuorum(change.rules, "low", people, l.state.members, minimum):
+		return undecided("The quorum of the ratification is not reached by the approved groups and rules.")
+	case len(people) != len(ratifiedBy) || !every(people, func(person string) bool { return contains(ratifiedBy, person) }):
+		return undecided("Other people ratified the change than the nodes say.")
+	}
+	return nil
+}
+
+func (l *lineage) keyThatSigned(envelope *pb.Envelope, person string) (object, error) {
+	document := l.state.documents["/sys/keys/"+envelope.KeyId]
+	key := asObject(document)
+	if !keyForm(document) || key.text("person") != person {
+		return nil, undecided("Neither genesis nor an approved change gives %s this key.", person)
+	}
+	if !isSignedBy(key, pae(envelope.PayloadType, envelope.Body), envelope.Signature) {
+		return nil, undecided("The signature of %s is not valid.", person)
+	}
+	return key, nil
+}
+
+// decisions returns the bodies, if each of them counts.
+func (l *lineage) decisions(given []object, word string, change boundChange) (decisions []object, err error) {
+	for _, envelope := range mapped(given, envelopeIn) {
+		decision := bodyOf(envelope, word)
+		if decision == nil {
+			return nil, undecided("A message is not of type %s, or this version cannot read it.", word)
+		}
+		if err := l.checkDecision(envelope, decision, change); err != nil {
+			return nil, err
+		}
+		if name := decision.text("person"); contains(peopleOf(decisions), name) {
+			return nil, undecided("%s is counted twice.", name)
+		}
+		decisions = append(decisions, decision)
+	}
+	return decisions, nil
+}
+
+func (l *lineage) checkDecision(envelope *pb.Envelope, decision object, change boundChange) error {
+	name, authors := decision.text("person"), []string{change.proposal.text("person"), change.proposal.text("sponsor")}
+	isAuthor := some(authors, func(author string) bool { return name == author || name == l.state.person(author).text("sponsor") })
+	key, err := l.keyThatSigned(envelope, name)
+	switch {
+	case !decision.agrees(change.proposal, "clusterId", "changeId", "revision"), decision.text("contentDigest") != change.contentDigest:
+		return undecided("%s signed for another change.", name)
+	case err != nil:
+		return err
+	case decision.text("rulesDigest") != change.rulesDigest:
+		return undecided("%s signed under rules that no approved policy has.", name)
+	case !isActiveHuman(l.state.person(name)):
+		return undecided("%s is not an active human by the approved changes.", name)
+	case isAuthor:
+		return undecided("%s is an author or sponsor of the change.", name)
+	case key.text("status") != "active" || !contains(key.texts("uses"), "approve"):
+		return undecided("The key of %s could not approve.", name)
+	case !isDeviceBound(key) && some(change.rules, func(rule object) bool { return rule.text("keys") != "" }):
+		return undecided("The key of %s is not device-bound.", name)
+	case !l.state.isInAny(seatGroups(change.rules), name):
+		return undecided("No approved change puts %s into a group that the rules ask for.", name)
+	}
+	return nil
+}
+
+// tierOf returns the tier of the report that every approver signed for, whoever made it. Without one the highest applies.
+func tierOf(step object, approvals []object) string {
+	if !step.has("risk") {
+		return "high"
+	}
+	envelope := envelopeIn(step.object("risk"))
+	report, named := bodyOf(envelope, "risk"), digestOf(envelope)
+	if report == nil || some(approvals, func(approval object) bool { return approval.text("riskDigest") != named }) {
+		return "high"
+	}
+	return report.text("tier")
+}
+
+func peopleOf(decisions []object) []string {
+	return mapped(decisions, func(decision object) string { return decision.text("person") })
+}
