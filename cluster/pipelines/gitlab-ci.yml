@@ -3,11 +3,11 @@
 # It needs:
 #   deploy/countersign/    in the repository: cluster.json, genesis.json and ca.pem of your cluster
 #   variable PIPELINE_KEY  protected, of type File: pipeline.key.pem
-#   variable INSTALL_FROM  git+URL#COMMIT of Countersign
+#   URL and COMMIT below   of Countersign
 #   a runner that reaches the client ports of the nodes
 #
-# The variables of a manual run override all others, so the cluster and the target are written out below. Such a run
-# can still set PATH or BASH_ENV, and so run its own code: docs/deployments.md#what-a-manual-run-can-change
+# The variables of a manual run override all others, so the program, the cluster and the target are written out below.
+# Such a run can still set PATH or BASH_ENV, and so run its own code: docs/deployments.md#what-a-manual-run-can-change
 stages: [approval, deploy]
 
 variables:
@@ -26,7 +26,7 @@ variables:
   rules:
     - if: $IMAGE != ""
   before_script:
-    - npm install --global "$INSTALL_FROM"
+    - npm install --global 'git+URL#COMMIT'
     - countersign version
 
 approval:

@@ -6,7 +6,7 @@ import { sha256Hex } from '../../src/signing/index.js'
 import { minute } from '../state-machine/world.js'
 import { busyWorld } from './busy-world.js'
 import { looksRight, shows } from './lists.js'
-import { sceneOf } from './signing-scene.js'
+import { openKey, plain, sceneOf } from './signing-scene.js'
 
 t.setTimeout(300_000)
 
@@ -65,3 +65,25 @@ await t.test(
     t.strictSame(complaints, [])
   },
 )
+
+await t.test('an approver is shown what was said against the same digest', async (t) => {
+  const { world, propose, fieldsOf } = busyWorld()
+  const key = { target: 'prod/till', digest: `sha256:${hashOf('till')}` }
+  const path = deploymentPath(key)
+  const ask = (artifact: string, approvers?: readonly string[]) =>
+    propose(fieldsOf('alice', artifact, { [path]: { ...key, artifact } }), approvers)
+  ask('first', ['bob', 'erin'])
+  propose(fieldsOf('dave', 'Revoke it', { [path]: null }), ['bob', 'erin'])
+  world.reject('erin', ask('second'))
+  const { page, complaints } = await sceneOf(t, world, '/key')
+  await openKey(page, plain)
+  await page.getByText('carol').first().waitFor()
+  await page.goto(new URL(`/#/changes/${ask('third')}`, page.url()).href)
+  const said = [/for prod\/till: .* by dave revoked the approval/, /was rejected by erin/]
+  const list = page.getByRole('list', { name: 'Earlier objections' })
+  await list.waitFor()
+  t.match(await list.getByRole('link').allInnerTexts(), said)
+  await page.getByRole('button', { name: 'Approve' }).click()
+  await page.getByRole('dialog').getByText('was rejected by erin').waitFor()
+  t.strictSame(complaints, [])
+})

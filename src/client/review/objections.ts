@@ -1,7 +1,7 @@
 /** What people have said against a deployment. The gate stops at it, and approvers of the same digest read it. */
 import type { Hex16, Hex32, Path, ProposeBody } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import type { ActionView, ChangeSummary, ChangeView, DecisionView, HistoryView } from '../../state-machine/index.js'
+import type { ActionView, ChangeView, DecisionView, HistoryView } from '../../state-machine/index.js'
 import { approvedBy, deploymentAt, shortDigest } from '../deployments/index.js'
 import { openComment, openRevision } from '../raw.js'
 import type { ChangesQuery, CountersignClient, ReadOptions } from '../types.js'
@@ -73,10 +73,16 @@ export function setsPath(change: ChangeView, clusterId: Hex32, path: Path): bool
   return ops.some((op) => op.path === path && op.action === 'put')
 }
 
+/** What gRPC and HTTP both say of a change in a list. */
+interface Listed {
+  readonly changeId: Hex16
+  readonly activatedIndex?: number | null
+}
+
 export interface ObjectionSource extends Pick<CountersignClient, 'getChange' | 'history'> {
   listChanges(
     query: ChangesQuery,
-  ): Promise<{ readonly value: readonly Pick<ChangeSummary, 'changeId' | 'activatedIndex'>[] }>
+  ): Promise<{ readonly value: readonly Listed[] }>
 }
 
 /** Of each deployment, so many vetoes, other changes and writes are read, the newest of each. */
@@ -123,7 +129,7 @@ async function objectionsAt(
   const { value: latest } = await source.listChanges(query)
   const { value: writes } = await source.history(path, { ...read, limit: readMax })
   const others = [...vetoed, ...latest].filter(
-    ({ changeId, activatedIndex }) => changeId !== own.changeId && activatedIndex === undefined,
+    ({ changeId, activatedIndex }) => changeId !== own.changeId && activatedIndex == null,
   )
   const objections = writes.filter((write) => approvedBy(write) === null).map(revocationIn)
   for (const changeId of new Set(others.map((each) => each.changeId))) {
