@@ -11,6 +11,13 @@ import { exampleCosigner, vkeyOf } from '../audit/example-log.js'
 import { readRepositoryFile } from '../house/repository.js'
 import { minute } from '../state-machine/world.js'
 import { quorum, ReceiptWorld } from '../audit/receipt/receipt-world.js'
+import { renderReceipt } from '../../src/audit/receipt/index.js'
+import {
+  bringingTheKey,
+  signedStep,
+  withInventedKey,
+  withSteps,
+} from '../audit/receipt/lineage-cases.js'
 import { run } from './terminal.js'
 
 const world = new ReceiptWorld()
@@ -21,7 +28,17 @@ const receipt = new TextDecoder().decode(await world.receiptBytes(changeId))
 const genesis = new TextDecoder().decode(encodeCanonical(world.genesis as unknown as Json))
 const other = new ReceiptWorld({ genesis: { name: 'other' } })
 
+const invented = await withInventedKey()
+const older = await withInventedKey({}, 10)
+const brought = withSteps(invented.receipt, signedStep(invented.world, bringingTheKey))
+
 const workingDirectory = t.testdir({
+  'invented.receipt.json': renderReceipt(invented.receipt),
+  'brought.receipt.json': renderReceipt(brought),
+  'level-11.json': Buffer.from(encodeCanonical(invented.receipt.genesis)),
+  'older.receipt.json': renderReceipt(older.receipt),
+  'level-10.json': Buffer.from(encodeCanonical(older.receipt.genesis)),
+  'strict-policy': `${older.world.trustPolicy()}require lineage\n`,
   'change.receipt.json': receipt,
   'forged.receipt.json': receipt
     .replace('Raise the limit', 'Lower the limit')
@@ -34,6 +51,10 @@ const workingDirectory = t.testdir({
 const verify = (line: string) => run(['audit', 'verify', ...line.split(' ')], { workingDirectory })
 
 const cases = [
+  ['invented.receipt.json --genesis level-11.json', 10, 'PROOF_UNDECIDED'],
+  ['brought.receipt.json --genesis level-11.json', 0, null],
+  ['older.receipt.json --genesis level-10.json', 0, null],
+  ['older.receipt.json --policy strict-policy', 10, 'PROOF_UNDECIDED'],
   ['change.receipt.json --genesis genesis.json', 0, null],
   ['change.receipt.json --genesis other.json', 9, 'PROOF_INVALID'],
   ['forged.receipt.json --genesis genesis.json', 9, 'PROOF_INVALID'],
@@ -63,6 +84,20 @@ await t.test('a receipt is judged offline, and each ending has its own code', as
       change: { changeId, author: 'alice', approvers: quorum, written: [{ path: '/prod/limit' }] },
     },
   })
+})
+
+await t.test('the verdict says whose word the keys rest on', async (t) => {
+  for (const [line, keysFrom, text] of [
+    ['older.receipt.json --genesis level-10.json', 'nodes', 'rest on the word of the nodes'],
+    [
+      'brought.receipt.json --genesis level-11.json',
+      'genesis',
+      'proven from genesis, by 1 approved',
+    ],
+  ] as const) {
+    t.match((await verify(line)).stdout, text)
+    t.match((await verify(`${line} --json`)).json, { result: { keysFrom } })
+  }
 })
 
 await t.test('a trust policy can be had from genesis, with and without outsiders', async (t) => {

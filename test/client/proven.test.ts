@@ -14,6 +14,7 @@ import { encodeCanonical, type Json } from '../../src/signing/index.js'
 import type { FakeNode } from '../server/grpc/fake-cluster.js'
 import { stage, type Stage } from '../server/grpc/stage.js'
 import { minute } from '../state-machine/world.js'
+import { join } from '../audit/receipt/lineage-cases.js'
 import { ReceiptWorld } from '../audit/receipt/receipt-world.js'
 
 interface Scene extends Stage {
@@ -30,7 +31,7 @@ async function scene(t: Test, limits: Parameters<typeof stage>[1] = {}): Promise
   world.tick(minute)
   const on = await stage(t, { ...limits, world })
   for (const node of on.cluster.nodes) {
-    node.receipt = (changeId, { level }) => world.receiptBytes(changeId, level)
+    node.receipt = (changeId, { level, lineage }) => world.receiptBytes(changeId, level, lineage)
   }
   t.intercept(Math, 'random', { value: () => 0 })
   const genesis = encodeCanonical(world.genesis as unknown as Json)
@@ -333,4 +334,29 @@ await t.test('what a service trusts is judged when it connects', async (t) => {
     'UNPROVEN',
     'of genesis, which is not known',
   )
+})
+
+await t.test('reads and watches ask for the lineage only if the policy requires it', async (t) => {
+  const on = await scene(t)
+  const { world } = on
+  join(world, 'frank', ['operators'])
+  const afterRevision = world.index
+  world.carry({ by: 'alice', set: { '/prod/a': 1 } }, ['bob', 'frank'])
+  world.certify()
+  on.cluster.deliver()
+  const policy = `${world.trustPolicy()}require lineage\n`
+  for (const [client, isAsked] of [
+    [on.trusting(), false],
+    [on.trusting({ policy }), true],
+  ] as const) {
+    const read = await client.get('/prod/a')
+    const watch = client.watch({ prefix: '/prod/', afterRevision })
+    for (const { receipt = [] } of [read, await next(watch)]) {
+      t.equal(Buffer.from(receipt).includes('"lineage"'), isAsked)
+    }
+    await watch.return?.()
+  }
+  for (const node of on.cluster.nodes) node.receipt = (changeId) => world.receiptBytes(changeId)
+  const refused = on.trusting({ policy }).get('/prod/a', { deadlineMs: 500 })
+  t.equal(await codeOf(refused), 'UNPROVEN', 'older nodes cannot prove it')
 })

@@ -1,6 +1,6 @@
 /** A receipt, checked against what the reader trusts and against one digest and target. */
 import { Option } from 'commander'
-import type { ProvenLevel, Trust } from '../../audit/receipt/index.js'
+import type { KeysFrom, ProvenLevel, Trust } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
 import {
   deploymentPath,
@@ -30,16 +30,20 @@ export interface Trusted {
   readonly level: ProvenLevel
 }
 
+export interface VerifiedApproval extends DeploymentApproval {
+  readonly keysFrom: KeysFrom | null
+}
+
 /** Throws what is wrong with the receipt, DEPLOYMENT_REVOKED or DEPLOYMENT_NOT_APPROVED. */
 export function approvalIn(
   receipt: { readonly name: string; readonly bytes: Uint8Array },
   { trust, level }: Trusted,
   wanted: DeploymentKey,
-): DeploymentApproval {
+): VerifiedApproval {
   const { report, failure } = checkNamedFile(receipt, trust, level)
   if (failure !== null) throw failure
   const judged = judgeReceipt(report, wanted)
-  if (judged.kind === 'approved') return judged
+  if (judged.kind === 'approved') return { ...judged, keysFrom: report.keysFrom }
   const details = { target: wanted.target, digest: wanted.digest }
   if (judged.kind === 'revoked') {
     throw new CountersignError('DEPLOYMENT_REVOKED', judged.why, { details })
@@ -50,18 +54,18 @@ export function approvalIn(
   throw new CountersignError('DEPLOYMENT_NOT_APPROVED', `${judged.why}${other}`, { details })
 }
 
-export function approvalJson(approval: DeploymentApproval, receiptFile: string): object {
+export function approvalJson(approval: VerifiedApproval, receiptFile: string): object {
   const { deployment, changeId, revision, signed, restoredAt = null } = approval
   return {
     ...{ ...deployment, source: deployment.source ?? {}, path: deploymentPath(deployment) },
     ...{ changeId, revision, author: signed?.author ?? null, approvers: signed?.approvers ?? [] },
     ...{ at: signed?.at ?? null, emergency: signed?.emergency ?? null },
-    ...{ restoredAt, receiptFile },
+    ...{ restoredAt, receiptFile, keysFrom: approval.keysFrom },
   }
 }
 
 export function approvalLines(
-  { deployment, changeId, signed, restoredAt }: DeploymentApproval,
+  { deployment, changeId, signed, restoredAt, keysFrom }: VerifiedApproval,
   receiptFile: string,
   { style, nowMs }: { readonly style: Style; readonly nowMs: number },
 ): string[] {
@@ -89,6 +93,9 @@ export function approvalLines(
         ...fact('emergency', by === '' ? style.yellow('not ratified') : `ratified by ${by}`),
       )
     }
+  }
+  if (keysFrom === 'nodes') {
+    lines.push(...fact('keys', style.yellow('on the word of the nodes, not proven from genesis')))
   }
   return [...lines, ...fact('receipt', `${escapeLine(receiptFile)}, verified`)]
 }

@@ -3,7 +3,6 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { Hex16 } from '../../approval/index.js'
 import { asksForLineage } from '../../audit/receipt/index.js'
 import { CountersignError, errorTable, type ErrorCode } from '../../base/errors.js'
-import type { DeploymentApproval } from '../../client/deployments/index.js'
 import { isClosedAsTwin, plainWords, revocationIn, type Objection } from '../../client/review/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import { explain } from '../failure-text.js'
@@ -12,7 +11,7 @@ import { isOpenState } from '../present/state.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { parseTime } from '../time.js'
-import { approvalIn, type Trusted } from './approval.js'
+import { approvalIn, type Trusted, type VerifiedApproval } from './approval.js'
 import { askMajority } from './ask-majority.js'
 import { Progress, waitsFor } from './progress.js'
 import { changeIdFor, proposeDeployment, type DeploymentRequest } from './propose-deployment.js'
@@ -30,7 +29,7 @@ export interface GateRequest extends DeploymentRequest, Trusted {
 }
 
 export interface Passed {
-  readonly approval: DeploymentApproval
+  readonly approval: VerifiedApproval
   readonly receipt: Uint8Array
 }
 

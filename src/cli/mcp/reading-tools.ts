@@ -193,17 +193,25 @@ export function evidenceTools(session: Session, client: CountersignClient): read
         const trust = trustInFolder(await session.cluster())
         const bytes =
           receipt === undefined
-            ? await client.receipt(await findChangeId(client, change ?? ''))
+            ? await client.receipt(await findChangeId(client, change ?? ''), { lineage: true })
             : new TextEncoder().encode(receipt)
         const name = receipt === undefined ? `The receipt of ${change ?? ''}` : 'This receipt'
         const checked = checkNamedFile({ name, bytes }, trust, 'certified')
         if (checked.failure !== null) throw checked.failure
-        const { verdict, change: proven } = checked.report
+        const { verdict, change: proven, keysFrom } = checked.report
         if (proven === null) return { verdict }
         const { title, author, approvers, index, at, written } = proven
         const takenBack = proven.takenBack ?? proven.undoneBy
         return {
-          ...{ verdict, title, author, approvers, atRevision: index, since: timeText(at) },
+          ...{
+            verdict,
+            keysFrom,
+            title,
+            author,
+            approvers,
+            atRevision: index,
+            since: timeText(at),
+          },
           wrote: written.map(({ path, content }) => ({ path, value: plainContent(content) })),
           ...(takenBack === undefined ? {} : { takenBack: timeText(takenBack.at) }),
         }

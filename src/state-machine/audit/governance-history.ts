@@ -1,62 +1,117 @@
 /**
- * Every version of the people, keys, groups and policies, with the activation that wrote it. History never changes,
- * so what was read from the disk once is kept.
+ * When people, keys, groups and policies were written, and from when to when each group had a member and each policy
+ * a rule. History never changes, so it is read from the disk once. The versions themselves are not kept: those of a
+ * large group would take quadratic memory.
  */
-import type { Path, Revision } from '../../approval/index.js'
-import type { Json } from '../../signing/index.js'
+import {
+  placeOf,
+  rulesText,
+  type Group,
+  type Id,
+  type Path,
+  type PolicyDocument,
+  type Revision,
+  type Rule,
+} from '../../approval/index.js'
 import { writeOfRowId, writeRowId, type WriteRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 
 /** The key of an activation row; they sort in log order. Empty for genesis. */
 export type Position = string
 
-export interface Version {
-  readonly modRevision: Revision
-  readonly position: Position
-  /** Undefined: it was deleted. */
-  readonly value: Json | undefined
+/** A member of a group or a rule of a policy, from the write that added it to the one that removed it. */
+export interface Span {
+  readonly from: Position
+  to: Position | null
+  readonly rule: Rule | null
+}
+
+interface PathHistory {
+  modRevision: Revision
+  readonly writes: Position[]
+  /** By member, or by the text of the rule; the oldest first. */
+  readonly spans: Map<string, Span[]>
 }
 
 const policiesPrefix = '/sys/policies/'
 
 export class GovernanceHistory {
   readonly #state: State
-  readonly #versions = new Map<Path, Version[]>()
-  #policies: { readonly version: number; readonly paths: readonly Path[] } | null = null
+  readonly #paths = new Map<Path, PathHistory>()
+  #policies: { readonly version: number; readonly names: readonly Id[] } | null = null
 
   constructor(state: State) {
     this.#state = state
   }
 
   /** Of all policies that there ever were. */
-  policyPaths(): readonly Path[] {
+  policyNames(): readonly Id[] {
     const { governance, writes } = this.#state
     if (this.#policies?.version !== governance.policiesVersion) {
       const paths = new Set([...writes.idsFrom(policiesPrefix)].map((id) => writeOfRowId(id).path))
-      this.#policies = { version: governance.policiesVersion, paths: [...paths] }
+      const names = [...paths].map((path) => path.slice(policiesPrefix.length))
+      this.#policies = { version: governance.policiesVersion, names }
     }
-    return this.#policies.paths
+    return this.#policies.names
   }
 
-  /** What was written at the path before the position, oldest first. */
-  before(path: Path, position: Position): readonly Version[] {
-    return this.#all(path).filter((version) => version.position < position)
+  /** The last write of the path before the position. */
+  latest(path: Path, at: Position): Position {
+    return this.#of(path).writes.findLast((position) => position < at) ?? ''
   }
 
-  #all(path: Path): readonly Version[] {
+  /** Since when the person had been in the group at the position; empty also for one who was not in it. */
+  joined(group: Id, person: Id, at: Position): Position {
+    const spans = this.#of(`/sys/groups/${group}`).spans.get(person)
+    return spans?.find((span) => span.from < at && !hasEnded(span, at))?.from ?? ''
+  }
+
+  /** The rules that the policy has had before the position. */
+  rules(policy: Id, at: Position): readonly Span[] {
+    const { spans } = this.#of(`${policiesPrefix}${policy}`)
+    return [...spans.values()].flat().filter(({ from }) => from < at)
+  }
+
+  #of(path: Path): PathHistory {
     const { writes } = this.#state
-    const versions = this.#versions.get(path) ?? []
-    this.#versions.set(path, versions)
-    const known = versions.at(-1)?.modRevision ?? 0
-    if (known > 0 && known === this.#state.modRevision(path)) return versions
+    const history = this.#paths.get(path) ?? { modRevision: 0, writes: [], spans: new Map() }
+    this.#paths.set(path, history)
+    const known = history.modRevision
+    if (known > 0 && known === this.#state.modRevision(path)) return history
     for (const id of writes.idsFrom(`${path}@`, writeRowId(path, known + 1))) {
       const row = writes.get(id)
-      if (row === undefined) continue
-      const value = row.content.kind === 'value' ? row.content.value : undefined
-      versions.push({ modRevision: row.modRevision, position: positionOf(this.#state, row), value })
+      if (row !== undefined) addWrite(history, row, positionOf(this.#state, row))
     }
-    return versions
+    return history
   }
+}
+
+export function hasEnded(span: Span, at: Position): span is Span & { readonly to: Position } {
+  return span.to !== null && span.to < at
+}
+
+function addWrite(history: PathHistory, row: WriteRow, position: Position): void {
+  history.modRevision = row.modRevision
+  history.writes.push(position)
+  const items = itemsOf(row)
+  for (const [name, spans] of history.spans) {
+    const last = spans.at(-1)
+    if (last?.to === null && !items.has(name)) last.to = position
+  }
+  for (const [name, rule] of items) {
+    const spans = history.spans.get(name) ?? []
+    history.spans.set(name, spans)
+    if (spans.at(-1)?.to !== null) spans.push({ from: position, to: null, rule })
+  }
+}
+
+function itemsOf({ path, content }: WriteRow): ReadonlyMap<string, Rule | null> {
+  const kind = placeOf(path)?.kind
+  const value: unknown = content.kind === 'value' ? content.value : null
+  if (value === null) return new Map()
+  if (kind === 'group') return new Map((value as Group).members.map((person) => [person, null]))
+  const rules = kind === 'policy' ? (value as PolicyDocument).rules : []
+  return new Map(rules.map((rule) => [rulesText([{ policy: '', rule }]), rule]))
 }
 
 /** Empty where neither a change nor its rollback wrote it: genesis, a restore, detectors. */

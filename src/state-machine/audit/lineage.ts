@@ -6,25 +6,21 @@
  * between serves as well, so the needs of all steps can be collected independently.
  */
 import {
-  isMember,
   matchPolicy,
-  rulesText,
   rulesThatBind,
   boundBy,
   ratifyingRules,
   seatGroups,
   type EffectiveRule,
-  type Group,
   type Hex32,
   type Id,
   type Path,
-  type PolicyDocument,
   type ProposeBody,
   type Revision,
 } from '../../approval/index.js'
 import { isGoverning, type Lineage, type LineageStep } from '../../audit/receipt/index.js'
 import { invariant } from '../../base/invariant.js'
-import { compareCodeUnits, decodeDetached, detachedDigest, type Json } from '../../signing/index.js'
+import { compareCodeUnits, decodeDetached, detachedDigest } from '../../signing/index.js'
 import { bodyOf } from '../apply-context.js'
 import type { Activation, CountedApproval } from '../events.js'
 import {
@@ -35,7 +31,7 @@ import {
   type RevisionRow,
 } from '../state/records.js'
 import type { State } from '../state/state.js'
-import { GovernanceHistory, positionOf, type Position } from './governance-history.js'
+import { GovernanceHistory, hasEnded, positionOf, type Position } from './governance-history.js'
 import { riskOf, signedBy } from './signed-words.js'
 
 interface Link {
@@ -122,7 +118,7 @@ class LineageFinder {
   #rollbackLink({ changeId, written }: Activation): Link {
     const position = this.#state.changes.get(changeId)?.activation ?? ''
     const paths = written.map(({ path }) => path).filter(isGoverning)
-    const needs = [position, ...paths.map((path) => this.#latest(path, position))]
+    const needs = [position, ...paths.map((path) => this.#history.latest(path, position))]
     return { step: { rollback: changeId, paths }, needs }
   }
 
@@ -137,7 +133,7 @@ class LineageFinder {
       ...this.#quorumNeeds(activation, activation.counted, position, body),
       // A path that is created again needs its deletion.
       ...governing.flatMap(({ path, modRevision }) =>
-        modRevision === 0 ? [this.#latest(path, position)] : [],
+        modRevision === 0 ? [this.#history.latest(path, position)] : [],
       ),
       ...(target ? governing.map(({ path }) => this.#signerBefore(path, target.index)) : []),
     ]
@@ -158,8 +154,10 @@ class LineageFinder {
     const proposing = new Set(rules.flatMap(({ rule }) => rule.propose?.groups ?? []))
     return [
       ...needs,
-      ...keys.map((keyId) => this.#latest(`/sys/keys/${keyId}`, at)),
-      ...[...authors, ...approvers].map((person) => this.#latest(`/sys/people/${person}`, at)),
+      ...keys.map((keyId) => this.#history.latest(`/sys/keys/${keyId}`, at)),
+      ...[...authors, ...approvers].map((person) =>
+        this.#history.latest(`/sys/people/${person}`, at),
+      ),
       ...seated.map((group) => this.#joined(group, approvers, at)),
       ...[...proposing].map((group) => this.#joined(group, authors, at)),
     ]
@@ -172,40 +170,24 @@ class LineageFinder {
   ): { readonly rules: readonly EffectiveRule[]; readonly needs: readonly Position[] } {
     const scope = { kind, paths: ops.map(({ path }) => path) }
     const matched = new Map<Id, readonly EffectiveRule[]>()
-    const needs = this.#history.policyPaths().map((path) => {
-      const name = path.slice(path.lastIndexOf('/') + 1)
-      const rulesIn = (value: Json | undefined): readonly EffectiveRule[] =>
-        value === undefined
-          ? []
-          : matchPolicy({ name, document: value as unknown as PolicyDocument }, scope)
-      const rules = rulesIn(this.#history.before(path, at).at(-1)?.value)
-      matched.set(name, rules)
-      const text = rulesText(rules)
-      return this.#since(path, at, (value) => rulesText(rulesIn(value)) === text)
+    const needs = this.#history.policyNames().map((name) => {
+      const spans = this.#history.rules(name, at)
+      const document = { format: 1, rules: spans.flatMap(({ rule }) => rule ?? []) } as const
+      const everMatched = new Set(matchPolicy({ name, document }, scope).map(({ rule }) => rule))
+      const matching = spans.filter(({ rule }) => rule !== null && everMatched.has(rule))
+      const inForce = matching.flatMap((span) => (hasEnded(span, at) ? [] : (span.rule ?? [])))
+      matched.set(
+        name,
+        inForce.map((rule) => ({ policy: name, rule })),
+      )
+      return lastOf(matching.map((span) => (hasEnded(span, at) ? span.to : span.from)))
     })
     return { rules: rulesThatBind(kind, matched).map((rule) => boundBy(rule, origin)), needs }
   }
 
   /** Since when the group has had those of these people that it has at the position. */
-  #joined(name: Id, people: readonly Id[], at: Position): Position {
-    const path = `/sys/groups/${name}`
-    const has = (value: Json | undefined, person: Id): boolean =>
-      isMember({ group: () => value as Group | undefined }, name, person)
-    const now = this.#history.before(path, at).at(-1)?.value
-    const members = people.filter((person) => has(now, person))
-    return this.#since(path, at, (value) => members.every((person) => has(value, person)))
-  }
-
-  /** The write from which on every version of the path serves; empty if that holds from genesis on. */
-  #since(path: Path, at: Position, serves: (value: Json | undefined) => boolean): Position {
-    const versions = this.#history.before(path, at)
-    const last = versions.findLastIndex(({ value }) => !serves(value))
-    if (last === -1 && serves(undefined)) return ''
-    return versions[last + 1]?.position ?? ''
-  }
-
-  #latest(path: Path, at: Position): Position {
-    return this.#history.before(path, at).at(-1)?.position ?? ''
+  #joined(group: Id, people: readonly Id[], at: Position): Position {
+    return lastOf(people.map((person) => this.#history.joined(group, person, at)))
   }
 
   /** For each value that the rollback of the change wrote, the change in which people signed it. */
@@ -260,4 +242,8 @@ class LineageFinder {
     invariant(row !== undefined, 'An activation names a revision that is not kept.', { changeId })
     return row
   }
+}
+
+function lastOf(positions: readonly Position[]): Position {
+  return positions.reduce((last, position) => (position > last ? position : last), '')
 }

@@ -4,14 +4,15 @@ import t from 'tap'
 import { parseTrustPolicy, renderTrustPolicy } from '../../../src/audit/index.js'
 import {
   checkReceipt,
-  pathsInLineage,
   renderReceipt,
   type Receipt,
   type Trust,
 } from '../../../src/audit/receipt/index.js'
 import { Proofs } from '../../../src/client/proofs.js'
+import { configFor } from '../../../src/server/access/read-access.js'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
 import '../../property-seed.js'
+import { FakeCluster } from '../../server/grpc/fake-cluster.js'
 import { group, json, policy, rule, signerOf } from '../../state-machine/world.js'
 import {
   bringingTheKey,
@@ -84,8 +85,10 @@ await t.test('an older cluster says whose word counts, and proves it on demand',
   t.notMatch(renderReceipt(plain), '"lineage"', 'released verifiers refuse the member')
   t.match(outcome(plain), /^valid nodes lineage: .* rest on the word of the nodes/)
   t.match(outcome(plain, requiring(world)), /^undecided null lineage: .*receipt --lineage/)
-  world.asksLineage = true
-  t.match(outcome(await world.receipt(changeId), requiring(world)), /^valid genesis/)
+  t.match(
+    outcome(await world.receipt(changeId, 'certified', true), requiring(world)),
+    /^valid genesis/,
+  )
 
   const forged = await withInventedKey({}, 10)
   t.match(outcome(forged.receipt), /^valid nodes/)
@@ -129,10 +132,26 @@ await t.test('later edits of a group and of a policy add no step', async (t) => 
   t.match(outcome(await world.receipt(changeId)), /^valid genesis .* by 2 approved changes/)
 })
 
-await t.test('the paths that the lineage of a rollback reveals are known', async (t) => {
-  const { restoredValues } = await honestLineages()
-  const paths = pathsInLineage(bytesOf(renderReceipt(restoredValues)))
-  t.strictSame(paths, ['/prod/a', '/prod/b', '/prod/other'])
+await t.test('the lineage of a rollback reveals no restricted path', async (t) => {
+  const world = companyWorld()
+  world.activated({ '/prod/open': 1, '/prod/secret': 1 })
+  settle(world)
+  const changeId = world.activated({ '/prod/open': 2 })
+  const readers = { paths: ['/prod/secret'], people: ['bob'], groups: [] }
+  world.activated({ '/sys/readers/secret': readers }, { kind: 'policy' })
+  const node = Object.assign(new FakeCluster({ world, size: 1 }).first, {
+    receipt: (id: string) => world.receiptBytes(id),
+  })
+  const askedBy = (person: string): Promise<Uint8Array> =>
+    configFor(node, { person, notCounted: () => null }).receipt(changeId, {
+      level: 'certified',
+      consistency: 'local',
+    })
+  await t.resolves(askedBy('erin'))
+  world.askBack('alice', changeId)
+  world.certify()
+  await t.rejects(askedBy('erin'), { code: 'NOT_A_READER' })
+  await t.resolves(askedBy('bob'))
 })
 
 await t.test('every activation of a random history of governance is proven', async (t) => {

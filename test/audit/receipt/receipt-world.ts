@@ -14,8 +14,6 @@ import { monday, signerOf, type ProposeFields } from '../../state-machine/world.
 export { founders, quorum } from '../../state-machine/audited-world.js'
 
 export class ReceiptWorld extends AuditedWorld {
-  /** Whether receipts are asked for with their lineage. */
-  asksLineage = false
   #store: AuditLogStore | null = null
   #stored = 0
   #witness: Cosigner | null = null
@@ -61,8 +59,12 @@ export class ReceiptWorld extends AuditedWorld {
     return changeId
   }
 
-  async receiptBytes(changeId: string, level: ReceiptLevel = 'certified'): Promise<Uint8Array> {
-    const found = this.machine.reads.evidence(changeId, this.asksLineage)
+  async receiptBytes(
+    changeId: string,
+    level: ReceiptLevel = 'certified',
+    lineage = false,
+  ): Promise<Uint8Array> {
+    const found = this.machine.reads.evidence(changeId, lineage)
     if (found.kind === 'refused') throw CountersignError.fromRefusal(found.refusal)
     if (found.kind === 'stood') {
       return new PreviousValues(await this.#auditLog()).compose(found.evidence)
@@ -79,8 +81,8 @@ export class ReceiptWorld extends AuditedWorld {
     return receipts.compose(found.evidence, level)
   }
 
-  async receipt(changeId: string, level?: ReceiptLevel): Promise<Receipt> {
-    const decoded = decodeReceiptFile(await this.receiptBytes(changeId, level))
+  async receipt(changeId: string, level?: ReceiptLevel, lineage = false): Promise<Receipt> {
+    const decoded = decodeReceiptFile(await this.receiptBytes(changeId, level, lineage))
     if (decoded.kind === 'refused') throw new Error(decoded.why)
     if (decoded.value.kind !== 'receipt') throw new Error(`it is of kind ${decoded.value.kind}`)
     return decoded.value.receipt

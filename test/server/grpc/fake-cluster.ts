@@ -13,7 +13,7 @@ import type {
   NodePort,
   NodeStatus,
   PresentState,
-  ReceiptLevel,
+  ReceiptOptions,
   Subscription,
   WatchBatch,
   WatchRequest,
@@ -200,7 +200,7 @@ export class FakeNode implements NodePort {
 
   async receipt(
     changeId: string,
-    { level, consistency }: { readonly level: ReceiptLevel; readonly consistency: Consistency },
+    { level, consistency }: ReceiptOptions,
   ): Promise<Uint8Array> {
     await this.read(consistency, () => undefined)
     return new TextEncoder().encode(`${level} receipt of ${changeId}`)
