@@ -47,6 +47,7 @@ import {
   type Outcome,
 } from './outcome.js'
 import { refuseProductionChange } from '../restore/drill.js'
+import { readRollbackWrites } from './rollback-writes.js'
 import type { Author, Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../time.js'
@@ -302,8 +303,14 @@ function commandOf(word: DecisionWord): string {
   return word === 'pause' || word === 'resume' ? `stage ${word}` : word
 }
 
-function readOne({ session, client, author }: Decider, id: string): Promise<OpenChange> {
-  return openChange(session, client, id, { asker: author.person, showsDiff: !session.output.json })
+async function readOne(
+  { session, client, author, word }: Decider,
+  id: string,
+): Promise<OpenChange> {
+  const showsDiff = !session.output.json
+  const found = await openChange(session, client, id, { asker: author.person, showsDiff })
+  if (word !== 'rollback' || !showsDiff || found.change.wayBack?.state !== 'open') return found
+  return { ...found, rollbackWrites: await readRollbackWrites(session, client, found) }
 }
 
 function readAll(decider: Decider, ids: readonly string[]): Promise<readonly OpenChange[]> {

@@ -1,4 +1,5 @@
 /** A change as its signed bytes say, together with the verified old values. Every decision starts from this. */
+import type { ProposeBody } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import {
   diffOps,
@@ -8,7 +9,13 @@ import {
   type CountersignClient,
   type OpenedRevision,
 } from '../../client/index.js'
-import { compareRevisions, differenceText, earlierObjections, type Objection } from '../../client/review/index.js'
+import {
+  compareRevisions,
+  differenceText,
+  earlierObjections,
+  type Objection,
+  type RollbackWrites,
+} from '../../client/review/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import { unasked, verifiedDiff } from './old-values.js'
@@ -32,6 +39,8 @@ export interface OpenChange {
   /** Earlier rejections and revocations of the deployments that it would approve. */
   readonly objections: readonly Objection[]
   readonly revision: number
+  /** Read only for somebody who is about to sign its rollback. */
+  readonly rollbackWrites?: RollbackWrites
 }
 
 interface OpenOptions {
@@ -82,6 +91,7 @@ export async function openChange(
       diff: isShownAsDiff(change.state, body.kind) ? await checked() : diff,
       rollbackDiff: diffWayBack(opened),
       missing: opened.missing,
+      ...(await targetOf(client, body, read)),
       ...(opened.rationale === undefined ? {} : { rationale: opened.rationale }),
     },
     moved: body.base.flatMap(({ path, modRevision }) =>
@@ -90,6 +100,20 @@ export async function openChange(
     writers,
     objections: await earlierObjections(client, change, body, read),
   }
+}
+
+/** The title of the change that a rollback undoes. Nothing if the node does not send the content that `target` names. */
+async function targetOf(
+  client: CountersignClient,
+  { target, clusterId }: ProposeBody,
+  read: { readonly local: boolean },
+): Promise<Pick<Reviewed, 'targetTitle'>> {
+  if (target === undefined) return {}
+  const opened = await client
+    .getChange(target.changeId, read)
+    .then(({ value }) => openRevision(value, { clusterId }))
+    .catch(() => undefined)
+  return opened?.contentDigest === target.contentDigest ? { targetTitle: opened.body.title } : {}
 }
 
 /** A change id in full, from an id or the unique beginning of one. */

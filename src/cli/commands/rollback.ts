@@ -40,7 +40,8 @@ async function proposeInverse(
       ...(title === undefined ? {} : { title }),
       ...(comment === undefined ? {} : { reason: comment }),
     }
-    return composeChange(client, request, author)
+    const composed = await composeChange(client, request, author)
+    return { ...composed, reviewed: { ...composed.reviewed, targetTitle: found.opened.body.title } }
   })
 }
 

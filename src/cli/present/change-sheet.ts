@@ -15,7 +15,7 @@ import { escapeLine, type Style } from '../terminal-text.js'
 import { distanceText, timeText } from '../time.js'
 import { explanationLines, ratificationLines, stateText, isOpenState } from './state.js'
 import { fact, reviewLines, type DecisionWord } from './review.js'
-import { namesOf, revisionDifferenceLines } from './diff.js'
+import { diffLines, namesOf, revisionDifferenceLines } from './diff.js'
 import { riskLines } from './risk.js'
 import { rolloutLines, rollbackLines } from './rollout.js'
 
@@ -47,8 +47,20 @@ export function decisionSheet(found: OpenChange, options: Options): string[] {
     rolloutLines(change, { style, nowMs }),
     // After a rejection, "To undo this" would seem to mean the rejection.
     options.word === 'reject' ? [] : rollbackLines(change.wayBack, { style, nowMs, isStaged }),
+    rollbackWriteLines(found, style),
   ]
   return sections.flatMap((lines) => (lines.length === 0 ? [] : [...lines, '']))
+}
+
+/** Last on the sheet, since the values above it are those that go away. */
+function rollbackWriteLines({ rollbackWrites }: OpenChange, style: Style): string[] {
+  if (rollbackWrites === undefined) return []
+  const { items, doubt } = rollbackWrites
+  return [
+    style.bold('The rollback sets:'),
+    ...diffLines(items, style),
+    ...(doubt === undefined ? [] : [`${style.yellow('warning')}: ${doubt}`]),
+  ]
 }
 
 /** All that there is to say about one change, for people. */

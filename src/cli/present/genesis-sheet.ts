@@ -48,7 +48,7 @@ function keyText({ keyId, uses }: PersonKey): string {
 function personLines(person: Person, keys: readonly PersonKey[]): string[] {
   const { id, displayName, kind, sponsor, scope, quota, node, accounts } = person
   const facts = [
-    displayName !== id && kind !== 'service' && `named "${escapeLine(displayName)}"`,
+    displayName.toLowerCase() !== id && kind !== 'service' && `named "${escapeLine(displayName)}"`,
     accounts && `has the accounts ${accounts.map(escapeLine).join(', ')}`,
     sponsor && `sponsored by ${sponsor}`,
     kind === 'agent' && `may propose on ${scope?.join(' ') ?? 'no path'}`,

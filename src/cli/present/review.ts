@@ -158,10 +158,10 @@ function conditionLines(body: ProposeBody): string[] {
   if (body.open !== undefined) lines.push(...fact('open', `${body.open} to collect approvals`))
   if (body.use !== undefined) lines.push(...fact('use', `${body.use} to activate after approval`))
   if (body.rollback !== undefined) {
-    const { plan, until, ops: _ops, ...more } = body.rollback
+    const { plan, until, triggers } = body.rollback
     const time = until === undefined ? '' : `, for ${until} at most`
-    const rest = Object.keys(more).length === 0 ? '' : ` ${JSON.stringify(more)}`
-    lines.push(...fact('rollback', escapeLine(`${plan}${time}${rest}`)))
+    const signals = triggers === undefined ? '' : `, also by the signals ${triggers.join(', ')}`
+    lines.push(...fact('rollback', `${plan}${time}${signals}`))
   }
   if (body.dependsOn !== undefined) lines.push(...fact('depends on', body.dependsOn.join(', ')))
   for (const { path, modRevision } of body.asserts ?? []) {

@@ -168,6 +168,13 @@ export function pathText({ path, before, after, unverified, missing }: ShownDiff
   return `${place}: ${is.length > lengthMax ? 'new' : is}`
 }
 
+/** Whether `pathText` has room for both values. */
+export function isSpelledOut({ before, after }: ShownDiff): boolean {
+  return [before, after].every(
+    (side) => side === undefined || contentLine(side).length <= lengthMax,
+  )
+}
+
 function writeText({ before, after }: WriteDifference): string {
   if (before === undefined) return 'added to the change'
   if (after === undefined) return 'removed from the change'

@@ -22,6 +22,7 @@ export {
 export { contentMove, movedSince, questions, type Move, type ShownChange } from './moved-since.js'
 export { consequenceOf, type Consequence } from './consequence.js'
 export { rulesText, signatoryText, type Signatory } from './signature.js'
+export { rollbackWrites, type RollbackWrites } from './rollback-writes.js'
 export { shownReport } from './shown-report.js'
 export { requestersText, sealedTexts } from './signed-terms.js'
 export { newNodeCheck, nodeCode } from './node-code.js'
@@ -45,6 +46,7 @@ export {
   differenceText,
   earlierDecision,
   isSameContent,
+  isSpelledOut,
   pathText,
   type RevisionDifference,
   type TermDifference,

@@ -7,8 +7,13 @@ export function stageText(stage: Stage): string {
   if ('share' in stage) {
     return stage.share === 100 ? 'all units' : `${String(stage.share)} % of the units`
   }
-  const labels = stage.labels.map(({ name, value }) => `${name}=${value}`)
-  return `units with ${escapeLine(labels.join(' and '))}`
+  const labels = stage.labels.map(({ name, value }) => `${labelText(name)}=${labelText(value)}`)
+  return `units with ${labels.join(' and ')}`
+}
+
+/** Anything but a plain word is quoted, so that one label cannot read as two. */
+function labelText(text: string): string {
+  return /^[\w./:-]+$/.test(text) ? text : `"${escapeLine(text).replaceAll('"', '\\"')}"`
 }
 
 const reasons: Readonly<Record<string, string>> = {

@@ -4,6 +4,7 @@ import { clocksDifferMs } from '../../client/in-browser.js'
 import {
   consequenceOf,
   escapeLine,
+  isSpelledOut,
   movedSince,
   pathText,
   questions,
@@ -20,8 +21,9 @@ import { momentText } from '../parts/text.js'
 import { UserText } from '../parts/user-text.js'
 import { useLive } from '../store.js'
 import { clockSetBy, WholeId } from './conditions.js'
+import { Differences } from './differences.js'
 import { Objections } from './objections.js'
-import type { OpenedChange } from './open-answer.js'
+import { rollbackWritesOf, type OpenedChange } from './open-answer.js'
 import { namesOf, signShown } from './sign-shown.js'
 import { useSignatory, useSignatoryText } from './signatory.js'
 
@@ -119,7 +121,7 @@ export function Confirm({ word, shown, latest, signer, comment, close, look }: C
         }}
       >
         <h2 id="question">{questions[word]}</h2>
-        <Subject shown={shown} />
+        <Subject {...{ word, shown }} />
         <div id="consequence" class="notice" aria-live="polite" hidden={moves.length > 0}>
           {told.current.effect !== first.current && (
             <p>The change has moved on while you were reading. You have not signed yet.</p>
@@ -170,8 +172,8 @@ export function Confirm({ word, shown, latest, signer, comment, close, look }: C
   )
 }
 
-function Subject({ shown: { opened, diff } }: Pick<ConfirmProps, 'shown'>) {
-  const more = diff.length - pathsMax
+function Subject({ word, shown }: Pick<ConfirmProps, 'word' | 'shown'>) {
+  const { opened, diff } = shown
   return (
     <div class="change-subject">
       <strong>
@@ -182,18 +184,38 @@ function Subject({ shown: { opened, diff } }: Pick<ConfirmProps, 'shown'>) {
           Rolls back change <WholeId id={opened.body.target.changeId} />
         </p>
       )}
-      <ul class="asked">
-        {diff.slice(0, pathsMax).map((item) => (
-          <li key={item.path}>
-            <code>{pathText(item)}</code>
-          </li>
-        ))}
-        {more > 0 && <li class="quiet">and {more} more</li>}
-      </ul>
+      {word === 'rollback' ? <Restored shown={shown} /> : <Paths diff={diff} />}
       <p class="signed-code">
         <code>{shortCode(opened.contentDigest)}</code>
       </p>
     </div>
+  )
+}
+
+function Paths({ diff }: Pick<OpenedChange, 'diff'>) {
+  const more = diff.length - pathsMax
+  return (
+    <ul class="asked">
+      {diff.slice(0, pathsMax).map((item) => (
+        <li key={item.path}>
+          <code>{pathText(item)}</code>
+        </li>
+      ))}
+      {more > 0 && <li class="quiet">and {more} more</li>}
+    </ul>
+  )
+}
+
+/** The page behind the dialog shows the change, not its rollback. So what a short list would leave out is shown here. */
+function Restored({ shown }: Pick<ConfirmProps, 'shown'>) {
+  const { items, doubt } = rollbackWritesOf(shown)
+  const fitsList = items.length <= pathsMax && items.every(isSpelledOut)
+  return (
+    <>
+      <p>The rollback sets:</p>
+      {fitsList ? <Paths diff={items} /> : <Differences diff={items} />}
+      {doubt !== undefined && <Notice tone="warn">{doubt}</Notice>}
+    </>
   )
 }
 

@@ -5,6 +5,7 @@
  */
 import {
   diffOps,
+  diffWayBack,
   openReport,
   openRevision,
   openRisk,
@@ -13,7 +14,9 @@ import {
 import { CountersignError } from '../../base/errors.js'
 import {
   compareRevisions,
+  rollbackWrites,
   withoutProof,
+  type RollbackWrites,
   type RevisionDifference,
   type ShownDiff,
 } from '../../client/review/index.js'
@@ -99,6 +102,11 @@ export function changeIn(json: ChangeAnswer['change']): ChangeView {
 /** Still to be decided about, or to be activated. */
 export function isOpen({ state }: Pick<ChangeView, 'state'>): boolean {
   return state === 'OPEN' || state === 'APPROVED'
+}
+
+/** What signing its rollback sets. */
+export function rollbackWritesOf({ change, opened, diff }: OpenedChange): RollbackWrites {
+  return rollbackWrites({ change, body: opened.body, diff, planned: diffWayBack(opened) })
 }
 
 /** Null if the node has not sent one of the two as it was signed. */

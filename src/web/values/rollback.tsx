@@ -1,16 +1,17 @@
 /** Rolls a change back: at once if a rollback was approved with it and is still open, else by a new change. */
 import { useState } from 'preact/hooks'
-import {
-  diffWayBack,
-  readCurrent,
-  requestOfInverse,
-  type ProposedOp,
-} from '../../client/in-browser.js'
+import { readCurrent, requestOfInverse, type ProposedOp } from '../../client/in-browser.js'
 import { consequenceOf, escapeLine, plainWords } from '../../client/review/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
 import type { DiffView, EntryContent, RollbackView } from '../../state-machine/index.js'
 import { Differences } from '../changes/differences.js'
-import { changePath, openAnswer, type OpenedChange } from '../changes/open-answer.js'
+import { useVerified } from '../changes/old-values.js'
+import {
+  changePath,
+  openAnswer,
+  rollbackWritesOf,
+  type OpenedChange,
+} from '../changes/open-answer.js'
 import { signShown } from '../changes/sign-shown.js'
 import { useSignatory, useSignatoryText } from '../changes/signatory.js'
 import { RollbackNotice } from '../find/rollback-notice.js'
@@ -112,13 +113,9 @@ function ByGrant({
   readonly signer: Signer | null
   readonly wayBack: RollbackView
 }) {
-  const { steps, stays, until, by, people, asked } = wayBack
-  const diff = useSettled(() => {
-    const planned = new Map(diffWayBack(shown.opened).map(({ path, after }) => [path, after]))
-    const earlier = new Map(shown.diff.map(({ path, before }) => [path, before]))
-    const sources = { writes: planned, restores: earlier, deletes: null }
-    return against(steps.map(({ path, does }) => ({ path, after: sources[does]?.get(path) })))
-  }, JSON.stringify(steps))
+  const { stays, until, by, people, asked } = wayBack
+  const verified = useVerified(shown)
+  const writes = verified && rollbackWritesOf(verified)
   const needs = by.map(({ lines }) =>
     lines.map(({ count, group }) => `${String(count)} from ${group}`).join(' or '),
   )
@@ -127,7 +124,12 @@ function ByGrant({
   return (
     <div class="propose">
       <Panel title="The rollback writes">
-        <Answered answer={diff}>{(items) => <Differences diff={items} />}</Answered>
+        {writes === null ? (
+          <p class="quiet">Verifying the old values …</p>
+        ) : (
+          <Differences diff={writes.items} />
+        )}
+        {writes?.doubt !== undefined && <Notice tone="warn">{writes.doubt}</Notice>}
         <Stays paths={stays} />
       </Panel>
       <Panel title="No new approvals needed">
@@ -152,7 +154,7 @@ function ByGrant({
           {!mayAsk && (
             <p>Can ask for it: {people.map(escapeLine).join(', ') || 'nobody at the moment'}.</p>
           )}
-          {mayAsk && !hasAsked && diff.kind === 'ready' && <Ask shown={shown} signer={signer} />}
+          {mayAsk && !hasAsked && writes !== null && <Ask shown={shown} signer={signer} />}
           <p>
             <a href={linkTo(['rollback'], { change: shown.change.changeId, propose: 1 })}>
               Propose it as a new change instead
