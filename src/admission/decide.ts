@@ -3,7 +3,7 @@
  * anybody. A dry run gets the same answer, since a decision changes nothing.
  */
 import { membersOf } from '../base/unknown-json.js'
-import { escapeLine } from '../client/review/index.js'
+import { escapeLine, escapeSentence } from '../client/review/index.js'
 import { checkImage, copyAge, nameReader, type Verdict } from './check-image.js'
 import { builtInKinds, imagesIn, type ImageFields, type ImageUse } from './images.js'
 import { staleUnder, type Knowledge, type PolicyState } from './knowledge.js'
@@ -172,5 +172,5 @@ function allow(reason: Allowing): Decision {
 }
 
 function deny(reason: Denying, message: string): Decision {
-  return { allowed: false, reason, message: escapeLine(message), ...nothing }
+  return { allowed: false, reason, message: escapeSentence(message), ...nothing }
 }

@@ -22,10 +22,14 @@ async function clusterAt(level: number) {
   await run(['init', '--example', '--dir', directory, '--feature-level', String(level)], {
     workingDirectory,
   })
-  const client = await loneMachine(directory)
+  const client = await loneMachine(directory, { certifies: false })
   await tick(client, directory)
   const cs = (words: readonly string[], environment = {}) =>
-    run([...words, '--dir', directory, '--json', '--yes'], { workingDirectory, client, environment })
+    run([...words, '--dir', directory, '--json', '--yes'], {
+      workingDirectory,
+      client,
+      environment,
+    })
   const { clusterId } = client.machine.status()
   return {
     cs,
@@ -109,7 +113,12 @@ await t.test('whoever started the job, or ran it again, cannot approve', async (
     [github('bob'), [], ['github:bob'], 'bob'],
     [github('x[bot]', 'Carol'), [], ['github:carol', 'github:x[bot]'], 'carol'],
     [{ JENKINS_URL: 'x', BUILD_USER_ID: 'D Ave' }, [], ['jenkins:d%20ave'], 'dave'],
-    [{ GITLAB_CI: '1', GITLAB_USER_LOGIN: 'e' }, ['--requested-by=x:1'], ['gitlab:e', 'x:1'], 'dave'],
+    [
+      { GITLAB_CI: '1', GITLAB_USER_LOGIN: 'e' },
+      ['--requested-by=x:1'],
+      ['gitlab:e', 'x:1'],
+      'dave',
+    ],
   ] as const
   for (const [at, [environment, more, requestedBy, person]] of jobs.entries()) {
     const changeId = idOf(await gate(`job ${String(at)}`, more, environment))

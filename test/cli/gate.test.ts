@@ -21,7 +21,7 @@ const workingDirectory = t.testdir({
 })
 const directory = path.join(workingDirectory, '.countersign')
 await run(['init', '--example'], { workingDirectory })
-const client = await loneMachine(directory)
+const client = await loneMachine(directory, { certifies: false })
 const { clusterId } = client.machine.status()
 await tick(client, directory)
 
@@ -263,7 +263,10 @@ await t.test('the CI system gives the source, and its run goes into the reason',
     const { body, rationale } = await signedOf(changeId)
     const source = { repository: 'https://git.example/shop', commit: 'c0ffee' }
     t.match(body.ops, [{ value: { source } }])
-    t.match(rationale, /^Started by dave in [\w ]+: https:\S+\/7\nNo person has the account \w+:dave,/)
+    t.match(
+      rationale,
+      /^Started by dave in [\w ]+: https:\S+\/7\nNo person has the account \w+:dave,/,
+    )
     const later = { ...environment, GITHUB_RUN_ID: '8', CI_JOB_URL: '8', BUILD_URL: '8' }
     t.equal(idOf(await gate(`ci ${at}`, [], { environment: later })), changeId)
   }

@@ -20,7 +20,10 @@ export interface LoneMachine extends CountersignClient {
 }
 
 /** Founded by the genesis that `init` wrote into this directory. */
-export async function loneMachine(directory: string): Promise<LoneMachine> {
+export async function loneMachine(
+  directory: string,
+  { certifies = true }: { readonly certifies?: boolean } = {},
+): Promise<LoneMachine> {
   const decoded = decodeGenesis(await readFile(path.join(directory, 'genesis.json')))
   if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
   const machine = createMachine(decoded.genesis, decoded.clusterId)
@@ -103,7 +106,10 @@ export async function loneMachine(directory: string): Promise<LoneMachine> {
         yield { kind: 'batch', more: false, ...batch }
       }
     },
-    receipt: (changeId) => receiptOnDemand({ machine, leaves }, keyOf, changeId),
+    receipt: (changeId) =>
+      certifies
+        ? receiptOnDemand({ machine, leaves }, keyOf, changeId)
+        : Promise.reject(new CountersignError('NOT_CERTIFIED', 'nobody cosigns here')),
     checkpoint: () => Promise.reject(new CountersignError('NOT_CERTIFIED', 'nobody cosigns here')),
     signals: () => Promise.reject(new CountersignError('UNREACHABLE', 'no node collects here')),
     postSamples: () => Promise.reject(new CountersignError('UNREACHABLE', 'no node collects here')),

@@ -1,4 +1,5 @@
 /** What a signer is shown does not rest on a node's word about the old values. */
+import { Readable } from 'node:stream'
 import t, { type Test } from 'tap'
 import { CountersignError } from '../../src/base/errors.js'
 import type { CountersignClient } from '../../src/client/index.js'
@@ -162,3 +163,39 @@ await t.test('those who ratify an emergency see its verified difference', async 
   )
   isWhole(t, await cs(`ratify ${emergency} --as carol`, noHistory), 'ratify')
 })
+
+await t.test(
+  'a model gets no unverified old value, and is told of look-alike letters',
+  async (t) => {
+    const host = 'b\u0430nk.example'
+    await activate('--set /prod/host="bank.example"')
+    const change = await propose(`--set /prod/host="${host}"`)
+    const explain = async (lies: Partial<CountersignClient> = {}) => {
+      const messages = [
+        { id: 1, method: 'initialize', params: { protocolVersion: '2025-11-25' } },
+        { id: 2, method: 'tools/call', params: { name: 'explain_change', arguments: { change } } },
+      ]
+      const input = Readable.from(messages.map((one) => Buffer.from(`${JSON.stringify(one)}\n`)))
+      const client = { ...honest, ...lies }
+      const { stdout } = await run(['mcp', '--as', 'agent', '--dir', 'c'], {
+        workingDirectory,
+        client,
+        input,
+      })
+      const { result } = JSON.parse(stdout.trim().split('\n').at(-1) ?? '') as {
+        result: { content: [{ text: string }]; structuredContent: Record<string, unknown> }
+      }
+      return result
+    }
+    const { content, structuredContent } = await explain()
+    t.same(structuredContent['diff'], [{ path: '/prod/host', before: 'bank.example', after: host }])
+    t.match(structuredContent['misleadingText'], { count: 1, texts: ['"b\\u{430}nk.example"'] })
+    t.match(content[0].text, '"after":"b\\u0430nk.example"')
+    const doubted = await explain({ receipt: () => Promise.resolve(new Uint8Array(3)) })
+    t.match(doubted.structuredContent['diff'], [{ after: host, unverified: /not verified/ }])
+    t.notMatch(JSON.stringify(doubted.structuredContent['diff']), '"before"')
+
+    for (const by of ['bob', 'carol']) await cs(`approve ${change} --as ${by} --yes --json`)
+    t.equal(JSON.parse((await cs('get /prod/host')).stdout), host, 'a pipe still gets JSON')
+  },
+)

@@ -7,7 +7,12 @@ import { ReceiptWorld } from '../audit/receipt/receipt-world.js'
 import { minute } from '../state-machine/world.js'
 
 function sourceOf(world: ReceiptWorld, asked: string[] = []): OldValueSource {
-  const check = createWriteCheck({ genesis: encodeCanonical(world.genesis as unknown as Json) })
+  const genesis = encodeCanonical(world.genesis as unknown as Json)
+  const check = createWriteCheck({ genesis, restores: world.restores })
+  // A world makes one receipt at a time.
+  let receipt = Promise.resolve<Uint8Array | null>(null)
+  const receiptOf = (changeId: string) =>
+    (receipt = receipt.then(() => (changeId === '' ? null : world.receiptBytes(changeId))))
   return {
     history: (path, page) =>
       Promise.resolve({
@@ -16,7 +21,7 @@ function sourceOf(world: ReceiptWorld, asked: string[] = []): OldValueSource {
       }),
     async unconfirmed(changeId, writes) {
       asked.push(changeId)
-      return check(changeId === '' ? null : await world.receiptBytes(changeId), writes)
+      return check(await receiptOf(changeId), writes)
     },
   }
 }
@@ -33,18 +38,25 @@ async function oldValues(world: ReceiptWorld, paths: readonly string[], source =
   )
 }
 
-await t.test('values of genesis, of a change and of a rollback are proven', async (t) => {
-  const rollback = { plan: 'inverse', by: [{ count: 1, group: 'operators' }] } as const
-  const world = new ReceiptWorld({ prod: { bake: { for: '15m' }, rollback } }, 5)
-  world.tick(minute)
-  world.activated({ '/prod/a': 1, '/prod/b': 2 })
-  world.tick(minute)
-  world.tick(20 * minute)
-  world.askBack('bob', world.activated({ '/prod/b': 3 }))
-  world.certify()
-  const paths = ['/sys/people/bob', '/prod/a', '/prod/b', '/prod/none']
-  t.match(await oldValues(world, paths), [{ id: 'bob' }, 1, 2, null])
-})
+await t.test(
+  'values of genesis, of a change and of a rollback are proven, also after a restore',
+  async (t) => {
+    const rollback = { plan: 'inverse', by: [{ count: 1, group: 'operators' }] } as const
+    const world = new ReceiptWorld({ prod: { bake: { for: '15m' }, rollback } }, 5)
+    world.tick(minute)
+    world.activated({ '/prod/a': 1, '/prod/b': 2 })
+    world.tick(minute)
+    world.tick(20 * minute)
+    world.askBack('bob', world.activated({ '/prod/b': 3 }))
+    world.certify()
+    const paths = ['/sys/people/bob', '/prod/a', '/prod/b', '/prod/none']
+    t.match(await oldValues(world, paths), [{ id: 'bob' }, 1, 2, null])
+    world.restore()
+    t.match(await oldValues(world, paths), [{ id: 'bob' }, 1, 2, null])
+    world.restores.length = 0
+    t.match(await oldValues(world, ['/prod/a']), [/is not accepted/], 'unless nobody has named it')
+  },
+)
 
 await t.test('a value from before the audit log says so', async (t) => {
   const world = new ReceiptWorld({}, 2)
@@ -63,7 +75,6 @@ await t.test(
     }
     const asked: string[] = []
     const source = sourceOf(world, asked)
-    await world.receiptBytes(world.machine.reads.get('/prod/p000')?.changeId ?? '')
     t.same(new Set(await oldValues(world, paths, source)), new Set([7]))
     t.equal(asked.length, 16)
     let calls = 0

@@ -266,7 +266,7 @@ await t.test('an emergency shows its deadline, and a rollout its stages', async 
     const { page } = await sceneOf(t, world, '/key')
     await page.clock.setFixedTime(world.machine.logTime)
     await page.goto(new URL(`/#/changes/${changeId}`, page.url()).href)
-    await page.locator('[data-proof="undecided"]').waitFor()
+    await page.locator('[data-proof="valid"]').waitFor()
     t.match(await page.locator('.change').innerText(), expected)
     await picture(page, `review-${name}`)
     t.strictSame(await faultsOf(page), [])

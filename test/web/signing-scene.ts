@@ -55,7 +55,8 @@ export async function sceneOf<W extends World>(
   node.machine = world.machine
   node.clusterId = world.clusterId
   if (world instanceof AuditedWorld) {
-    node.receipt = (changeId) =>
+    node.receipt = async (changeId) =>
+      node.receipts.get(changeId) ??
       receiptOnDemand(world, (id, use) => signerOf(`${id} ${use}`), changeId)
   }
   const here = await scene(t, {

@@ -1,5 +1,7 @@
 import type { Command } from 'commander'
 import { CountersignError } from '../../base/errors.js'
+import { revealingJson, valueLines } from '../../client/review/index.js'
+import { canonicalText } from '../../signing/index.js'
 import { badInput } from '../failures.js'
 import { contentLine, contentLines, writerText } from '../present/content.js'
 import type { OpenSession } from '../command-module.js'
@@ -37,9 +39,15 @@ export function define(command: Command, open: OpenSession): void {
         environment.stdout.write(`${raw}\n`)
         return
       }
-      output.result({ entry: plainJson(entry), revision }, () =>
-        options.raw === true ? [contentLine(content)] : contentLines(content),
-      )
+      output.result({ entry: plainJson(entry), revision }, () => {
+        if (raw === undefined || environment.stdout.isTerminal) {
+          return options.raw === true ? [contentLine(content)] : contentLines(content)
+        }
+        // A program reads it, so it has to stay JSON.
+        return options.raw === true
+          ? [revealingJson(canonicalText(raw))]
+          : valueLines(raw, revealingJson)
+      })
       if (environment.stdout.isTerminal) {
         const proven = options.proven === true ? ', verified' : ''
         output.note(

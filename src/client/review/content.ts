@@ -87,8 +87,8 @@ export function exactLine(content: Written): string {
  * A value for people who compare: exact, names in canonical order, and nothing in it can disguise itself. Several
  * lines for what does not fit in one.
  */
-export function valueLines(value: Json): string[] {
-  return layOut(value, '', ',').map((line) => escapeJson(line))
+export function valueLines(value: Json, escape: (line: string) => string = escapeJson): string[] {
+  return layOut(value, '', ',').map((line) => escape(line))
 }
 
 /**

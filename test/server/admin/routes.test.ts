@@ -16,11 +16,14 @@ interface Scene {
   readonly logged: string[]
 }
 
+const { genesis } = new World()
+
 function scene(t: Test): Scene {
   const node = new FakeNode()
   const logged: string[] = []
   const server = createStatusServer({
     node,
+    genesis,
     listen: '127.0.0.1:0',
     wallMs: () => openedAt + 5,
     logger: { error: (facts, message) => logged.push(`${message}: ${String(facts['err'])}`) },

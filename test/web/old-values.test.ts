@@ -1,0 +1,53 @@
+/** The page verifies old values itself, and shows the whole new value when it cannot. */
+import t from 'tap'
+import type { ChangeAnswer } from '../../src/server/admin/index.js'
+import { AuditedWorld, quorum } from '../state-machine/audited-world.js'
+import { group, json, minute } from '../state-machine/world.js'
+import { faultsOf } from './browser.js'
+import { sceneOf } from './signing-scene.js'
+
+t.setTimeout(180_000)
+
+const proxy = (upstream: string, workers: number): string =>
+  [`upstream ${upstream}`, ...'abcdefghij', `workers ${String(workers)}`].join('\n')
+
+const world = new AuditedWorld()
+world.tick(minute)
+world.carry({ by: 'alice', set: { '/prod/proxy': proxy('bank.example', 1) } }, quorum)
+const lookAlike = 'b\u0430nk.example'
+const set = { '/prod/proxy': proxy(lookAlike, 2) }
+const { changeId } = world.propose({ by: 'alice', title: `Use ${lookAlike}`, set })
+
+await t.test('only a verified old value folds lines away', async (t) => {
+  const { page } = await sceneOf(t, world, `/changes/${changeId}`)
+  const diff = page.locator('.differences [data-path="/prod/proxy"]')
+  await diff.getByText('Show 4 unchanged lines').waitFor()
+  t.match(await diff.innerText(), '- upstream bank.example\n+ upstream b\\u{430}nk.example')
+  t.equal(await page.locator('h1').innerText(), 'Use b\\u{430}nk.example')
+
+  await page.route(`**/changes/${changeId}`, async (route) => {
+    const answer = (await (await route.fetch()).json()) as ChangeAnswer
+    const content = { kind: 'value', value: proxy(lookAlike, 1) }
+    await route.fulfill({
+      json: { ...answer, before: answer.before.map((one) => ({ ...one, content })) },
+    })
+  })
+  await page.reload()
+  await diff.getByText(/not verified, so the whole new value is shown: .*does not match/).waitFor()
+  t.match(await diff.innerText(), '+ upstream b\\u{430}nk.example')
+  t.equal(await diff.locator('ins').count(), 12)
+  t.equal(await diff.locator('del, .diff-more').count(), 0)
+  t.strictSame(await faultsOf(page), [])
+})
+
+await t.test('a value of genesis is verified against the cluster id', async (t) => {
+  const set = { '/sys/groups/operators': json(group('operators', ['alice', 'bob', 'carol'])) }
+  const { changeId } = world.propose({ by: 'alice', kind: 'identity', set })
+  const { page } = await sceneOf(t, world, `/changes/${changeId}`)
+  await page.locator('.differences del').first().waitFor()
+  await page.route('**/genesis', (route) =>
+    route.fulfill({ json: { ...world.genesis, name: 'other' } }),
+  )
+  await page.reload()
+  await t.resolves(page.getByText(/The old value is not verified.*UNPROVEN/).waitFor())
+})
