@@ -78,7 +78,10 @@ const setUp: CommandRows = {
     commands: {
       add: {
         summary: 'certify a new node and propose it as a member',
-        examples: ['node add node-4 --as alice --key-file node-4.node-request.json', 'node add node-4 --as alice --peer 10.0.0.14:7100'],
+        examples: [
+          'node add node-4 --as alice --key-file node-4.node-request.json',
+          'node add node-4 --as alice --peer 10.0.0.14:7100',
+        ],
         load: () => import('./commands/node-add.js'),
       },
       replace: {
@@ -622,7 +625,10 @@ const governing: CommandRows = {
       },
       rename: {
         summary: 'propose a new display name for a person, or their accounts in CI systems',
-        examples: ['person rename bob "Robert Smith" --as alice', 'person rename bob --account github:bob --as alice'],
+        examples: [
+          'person rename bob "Robert Smith" --as alice',
+          'person rename bob --account github:bob --as alice',
+        ],
         load: personEdit('rename'),
       },
       suspend: {

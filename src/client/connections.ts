@@ -186,7 +186,9 @@ export class Connections {
 /** A node's certificate has the DNS name `<id>.node`. Node.js quotes a name with unusual characters, such as a comma. */
 function nodeIn({ subjectaltname = '' }: tls.PeerCertificate): string | null {
   const names = subjectaltname.includes('"') ? [] : subjectaltname.split(', ')
-  const [id = null, ...others] = names.flatMap((name) => /^DNS:([^.]+)\.node$/.exec(name)?.[1] ?? [])
+  const [id = null, ...others] = names.flatMap(
+    (name) => /^DNS:([^.]+)\.node$/.exec(name)?.[1] ?? [],
+  )
   return others.length === 0 ? id : null
 }
 

@@ -13,6 +13,7 @@ export {
 export { createWriteCheck } from './check-writes.js'
 export { verifyOldValues, type ClaimedWrite } from './old-values.js'
 export { composeProposal, type Proposal, type ProposalSource } from './proposals/compose.js'
+export { earlierObjections, type ObjectionSource } from './proposals/earlier-objections.js'
 export { requestOfInverse } from './proposals/inverse.js'
 export { requestOf, titleOf, type ProposalRequest } from './proposals/request.js'
 export { composeReadClaim, lifeMs as readTokenLifeMs } from './read-token.js'

@@ -39,7 +39,7 @@ async function clusterAt(level: number) {
         environment,
       ),
     /** What the last approver has read. */
-    async approve(changeId: string): Promise<string> {
+    approve: async (changeId: string): Promise<string> => {
       await cs(['approve', changeId, '--as', 'bob'])
       const words = ['approve', changeId, '--as', 'carol', '--dir', directory, '--yes']
       return (await run(words, { workingDirectory, client })).stderr

@@ -4,6 +4,7 @@ import { CountersignError } from '../../base/errors.js'
 import {
   diffOps,
   diffWayBack,
+  earlierObjections,
   openRevision,
   readCurrent,
   type CountersignClient,
@@ -12,7 +13,6 @@ import {
 import {
   compareRevisions,
   differenceText,
-  earlierObjections,
   type Objection,
   type RollbackWrites,
 } from '../../client/review/index.js'

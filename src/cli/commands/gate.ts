@@ -65,7 +65,10 @@ export function define(command: Command, open: OpenSession): void {
     .option('--page <url>', 'address of the web page, for the link (default: $COUNTERSIGN_PAGE)')
     .option('--model <name>', 'for an AI agent: the model that asks')
     .option(...requestedByOption)
-    .option('--trust-one-node', 'do not ask a majority of the nodes whether the approval was revoked')
+    .option(
+      '--trust-one-node',
+      'do not ask a majority of the nodes whether the approval was revoked',
+    )
     .option(...policyOption)
     .addOption(provenLevelOption())
     .addHelpText('after', remarks)

@@ -89,7 +89,10 @@ export function define(command: Command, open: OpenSession): void {
       if (begun === null) return
       const { founding, peopleKeys, places } = begun
       if (options.listen !== undefined && places.every(({ request }) => request !== undefined)) {
-        throw usage('--listen does not apply to a request.', 'Give it to `countersign key new --node`.')
+        throw usage(
+          '--listen does not apply to a request.',
+          'Give it to `countersign key new --node`.',
+        )
       }
       const { featureLevel } = options
       const stop = new AbortController()

@@ -66,8 +66,14 @@ export function define(command: Command, open: OpenSession): void {
       const { node } = options
       if (node !== undefined) {
         const ofPeople = ['uses', 'out', 'encrypt', 'fromSsh', 'clusterId', 'account']
-        if (argument !== undefined || ofPeople.some((name) => command.getOptionValueSource(name) === 'cli')) {
-          throw usage('--node goes only with --place and --listen.', "Create a person's key with another command.")
+        if (
+          argument !== undefined ||
+          ofPeople.some((name) => command.getOptionValueSource(name) === 'cli')
+        ) {
+          throw usage(
+            '--node goes only with --place and --listen.',
+            "Create a person's key with another command.",
+          )
         }
         const { newNodeKeys } = await import('../nodes/new-node-keys.js')
         await newNodeKeys(session, { ...options, node })
@@ -97,7 +103,11 @@ export function define(command: Command, open: OpenSession): void {
       await mkdir(path.dirname(keyFile), { recursive: true, mode: 0o700 })
       await writeKeyFile(keyFile, signer, passphrase === undefined ? {} : { passphrase })
       const isProtected = passphrase !== undefined
-      await writeKeyRequest(session, { person, signer, keyFile, uses, accounts, isProtected }, cluster)
+      await writeKeyRequest(
+        session,
+        { person, signer, keyFile, uses, accounts, isProtected },
+        cluster,
+      )
     })
 }
 

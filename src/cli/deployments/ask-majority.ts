@@ -19,7 +19,10 @@ export interface Poll {
   /** They need no proof: a node counts under the name in its certificate. */
   readonly addresses: readonly string[]
   /** A new connection. `certified` is told which node the certificate at the other end names. */
-  readonly dial: (address: string, certified: (nodeId: string | null) => void) => Promise<CountersignClient>
+  readonly dial: (
+    address: string,
+    certified: (nodeId: string | null) => void,
+  ) => Promise<CountersignClient>
   readonly timeoutMs: number
   readonly signal: AbortSignal
 }

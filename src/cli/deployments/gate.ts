@@ -3,7 +3,12 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { Hex16 } from '../../approval/index.js'
 import { asksForLineage } from '../../audit/receipt/index.js'
 import { CountersignError, errorTable, type ErrorCode } from '../../base/errors.js'
-import { isClosedAsTwin, plainWords, revocationIn, type Objection } from '../../client/review/index.js'
+import {
+  isClosedAsTwin,
+  plainWords,
+  revocationIn,
+  type Objection,
+} from '../../client/review/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import { explain } from '../failure-text.js'
 import type { Output } from '../output.js'

@@ -19,8 +19,7 @@ export async function votersOf(
     if (last !== undefined) file = fileOf(await client.receipt(last.changeId))
   }
   // A trust policy may list only some of the nodes, so it counts only where genesis does not lead to them.
-  const signers =
-    file && (signersOf(file, trustInFolder(cluster)) ?? signersOf(file, trust))
+  const signers = file && (signersOf(file, trustInFolder(cluster)) ?? signersOf(file, trust))
   const names = [...(signers?.witnesses.values() ?? [])].map(({ key }) => key.name)
   const voters = names.flatMap((name) => /\/node\/([^/]+)$/.exec(name)?.[1] ?? [])
   if (voters.length > 0) return [...new Set(voters)]

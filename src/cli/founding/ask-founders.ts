@@ -68,7 +68,8 @@ async function askPlaces(session: Session): Promise<readonly PlannedNode[]> {
     'the keys of that node are created on this computer.',
     'Use three (one may fail) or five (two may fail).',
   )
-  const usually = requests.length === 0 ? 'three nodes on this machine' : escapeLine(requests.join(' '))
+  const usually =
+    requests.length === 0 ? 'three nodes on this machine' : escapeLine(requests.join(' '))
   return ask(session, `Machines, separated by spaces [${usually}]:`, (text) => {
     const words = text === '' ? requests : wordsIn(text)
     return words.length === 0 ? loopbackPlaces() : planNodes(words.map(nodeIn), session.resolve)
@@ -213,7 +214,11 @@ export function genesisDocument({ name, founders, approvals, coolOff, paths }: A
   })
   return {
     name,
-    people: founders.map(({ id, accounts }) => ({ id, kind: 'human', ...(accounts && { accounts }) })),
+    people: founders.map(({ id, accounts }) => ({
+      id,
+      kind: 'human',
+      ...(accounts && { accounts }),
+    })),
     keys: founders.map((one) => ({ person: one.id, ...(descriptionOf(one) as object) })),
     groups: [{ name: group, purpose: 'Propose and approve changes', members: ids }],
     policies: {
@@ -251,7 +256,13 @@ export async function readFounder(file: string, typed: string): Promise<Founder>
   if (person === analyserId || person.startsWith(detectorOf(''))) {
     throw badInput(`${person} is reserved for a service of the nodes.`, 'Choose another id.')
   }
-  return { id: person, ...key, ...(accounts && { accounts }), keyCode: shortCode(keyId), file: typed }
+  return {
+    id: person,
+    ...key,
+    ...(accounts && { accounts }),
+    keyCode: shortCode(keyId),
+    file: typed,
+  }
 }
 
 export function refuseTwice(founders: readonly Founder[]): void {

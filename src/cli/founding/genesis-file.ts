@@ -189,8 +189,15 @@ export async function readHandedKey(file: string): Promise<HandedKey> {
     )
   }
   if (text.trimStart().startsWith('{')) {
-    const { person, keyId, uses, accounts, ...key } = decodeKeyRequest(await readDocument(file), file)
-    return { ...descriptionOf(key), keyId, request: { person, uses, ...(accounts && { accounts }) } }
+    const { person, keyId, uses, accounts, ...key } = decodeKeyRequest(
+      await readDocument(file),
+      file,
+    )
+    return {
+      ...descriptionOf(key),
+      keyId,
+      request: { person, uses, ...(accounts && { accounts }) },
+    }
   }
   const publicKey = text.includes('BEGIN PUBLIC KEY') ? fromPem(text, file) : text.trim()
   if (fromBase64(publicKey) === null) {

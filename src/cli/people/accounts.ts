@@ -34,6 +34,7 @@ export function readAccounts(texts: readonly string[] = []): string[] {
 export function withAccounts(person: Person, texts: readonly string[]): Person {
   const { accounts: _before, ...rest } = person
   if (texts.length === 0) return rest
-  if (person.kind !== 'human') throw usage(`Only a human has accounts, and ${person.id} is not one.`)
+  if (person.kind !== 'human')
+    throw usage(`Only a human has accounts, and ${person.id} is not one.`)
   return { ...rest, accounts: readAccounts(texts) }
 }

@@ -52,7 +52,10 @@ const edits = {
       if (parts.length === 0) throw usage('Give a name, --account or --remove-account.')
       const kept = accounts.filter((account) => !removed.includes(account))
       return {
-        person: withAccounts({ ...person, displayName: name ?? person.displayName }, [...kept, ...added]),
+        person: withAccounts({ ...person, displayName: name ?? person.displayName }, [
+          ...kept,
+          ...added,
+        ]),
         title: `${id} ${parts.join(' and ')}`,
       }
     },

@@ -55,11 +55,9 @@ export {
 } from './compare-revisions.js'
 export {
   commentLine,
-  earlierObjections,
   isClosedAsTwin,
   objectionIn,
   revocationIn,
   setsPath,
   type Objection,
-  type ObjectionSource,
 } from './objections.js'

@@ -1,5 +1,5 @@
 /** Earlier rejections and revocations of the deployments that a change would approve. */
-import { earlierObjections, type ObjectionSource } from '../../client/review/index.js'
+import { earlierObjections, type ObjectionSource } from '../../client/in-browser.js'
 import type { ChangeAnswer, ChangesView } from '../../server/admin/index.js'
 import { ask } from '../http.js'
 import { useSigner } from '../keys/signer.js'

@@ -1,0 +1,84 @@
+/** What was said before against the deployments that a proposal would approve. The terminal and the page show it. */
+import type { Hex16, Path, ProposeBody } from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
+import type { ChangeView } from '../../state-machine/index.js'
+import { approvedBy, deploymentAt, shortDigest } from '../deployments/index.js'
+import { objectionIn, revocationIn, setsPath, type Objection } from '../review/index.js'
+import type { ChangesQuery, CountersignClient, ReadOptions } from '../types.js'
+
+/** What gRPC and HTTP both say of a change in a list. */
+interface Listed {
+  readonly changeId: Hex16
+  readonly activatedIndex?: number | null
+}
+
+export interface ObjectionSource extends Pick<CountersignClient, 'getChange' | 'history'> {
+  listChanges(query: ChangesQuery): Promise<{ readonly value: readonly Listed[] }>
+}
+
+/** Of each deployment, so many vetoes, other changes and writes are read, the newest of each. */
+const readMax = 10
+/** A node bounds what one caller may ask at a time. */
+const pathsAtOnce = 4
+
+/**
+ * Rejections and revocations of the deployments that this proposal would approve, on the word of the node. The reason
+ * of a change cannot stand in for them, because its author writes it. None once nobody has to approve or ratify it.
+ */
+export async function earlierObjections(
+  source: ObjectionSource,
+  change: Pick<ChangeView, 'state' | 'review'>,
+  body: Pick<ProposeBody, 'ops' | 'changeId' | 'clusterId'>,
+  read: Pick<ReadOptions, 'local'> = {},
+): Promise<readonly Objection[]> {
+  const isOpen = change.state === 'OPEN' || change.state === 'APPROVED'
+  if (!isOpen && (change.review?.seats.length ?? 0) === 0) return []
+  const wanted = body.ops.flatMap(({ action, path }) => {
+    const key = action === 'put' ? deploymentAt(path) : null
+    return key === null ? [] : [{ path, name: `${shortDigest(key.digest)} for ${key.target}` }]
+  })
+  const found: Objection[] = []
+  for (let from = 0; from < wanted.length; from += pathsAtOnce) {
+    const some = wanted.slice(from, from + pathsAtOnce).map(async ({ path, name }) => {
+      const objections = await objectionsAt(source, path, body, read)
+      return objections.map((each) => ({ ...each, text: `${name}: ${each.text}` }))
+    })
+    found.push(...(await Promise.all(some)).flat())
+  }
+  return found
+}
+
+async function objectionsAt(
+  source: ObjectionSource,
+  path: Path,
+  own: Pick<ProposeBody, 'changeId' | 'clusterId'>,
+  read: Pick<ReadOptions, 'local'>,
+): Promise<readonly Objection[]> {
+  const query = { ...read, prefix: path, limit: readMax }
+  // Vetoes are asked for by themselves, so that a heap of newer proposals does not hide them.
+  const { value: vetoed } = await source.listChanges({ ...query, states: ['REJECTED'] })
+  const { value: latest } = await source.listChanges(query)
+  const { value: writes } = await source.history(path, { ...read, limit: readMax })
+  const others = [...vetoed, ...latest].filter(
+    ({ changeId, activatedIndex }) => changeId !== own.changeId && activatedIndex == null,
+  )
+  const objections = writes.filter((write) => approvedBy(write) === null).map(revocationIn)
+  for (const changeId of new Set(others.map((each) => each.changeId))) {
+    const found = await source.getChange(changeId, read).catch((thrown: unknown) => {
+      // One person can bloat a change below feature level 11. That must not keep others from approving.
+      if (thrown instanceof CountersignError && thrown.code === 'TOO_LARGE') return null
+      throw thrown
+    })
+    if (found === null) {
+      const text = `Change ${changeId.slice(0, 8)} is too large to read. It may have been rejected.`
+      objections.push({ kind: 'rejected', changeId, text })
+      continue
+    }
+    const { value: change } = found
+    const objection = objectionIn(change)
+    if (objection?.kind === 'rejected' && setsPath(change, own.clusterId, path)) {
+      objections.push(objection)
+    }
+  }
+  return objections
+}
