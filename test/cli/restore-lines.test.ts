@@ -1,6 +1,7 @@
 /** Whoever is asked to sign a restore sees what it says, and nothing that it makes of his terminal. */
+import fc from 'fast-check'
 import t from 'tap'
-import type { RecoverBody } from '../../src/approval/index.js'
+import { stateOldCluster, type GenesisNode, type RecoverBody } from '../../src/approval/index.js'
 import { restoreLines, unsigned } from '../../src/cli/restore/restore-file.js'
 import { nodeOf } from '../state-machine/world.js'
 
@@ -14,5 +15,56 @@ await t.test('no text of the document leaves its line', (t) => {
   }
   const lines = restoreLines(body, unsigned(body))
   t.notMatch(lines.join(''), /[\p{Cc}\p{Cf}]/u)
+  t.end()
+})
+
+const hex = (digits: number) => fc.stringMatching(new RegExp(`^[0-9a-f]{${String(digits)}}$`))
+const word = fc.stringMatching(/^[a-z]{1,8}$/)
+const count = fc.integer({ min: 1, max: 2_000_000_000 })
+const time = fc.integer({ min: 1_767_000_000_000, max: 1_767_000_002_000 })
+
+/** The types ask for a row here when a field is added. */
+type Fields<Of> = { readonly [Name in keyof Of]-?: fc.Arbitrary<Of[Name]> }
+
+const nodeFields: Fields<GenesisNode> = {
+  ...{ id: word, owner: word, address: word, role: fc.constantFrom('voter', 'learner') },
+  ...{ incarnation: hex(32), nodeKey: hex(60), logKey: hex(60), cosignerKey: hex(60) },
+}
+
+const fields: Fields<Omit<RecoverBody, 'v'>> = {
+  ...{ clusterId: hex(64), root: hex(64), post: hex(64), origin: word.map((id) => `shop/${id}`) },
+  ...{ epoch: count, size: count, revision: count, index: count, term: count, featureLevel: count },
+  ...{ logTime: time, at: time },
+  nodes: fc.array(fc.record(nodeFields), { minLength: 1, maxLength: 3 }),
+  reason: fc
+    .constantFrom('gone', 'silent', 'lives', null)
+    .chain((old) => word.map((text) => (old === null ? text : stateOldCluster(text, old)))),
+}
+
+/** Without the digests, which change with anything and tell a reader nothing. */
+function shown(body: Omit<RecoverBody, 'v'>): string {
+  const whole = { ...body, v: 1 } as const
+  return restoreLines(whole, unsigned(whole))
+    .filter((line) => !/^ {2}(name|short code) /.test(line))
+    .join('\n')
+}
+
+await t.test('a change of any one field changes what the signer reads', (t) => {
+  const differs = (one: object, other: object) => JSON.stringify(one) !== JSON.stringify(other)
+  const property = fc.property(fc.record(fields), fc.record(fields), (body, other) => {
+    const [first, ...rest] = body.nodes as [GenesisNode]
+    const edits = [
+      ...Object.entries(other).map(([name, value]) => ({ [name]: value })),
+      ...Object.entries(other.nodes[0] ?? {}).map(([name, value]: [string, unknown]) => ({
+        nodes: [{ ...first, [name]: value }, ...rest],
+      })),
+    ]
+    return edits
+      .map((edit) => ({ ...body, ...edit }))
+      .every((edited) => differs(body, edited) === (shown(body) !== shown(edited)))
+  })
+  t.doesNotThrow(() => {
+    fc.assert(property, { numRuns: 50 })
+  })
   t.end()
 })

@@ -1,9 +1,10 @@
 /** Edges of a cluster that was restored from a backup which lacks what they have seen. */
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { minute } from '../state-machine/world.js'
+import { json, minute, signerOf } from '../state-machine/world.js'
 import { until } from '../node/in-process-cluster.js'
 import { ReceiptWorld } from '../audit/receipt/receipt-world.js'
+import { EdgeStore } from '../../src/storage/index.js'
 import { above, edgeBelow, type Above } from './above.js'
 
 /** What is in the backup. */
@@ -88,4 +89,85 @@ await t.test('a restore that too few people have signed is none', async (t) => {
   const below = await edgeBelow(t, on.world, { join: [on.address], directory })
   await until(() => below.edge.status().above.problem?.code === 'UNPROVEN')
   t.same(await below.get('/config/prod/both'), [200, 2])
+})
+
+const impatient = { checkpointEveryMs: 20, followAgainMs: 10, refusedForMs: 0 }
+
+/** An edge of this folder meets the cluster; resolves with why it cannot follow. */
+async function refusing(t: Test, on: Above, directory: string) {
+  const below = await edgeBelow(t, on.world, { join: [on.address], directory, pace: impatient })
+  await until(() => below.edge.status().stuck?.code === 'UNPROVEN')
+  return { ...below, why: below.edge.status().stuck?.message }
+}
+
+await t.test('an edge takes no drill, says so, and is ready again with production', async (t) => {
+  const { directory, old } = await before(t)
+  const drill = backedUp()
+  drill.restore('lives')
+  const met = await refusing(t, await above(t, drill), directory)
+  t.match(await met.get('/readyz'), [503, { error: { message: /cannot follow.*restore drill/ } }])
+  t.same(await met.get('/config/prod/both'), [200, 2], 'it serves what it has')
+  await met.edge.stop()
+  const back = await edgeBelow(t, old.world, { join: [old.address], directory, pace: impatient })
+  const revision = old.write('/prod/both', 3)
+  await until(() => back.edge.status().revision === revision)
+  t.match(await back.get('/readyz'), [200])
+})
+
+await t.test('the copy of a drill is dropped where the drill is not named', async (t) => {
+  const { directory, old } = await before(t)
+  const drill = backedUp()
+  drill.restore('lives')
+  const on = await above(t, drill)
+  const revision = on.write('/prod/practice', 1)
+  const { restores } = drill
+  const practice = await edgeBelow(t, drill, { join: [on.address], directory, restores })
+  await until(() => practice.edge.status().revision === revision)
+  await practice.edge.stop()
+  const back = await edgeBelow(t, old.world, { join: [old.address], directory })
+  await until(() => back.edge.status().ready)
+  t.same(await back.get('/config/prod/both'), [200, 2])
+  t.match(await back.get('/config/prod/practice'), [404])
+})
+
+await t.test('keys that the edge knows as revoked restore nothing', async (t) => {
+  const old = await above(t, backedUp())
+  const key = `/sys/keys/${signerOf('bob').keyId}`
+  const revoked = json({ ...(old.world.value(key) as object), status: 'revoked' })
+  const revision = old.write(key, revoked)
+  const directory = path.join(t.testdir(), 'edge')
+  const { edge } = await edgeBelow(t, old.world, { join: [old.address], directory })
+  await until(() => edge.status().ready && edge.status().revision === revision)
+  await edge.stop()
+  const on = await above(t, restoredWorld())
+  const { why } = await refusing(t, on, directory)
+  t.match(why, `--restore ${on.world.restores.join()}`)
+})
+
+await t.test('a new edge needs the name, and so does a document without a statement', async (t) => {
+  const { directory } = await before(t)
+  const unmarked = backedUp()
+  unmarked.restore(null)
+  for (const [world, folder] of [
+    [restoredWorld(), `${directory}-new`],
+    [unmarked, directory],
+  ] as const) {
+    const { why } = await refusing(t, await above(t, world), folder)
+    t.match(why, `--restore ${world.restores.join()}`)
+  }
+})
+
+await t.test('a restore that an edge has stored needs no name, also in the older layout', async (t) => {
+  const on = await above(t, restoredWorld())
+  const place = { join: [on.address], directory: path.join(t.testdir(), 'edge') }
+  const first = await edgeBelow(t, on.world, { ...place, restores: on.world.restores })
+  await until(() => first.edge.status().ready && first.edge.status().revision > restoredFrom)
+  await first.edge.stop()
+  const store = await EdgeStore.open(place.directory, on.world.clusterId)
+  await store.write([{ key: 'receipt/restore', content: null }])
+  await store.close()
+  const again = await edgeBelow(t, on.world, place)
+  const revision = on.write('/prod/both', 3)
+  await until(() => again.edge.status().revision === revision)
+  t.same(await again.get('/config/prod/both'), [200, 3])
 })
