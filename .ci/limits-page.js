@@ -480,6 +480,11 @@ const sections = [
       connectionsMax: ['connections of the gRPC port', 'the new one is closed'],
       streamsPerConnectionMax: ['calls and watches on one of them', 'the next one waits'],
       callsInFlightMax: ['calls in progress, in total', '`BUSY`'],
+      refusedForMs: [
+'time in which an edge refuses all that it is sent, for each upstream up to three',
+'it is not ready',
+],
+      refusalKeptMs: ['time since the last refusal', 'the upstreams count as down, and the edge is ready'],
       answerMs: ['time for an upstream node or edge to answer', 'another one is asked'],
       staleMs: ['age of the data', 'another upstream is tried'],
       checkpointEveryMs: ['poll interval for the latest checkpoint', '-'],

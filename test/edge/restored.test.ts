@@ -134,7 +134,10 @@ await t.test('keys that the edge knows as revoked restore nothing', async (t) =>
   const old = await above(t, backedUp())
   const key = `/sys/keys/${signerOf('bob').keyId}`
   const revoked = json({ ...(old.world.value(key) as object), status: 'revoked' })
-  const revision = old.write(key, revoked)
+  const laptop = signerOf('bob, new laptop')
+  const added = json(old.world.newKey('bob', laptop))
+  const changeId = old.world.activated({ [key]: revoked, [`/sys/keys/${laptop.keyId}`]: added })
+  const revision = old.world.change(changeId).activation?.index
   const directory = path.join(t.testdir(), 'edge')
   const { edge } = await edgeBelow(t, old.world, { join: [old.address], directory })
   await until(() => edge.status().ready && edge.status().revision === revision)

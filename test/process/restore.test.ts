@@ -8,6 +8,7 @@ import { launch } from '../../cluster/launch.js'
 import { loopbackHosts } from '../../cluster/loopback.js'
 import { programPath, runProgram } from '../../cluster/program.js'
 import { Stage, type Outcome } from '../../cluster/stage.js'
+import { readRestoreFile, unsigned, writeRestoreFile } from '../../src/cli/restore/restore-file.js'
 import { connect } from '../../src/client/index.js'
 import { onlyThorough } from '../thorough.js'
 
@@ -19,6 +20,11 @@ async function restored(t: Test, stage: Stage, source: readonly string[]) {
   const nodes = hosts.flatMap((host, n) => ['--node', `new-${n + 1}=${host}`])
   const prepared = await say('restore', 'prepare', ...source, ...nodes, '--reason', 'Fire')
   t.ok(prepared.ok, JSON.stringify(prepared))
+  const { body } = await readRestoreFile(path.join(directory, 'restore.json'))
+  const swapped = path.join(directory, 'swapped.json')
+  await writeRestoreFile(swapped, unsigned({ ...body, post: 'ab'.repeat(32) }))
+  const refused = await say('restore', 'sign', swapped, '--as', 'alice')
+  t.match(refused, { error: { code: 'CONTENT_MISMATCH' } }, 'nobody signs another state')
   t.match(await say('restore', 'sign', '--as', 'alice'), { ok: true })
   const early = await say('restore', 'finish', ...source)
   t.match(early, { ok: false, error: { code: 'NOT_APPROVED' } }, 'nobody restores alone')

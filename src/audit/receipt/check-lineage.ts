@@ -5,8 +5,10 @@
  */
 import {
   decodeBody,
+  epochPath,
   featureLevelMax,
   grantTermsOf,
+  isInDrill,
   levelOfSafeguards,
   type Genesis,
   type Id,
@@ -76,6 +78,7 @@ function faultOf(receipt: Receipt, claims: Claims, cluster: Cluster): ReceiptFin
   const proposal = { body, contentDigest: facts.contentDigest }
   const { floor } = cluster.genesis
   try {
+    checkEpoch(body, cluster)
     const state = stateAfter(before, cluster)
     takeChange(state, proposal, receipt, { floor, isVerified: true })
     if (claims.takenBack !== null) proveRestored(claims.takenBack, proposal, salts, state)
@@ -117,13 +120,14 @@ function stateAfter(steps: readonly LineageStep[], cluster: Cluster): LineageSta
 function takeSteps(
   state: LineageState,
   steps: readonly LineageStep[],
-  { clusterId, genesis: { floor } }: Cluster,
+  cluster: Cluster,
   earlier: number,
 ): void {
+  const { floor } = cluster.genesis
   for (const [at, step] of steps.entries()) {
     try {
       if ('rollback' in step) state.takeRollback(step)
-      else takeChange(state, proposalIn(step, clusterId), step, { floor, isVerified: false })
+      else takeChange(state, proposalIn(step, cluster), step, { floor, isVerified: false })
     } catch (thrown) {
       if (!(thrown instanceof Unproven)) throw thrown
       throw new BrokenStep(`step ${String(earlier + at + 1)}: ${thrown.message}`)
@@ -141,14 +145,23 @@ function takeChange(
   state.takeChange(proposal.body, grantTermsOf(rules, proposal.body).kind === 'granted')
 }
 
-function proposalIn({ revision }: ChangeStep, clusterId: string): Proposal {
+function proposalIn({ revision }: ChangeStep, cluster: Cluster): Proposal {
   const decoded = decodeBody(revision, featureLevelMax)
   if (decoded.kind === 'refused') throw new Unproven(decoded.refusal.message)
   const { signed } = decoded
-  if (signed.word !== 'propose' || signed.body.clusterId !== clusterId) {
+  if (signed.word !== 'propose' || signed.body.clusterId !== cluster.clusterId) {
     throw new Unproven('it is not a proposal of this cluster')
   }
+  checkEpoch(signed.body, cluster)
   return { body: signed.body, contentDigest: messageDigest(revision.type, revision.body) }
+}
+
+/** What people approve in a drill has real signatures. Its proposal asserts an epoch that this log has not reached. */
+function checkEpoch({ asserts }: Proposal['body'], { begun, unnamed }: Cluster): void {
+  const signedIn = asserts?.find(({ path }) => path === epochPath)?.modRevision ?? 0
+  if (unnamed === undefined ? signedIn > (begun?.index ?? 0) : isInDrill(signedIn)) {
+    throw new Unproven('the change was signed in a restore drill, or after a later restore')
+  }
 }
 
 /** Detectors write freezes themselves, so a rollback may restore one that no person signed. */

@@ -1,6 +1,7 @@
 import type { Command } from 'commander'
 import {
   epochPath,
+  isDrillName,
   type FederatedCluster,
   type GenesisNode,
   type Person,
@@ -30,7 +31,10 @@ export function define(command: Command, open: OpenSession): void {
     .addHelpText('after', remarks)
     .action(async ({ carry, after, need }: Options) => {
       const session = open()
-      const { clusterId, name } = await session.cluster()
+      const { clusterId, name, restores } = await session.cluster()
+      if (restores.some(isDrillName)) {
+        session.output.warn('this describes a restore drill. A cluster that follows it takes what is approved in the drill')
+      }
       // The other cluster will trust this document, so every value in it is verified.
       const client = await session.client({ proven: true })
       const { value: nodes } = await client.list('/sys/nodes/')

@@ -1,5 +1,5 @@
 /** The value at a path, as text. Values come from others: everything is escaped. */
-import { restoreId } from '../../approval/index.js'
+import { beginningOf } from '../../approval/index.js'
 import { contentLine, valueLines } from '../../client/review/index.js'
 import type { EntryContent } from '../../state-machine/index.js'
 
@@ -14,7 +14,7 @@ export function contentLines(content: Content): string[] {
 }
 
 /** What wrote a value, for people. */
-export function writerText(changeId: string): string {
+export function writerText({ changeId, modRevision }: { readonly changeId: string; readonly modRevision: number }): string {
   if (changeId === '') return 'genesis'
-  return changeId === restoreId ? 'the restore' : `change ${changeId.slice(0, 8)}`
+  return modRevision === beginningOf(modRevision) ? 'the restore' : `change ${changeId.slice(0, 8)}`
 }

@@ -3,6 +3,7 @@
  * the records of the people, with the nodes of the state map that prove them. A receipt is made of it.
  */
 import {
+  beginningOf,
   restoreId,
   restoreProofId,
   seatGroups,
@@ -214,6 +215,8 @@ export function memberChanges(state: State): readonly ActivationEvidence[] {
   for (const [id] of state.nodes.entries()) {
     const path = `/sys/nodes/${id}`
     for (const revision of state.writeIndex.revisions(path)) {
+      // A restore wrote this, whichever change has its id.
+      if (revision === beginningOf(revision)) continue
       const { changeId = '' } = state.writes.get(writeRowId(path, revision)) ?? {}
       const change = state.changes.get(changeId)
       if (change !== undefined) changes.set(changeId, change)

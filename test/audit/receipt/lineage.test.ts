@@ -69,6 +69,9 @@ await t.test('what the nodes make up fails at the lineage, and at no earlier ste
     /^valid genesis/,
     'the same key counts once the admins have approved it',
   )
+  const asserts = [{ path: '/sys/cluster/epoch', modRevision: 1_001_000_000_000 }]
+  const practised = withSteps(receipt, signedStep(world, { ...bringingTheKey, asserts }))
+  t.match(outcome(practised), /^invalid .*restore drill/, 'but not if they did so in a drill')
   t.match(outcome(receipt), /^undecided/, 'and the verifier does not remember that')
   const proofs = new Proofs({ genesis: encodeCanonical(world.genesis as unknown as Json) })
   t.throws(() => proofs.open(bytesOf(renderReceipt(receipt))), { code: 'UNPROVEN' })
