@@ -78,6 +78,7 @@ export function define(command: Command, open: OpenSession): void {
       ])
       output.note(
         'Next: move each folder to its machine and run `countersign node --config <folder>/node.json` there.',
+        'A node that made its own keys gets only `data` from there, and runs `countersign key ack --node` with its enrolment first.',
         old === 'lives'
           ? 'This drill counts only with this cluster.json. Do not hand that file to production.'
           : 'Hand out the new cluster.json: it names this restore. Verifiers that have only genesis.json need --restore with the name above.',

@@ -14,10 +14,10 @@ import { keepMaterial } from '../restore/backup-folder.js'
 import { readClusterDirectory } from '../../client/index.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput, usage } from '../failures.js'
-import { addedNode } from '../founding/added-node.js'
+import { addedNode, enrolledNode, type AddedNodeRequest } from '../founding/added-node.js'
 import { usualKeyFile } from '../founding/authority.js'
 import { exists } from '../founding/draft.js'
-import { checkPlaces, parsePlace } from '../founding/places.js'
+import { planNodes, requestLine } from '../founding/node-request.js'
 import type { NodeAt } from '../nodes/node-certificate.js'
 import {
   addSourceOptions,
@@ -51,8 +51,8 @@ interface Options extends SourceOptions {
 export function define(command: Command, open: OpenSession): void {
   addSourceOptions(command)
     .option(
-      '--node <id=host[:peer:client:status]>',
-      'a new node, with an id that was never used before; repeatable',
+      '--node <request | id=host[:peer:client:status]>',
+      'a new node, with an id that was never used before, as for `init`; repeatable',
       gather,
     )
     .option('--reason <text>', 'why you restore; recorded permanently in the audit log')
@@ -93,8 +93,7 @@ export function define(command: Command, open: OpenSession): void {
           'The reason must not say in brackets what became of the old cluster.',
           'Use --drill or --old-cluster-is-gone for that.',
         )
-      const places = node.map(parsePlace)
-      checkPlaces(places)
+      const places = await planNodes(node, session.resolve)
       // The material may be lost with everything else.
       if (backup !== undefined && !(await exists(path.join(directory, 'cluster.json')))) {
         await keepMaterial(directory, await readClusterDirectory(session.resolve(backup)))
@@ -126,7 +125,7 @@ export function define(command: Command, open: OpenSession): void {
             'Choose another id for this node.',
           )
         }
-        const document = await addedNode({
+        const wanted: AddedNodeRequest = {
           ...{ cluster, place, owner: 'restored', role: 'voter', members: [], dataLater: true },
           folder,
           authorityKeyFile:
@@ -134,8 +133,10 @@ export function define(command: Command, open: OpenSession): void {
           ...(options.listen !== undefined && { listen: options.listen }),
           alsoNames: options.alsoName ?? [],
           nowMs: environment.wallMs(),
-        })
-        nodes.push(document)
+        }
+        const { request } = place
+        if (request !== undefined) output.note(requestLine(request))
+        nodes.push(await (request === undefined ? addedNode(wanted) : enrolledNode(wanted, request)))
       }
       const at = environment.wallMs()
       const wish = {

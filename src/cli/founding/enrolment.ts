@@ -6,12 +6,13 @@ import { mkdir } from 'node:fs/promises'
 import path from 'node:path'
 import type { GenesisNode } from '../../approval/index.js'
 import { certificatesIn } from '../../base/certificates.js'
+import type { ClusterNode } from '../../client/index.js'
 import { Fields } from '../documents/fields.js'
 import { readDocument } from '../documents/read-document.js'
 import { badInput } from '../failures.js'
 import { replaceFile } from '../replace-file.js'
 import { exists } from './draft.js'
-import { parsePlace, placeText, type NodePlace } from './places.js'
+import { hostPort, parsePlace, placeText, type NodePlace } from './places.js'
 
 export type Member = Pick<GenesisNode, 'id' | 'address' | 'incarnation' | 'nodeKey'>
 
@@ -69,6 +70,14 @@ export async function readEnrolment(file: string): Promise<Enrolment> {
   }
   fields.end()
   return enrolment
+}
+
+/** Its entry for cluster.json. Null: this cluster folder has no enrolment of it. */
+export async function enrolledPlace(directory: string, id: string): Promise<ClusterNode | null> {
+  const file = enrolmentFileOf(directory, id)
+  if (!(await exists(file))) return null
+  const { host, clientPort, statusPort } = (await readEnrolment(file)).place
+  return { id, client: hostPort(host, clientPort), status: hostPort(host, statusPort) }
 }
 
 export interface Certified {

@@ -89,7 +89,7 @@ export async function proposeNewNode(
     options.place === undefined
       ? path.join(session.directory, 'nodes', id)
       : session.resolve(options.place)
-  const document =
+  const document: GenesisNode =
     handed === null
       ? await addedNode({
           ...{ ...common, place, folder, nowMs: session.environment.wallMs() },

@@ -24,6 +24,7 @@ import {
   type ClusterNode,
 } from '../../client/index.js'
 import { badInput, usage } from '../failures.js'
+import { enrolledPlace } from '../founding/enrolment.js'
 import { exists } from '../founding/draft.js'
 import { jsonText } from '../founding/material.js'
 import { certificateAt, type NodeAt } from '../nodes/node-certificate.js'
@@ -202,7 +203,7 @@ export async function foundNodes(
     if (!(await exists(data))) {
       await initialiseDataDirectory({ directory: data, clusterId, nodeId, incarnation, epoch })
     }
-    nodes.push(await placeOf(folder, nodeId))
+    nodes.push((await enrolledPlace(directory, nodeId)) ?? (await placeOf(folder, nodeId)))
   }
   const file = path.join(directory, 'cluster.json')
   const cluster = JSON.parse(textIn(await readFile(file))) as ClusterFile
