@@ -26,7 +26,10 @@ export class FairShare {
 
   /** Evicts claims until the rest fits. This claim can be among them. */
   add(claim: Claim, amount: number): void {
-    const holder = this.#holders.get(claim.address) ?? { total: 0, claims: new Map<Claim, number>() }
+    const holder = this.#holders.get(claim.address) ?? {
+      total: 0,
+      claims: new Map<Claim, number>(),
+    }
     this.#holders.set(claim.address, holder)
     holder.claims.set(claim, (holder.claims.get(claim) ?? 0) + amount)
     holder.total += amount

@@ -70,7 +70,9 @@ export function fieldsReadFor({ podSpecs, images }: ImageFields): readonly strin
 export function imagesIn(object: unknown, { podSpecs, images }: ImageFields): readonly ImageUse[] {
   const uses: ImageUse[] = []
   const add = (start: unknown, steps: readonly string[], place: string): void => {
-    visit(start, steps, (value) => uses.push({ place, image: typeof value === 'string' ? value : null }))
+    visit(start, steps, (value) =>
+      uses.push({ place, image: typeof value === 'string' ? value : null }),
+    )
   }
   for (const spec of podSpecs) {
     for (const { list, field, what } of inPodSpec) {

@@ -71,7 +71,9 @@ export function readReview(
   const { name, generateName } = membersOf(membersOf(request['object'])['metadata'])
   return {
     ...{ uid, namespace },
-    ...(fields === undefined ? { object: request['object'], oldObject: null } : objectsIn(body, fields)),
+    ...(fields === undefined
+      ? { object: request['object'], oldObject: null }
+      : objectsIn(body, fields)),
     operation: short(request['operation']),
     kind,
     subResource: short(request['subResource']),

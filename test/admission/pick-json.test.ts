@@ -12,7 +12,16 @@ const pick = (text: string, valuesMax = 10_000): unknown =>
 
 await t.test('it finds the images that JSON.parse finds, however the text is written', (t) => {
   const space = fc.constantFrom('', '', ' ', '\r\n\t')
-  const name = fc.constantFrom('a', 'a', '\\u0061', 'containers', 'image', 'im\\u0061ge', 'name', 'b')
+  const name = fc.constantFrom(
+    'a',
+    'a',
+    '\\u0061',
+    'containers',
+    'image',
+    'im\\u0061ge',
+    'name',
+    'b',
+  )
   const scalar = fc.constantFrom('null', 'true', '-1e3', '""', '"x"', '"é\\\\"', '"\\"]}"', '"[{,"')
   const { value } = fc.letrec<{ value: string; object: string }>((tie) => ({
     value: fc
@@ -29,7 +38,9 @@ await t.test('it finds the images that JSON.parse finds, however the text is wri
       .map((parts) => parts.join('')),
     object: fc
       .array(fc.tuple(space, name, space, tie('value')), { maxLength: 4 })
-      .map((members) => `{${members.map(([a, key, b, inner]) => `${a}"${key}"${b}:${inner}`).join()}}`),
+      .map(
+        (members) => `{${members.map(([a, key, b, inner]) => `${a}"${key}"${b}:${inner}`).join()}}`,
+      ),
   }))
   const placed = fc.tuple(
     fc.constantFrom('%', '{"a":%}', '{"a":{"containers":[%]}}', '{"a":{"a":[%]}}'),
@@ -64,7 +75,11 @@ await t.test('only what is read counts towards the limit', (t) => {
   const deep = '['.repeat(100_000) + ']'.repeat(100_000)
   t.same(pick(`{"b":${deep},"c":[${'{},'.repeat(100_000)}0],"a":1}`, 2), { a: 1 })
   t.ok(pick('{"a":{"containers":[0,0]}}', 5))
-  for (const text of ['{"a":{"containers":[0,0,0]}}', `{${'"a":0,'.repeat(5)}`, `{${'"\\n":0,'.repeat(5)}`]) {
+  for (const text of [
+    '{"a":{"containers":[0,0,0]}}',
+    `{${'"a":0,'.repeat(5)}`,
+    `{${'"\\n":0,'.repeat(5)}`,
+  ]) {
     t.throws(() => pick(text, 5), new TooManyValues(), text)
   }
   t.end()

@@ -231,7 +231,9 @@ await t.test('the largest stored objects pass, and a heavier one is denied unrea
   const container = (n: number) => ({ name: `c${n}`, image: imageOf(1) })
   // Each fills the 1.5 MiB that etcd takes.
   t.ok((await update({ containers: [{ ...container(0), args: Array(780_000).fill('') }] })).allowed)
-  t.ok((await update({ containers: Array.from({ length: 15_000 }, (_, n) => container(n)) })).allowed)
+  t.ok(
+    (await update({ containers: Array.from({ length: 15_000 }, (_, n) => container(n)) })).allowed,
+  )
   t.match(await update({ containers: Array(admissionLimits.valuesReadMax / 2).fill({}) }), {
     ...{ uid: 'uid-1', allowed: false },
     status: { message: /more than 131072 values/ },

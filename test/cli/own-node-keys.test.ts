@@ -13,13 +13,17 @@ import { loneMachine, type LoneMachine } from './lone-machine.js'
 import { run, type Ran } from './terminal.js'
 
 const [host = '', otherHost = ''] = loopbackHosts(2)
-const requestOf = (id: string, machine = 'machine'): string => `../${machine}/${id}/${id}.node-request.json`
-const enrolmentOf = (id: string): string => `../founder/.countersign/enrolments/${id}.enrolment.json`
+const requestOf = (id: string, machine = 'machine'): string =>
+  `../${machine}/${id}/${id}.node-request.json`
+const enrolmentOf = (id: string): string =>
+  `../founder/.countersign/enrolments/${id}.enrolment.json`
 
 async function scene(t: Test) {
   const root = t.testdir({ founder: {}, machine: {}, other: {} })
-  const on = (where: string) => (line: string, client?: LoneMachine): Promise<Ran> =>
-    run(line.split(' '), { workingDirectory: path.join(root, where), ...(client && { client }) })
+  const on =
+    (where: string) =>
+    (line: string, client?: LoneMachine): Promise<Ran> =>
+      run(line.split(' '), { workingDirectory: path.join(root, where), ...(client && { client }) })
   const at = (file: string): string => path.join(root, 'machine', file)
   const machine = on('machine')
   const made = await machine(`key new --node a=${host} --listen 0.0.0.0 --json`)
@@ -51,7 +55,11 @@ await t.test('the founder gets no key of the node, also not by a renewal', async
 
   t.notMatch((await founder('certificate renew')).stdout, 'certificate.key.pem')
   const certificate = await read('../founder/.countersign/renewed/a/certificate.pem')
-  const identity = { certificate, ca: await read('a/ca.pem'), key: await read('a/certificate.key.pem') }
+  const identity = {
+    certificate,
+    ca: await read('a/ca.pem'),
+    key: await read('a/certificate.key.pem'),
+  }
   t.equal(identityProblem(identity, { nowMs: Date.now(), name: 'shop.example' }), null)
   t.same(await privateKeysIn(path.join(root, 'founder')), ['ca.key.pem'])
 
@@ -79,10 +87,16 @@ await t.test('a request counts only as all its keys have signed it', async (t) =
   t.equal(forged.length, 15)
   for (const request of forged) {
     await writeFile(at('forged.json'), JSON.stringify(request))
-    t.match((await founder('init --example --node ../machine/forged.json')).stderr, 'is not signed by its')
+    t.match(
+      (await founder('init --example --node ../machine/forged.json')).stderr,
+      'is not signed by its',
+    )
   }
   await other('key new --node b=a.NODE')
-  t.match((await founder(`init --example --node ${requestOf('b', 'other')}`)).stderr, 'ends in .node')
+  t.match(
+    (await founder(`init --example --node ${requestOf('b', 'other')}`)).stderr,
+    'ends in .node',
+  )
   t.same(await readdir(path.join(root, 'founder')), [])
 })
 
@@ -106,10 +120,14 @@ await t.test('the node refuses a genesis or certificate with other keys', async 
   const before = await readdir(at('a'))
   for (const [said, edit] of [
     ...['nodeKey', 'logKey', 'cosignerKey'].map(
-      (field) => [`another ${field}`, withGenesis({ nodes: [{ ...a, [field]: publicKey }, b] })] as const,
+      (field) =>
+        [`another ${field}`, withGenesis({ nodes: [{ ...a, [field]: publicKey }, b] })] as const,
     ),
     ['another key for detector-a', withGenesis({ keys })],
-    ['does not match the certificate', { certificate: await read('../founder/.countersign/nodes/b/certificate.pem') }],
+    [
+      'does not match the certificate',
+      { certificate: await read('../founder/.countersign/nodes/b/certificate.pem') },
+    ],
   ] as const) {
     await writeFile(at('forged.json'), JSON.stringify({ ...honest, ...edit }))
     t.match((await machine('key ack --node forged.json')).stderr, said)
@@ -130,20 +148,26 @@ await t.test('node add and node replace take a request, and show approvers its c
   const changeId = String((await sign(`${add} --learner`)).json.result['changeId'])
   t.match((await founder(`approve ${changeId} --as bob --yes`, client)).stderr, code)
   await sign(`approve ${changeId} --as carol`)
-  t.match(await machine(`key ack --node ${enrolmentOf('a')}`), { exit: 0, stderr: 'person add detector-a' })
+  t.match(await machine(`key ack --node ${enrolmentOf('a')}`), {
+    exit: 0,
+    stderr: 'person add detector-a',
+  })
   t.match(await loadNodeConfig({ file: at('a/node.json') }), {
     join: true,
     members: [{ id: 'first' }, { id: 'a' }],
   })
   t.ok(new X509Certificate(await read('a/certificate.pem')).checkIP(host))
-  const service = 'person add analyser-a --as alice --kind service --key-file ../machine/a/analyser.key-request.json'
+  const service =
+    'person add analyser-a --as alice --kind service --key-file ../machine/a/analyser.key-request.json'
   t.match((await sign(service)).json.result, { state: 'OPEN' })
 
   const swapped = await sign(`node add a --as alice --key-file ${requestOf('a', 'other')}`)
   t.match(swapped.json.error.message, 'with other keys')
   await mkdir(at('volume'))
   await machine(`key new --node c=${host}:1:2:3 --place volume`)
-  const replace = await sign('node replace a --with c --learner --as alice --key-file ../machine/volume/c.node-request.json')
+  const replace = await sign(
+    'node replace a --with c --learner --as alice --key-file ../machine/volume/c.node-request.json',
+  )
   t.match(replace.json.result, { state: 'OPEN' })
   t.match((await machine(`key ack --node ${enrolmentOf('c')}`)).stderr, '--place')
   t.equal((await machine(`key ack --node ${enrolmentOf('c')} --place volume`)).exit, 0)

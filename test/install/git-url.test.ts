@@ -41,12 +41,14 @@ async function send(from: string, to: string): Promise<void> {
 await t.test('the line of the README installs the command and the libraries', async (t) => {
   const [, line = ''] = /\*\*Install\*\* with `([^`]+)`/.exec(readRepositoryFile('README.md')) ?? []
   t.match(readRepositoryFile('docs/operating.md'), `\n${line}\n`, 'the manual has the same line')
-  await shell('office', line.replace('URL', pathToFileURL(repositoryRoot).href)).catch((error: unknown) => {
-    const { stderr } = error as { readonly stderr: string }
-    const isOffline = /ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ETIMEDOUT|ENETUNREACH/.test(stderr)
-    if (!isOffline) throw error
-    throw new Error('This test needs the npm registry, and it does not answer from here.')
-  })
+  await shell('office', line.replace('URL', pathToFileURL(repositoryRoot).href)).catch(
+    (error: unknown) => {
+      const { stderr } = error as { readonly stderr: string }
+      const isOffline = /ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ETIMEDOUT|ENETUNREACH/.test(stderr)
+      if (!isOffline) throw error
+      throw new Error('This test needs the npm registry, and it does not answer from here.')
+    },
+  )
   t.match(await shell('office', 'command -v countersign'), prefix)
   const packages = path.join(prefix, 'lib', 'node_modules')
   t.ok((await readdir(path.join(packages, 'countersign', 'dist'))).includes('types'))

@@ -44,7 +44,13 @@ await run('npm', ['pack', '--pack-destination', folder], { cwd: repositoryRoot }
 const [packed = ''] = readdirSync(folder).filter((name) => name.endsWith('.tgz'))
 // It needs no other package, so npm asks no registry.
 // Said plainly: npm hands its own settings down to what it runs.
-const install = ['install', '--offline', '--ignore-scripts', '--loglevel=notice', path.join(folder, packed)]
+const install = [
+  'install',
+  '--offline',
+  '--ignore-scripts',
+  '--loglevel=notice',
+  path.join(folder, packed),
+]
 const { stdout, stderr } = await run('npm', install, { cwd: folder })
 linkPackagesOfUser(folder)
 

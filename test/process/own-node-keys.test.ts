@@ -39,7 +39,15 @@ async function machine(id: string) {
 
 await t.test('a node joins a running cluster', async (t) => {
   const own = await machine('own')
-  const added = await stage.countersign('node', 'add', 'own', '--key-file', own.request, '--as', 'alice')
+  const added = await stage.countersign(
+    'node',
+    'add',
+    'own',
+    '--key-file',
+    own.request,
+    '--as',
+    'alice',
+  )
   const changeId = added.ok ? String(added.result['changeId']) : ''
   for (const by of ['bob', 'carol']) await stage.countersign('approve', changeId, '--as', by)
   t.equal((await own.acknowledge()).code, 0)
@@ -50,25 +58,37 @@ await t.test('a node joins a running cluster', async (t) => {
   })
 })
 
-await t.test('a restored node starts from the data that it is given, with its own keys only', async (t) => {
-  const backup = ['--backup', path.join(machines, 'backup')]
-  await stage.carry('Kept', { '/prod/kept': 1 })
-  await stage.countersign('backup', path.join(machines, 'backup'))
-  await Promise.all(stage.cluster.nodes.map((node) => node.kill()))
-  const fresh = await machine('fresh')
-  await stage.countersign('restore', 'prepare', ...backup, '--node', fresh.request, '--reason', 'Fire')
-  for (const by of ['alice', 'bob']) await stage.countersign('restore', 'sign', '--as', by, ...backup)
-  t.match(await stage.countersign('restore', 'finish', ...backup), { ok: true })
-  t.match((await fresh.acknowledge()).stderr, 'its data is not in')
-  const data = path.join(stage.directory, 'nodes', 'fresh', 'data')
-  await cp(data, path.join(fresh.folder, 'data'), { recursive: true })
-  t.equal((await fresh.acknowledge()).code, 0)
-  await fresh.running(async () => {
-    t.match(await stage.countersign('get', '/prod/kept'), { ok: true })
-  })
+await t.test(
+  'a restored node starts from the data that it is given, with its own keys only',
+  async (t) => {
+    const backup = ['--backup', path.join(machines, 'backup')]
+    await stage.carry('Kept', { '/prod/kept': 1 })
+    await stage.countersign('backup', path.join(machines, 'backup'))
+    await Promise.all(stage.cluster.nodes.map((node) => node.kill()))
+    const fresh = await machine('fresh')
+    await stage.countersign(
+      'restore',
+      'prepare',
+      ...backup,
+      '--node',
+      fresh.request,
+      '--reason',
+      'Fire',
+    )
+    for (const by of ['alice', 'bob'])
+      await stage.countersign('restore', 'sign', '--as', by, ...backup)
+    t.match(await stage.countersign('restore', 'finish', ...backup), { ok: true })
+    t.match((await fresh.acknowledge()).stderr, 'its data is not in')
+    const data = path.join(stage.directory, 'nodes', 'fresh', 'data')
+    await cp(data, path.join(fresh.folder, 'data'), { recursive: true })
+    t.equal((await fresh.acknowledge()).code, 0)
+    await fresh.running(async () => {
+      t.match(await stage.countersign('get', '/prod/kept'), { ok: true })
+    })
 
-  const keyFile = (name: string): string => path.join(fresh.folder, `${name}.key.pem`)
-  await rename(keyFile('detector'), keyFile('cosigner'))
-  const { stdout, stderr } = await runProgram(fresh.start)
-  t.match(stdout + stderr, 'is not the cosigner key registered for fresh')
-})
+    const keyFile = (name: string): string => path.join(fresh.folder, `${name}.key.pem`)
+    await rename(keyFile('detector'), keyFile('cosigner'))
+    const { stdout, stderr } = await runProgram(fresh.start)
+    t.match(stdout + stderr, 'is not the cosigner key registered for fresh')
+  },
+)

@@ -9,7 +9,10 @@ import { timeText } from '../time.js'
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .option('--node <file>', "on a node's machine: check this enrolment, and complete the node's folder")
+    .option(
+      '--node <file>',
+      "on a node's machine: check this enrolment, and complete the node's folder",
+    )
     .option('--place <folder>', 'with --node: the folder of the node (default: ./<id>)')
     .addHelpText(
       'after',

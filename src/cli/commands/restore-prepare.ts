@@ -136,7 +136,9 @@ export function define(command: Command, open: OpenSession): void {
         }
         const { request } = place
         if (request !== undefined) output.note(requestLine(request))
-        nodes.push(await (request === undefined ? addedNode(wanted) : enrolledNode(wanted, request)))
+        nodes.push(
+          await (request === undefined ? addedNode(wanted) : enrolledNode(wanted, request)),
+        )
       }
       const at = environment.wallMs()
       const wish = {

@@ -16,7 +16,14 @@ import { authorityOf } from './authority.js'
 import { draftBeside, exists, refuseExisting, syncFolder, writeFileSynced } from './draft.js'
 import { memberOf, writeEnrolment, type Member } from './enrolment.js'
 import { detectorOf, detectorsGroup } from './genesis.js'
-import { certifyRequest, jsonText, namesOf, newNodeKeys, nodeDocument, writeNodeFolder } from './material.js'
+import {
+  certifyRequest,
+  jsonText,
+  namesOf,
+  newNodeKeys,
+  nodeDocument,
+  writeNodeFolder,
+} from './material.js'
 import type { NodeRequest } from './node-request.js'
 import { nodeFile, type NodePlace } from './places.js'
 
@@ -108,8 +115,12 @@ export async function serviceRequests(
   { id, ...holder }: { readonly id: string; readonly clusterId: string; readonly nowMs: number },
   keys: { readonly analyser: Signer; readonly detector: Signer },
 ): Promise<readonly (readonly [name: string, text: string])[]> {
-  const analyser = await makeKeyRequest({ ...holder, person: analyserOf(id) }, keys.analyser, ['analyse'])
-  const detector = await makeKeyRequest({ ...holder, person: detectorOf(id) }, keys.detector, ['detect'])
+  const analyser = await makeKeyRequest({ ...holder, person: analyserOf(id) }, keys.analyser, [
+    'analyse',
+  ])
+  const detector = await makeKeyRequest({ ...holder, person: detectorOf(id) }, keys.detector, [
+    'detect',
+  ])
   return [
     [analyserRequestFile, jsonText(analyser)],
     [detectorRequestFile, jsonText(detector)],

@@ -131,7 +131,10 @@ function summaryOf(session: Session, chosen: Asked): string[] {
     `Cluster "${name}", in ${escapeLine(session.directory)}`,
     '  nodes',
     ...places.map(({ id, host, peerPort, request }) =>
- request === undefined ? `    ${id}  ${hostPort(host, peerPort)}  (keys are created on this computer)` : `    ${requestLine(request)}`),
+      request === undefined
+        ? `    ${id}  ${hostPort(host, peerPort)}  (keys are created on this computer)`
+        : `    ${requestLine(request)}`,
+    ),
     '  people (ask each whether `countersign key new` showed the same code)',
     ...founders.map((founder) => `  ${founderLine(founder)}`),
     '  rules',
@@ -168,7 +171,9 @@ function optionsOf(chosen: Asked): string[] {
 function nodeOptions({ places }: Asked): string[] {
   const isUsual = JSON.stringify(places) === JSON.stringify(loopbackPlaces())
   if (isUsual) return []
-  return places.map((place) => `--node ${place.file === undefined ? placeText(place) : shellWord(place.file)}`)
+  return places.map(
+    (place) => `--node ${place.file === undefined ? placeText(place) : shellWord(place.file)}`,
+  )
 }
 
 /** What to type after `init`. */

@@ -38,10 +38,16 @@ export function memberOf({ id, address, incarnation, nodeKey }: Member): Member 
 }
 
 /** `directory`: the cluster folder. */
-export async function writeEnrolment(directory: string, { place, ...rest }: Enrolment): Promise<void> {
+export async function writeEnrolment(
+  directory: string,
+  { place, ...rest }: Enrolment,
+): Promise<void> {
   const file = enrolmentFileOf(directory, place.id)
   await mkdir(path.dirname(file), { recursive: true })
-  await replaceFile(file, `${JSON.stringify({ format: 1, node: placeText(place), ...rest }, null, 2)}\n`)
+  await replaceFile(
+    file,
+    `${JSON.stringify({ format: 1, node: placeText(place), ...rest }, null, 2)}\n`,
+  )
 }
 
 export async function readEnrolment(file: string): Promise<Enrolment> {

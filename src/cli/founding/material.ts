@@ -25,7 +25,13 @@ import { encodeCanonical, toBase64, type Json, type Signer } from '../../signing
 import { generateSigner, writeKeyFile } from '../../signing/key-file.js'
 import { initialiseDataDirectory } from '../../storage/index.js'
 import type { ClusterFile } from '../../client/index.js'
-import { authorityPem, certifyNodeKey, issueNodeCertificate, makeAuthority, type Authority } from './authority.js'
+import {
+  authorityPem,
+  certifyNodeKey,
+  issueNodeCertificate,
+  makeAuthority,
+  type Authority,
+} from './authority.js'
 import { draftBeside, refuseExisting, syncFolder, writeFileSynced, type Draft } from './draft.js'
 import { enrolmentFileOf, writeEnrolment } from './enrolment.js'
 import {
@@ -61,7 +67,11 @@ export interface Founded {
   readonly genesis: Genesis
   readonly directory: string
   /** A node that made its own keys has an `enrolment`, and an empty `folder`. */
-  readonly nodes: readonly { readonly id: string; readonly folder: string; readonly enrolment?: string }[]
+  readonly nodes: readonly {
+    readonly id: string
+    readonly folder: string
+    readonly enrolment?: string
+  }[]
 }
 
 export async function foundCluster(request: FoundingRequest): Promise<Founded> {
@@ -69,7 +79,8 @@ export async function foundCluster(request: FoundingRequest): Promise<Founded> {
   const hasOwnAnalysers = request.founding.people.some(({ id }) => id === analyserId)
   const hasOwnDetectors = request.founding.groups.some(({ name }) => name === detectorsGroup)
   const nodes = request.places.map((place): FoundingNode => {
-    if (place.request !== undefined) return { place, handed: place.request, keys: place.request.keys }
+    if (place.request !== undefined)
+      return { place, handed: place.request, keys: place.request.keys }
     const analyser = hasOwnAnalysers ? null : generateSigner()
     const detector = hasOwnDetectors ? null : generateSigner()
     return { place, handed: null, keys: { ...newNodeKeys(), analyser, detector } }
@@ -79,7 +90,9 @@ export async function foundCluster(request: FoundingRequest): Promise<Founded> {
       withAnalyser(
         request.founding,
         nodes.flatMap(({ keys: { analyser } }) =>
-          analyser === null || hasOwnAnalysers ? [] : [genesisKey(analyserId, analyser, ['analyse'])],
+          analyser === null || hasOwnAnalysers
+            ? []
+            : [genesisKey(analyserId, analyser, ['analyse'])],
         ),
       ),
       nodes.flatMap(({ place: { id }, keys: { detector } }) =>
@@ -206,7 +219,8 @@ export function newNodeKeys(): NodeKeys {
   }
 }
 
-type DocumentKeys = Readonly<Record<'node' | 'log' | 'cosigner', PublicHalf>> & Pick<NodeKeys, 'incarnation'>
+type DocumentKeys = Readonly<Record<'node' | 'log' | 'cosigner', PublicHalf>> &
+  Pick<NodeKeys, 'incarnation'>
 
 function genesisNode(place: NodePlace, keys: DocumentKeys): GenesisNode {
   return nodeDocument(place, keys, { owner: 'founder', role: 'voter' })

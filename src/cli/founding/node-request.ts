@@ -46,7 +46,9 @@ export interface PlannedNode extends NodePlace {
   readonly file?: string
 }
 
-export function eachNodeKey<Key>(make: (name: (typeof nodeKeyNames)[number]) => Key): EachNodeKey<Key> {
+export function eachNodeKey<Key>(
+  make: (name: (typeof nodeKeyNames)[number]) => Key,
+): EachNodeKey<Key> {
   return Object.fromEntries(nodeKeyNames.map((name) => [name, make(name)])) as EachNodeKey<Key>
 }
 

@@ -73,14 +73,21 @@ export async function acceptEnrolment(
   for (const [name, text] of requests) await replaceFile(inFolder(name), text)
   if (!hasData) {
     const { incarnation } = self
-    await initialiseDataDirectory({ directory: inFolder('data'), clusterId, nodeId: id, incarnation })
+    await initialiseDataDirectory({
+      directory: inFolder('data'),
+      clusterId,
+      nodeId: id,
+      incarnation,
+    })
   }
   // It comes last: with it the node can run, and the folder is never given new data again.
   const configuration = inFolder('node.json')
   await replaceFile(
     configuration,
     jsonText(
-      isFounder ? nodeFile(request.place, request.listen) : joiningNodeFile({ ...request, members }, self),
+      isFounder
+        ? nodeFile(request.place, request.listen)
+        : joiningNodeFile({ ...request, members }, self),
     ),
   )
 
@@ -92,7 +99,9 @@ export async function acceptEnrolment(
   output.note(
     'Compare that code with the one that `countersign genesis` shows the others. Then start the node:',
     `  countersign node --config ${shellWord(shortPath(environment, configuration))}`,
-    ...(isFounder || enrolment.restored ? [] : ['It takes part once the change that adds it is approved.']),
+    ...(isFounder || enrolment.restored
+      ? []
+      : ['It takes part once the change that adds it is approved.']),
     ...(hasServices
       ? []
       : [
@@ -112,7 +121,8 @@ async function waitingRequest(folder: string, id: string): Promise<NodeRequest> 
     )
   }
   if (await exists(path.join(folder, 'node.json'))) {
-    const next = 'Start it with `countersign node`. If it has lost its data, use `countersign node replace`.'
+    const next =
+      'Start it with `countersign node`. If it has lost its data, use `countersign node replace`.'
     throw new CountersignError('ALREADY_INITIALISED', `${id} is already enrolled in ${folder}.`, {
       details: { directory: folder, next },
     })

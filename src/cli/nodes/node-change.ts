@@ -14,7 +14,12 @@ import { badInput, usage } from '../failures.js'
 import { addedNode, enrolledNode, serviceSteps } from '../founding/added-node.js'
 import { usualKeyFile } from '../founding/authority.js'
 import { enrolmentFileOf } from '../founding/enrolment.js'
-import { readNodeRequest, requestCode, requestLine, type NodeRequest } from '../founding/node-request.js'
+import {
+  readNodeRequest,
+  requestCode,
+  requestLine,
+  type NodeRequest,
+} from '../founding/node-request.js'
 import { hostPort, type NodePlace } from '../founding/places.js'
 import { proposeChange } from '../changes/propose-change.js'
 import { replaceFile } from '../replace-file.js'
@@ -71,7 +76,10 @@ export async function proposeNewNode(
   const members = await readNodes(client)
   const present = members.find((node) => node.id === id)
   if (handed !== null && present !== undefined && nodeCode(present) !== requestCode(handed)) {
-    throw badInput(`${id} is already a member, with other keys.`, 'Choose an id that was never used before.')
+    throw badInput(
+      `${id} is already a member, with other keys.`,
+      'Choose an id that was never used before.',
+    )
   }
   const role = options.learner === true ? 'learner' : 'voter'
   const common = {
@@ -95,7 +103,9 @@ export async function proposeNewNode(
           ...{ ...common, place, folder, nowMs: session.environment.wallMs() },
           ...(options.listen === undefined ? {} : { listen: options.listen }),
         })
-      : present === undefined ? await enrolledNode(common, handed) : { ...present, role }
+      : present === undefined
+        ? await enrolledNode(common, handed)
+        : { ...present, role }
   await putClusterNode(session.directory, {
     id,
     client: hostPort(place.host, place.clientPort),
@@ -145,7 +155,10 @@ async function handedRequest(
   if (request.place.id !== id) {
     throw badInput(`${keyFile} is the request of ${request.place.id}, not of ${id}.`)
   }
-  session.output.note(requestLine(request), 'Ask its operator whether `key new --node` showed that code.')
+  session.output.note(
+    requestLine(request),
+    'Ask its operator whether `key new --node` showed that code.',
+  )
   return request
 }
 

@@ -17,7 +17,8 @@ export function nodeCode(node: Readonly<Partial<Record<keyof GenesisNode, unknow
 
 /** What an approver has to find out about a node that a change adds. */
 export function newNodeCheck(path: string, content: Written | undefined): string | undefined {
-  if (!path.startsWith('/sys/nodes/') || content === undefined || !('value' in content)) return undefined
+  if (!path.startsWith('/sys/nodes/') || content === undefined || !('value' in content))
+    return undefined
   const node = membersOf(content.value)
   const ask = 'If it made its own keys, ask its operator whether `key new` showed the same.'
   return `New node ${escapeLine(textOf(node['id']))}: its short code is ${nodeCode(node)}. ${ask}`
