@@ -2,6 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import type { Page } from 'playwright-core'
 import t, { type Test } from 'tap'
+import { featureLevelMax } from '../../src/approval/index.js'
 import { decodeKeyRequest, keyDocument } from '../../src/cli/people/key-request.js'
 import type { Json } from '../../src/signing/index.js'
 import { otherOrigins, scopeOf } from '../../src/web/keys/passkey-origins.js'
@@ -12,9 +13,9 @@ import { sceneOf } from './signing-scene.js'
 const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true })
 
 /** On the key view, at an address that takes passkeys. */
-async function withAuthenticator(t: Test, options: object = {}) {
+async function withAuthenticator(t: Test, featureLevel: number, options: object = {}) {
   // The browser signs by its own clock.
-  const world = new World({ genesis: { createdAt: Date.now(), featureLevel: 10 } })
+  const world = new World({ genesis: { createdAt: Date.now(), featureLevel } })
   const here = await sceneOf(t, world, '/key')
   const { page, node } = here
   await page.getByText('Passkeys do not work at an IP address.').waitFor()
@@ -58,8 +59,10 @@ async function withAuthenticator(t: Test, options: object = {}) {
 const signed = (page: Page) => page.getByRole('heading', { name: 'Approved by' }).waitFor()
 
 await t.test('a security key is created, registered, and approves with a touch', async (t) => {
-  const { page, world, register, approve, go, devtools, authenticatorId } =
-    await withAuthenticator(t)
+  const { page, world, register, approve, go, devtools, authenticatorId } = await withAuthenticator(
+    t,
+    featureLevelMax,
+  )
   t.strictSame(await faultsOf(page), [])
   await picture(page, 'passkey-form')
   const key = await register()
@@ -111,7 +114,7 @@ await t.test('a security key is created, registered, and approves with a touch',
 
 await t.test('a synced passkey with Ed25519 is registered as one that can be copied', async (t) => {
   const synced = { defaultBackupEligibility: true, defaultBackupState: true }
-  const { page, node, world, register, approve } = await withAuthenticator(t, synced)
+  const { page, node, world, register, approve } = await withAuthenticator(t, 10, synced)
   // The virtual authenticator takes the first algorithm that it is offered.
   await page.evaluate(`{
     const create = navigator.credentials.create.bind(navigator.credentials)

@@ -4,6 +4,7 @@ import os from 'node:os'
 import path from 'node:path'
 import type { Page } from 'playwright-core'
 import t, { type Test } from 'tap'
+import { featureLevelMax } from '../../src/approval/index.js'
 import { CountersignError } from '../../src/base/errors.js'
 import type { ConfigCallers } from '../../src/node/config/index.js'
 import { writeKeyFile } from '../../src/signing/key-file.js'
@@ -38,7 +39,7 @@ export async function signing(
   callers?: ConfigCallers,
 ): Promise<Signing> {
   // The browser signs by its own clock.
-  const world = new World({ genesis: { createdAt: Date.now() } })
+  const world = new World({ genesis: { createdAt: Date.now(), featureLevel: featureLevelMax } })
   const { changeId } = world.propose({ by: 'alice', title: 'Raise it', set: { '/prod/limit': 25 } })
   world.approve('bob', changeId)
   return { ...(await sceneOf(t, world, view(changeId), callers)), changeId }

@@ -16,7 +16,7 @@ import { countOption, gather } from '../shared-options.js'
 import { verifiedDiff } from '../changes/old-values.js'
 import { diffLines } from '../present/diff.js'
 import { plainJson } from '../present/plain-json.js'
-import { decisionQuestion, proposalQuestion } from '../present/review.js'
+import { decisionQuestion, proposalQuestion, signatoryLines } from '../present/review.js'
 import type { Session } from '../session.js'
 import { sourceOf, withdrawOvertaken, type EarlierChange } from '../settings/earlier-imports.js'
 import { planImport, planLines, type ImportPlan, type Wish } from '../settings/plan-import.js'
@@ -175,7 +175,11 @@ async function importOnce(session: Session, client: CountersignClient, task: Tas
     ])
     return
   }
-  if (prepared.length > 0) output.note(...sheet(output.remarkStyle), '')
+  const [first] = prepared
+  if (first !== undefined) {
+    const { name } = await session.cluster()
+    output.note(...sheet(output.remarkStyle), '', ...signatoryLines(first.message.body, name), '')
+  }
   const titles = overtaken.map(({ change: { title } }) => ({ title }))
   await session.confirm(
     prepared.length > 0 ? proposalQuestion(prepared) : decisionQuestion('withdraw', titles),

@@ -9,6 +9,7 @@ import {
   isSameWritten,
   keyFacts,
   newKeyCheck,
+  newNodeCheck,
   placeFindings,
   unverifiedText,
   wholeContent,
@@ -85,6 +86,7 @@ export function ValueDiff(props: Props) {
   const document = useMemo(() => documentOf(sides), [sides])
   const row = document === undefined ? oneRowOf(difference, sides) : undefined
   const { note = edit === 'changed' ? undefined : edit } = props
+  const nodeCheck = before === undefined ? newNodeCheck(path, after) : undefined
   const hasRevision = before !== undefined && modRevision !== undefined
   return (
     <div class={row === undefined ? 'diff' : 'diff one-row'} data-path={path} tabIndex={-1}>
@@ -96,6 +98,7 @@ export function ValueDiff(props: Props) {
       {unverified !== undefined && (
         <p class="diff-unverified">{unverifiedText(unverified, edit === 'deleted')}</p>
       )}
+      {nodeCheck !== undefined && <Remark text={nodeCheck} />}
       {row !== undefined && (row.length > 0 || unverified === undefined) && <OneRow lines={row} />}
       {row !== undefined && <RiskFindings findings={findings} />}
       {document !== undefined && (
@@ -285,6 +288,13 @@ function remarkOn(path: string, before?: Written, after?: Written): string | und
   return key && `Check the key code. ${key.check}`
 }
 
+/** Commands stand in backticks. */
+function Remark({ text }: { readonly text: string }) {
+  return (
+    <p>{text.split('`').map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>))}</p>
+  )
+}
+
 /** `children`: the same as JSON. */
 function DocumentFacts({
   was,
@@ -317,13 +327,7 @@ function DocumentFacts({
           )
         })}
       </dl>
-      {remark !== undefined && (
-        <p>
-          {remark
-            .split('`')
-            .map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>))}
-        </p>
-      )}
+      {remark !== undefined && <Remark text={remark} />}
       <RiskFindings findings={findings} />
       <button
         type="button"

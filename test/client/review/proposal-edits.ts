@@ -14,12 +14,9 @@ import { fieldEdits, replaced, type FieldEdit } from '../../approval/field-edits
 import { AuditedWorld } from '../../state-machine/audited-world.js'
 import { minute, monday, type ProposeFields } from '../../state-machine/world.js'
 
+// No path has a value yet, so no edit has to wait for the proof of an old one.
 export const world = new AuditedWorld({}, featureLevelMax)
 world.tick(minute)
-world.carry({ by: 'alice', set: { '/prod/d/old': 1, '/prod/p/pool': { max: 20 } } }, [
-  'bob',
-  'carol',
-])
 const real = world.change(world.propose({ by: 'alice' }).changeId)
 
 const part = (value: Json) => encodeDetached(value, '00'.repeat(16))
