@@ -22,6 +22,8 @@ import {
   type Op,
   type Path,
   type ProposeBody,
+  levelOfSafeguards,
+  removedBy,
 } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { compareCodeUnits, type Verify } from '../signing/index.js'
@@ -214,4 +216,12 @@ function checkOneWay(
   if (globs <= limits.oneWayGlobsInClusterMax) return null
   const message = `The services would have ${String(globs)} one-way globs; at most ${String(limits.oneWayGlobsInClusterMax)} are taken.`
   return refusal('TOO_LARGE', message, { globs })
+}
+
+/** From feature level 11 on: whether the change does nothing but take rights away. */
+export function isRemoval(
+  { governance }: ReadContext['state'],
+  { ops }: Pick<ProposeBody, 'ops'>,
+): boolean {
+  return governance.featureLevel >= levelOfSafeguards && removedBy(governance, ops).length > 0
 }

@@ -7,7 +7,7 @@ import { refusal } from '../base/errors.js'
 import type { Hex16, Id, Ms, Path } from '../approval/index.js'
 import { isFrozenBy, later, nextOpening } from '../approval/index.js'
 import { compareCodeUnits } from '../signing/index.js'
-import { checkAfterState, isWeakening, setsClock } from './after-state.js'
+import { checkAfterState, isRemoval, isWeakening, setsClock } from './after-state.js'
 import { lastWriter } from './state/config-tree.js'
 import { evaluateApprovals, missingOf, riskTimeoutOf } from './counted-approvals.js'
 import type { ChangeRow } from './state/records.js'
@@ -79,7 +79,7 @@ export function frozenUntil(context: ReadContext, change: ChangeRow): Ms | undef
 
 /** The freezes that stop this change now, each with the first path of the change that it covers. */
 export function freezesOver(
-  { state }: ReadContext,
+  { state, reader }: ReadContext,
   change: ChangeRow,
 ): readonly { readonly freeze: Id; readonly path: Path; readonly until: Ms }[] {
   const found: { freeze: Id; path: Path; until: Ms }[] = []
@@ -89,6 +89,8 @@ export function freezesOver(
       isFrozenBy(freeze, { kind: change.kind, paths: [path] }, state.logTime)
     found.push({ freeze: id, path: change.paths.find(covers) ?? '', until: freeze.until })
   }
+  // A stolen key could veto the lifting of a freeze, so no freeze holds up a revocation.
+  if (found.length > 0 && isRemoval(state, reader.body(change))) return []
   // The index has them as they were written, or after a start as they were read.
   return found.sort((a, b) => compareCodeUnits(a.freeze, b.freeze))
 }

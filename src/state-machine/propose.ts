@@ -5,15 +5,8 @@
 import type { Refusal } from '../base/errors.js'
 import { refusal } from '../base/errors.js'
 import type { ProposeBody } from '../approval/index.js'
-import {
-  epochPath,
-  isActiveHuman,
-  later,
-  levelOfSafeguards,
-  ownersOf,
-  removedBy,
-} from '../approval/index.js'
-import { checkAfterState, checkDeletions } from './after-state.js'
+import { epochPath, isActiveHuman, later, levelOfSafeguards, ownersOf } from '../approval/index.js'
+import { checkAfterState, checkDeletions, isRemoval } from './after-state.js'
 import { newChallenge } from './challenge.js'
 import { checkReviser } from './ownership.js'
 import { closingOf } from './lifecycle.js'
@@ -146,6 +139,7 @@ function checkLimits(
 ): Refusal | null {
   const { openChanges, openChangesPerPerson } = constants.genesis.limits
   const isFull = before === undefined && state.changeIndex.open.size >= openChanges
+  // People who fill the cluster with open changes must not keep the others from removing them.
   if (isFull && !isRemoval(state, body)) {
     return refusal('QUOTA_EXCEEDED', `The cluster has ${String(openChanges)} open changes.`)
   }
@@ -155,11 +149,6 @@ function checkLimits(
     'QUOTA_EXCEEDED',
     `${body.person} has ${String(openChangesPerPerson)} open changes.`,
   )
-}
-
-/** People who fill the cluster with open changes must not keep the others from removing them. */
-function isRemoval({ governance }: ApplyContext['state'], { ops }: ProposeBody): boolean {
-  return governance.featureLevel >= levelOfSafeguards && removedBy(governance, ops).length > 0
 }
 
 function checkDependencies({ state }: ApplyContext, body: ProposeBody): Refusal | null {

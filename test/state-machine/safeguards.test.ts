@@ -6,7 +6,7 @@ import { encodeDetached, verifyStrict, type Json } from '../../src/signing/index
 import type { Applied, Command } from '../../src/state-machine/index.js'
 import { register } from './authenticator-world.js'
 import { image, leaving, revoking, safeWorld, suspending } from './safeguards-world.js'
-import { exampleAgent, genesisHead, json, person, signerOf, type World } from './world.js'
+import { day, exampleAgent, genesisHead, json, person, signerOf, type World } from './world.js'
 
 const codeOf = ({ result }: Applied): string =>
   result?.kind === 'refused' ? result.refusal.code : 'accepted'
@@ -102,6 +102,21 @@ await t.test('a cluster that is full of open changes still takes a removal', asy
   world.propose({ by: 'dave' })
   t.equal(codeOf(world.propose({ by: 'alice' })), 'QUOTA_EXCEEDED')
   t.equal(codeOf(world.propose({ by: 'alice', set: revoking(world, 'dave') })), 'accepted')
+})
+
+await t.test('a freeze holds up no removal, and every other change to people', async (t) => {
+  const world = safeWorld()
+  const carry = (set: Record<string, Json>): string =>
+    world.change(world.carry({ by: 'alice', set }, ['bob', 'carol']).changeId).state
+  const freeze = { paths: ['/sys/**'], from: 1, until: world.now + day, reason: 'Holidays' }
+  carry({ '/sys/freezes/holidays': freeze })
+  t.equal(carry(revoking(world, 'dave')), 'ACTIVE')
+  const { changeId } = world.propose({
+    by: 'alice',
+    set: { '/sys/people/eve': json(person('eve')) },
+  })
+  for (const by of ['bob', 'carol']) world.approve(by, changeId)
+  t.match(world.change(changeId).explanation.blocked, [{ code: 'FROZEN' }])
 })
 
 await t.test('the id of a restore is refused, before the log at every level', async (t) => {
