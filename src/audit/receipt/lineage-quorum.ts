@@ -127,7 +127,7 @@ function decisionIn(
   const decoded = decodeBody(envelope, featureLevelMax)
   if (decoded.kind === 'refused') throw new Unproven(decoded.refusal.message)
   if (decoded.signed.word !== word) throw new Unproven(`a message does not say "${word}"`)
-  const named = decoded.signed.body as DecisionBody
+  const named = decoded.signed.body
   const { person } = named
   const isThis =
     named.clusterId === body.clusterId &&

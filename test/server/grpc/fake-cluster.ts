@@ -198,10 +198,7 @@ export class FakeNode implements NodePort {
     return Promise.resolve({ tier: 'low' })
   }
 
-  async receipt(
-    changeId: string,
-    { level, consistency }: ReceiptOptions,
-  ): Promise<Uint8Array> {
+  async receipt(changeId: string, { level, consistency }: ReceiptOptions): Promise<Uint8Array> {
     await this.read(consistency, () => undefined)
     return new TextEncoder().encode(`${level} receipt of ${changeId}`)
   }
