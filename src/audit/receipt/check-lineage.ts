@@ -142,7 +142,10 @@ function takeChange(
   how: { readonly floor: Genesis['floor']; readonly isVerified: boolean },
 ): void {
   const rules = proveApproved(proposal, step, { ...how, governed: state.governed })
-  state.takeChange(proposal.body, grantTermsOf(rules, proposal.body).kind === 'granted')
+  const { body } = proposal
+  // A rollback brings nothing new, not by a plan of its own either.
+  const mayPlan = body.kind !== 'rollback' || body.rollback?.ops === undefined
+  state.takeChange(body, mayPlan && grantTermsOf(rules, body).kind === 'granted')
 }
 
 function proposalIn({ revision }: ChangeStep, cluster: Cluster): Proposal {

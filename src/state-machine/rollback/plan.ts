@@ -94,12 +94,17 @@ function revocationsIn({ governance }: State, { ops, base, rollback }: ProposeBo
  */
 export function checkPlan(
   context: Pick<ReadContext, 'state'>,
-  { rollback }: Pick<ProposeBody, 'rollback'>,
+  { kind, rollback }: Pick<ProposeBody, 'kind' | 'rollback'>,
   parts: Parts,
 ): Refusal | null {
   const { featureLevel } = context.state.governance
   const ops = rollback?.ops
   if (ops === undefined || featureLevel < levelOfSafeguards) return null
+  // A rollback may need fewer people than other changes, so it must not bring new values by a plan either.
+  if (kind === 'rollback') {
+    const message = 'A rollback cannot have a plan with values of its own.'
+    return refusal('BODY_INVALID', message, { field: 'rollback.plan' })
+  }
   const documents = ops.filter(({ path }) => isSystemPath(path))
   const decoded = decodeDocuments(documents, featureLevel)
   const fault =

@@ -55,7 +55,10 @@ const company: WorldOptions = {
   prod: withRollback,
   policies: [
     { name: 'break-glass', document: breakGlass },
-    { name: 'undo', document: policy(rule('undo', ['/sys/**'], { kind: 'rollback' })) },
+    {
+      name: 'undo',
+      document: policy(rule('undo', ['/sys/**'], { kind: 'rollback', ...withRollback })),
+    },
   ],
 }
 
@@ -370,7 +373,17 @@ async function forgedRollbackSteps(): Promise<readonly ForgedLineage[]> {
   const { world, receipt } = await withInventedKey()
   const granted = signedStep(world, fields)
   const back = (step: ChangeStep, path = copyPath) => ({ rollback: idOf(step), paths: [path] })
+  const undoing = signedStep(world, {
+    ...{ ...fields, kind: 'rollback', approvers: ['dave', 'erin'] },
+    target: { changeId: idOf(granted), contentDigest: '00'.repeat(32) },
+    base: [{ path: copyPath, modRevision: 20 }],
+  })
   return [
+    invalid(
+      'the plan of a proposed rollback',
+      withSteps(receipt, granted, undoing, back(undoing)),
+      /step 3: no earlier step allows/,
+    ),
     invalid(
       'a plan that the rules do not grant',
       withSteps(strict.receipt, ungranted, back(ungranted)),

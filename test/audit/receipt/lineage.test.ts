@@ -13,7 +13,7 @@ import { configFor } from '../../../src/server/access/read-access.js'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
 import '../../property-seed.js'
 import { FakeCluster } from '../../server/grpc/fake-cluster.js'
-import { group, json, policy, rule, signerOf } from '../../state-machine/world.js'
+import { group, json, opsOf, policy, rule, signerOf } from '../../state-machine/world.js'
 import {
   bringingTheKey,
   companyWorld,
@@ -105,6 +105,30 @@ await t.test('the line of the trust policy has one form, and is written back', (
   t.match(parseTrustPolicy(bytesOf(text.replace('lineage', 'linage'))), {
     why: /a require line is: require lineage/,
   })
+  t.end()
+})
+
+await t.test('those who may only undo cannot make themselves admins by a plan', (t) => {
+  const world = companyWorld()
+  const path = '/sys/groups/admins'
+  const adminsOf = (...more: string[]) => ({
+    [path]: json(group('admins', ['alice', ...quorum, ...more])),
+  })
+  const { changeId, contentDigest } = world.carry({ by: 'alice', set: adminsOf('dave') }, quorum)
+  const undo = {
+    by: 'erin',
+    kind: 'rollback',
+    target: { changeId, contentDigest },
+    set: adminsOf(),
+  } as const
+  const planned = world.propose({
+    ...undo,
+    rollback: { plan: 'ops', ops: opsOf(adminsOf('erin')) },
+  })
+  t.match(planned.result, {
+    refusal: { code: 'BODY_INVALID', details: { field: 'rollback.plan' } },
+  })
+  t.equal(world.state(world.propose(undo).changeId), 'OPEN')
   t.end()
 })
 
