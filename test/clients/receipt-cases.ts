@@ -29,6 +29,7 @@ import { isThorough } from '../thorough.js'
 import { bodyOf, forged, type Forgery } from './forged-receipt.js'
 import { forgedLineages, honestLineages } from '../audit/receipt/lineage-cases.js'
 import { provenBy, type ReceiptCase } from './receipt-verdict.js'
+import { withOneMoreStep } from './step-cases.js'
 import { wrongForms } from './wrong-forms.js'
 
 /** A case that is not made yet: most are left out unless all are asked for. */
@@ -64,6 +65,7 @@ export async function receiptCases(): Promise<readonly ReceiptCase[]> {
     ...madeUpState(honest.afterLeave),
     ...[rolledBack, planned].flatMap((each) => [...madeUpRollbacks(each)]),
     ...madeUpQuorums(risky),
+    ...(await withOneMoreStep()).map(([name, make]): Draft => () => caseOf(name, make())),
   ]
   return [
     ...Object.entries(honest).map(([name, each]) => caseOf(name, each)),
@@ -115,7 +117,21 @@ async function honestReceipts() {
     undone: await undone(),
     ...{ afterLeave: await afterLeave(), moved: await moved(), ...(await emergencies()) },
     movedAtOnce: await movedAtOnce(),
+    ...{ ofAgent: await ofAgent(), withZeroId: await withZeroId() },
   }
+}
+
+async function ofAgent(): Promise<Receipt> {
+  const world = begun({}, 11)
+  const provenance = { model: 'm', promptDigest: 'p', tool: 't' }
+  const fields = { by: 'agent', sponsor: 'alice', provenance, requestedBy: ['github:zoe'] }
+  return world.receipt(world.activated({ '/prod/limit': 1 }, fields))
+}
+
+/** Below feature level 11 a change could take the id that stands for a restore. */
+async function withZeroId(): Promise<Receipt> {
+  const world = begun({}, 10)
+  return world.receipt(world.activated({ '/prod/limit': 1 }, { changeId: '0'.repeat(32) }))
 }
 
 async function risky(tier: Tier): Promise<Receipt> {
@@ -271,7 +287,16 @@ async function beyondTheClients(): Promise<readonly ReceiptCase[]> {
   world.restore()
   const stood = asFile(await world.receiptBytes(before))
   const restored = await world.receipt(world.activated({ '/prod/limit': 2 }))
+  const drill = begun({}, 11)
+  drill.restore('lives')
+  const drilled = await drill.receipt(drill.activated({ '/prod/limit': 2 }))
+  const { epoch: _epoch, ...disguised } = JSON.parse(renderReceipt(drilled)) as JsonObject
+  const { clusterId } = drill
   return [
+    caseOf('a drill', drilled, { clusterId, code }),
+    caseOf('a drill without its restore', drilled, {
+      ...{ clusterId, receipt: canonicalText(disguised), code: 'PROOF_INVALID' },
+    }),
     caseOf('a promise', ofBefore, promise),
     caseOf('a value from before a restore', ofBefore, stood),
     caseOf('a restored cluster', restored, { code }),
@@ -351,6 +376,7 @@ const proposalFields: readonly JsonObject[] = [
       use: '1s',
     },
     ...{ sponsor: 'alice', provenance: { model: 'm', promptDigest: 'p', tool: 't' } },
+    requestedBy: ['github:zoe', 'gitlab:z[bot]'],
   },
   {
     ...{ kind: 'rollback', target: { changeId: hex16, contentDigest: hex32 } },

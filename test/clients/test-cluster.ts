@@ -10,6 +10,7 @@ import { launch, type RunningCluster } from '../../cluster/launch.js'
 import { loopbackHosts } from '../../cluster/loopback.js'
 import { runProgram } from '../../cluster/program.js'
 import { connect, readClusterDirectory } from '../../src/client/index.js'
+import { environmentName } from '../../src/node/config/schema.js'
 
 export interface TestCluster {
   readonly cluster: RunningCluster
@@ -22,7 +23,9 @@ export async function startTestCluster(directory: string): Promise<TestCluster> 
   const init = ['init', '--example', '--dir', directory, '--also-name', '127.0.0.1', ...places]
   const made = await runProgram(init)
   if (made.code !== 0) throw new Error(made.stderr)
-  const cluster = await launch({ directory })
+  // The smallest budget, so that a test can use it up.
+  const environment = { [environmentName('limits.keyBytesPerDay')]: String(2 * 1024 * 1024) }
+  const cluster = await launch({ directory, environment })
   const { ca } = await readClusterDirectory(directory)
   const client = connect({ addresses: cluster.file.nodes.map((node) => node.client), ca })
 

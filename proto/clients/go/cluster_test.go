@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"os"
@@ -107,6 +108,7 @@ func TestClusterValuesOfEveryKindArriveAsTheyWereProposed(t *testing.T) {
 	equal(t, "list", mapped(must(entries, err), func(each Entry) Write { return each.Write }), writes)
 	verified := must(VerifyReceipt(must(c.Receipt(c.ctx, changeID)), c.config.ClusterID))
 	equal(t, "receipt", verified.Writes, writes)
+	equal(t, "keys", verified.KeysFrom, "genesis")
 	equal(t, "get", must(c.Get(c.ctx, writes[1].Path)), Entry{writes[1], verified.Index, changeID})
 }
 
@@ -138,8 +140,40 @@ func TestClusterReasonsAndRejections(t *testing.T) {
 	equal(t, "reason", review.Reason, "Why not")
 	must(c.Reject(c.ctx, c.bob, review, "Too high"))
 	equal(t, "rejections", must(c.Review(c.ctx, review.ChangeID)).Rejections, map[string]string{"bob": "Too high"})
+	equal(t, "another person", codeOf(c.Withdraw(c.ctx, c.bob, review, "")), "NOT_AN_AUTHOR")
 	equal(t, "state", must(c.Withdraw(c.ctx, c.alice, review, "Bob is right")).State, "WITHDRAWN")
 	equal(t, "a closed change", codeOf(c.Approve(c.ctx, c.carol, review, "")), "NOT_OPEN")
+}
+
+func TestClusterWhoRequestedAChangeCannotApproveIt(t *testing.T) {
+	c, path := newCluster(t), "/sys/people/bob"
+	bob := parsed[object](must(c.Get(c.ctx, path)).Value)
+	bob["accounts"] = []string{"github:bob"}
+	c.activated(setting(path, bob))
+	requested := func(accounts ...string) Proposal {
+		return Proposal{Title: "Requested", Set: object{"/prod/requested": 1}, RequestedBy: accounts}
+	}
+	equal(t, "no account", codeOf(c.Propose(c.ctx, c.alice, requested("bob"))), "INPUT_INVALID")
+	// The example cluster has nobody to take the place of bob.
+	equal(t, "for bob", codeOf(c.Propose(c.ctx, c.alice, requested("GitHub:Bob"))), "POLICY_UNSATISFIABLE")
+	changeID := c.activated(requested("gitlab:zoe", "github:Zoe", "github:zoe"))
+	change := must(c.change(c.ctx, changeID, ""))
+	seen := parsed[object](change.Decisions[0].Message.Envelope.Body).object("seen")
+	equal(t, "seen", seen, object{"size": float64(change.Challenge.Size), "root": change.Challenge.Root})
+	receipt := must(c.ReceiptWithLineage(c.ctx, changeID))
+	equal(t, "steps", len(parsed[object](receipt).object("lineage").list("before")), 1)
+	verified := must(VerifyReceiptWithLineage(receipt, c.config.ClusterID))
+	equal(t, "accounts", parsed[object](verified.Proposal).texts("requestedBy"), []string{"github:zoe", "gitlab:zoe"})
+}
+
+func TestClusterAKeyWithoutBudgetIsRefusedForCertain(t *testing.T) {
+	c := newCluster(t)
+	var err error
+	for n := 0; n < 10 && err == nil; n++ {
+		_, err = c.Propose(c.ctx, c.carol, Proposal{Title: "Large", Set: object{fmt.Sprint("/prod/large/", n): strings.Repeat("x", 900_000)}})
+	}
+	equal(t, "code", CodeOf(err), "RATE_LIMITED")
+	equal(t, "a long wait", object(err.(*Error).Details).number("retryAfterMs") > uint64(waitMax.Milliseconds()), true)
 }
 
 func TestClusterANodeThatLiesGetsNoReview(t *testing.T) {

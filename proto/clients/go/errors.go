@@ -11,6 +11,8 @@ type Error struct {
 	Message string
 	Details map[string]any
 	cause   error
+	// No attempt took effect, and the node asks to wait longer than the timeout, as for a key without budget.
+	isFinal bool
 }
 
 func (e *Error) Error() string { return e.Message + " (" + e.Code + ")" }

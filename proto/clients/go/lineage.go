@@ -68,6 +68,8 @@ func (l *lineage) takeChange(step object) (change boundChange, err error) {
 	switch {
 	case proposal.text("clusterId") != l.clusterID:
 		return change, undecided("It is not a proposal of this cluster.")
+	case withPath(proposal.objects("asserts"), epochPath).number("modRevision") > 0:
+		return change, undecided("The change was signed in a drill, or after a restore.")
 	// A change from another cluster needs fewer people. The form of a proposal keeps the other kinds from these paths.
 	case proposal.has("origin") && some(proposal.column("ops", "path"), isGoverning):
 		return change, undecided("A change from another cluster cannot write who governs.")

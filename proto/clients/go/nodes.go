@@ -3,6 +3,7 @@ package countersign
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"math/rand"
 	"time"
 
@@ -24,7 +25,8 @@ func isPassing(err error) bool {
 	switch CodeOf(err) {
 	case "UNREACHABLE", "NOT_LEADER", "NODE_ISOLATED", "NO_QUORUM", "UNKNOWN_OUTCOME", "NODE_STOPPING", "NODE_STARTING",
 		"BUSY", "RATE_LIMITED", "SLOW_WATCHER", "NOT_CERTIFIED":
-		return true
+		var refusal *Error
+		return errors.As(err, &refusal) && !refusal.isFinal
 	}
 	return false
 }
@@ -35,6 +37,8 @@ func (c *Client) call(ctx context.Context, method string, request, response prot
 	ctx, cancel := context.WithTimeout(ctx, c.config.Timeout)
 	defer cancel()
 	address, next := c.leader.Load().(string), c.inTurn()
+	deadline, _ := ctx.Deadline()
+	hasNoEffect := true
 	for failures := 0; ; failures++ {
 		trailer, err := c.attempt(ctx, address, method, request, response)
 		if err == nil {
@@ -43,8 +47,14 @@ func (c *Client) call(ctx context.Context, method string, request, response prot
 		if !isPassing(err) {
 			return err
 		}
+		refusal := err.(*Error)
+		hasNoEffect = hasNoEffect && (refusal.Code == "NOT_LEADER" || refusal.Code == "RATE_LIMITED")
+		if waitMs, ok := refusal.Details["retryAfterMs"].(float64); ok && hasNoEffect && waitMs > float64(time.Until(deadline).Milliseconds()) {
+			refusal.isFinal = true
+			return refusal
+		}
 		if !pause(ctx, failures) {
-			return &Error{Code: CodeOf(err), Message: err.(*Error).Message, cause: ctx.Err()}
+			return &Error{Code: refusal.Code, Message: refusal.Message, cause: ctx.Err()}
 		}
 		if address = first(trailer, "countersign-leader"); address == "" {
 			address = next()

@@ -24,7 +24,6 @@ _AHEAD_MS_MAX = 400 * _DAY_MS
 _READ_TOKEN_MS = 5 * 60_000
 #: Above it a value is detached: a signed body has room for 40 KiB in all.
 _INLINE_BYTES_MAX = 8 * 1024
-_EPOCH_PATH = '/sys/cluster/epoch'
 _GENESIS_HEAD = {'size': 0, 'root': hashlib.sha256().hexdigest()}
 
 
@@ -173,8 +172,8 @@ class Client:
             'ops': [_op(path, writes[path], parts) for path in paths],
             'base': [{'path': path, 'modRevision': base[path] if path in base else self._mod_revision(path)} for path in paths],
         }
-        if epoch := self._mod_revision(_EPOCH_PATH):
-            asserts = [*body.get('asserts', ()), {'path': _EPOCH_PATH, 'modRevision': epoch}]
+        if epoch := self._mod_revision(forms.EPOCH_PATH):
+            asserts = [*body.get('asserts', ()), {'path': forms.EPOCH_PATH, 'modRevision': epoch}]
             body['asserts'] = sorted(asserts, key=lambda each: each['path'])
         if accounts:
             body['requestedBy'] = accounts

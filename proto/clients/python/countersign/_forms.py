@@ -16,6 +16,7 @@ from ._shapes import (
 FEATURE_LEVEL_MAX = 11
 #: A cluster that was founded at this level has never made a receipt without its lineage.
 LEVEL_OF_LINEAGE = 11
+EPOCH_PATH = '/sys/cluster/epoch'
 _BODY_BYTES_MAX = 40 * 1024
 
 

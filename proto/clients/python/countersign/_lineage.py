@@ -56,6 +56,8 @@ class _Verifier:
         state, revision = self._state, Envelope.from_dsse(step['revision'])
         proposal = forms.body_of(revision, 'propose')
         proven(proposal and proposal['clusterId'] == self._cluster_id, 'It is not a proposal of this cluster.')
+        is_of_restore = any(each['path'] == forms.EPOCH_PATH and each['modRevision'] for each in proposal.get('asserts', ()))
+        proven(not is_of_restore, 'The change was signed in a drill, or after a restore.')
         # A change from another cluster needs fewer people. The form of a proposal keeps the other kinds from these paths.
         governs = any(is_governing(op['path']) for op in proposal['ops'])
         proven(not governs or 'origin' not in proposal, 'A change from another cluster cannot write who governs.')

@@ -58,6 +58,7 @@ class Nodes:
         """Raises the refusal of a node. When the time is over, raises the last failure with `is_passing` true."""
         data, deadline = request.SerializeToString(), time.monotonic() + self._timeout
         address, others = self._leader, self._in_turn()
+        has_no_effect = True
         for attempt in itertools.count():
             try:
                 seconds = min(_ATTEMPT_SECONDS, deadline - time.monotonic())
@@ -71,6 +72,9 @@ class Nodes:
                 return response_class.FromString(answer)
             except grpc.RpcError as failure:
                 error, pause = _error_of(failure, address), _pause(attempt)
+                has_no_effect = has_no_effect and error.code in ('NOT_LEADER', 'RATE_LIMITED')
+                if has_no_effect and error.details.get('retryAfterMs', 0) > 1000 * max(0, deadline - time.monotonic()):
+                    raise _FinalRefusal(error.code, error.message, error.details) from None
                 if not is_passing(error) or time.monotonic() + pause >= deadline:
                     raise error from None
                 address = _trailer(failure, 'countersign-leader') or next(others)
@@ -120,8 +124,12 @@ class Nodes:
         return itertools.cycle(random.sample(self._addresses, len(self._addresses)))
 
 
+class _FinalRefusal(CountersignError):
+    """No attempt took effect, and the node asks to wait longer than the timeout, as for a key without budget."""
+
+
 def is_passing(error: CountersignError) -> bool:
-    return error.code in _PASSING
+    return error.code in _PASSING and not isinstance(error, _FinalRefusal)
 
 
 def _next_or_cancel(stream: Any) -> bytes | None:

@@ -68,6 +68,7 @@ class Cluster(unittest.TestCase):
         self.assertEqual({each.path: each.value for each in self.client.list('/prod/kinds/').entries}, writes)
         verified, entry = verify_receipt(self.client.receipt(change_id), self.client.cluster_id), self.client.get('/prod/kinds/long')
         self.assertEqual((verified.writes, verified.approvers), (writes, ['bob', 'carol']))
+        self.assertEqual(verified.keys_from, 'genesis')
         self.assertEqual((entry.value, entry.change_id, entry.mod_revision), (writes[entry.path], change_id, verified.index))
 
     def test_a_deletion_and_a_stale_base(self):
@@ -97,9 +98,36 @@ class Cluster(unittest.TestCase):
         self.assertEqual((review.author, review.reason), ('alice', 'Why not'))
         self.client.reject(self.bob, review, 'Too high')
         self.assertEqual(self.client.review(review.change_id).rejections, {'bob': 'Too high'})
+        with self.refused('NOT_AN_AUTHOR'):
+            self.client.withdraw(self.bob, review)
         self.assertEqual(self.client.withdraw(self.alice, review, 'Bob is right').state, 'WITHDRAWN')
         with self.refused('NOT_OPEN'):
             self.client.approve(self.carol, review)
+
+    def test_who_requested_a_change_cannot_approve_it(self):
+        path = '/sys/people/bob'
+        self.activated({path: {**self.client.get(path).value, 'accounts': ['github:bob']}})
+        with self.refused('INPUT_INVALID'):
+            self.client.propose(self.alice, 'No list', {'/prod/requested': 1}, requested_by='github:bob')
+        # The example cluster has nobody to take the place of bob.
+        with self.refused('POLICY_UNSATISFIABLE'):
+            self.client.propose(self.alice, 'For bob', {'/prod/requested': 1}, requested_by=['GitHub:Bob'])
+        review = self.proposed({'/prod/requested': 1}, requested_by=['gitlab:zoe', 'github:Zoe', 'github:zoe'])
+        self.assertEqual(review.proposal['requestedBy'], ['github:zoe', 'gitlab:zoe'])
+        for each in (self.bob, self.carol):
+            self.client.approve(each, review)
+        change = self.client._change(review.change_id)
+        seen = json.loads(change.decisions[0].message.envelope.body)['seen']
+        self.assertEqual(seen, {'size': change.challenge.size, 'root': change.challenge.root})
+        receipt = self.client.receipt(review.change_id, lineage=True)
+        self.assertEqual(len(json.loads(receipt)['lineage']['before']), 1)
+        self.assertEqual(verify_receipt(receipt, self.client.cluster_id, require_lineage=True).approvers, ['bob', 'carol'])
+
+    def test_a_key_without_budget_is_refused_for_certain(self):
+        with self.refused('RATE_LIMITED') as caught:
+            for n in range(10):
+                self.client.propose(self.carol, 'Large', {f'/prod/large/{n}': 'x' * 900_000})
+        self.assertGreater(caught.exception.details['retryAfterMs'], 1000 * WAIT_SECONDS)
 
     def test_a_node_that_lies_gets_no_review(self):
         change_id, other_id = (self.proposed({f'/prod/lie/{n}': 'x' * 10_000}).change_id for n in (1, 2))
