@@ -2,8 +2,10 @@
 import t from 'tap'
 import { CountersignError } from '../../src/base/errors.js'
 import { askMajority } from '../../src/cli/deployments/ask-majority.js'
+import { votersOf } from '../../src/cli/deployments/voters.js'
 import { deploymentPath } from '../../src/client/deployments/index.js'
-import type { CountersignClient } from '../../src/client/index.js'
+import type { ClusterDirectory, CountersignClient } from '../../src/client/index.js'
+import { ReceiptWorld } from '../audit/receipt/receipt-world.js'
 
 const deployment = { artifact: 'shop', target: 'prod', digest: `sha256:${'5'.repeat(64)}` }
 const path = deploymentPath(deployment)
@@ -94,4 +96,18 @@ await t.test('nobody else is a second node', async (t) => {
     t.equal(await outcomeOf([[node('a')], nodes], 50), 'NO_QUORUM', name)
   })
   await Promise.all(checks)
+})
+
+await t.test('the voters are those of the receipt, also after a restore', async (t) => {
+  const world = new ReceiptWorld({}, 8)
+  world.tick(60_000)
+  const changeId = world.activated({ '/prod/limit': 1 })
+  const client = { listChanges: () => Promise.resolve({ value: [] }) } as never
+  const folder = { clusterId: world.clusterId, restores: [] } as unknown as ClusterDirectory
+  const proven = async () =>
+    votersOf(client, await world.receiptBytes(changeId), folder, world.trust)
+  const members = () => world.machine.membership().nodes.map(({ id }) => id)
+  t.same(await proven(), members())
+  world.restore()
+  t.same(await proven(), members())
 })

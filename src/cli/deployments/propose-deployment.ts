@@ -1,7 +1,7 @@
 /** The change that asks for a deployment. */
 import { randomUUID } from 'node:crypto'
 import type { Hex16, Hex32 } from '../../approval/index.js'
-import { CountersignError, type ErrorCode } from '../../base/errors.js'
+import { CountersignError, errorTable, type ErrorCode } from '../../base/errors.js'
 import {
   deploymentPath,
   deploymentValue,
@@ -93,12 +93,19 @@ export async function proposeDeployment(
   } catch (thrown) {
     const error = explainUnsatisfiable(thrown, asked)
     if (overtaken.has(error.code)) return false
+    // From feature level 11 the nodes take a proposal with the id of another person's change for a forbidden revision.
+    if (!errorTable[error.code].retryable && (await isTaken(client, changeId))) return false
     if (error.code !== 'AUTHOR_NOT_ALLOWED') throw error
     const next = `Check --for, and that a rule lets ${author.person} propose on ${deploymentPath(deployment).replace(/[^/]+$/, '')}. See docs/deployments.md#set-it-up.`
     throw new CountersignError(error.code, plainWords(error.message), {
       ...{ cause: error, details: { ...error.details, next } },
     })
   }
+}
+
+async function isTaken(client: CountersignClient, id: Hex16): Promise<boolean> {
+  const { value: changes } = await client.listChanges({ idPrefix: id, limit: 1 })
+  return changes.some(({ changeId }) => changeId === id)
 }
 
 async function isAgentIn(client: CountersignClient, person: string): Promise<boolean> {
