@@ -28,7 +28,10 @@ export async function verifiedDiff(
   claimed: ClaimedDiff,
   { local = false }: { readonly local?: boolean } = {},
 ): Promise<readonly ShownDiff[]> {
-  const [client, { genesisBytes, restores }] = await Promise.all([session.client(), session.cluster()])
+  const [client, { genesisBytes, restores }] = await Promise.all([
+    session.client(),
+    session.cluster(),
+  ])
   const verified = verifiedBy.get(session) ?? {
     check: createWriteCheck({ genesis: genesisBytes, restores }),
     confirmed: new Set<string>(),
