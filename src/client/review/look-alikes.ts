@@ -23,8 +23,12 @@ const latinOf: ReadonlyMap<string, string> = new Map(
   ),
 )
 
+/** No language stacks more marks on a letter, and normalizing a longer run takes quadratic time. */
+const tooManyMarks = /\p{M}{30}/u
+
 /** Two texts with the same skeleton are hard to tell apart. */
 export function skeletonOf(text: string): string {
+  if (tooManyMarks.test(text)) return text
   return text
     .normalize('NFKD')
     .replace(/\p{Default_Ignorable_Code_Point}/gu, '')
@@ -41,7 +45,7 @@ export function lookAlikesIn(line: string): ReadonlySet<number> {
   for (const { 0: cluster, index } of line.matchAll(withMarks)) {
     const [base = '', ...marks] = cluster
     // The same letter exists as one character, or the marks are in an unusual order.
-    if (cluster.normalize('NFC') !== cluster || isDotOnDot(cluster)) {
+    if (tooManyMarks.test(cluster) || cluster.normalize('NFC') !== cluster || isDotOnDot(cluster)) {
       let at = index + base.length
       for (const mark of marks) {
         found.add(at)

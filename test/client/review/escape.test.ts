@@ -43,6 +43,7 @@ await t.test('letters that look like others, and invisible ones, are escaped', a
     ['g\u0131thub.com', 'g\\u{131}thub.com'],
     ['\u13aaPI', '\\u{13aa}PI'],
     ['cafe\u0301', 'cafe\\u{301}'],
+    [`x${'\u0301'.repeat(30)}`, `x${'\\u{301}'.repeat(30)}`],
     ['bank\u2024example', 'bank\\u{2024}example'],
     ['a.example\u2215b', 'a.example\\u{2215}b'],
     ['rm\u00a0-rf', 'rm\\u{a0}-rf'],
