@@ -160,17 +160,20 @@ await t.test('a new edge needs the name, and so does a document without a statem
   }
 })
 
-await t.test('a restore that an edge has stored needs no name, also in the older layout', async (t) => {
-  const on = await above(t, restoredWorld())
-  const place = { join: [on.address], directory: path.join(t.testdir(), 'edge') }
-  const first = await edgeBelow(t, on.world, { ...place, restores: on.world.restores })
-  await until(() => first.edge.status().ready && first.edge.status().revision > restoredFrom)
-  await first.edge.stop()
-  const store = await EdgeStore.open(place.directory, on.world.clusterId)
-  await store.write([{ key: 'receipt/restore', content: null }])
-  await store.close()
-  const again = await edgeBelow(t, on.world, place)
-  const revision = on.write('/prod/both', 3)
-  await until(() => again.edge.status().revision === revision)
-  t.same(await again.get('/config/prod/both'), [200, 3])
-})
+await t.test(
+  'a restore that an edge has stored needs no name, also in the older layout',
+  async (t) => {
+    const on = await above(t, restoredWorld())
+    const place = { join: [on.address], directory: path.join(t.testdir(), 'edge') }
+    const first = await edgeBelow(t, on.world, { ...place, restores: on.world.restores })
+    await until(() => first.edge.status().ready && first.edge.status().revision > restoredFrom)
+    await first.edge.stop()
+    const store = await EdgeStore.open(place.directory, on.world.clusterId)
+    await store.write([{ key: 'receipt/restore', content: null }])
+    await store.close()
+    const again = await edgeBelow(t, on.world, place)
+    const revision = on.write('/prod/both', 3)
+    await until(() => again.edge.status().revision === revision)
+    t.same(await again.get('/config/prod/both'), [200, 3])
+  },
+)

@@ -33,7 +33,9 @@ export function define(command: Command, open: OpenSession): void {
       const session = open()
       const { clusterId, name, restores } = await session.cluster()
       if (restores.some(isDrillName)) {
-        session.output.warn('this describes a restore drill. A cluster that follows it takes what is approved in the drill')
+        session.output.warn(
+          'this describes a restore drill. A cluster that follows it takes what is approved in the drill',
+        )
       }
       // The other cluster will trust this document, so every value in it is verified.
       const client = await session.client({ proven: true })

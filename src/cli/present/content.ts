@@ -14,7 +14,13 @@ export function contentLines(content: Content): string[] {
 }
 
 /** What wrote a value, for people. */
-export function writerText({ changeId, modRevision }: { readonly changeId: string; readonly modRevision: number }): string {
+export function writerText({
+  changeId,
+  modRevision,
+}: {
+  readonly changeId: string
+  readonly modRevision: number
+}): string {
   if (changeId === '') return 'genesis'
   return modRevision === beginningOf(modRevision) ? 'the restore' : `change ${changeId.slice(0, 8)}`
 }

@@ -12,10 +12,10 @@ export function refuseProductionChange(
   { changeId, openedIndex }: Pick<ChangeView, 'changeId' | 'openedIndex'>,
 ): void {
   if (!restores.some(isDrillName) || isInDrill(openedIndex)) return
-  const message = `Change ${changeId.slice(0, 8)} is from before this drill, so your signature would also count in production.`
+  const message = `Change ${changeId.slice(0, 8)} is not this drill's own, so your signature could also count in production.`
   throw new CountersignError('EPOCH_ENDED', message, {
     details: {
-      next: 'Nothing was signed. Propose a change in the drill, and practise with that one.',
+      next: 'Nothing was signed. Propose a change in the drill, and practise with that one. If an older version prepared the drill, prepare a new one.',
     },
   })
 }

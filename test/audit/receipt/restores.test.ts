@@ -65,12 +65,15 @@ await t.test('a name covers one document, not its epoch', async (t) => {
   t.match(verdictOf(other.stood, named), /^undecided/)
 })
 
-await t.test('a policy that lists only the log proves its changes, and no restored value', async (t) => {
-  const { world, name, stood, receipt } = await scene('gone')
-  t.equal(verdictOf(receipt, byPolicy(world)), 'valid')
-  t.match(verdictOf(stood, byPolicy(world)), new RegExp(`^undecided: .*: restore ${name}$`))
-  t.throws(() => byPolicy(world, 'restore 1\n'), /a restore line is/)
-})
+await t.test(
+  'a policy that lists only the log proves its changes, and no restored value',
+  async (t) => {
+    const { world, name, stood, receipt } = await scene('gone')
+    t.equal(verdictOf(receipt, byPolicy(world)), 'valid')
+    t.match(verdictOf(stood, byPolicy(world)), new RegExp(`^undecided: .*: restore ${name}$`))
+    t.throws(() => byPolicy(world, 'restore 1\n'), /a restore line is/)
+  },
+)
 
 await t.test('a drill counts only where it is named as a drill', async (t) => {
   const { world, name, stood, receipt } = await scene('lives')
@@ -100,18 +103,21 @@ await t.test('a drill is known by its words, wherever it begins and wherever the
   t.end()
 })
 
-await t.test('what is signed in a drill counts neither in production nor after its restore', (t) => {
-  const [drill, production, later] = (['lives', undefined, 'gone'] as const).map((old) => {
-    const world = new ReceiptWorld({}, 8)
-    world.tick(minute)
-    if (old !== undefined) world.restore(old)
-    return world
-  }) as [ReceiptWorld, ReceiptWorld, ReceiptWorld]
-  const { command, changeId } = drill.propose({ by: 'alice', set: { '/prod/limit': 0 } })
-  const approvals = quorum.map((by) => drill.decisionCommand('approve', by, changeId))
-  for (const world of [drill, production, later]) {
-    for (const each of [command, ...approvals]) world.apply(each)
-    t.equal(world.value('/prod/limit'), world === drill ? 0 : undefined)
-  }
-  t.end()
-})
+await t.test(
+  'what is signed in a drill counts neither in production nor after its restore',
+  (t) => {
+    const [drill, production, later] = (['lives', undefined, 'gone'] as const).map((old) => {
+      const world = new ReceiptWorld({}, 8)
+      world.tick(minute)
+      if (old !== undefined) world.restore(old)
+      return world
+    }) as [ReceiptWorld, ReceiptWorld, ReceiptWorld]
+    const { command, changeId } = drill.propose({ by: 'alice', set: { '/prod/limit': 0 } })
+    const approvals = quorum.map((by) => drill.decisionCommand('approve', by, changeId))
+    for (const world of [drill, production, later]) {
+      for (const each of [command, ...approvals]) world.apply(each)
+      t.equal(world.value('/prod/limit'), world === drill ? 0 : undefined)
+    }
+    t.end()
+  },
+)
