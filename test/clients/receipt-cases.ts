@@ -65,7 +65,11 @@ export async function receiptCases(): Promise<readonly ReceiptCase[]> {
     ...madeUpState(honest.afterLeave),
     ...[rolledBack, planned].flatMap((each) => [...madeUpRollbacks(each)]),
     ...madeUpQuorums(risky),
-    ...(await withOneMoreStep()).map(([name, make]): Draft => () => caseOf(name, make())),
+    ...(await withOneMoreStep()).map(
+      ([name, make]): Draft =>
+        () =>
+          caseOf(name, make()),
+    ),
   ]
   return [
     ...Object.entries(honest).map(([name, each]) => caseOf(name, each)),

@@ -92,7 +92,9 @@ func (l *lineage) takeChange(step object) (change boundChange, err error) {
 	if !hasQuorum(change.rules, tierOf(step, approvals), peopleOf(approvals), l.state.members, minimum) {
 		return change, undecided("The quorum is not reached by the approved groups and rules.")
 	}
-	return change, l.state.takeChange(proposal, coversRollback(change.rules, proposal))
+	// A rollback brings nothing new, not by a plan of its own either.
+	mayPlan := proposal.text("kind") != "rollback" || !proposal.object("rollback").has("ops")
+	return change, l.state.takeChange(proposal, mayPlan && coversRollback(change.rules, proposal))
 }
 
 // checkRestored lets the nodes say that a change was rolled back, but not make up the values that came back.

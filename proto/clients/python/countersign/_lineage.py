@@ -69,7 +69,9 @@ class _Verifier:
         approvals = self._decisions(step['approvals'], 'approve', proposal, revision, rules, rules_digest)
         minimum = minimum_approvals(self._floor, proposal, state.person(proposal['person'])['kind'] == 'human')
         self._check_quorum(approvals, rules, _tier_of(step, approvals), minimum)
-        state.take_change(proposal, covers_rollback(rules, proposal))
+        # A rollback brings nothing new, not by a plan of its own either.
+        may_plan = proposal['kind'] != 'rollback' or 'ops' not in proposal.get('rollback', {})
+        state.take_change(proposal, may_plan and covers_rollback(rules, proposal))
         return proposal
 
     def check_restored(self, proposal: dict[str, Any], restored: dict[str, Any], salts: dict[str, str]) -> None:
