@@ -101,6 +101,11 @@ await t.test('a cluster that is full of open changes still takes a removal', asy
   world.propose({ by: 'dave' })
   world.propose({ by: 'dave' })
   t.equal(codeOf(world.propose({ by: 'alice' })), 'QUOTA_EXCEEDED')
+  const paths = [...Object.keys(revoking(world, 'dave')), '/sys/people/dave']
+  for (const path of paths) {
+    const malformed = world.propose({ by: 'alice', set: { [path]: 'text' } })
+    t.equal(codeOf(malformed), 'QUOTA_EXCEEDED', 'a malformed document is no removal')
+  }
   t.equal(codeOf(world.propose({ by: 'alice', set: revoking(world, 'dave') })), 'accepted')
 })
 

@@ -1,5 +1,6 @@
 /** Whose rights a change takes away. Those people must not be able to stop it, or to undo it alone. */
 import { canonicalText, type Json } from '../../signing/index.js'
+import { decodeDocument } from '../documents/registry.js'
 import type { Group, Person, PersonKey } from '../documents/types.js'
 import type { Governed } from '../governed.js'
 import type { Id, Op } from '../types.js'
@@ -26,10 +27,10 @@ export function removedBy(before: Documents, ops: readonly Op[]): readonly Id[] 
   return [...new Set(losses.flatMap(({ people }) => people))]
 }
 
-/** The ops must have passed the decoder, which checks the form of each document under `/sys/`. */
+/** A proposal is asked about before its documents are checked, so a malformed one takes nothing away. */
 function lossBy(before: Documents, op: Op): Loss {
   const [, top, folder, name = ''] = op.path.split('/')
-  if (top !== 'sys') return noLoss
+  if (top !== 'sys' || decodeDocument(op).kind === 'refused') return noLoss
   const after: unknown = 'value' in op ? op.value : undefined
   switch (folder) {
     case 'people':
