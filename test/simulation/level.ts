@@ -76,7 +76,7 @@ const cluster: Level = {
     const { digest, events, virtualMs, committed, faults, sites, terms, starts } = report
     const { activated, expired, writesAcknowledged, readsAnswered, batchesWatched, memberships } =
       report
-    const { levelsRaised, machines } = report
+    const { levelsRaised, machines, dishonestRemoved } = report
     return {
       seed,
       digest,
@@ -93,6 +93,7 @@ const cluster: Level = {
         batchesWatched,
         memberships,
         levelsRaised,
+        dishonestRemoved,
         terms,
         starts,
         ...machines,

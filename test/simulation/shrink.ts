@@ -43,6 +43,7 @@ const untouched: ReadonlySet<string> = new Set([
     'seed',
     'mutant',
     'attrition',
+    'featureLevel',
     'tickMs',
     'heartbeatTicks',
     'electionTicksMin',

@@ -45,6 +45,7 @@ export class ClusterHistory {
   private readonly reads: Operation[] = []
   private readonly writes: OpenWrite[] = []
   private readonly steps: OpenStep[] = []
+  private readonly changes = new Set<string>()
   readsAnswered = 0
   writesAcknowledged = 0
 
@@ -99,7 +100,12 @@ export class ClusterHistory {
   beginStep(step: Omit<OpenStep, 'endMs'>): OpenStep {
     const open = { ...step, endMs: null }
     this.steps.push(open)
+    this.changes.add(step.changeId)
     return open
+  }
+
+  hasChange(changeId: string): boolean {
+    return this.changes.has(changeId)
   }
 
   answerChange(read: {

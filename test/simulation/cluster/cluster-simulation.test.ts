@@ -119,6 +119,7 @@ const calm: Partial<ClusterOptions> = {
   membershipEveryMs: 0,
   rarePaths: false,
   attrition: false,
+  dishonest: false,
 }
 const mutants: readonly [ClusterMutant, Partial<ClusterOptions>, string][] = [
   [

@@ -2,7 +2,7 @@
  * What the committed log says, read a second time and independently of the state machine: who
  * proposed which content, who decided what, where, and whether that was in time. From it follows
  * whether an activation had its approvals, whether an answer was true, and what watchers must see. Deliberately simple: it knows
- * the rules of the simulation's own founding document (two approvers of three, not the author).
+ * the rules of the simulation's own founding document (two approvers who are not the author, one in an emergency).
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Activation, MachineEvent, WrittenPath } from '../../../src/state-machine/index.js'
@@ -12,10 +12,13 @@ import type { SubmitOutcome } from '../../../src/client/client.js'
 import { decodeCommand } from '../../../src/wire/index.js'
 import { OracleViolation, type EntryReader } from '../oracles.js'
 import type { Move } from './cluster-history.js'
-import { approvers, epochMs, realSigner } from './people.js'
+import { isDishonest, member } from './dishonest/founding.js'
+import { approvers, epochMs, realSigner, signatories } from './people.js'
 
 /** Approvals that the founding document asks for, none of them the author's. */
 const approvalsNeeded = 2
+
+export const activateNothing = 'a dishonest member and agent activate nothing'
 
 /** What the watchers of the simulation follow. */
 export const watchedPrefix = '/prod/'
@@ -26,12 +29,14 @@ interface Said {
   readonly person: string
   readonly contentDigest: string
   readonly notAfter: number
+  readonly isEmergency: boolean
 }
 
 /** What every signed message of a person says. */
 interface Body {
   readonly person?: string
   readonly changeId?: string
+  readonly kind?: string
   readonly contentDigest?: string
   readonly notAfter: number
 }
@@ -80,7 +85,7 @@ export class Ledger implements EntryReader {
     const command = decodeCommand(entry.payload)
     if (command.kind !== 'submit') return
     const { type, body, signature } = command.envelope
-    const { person, changeId, contentDigest, notAfter } = JSON.parse(
+    const { person, changeId, kind, contentDigest, notAfter } = JSON.parse(
       Buffer.from(body).toString(),
     ) as Body
     if (
@@ -98,6 +103,7 @@ export class Ledger implements EntryReader {
       person,
       contentDigest: word === 'propose' ? digest : (contentDigest ?? ''),
       notAfter,
+      isEmergency: kind === 'emergency',
     }
     this.first.set(digest, said)
     this.checkRefused(digest)
@@ -189,7 +195,7 @@ export class Ledger implements EntryReader {
   }
 
   private isSigned(person: string, type: string, body: Uint8Array, signature: Uint8Array): boolean {
-    if (!approvers.some((id) => id === person)) return false
+    if (!signatories.includes(person)) return false
     const publicKey = rawPublicKey(realSigner(person).publicKeySpki)
     return publicKey !== null && this.verify(publicKey, pae(type, body), signature)
   }
@@ -205,17 +211,30 @@ export class Ledger implements EntryReader {
     const said = (this.saidOf.get(changeId) ?? []).filter(
       (each) => each.index <= index && this.isInTime(each),
     )
-    const author = said.find(
+    const proposal = said.find(
       (each) => each.word === 'propose' && each.contentDigest === contentDigest,
-    )?.person
+    )
+    const author = proposal?.person
+    if (author !== undefined && isDishonest(author)) {
+      throw new OracleViolation(activateNothing, { changeId, index, author })
+    }
+    if (activation.mode === 'rollback') {
+      this.rolledBack(activation, written, said)
+      return
+    }
     const last = new Map<string, Said>()
-    for (const each of said) if (each.word !== 'propose') last.set(each.person, each)
+    for (const each of said) {
+      // Much of what the dishonest member says is refused, so any approval of hers may be the one that stands.
+      const isHers = each.person === member && each.word === 'approve'
+      const isHonest = approvers.some((id) => id === each.person) && each.word !== 'propose'
+      if (isHonest || (isHers && each.contentDigest === contentDigest)) last.set(each.person, each)
+    }
     const approvals = [...last.values()].filter(
       (each) =>
         each.word === 'approve' && each.person !== author && each.contentDigest === contentDigest,
     )
     const facts = { changeId, index, author, approvals }
-    if (author === undefined || approvals.length < approvalsNeeded) {
+    if (proposal === undefined || approvals.length < (proposal.isEmergency ? 1 : approvalsNeeded)) {
       throw new OracleViolation('an activation has its approvals at its place in the log', facts)
     }
     if (this.activations.some((each) => each.changeId === changeId)) {
@@ -224,6 +243,28 @@ export class Ledger implements EntryReader {
     const seen = { index, changeId, written }
     this.activations.push(seen)
     if (written.some(({ path }) => path.startsWith(watchedPrefix))) this.watched.push(seen)
+  }
+
+  /**
+   * Only changes that created their paths can be rolled back in a run, so a rollback deletes these and writes nothing
+   * else. The dishonest member may ask for it, as every operator may, and an emergency lapses by itself.
+   */
+  private rolledBack(
+    { changeId, index }: Activation,
+    written: readonly WrittenPath[],
+    said: readonly Said[],
+  ): void {
+    const created = this.activations.find((each) => each.changeId === changeId)?.written ?? []
+    const isInverse = written.every(
+      ({ path, content }) =>
+        content.kind === 'deleted' &&
+        created.some((each) => each.path === path && each.previousModRevision === 0),
+    )
+    const isDue = said.some(
+      (each) => each.isEmergency || (each.word === 'rollback' && each.person === member),
+    )
+    if (!isInverse || !isDue)
+      throw new OracleViolation(activateNothing, { changeId, index, written })
   }
 }
 

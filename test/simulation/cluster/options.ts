@@ -3,6 +3,7 @@
  * 2012): each seed switches whole classes of faults off, since faults of one class can hide bugs of
  * another. Half the seeds have no storage faults, one in ten has no faults at all.
  */
+import { featureLevelMax } from '../../../src/approval/index.js'
 import { patienceMsDefault } from '../../../src/node/engine/believed-clock.js'
 import { attritionOf } from '../attrition.js'
 import { SeededRandom } from '../random.js'
@@ -81,6 +82,11 @@ export interface ClusterOptions extends DiskOptions, Omit<LinkOptions, 'checksId
 
   /** FaultPoint paths at the node's ports are switched on (rare-paths.ts). */
   readonly rarePaths: boolean
+
+  /** A member and an agent misuse their real keys, and are removed at the end (dishonest/). */
+  readonly dishonest: boolean
+  /** At which the cluster is founded, unless it is upgraded. */
+  readonly featureLevel: number
 
   readonly clients: number
   readonly watchers: number
@@ -165,9 +171,20 @@ export function clusterOptionsFromSeed(
     shortLifeChance: random.pick([0, 0, 0.05, 0.2]),
     clockShiftEveryMs: on(0.3, 2_000, 15_000),
     clockPatienceMs: patienceMsDefault,
+    featureLevel: featureLevelMax,
     ...attrition(seed, change.attrition),
+    ...dishonest(seed, change.dishonest),
     ...change,
   }
+}
+
+/** Seeds 4, 9, 14 and so on. Nothing is drawn, so with `dishonest: false` they run like any other seed. */
+function dishonest(
+  seed: number,
+  asked: boolean | undefined,
+): Pick<ClusterOptions, 'dishonest'> & Partial<ClusterOptions> {
+  // An upgrade begins at level 1, where one member can block the others.
+  return (asked ?? seed % 5 === 4) ? { dishonest: true, upgradeEveryMs: 0 } : { dishonest: false }
 }
 
 function attrition(seed: number, asked: boolean | undefined): Partial<ClusterOptions> {

@@ -19,6 +19,7 @@ import { OracleViolation } from '../oracles.js'
 import { SeededRandom } from '../random.js'
 import type { Schedule } from '../schedule.js'
 import type { ClusterHistory, OpenWrite } from './cluster-history.js'
+import { isDishonest } from './dishonest/founding.js'
 import type { ClusterOptions } from './options.js'
 import { epochMs, type People, type PersonId } from './people.js'
 import type { Requests } from './requests.js'
@@ -156,7 +157,8 @@ export class PersonAtWork {
     decision: 'approve' | 'revoke',
   ): Promise<CommandResult | null> {
     const change = await this.view(changeId, person)
-    if (change === null) return null
+    // Nobody approves what a dishonest person has made of a change.
+    if (change === null || isDishonest(change.author)) return null
     const composed = composeDecision({ ...this.signatory(person), decision, change })
     return this.submit(changeId, sign(composed, this.signer(person)))
   }

@@ -19,11 +19,15 @@ import {
   type Signer,
   type Verify,
 } from '../../../src/signing/index.js'
+import { dishonestPeople, withDishonest } from './dishonest/founding.js'
 import { rememberedVerify } from './remembered-verify.js'
 
 export type PersonId = 'alice' | 'bob' | 'carol'
 
 export const approvers: readonly PersonId[] = ['alice', 'bob', 'carol']
+
+/** Everybody who signs in some run. */
+export const signatories: readonly string[] = [...approvers, ...dishonestPeople.map(({ id }) => id)]
 
 /** Virtual time zero on a right wall clock. */
 export const epochMs = Date.UTC(2030, 0, 1)
@@ -54,14 +58,14 @@ export function realSigner(name: string): Signer {
 }
 
 export interface People {
-  readonly signers: ReadonlyMap<PersonId, Signer>
+  readonly signers: ReadonlyMap<string, Signer>
   /** One cache for all nodes: the answer depends on the input alone. */
   readonly verify: Verify
 }
 
 export function makePeople(realSignatures: boolean): People {
-  const signers = new Map<PersonId, Signer>()
-  for (const id of approvers) {
+  const signers = new Map<string, Signer>()
+  for (const id of signatories) {
     const real = realSigner(id)
     signers.set(id, realSignatures ? real : stubSigner(real))
   }
@@ -92,13 +96,17 @@ export interface Founded {
 
 const founded = new Map<string, Founded>()
 
-/** The founding document of a cluster of `count` voters, n1 to n<count>, at this feature level. */
-export function found(count: number, featureLevel: number): Founded {
-  const name = `${String(count)} at level ${String(featureLevel)}`
+/**
+ * The founding document of a cluster of `count` voters, n1 to n<count>, at this feature level. With a `sponsor` it has
+ * the dishonest member, and the dishonest agent of that sponsor.
+ */
+export function found(count: number, featureLevel: number, sponsor: string | null): Founded {
+  const name = JSON.stringify([count, featureLevel, sponsor])
   const known = founded.get(name)
   if (known !== undefined) return known
   const nodes = Array.from({ length: count }, (_, at) => foundingNode(`n${String(at + 1)}`))
-  const keys = examplePeople.map(({ id, uses }) => ({
+  const people = [...examplePeople, ...(sponsor === null ? [] : dishonestPeople)]
+  const keys = people.map(({ id, uses }) => ({
     keyId: realSigner(id).keyId,
     person: id,
     algorithm: 'ed25519' as const,
@@ -106,7 +114,9 @@ export function found(count: number, featureLevel: number): Founded {
     uses,
     status: 'active' as const,
   }))
-  const made = { ...makeGenesis(exampleFounding(keys), nodes, epochMs), featureLevel }
+  const example = exampleFounding(keys)
+  const founding = sponsor === null ? example : withDishonest(example, sponsor)
+  const made = { ...makeGenesis(founding, nodes, epochMs), featureLevel }
   const decoded = decodeGenesis(encodeCanonical(made as unknown as Json))
   if (decoded.kind === 'refused') throw new Error(decoded.refusal.message)
   founded.set(name, decoded)

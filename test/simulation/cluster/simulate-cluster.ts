@@ -18,6 +18,9 @@ import { ClusterFaults } from './cluster-faults.js'
 import { ClusterHistory } from './cluster-history.js'
 import type { ClusterWorld } from './cluster-world.js'
 import { DamageAtlas } from './damage-atlas.js'
+import { Defenders, removable } from './dishonest/defenders.js'
+import { member } from './dishonest/founding.js'
+import { Gang } from './dishonest/gang.js'
 import { Ledger } from './ledger.js'
 import { Links } from './links.js'
 import { LogTimeOracle } from './log-time-oracle.js'
@@ -52,11 +55,17 @@ export interface ClusterReport {
   /** Repairs, halts of old builds and streams refused, by name. */
   readonly machines: Readonly<Record<string, number>>
   readonly levelsRaised: number
+  readonly dishonestRemoved: number
+  /** What the cluster answered them: codes, and the kinds of message that it accepted. */
+  readonly dishonestAnswers: Readonly<Record<string, number>>
   /** How often each named rare path was taken. */
   readonly sites: Readonly<Record<string, number>>
   /** What requests were refused with, by code. */
   readonly codes: Readonly<Record<string, number>>
 }
+
+/** Nearly all of it is the time in which the dishonest two send their hundreds of messages. */
+const removalMsMax = 600_000
 
 export async function simulateCluster(
   seed: number,
@@ -99,6 +108,7 @@ class ClusterSimulation {
   private readonly requests: Requests
   private readonly persons: readonly PersonAtWork[]
   private readonly watchers: readonly Watcher[]
+  private readonly dishonest: { readonly gang: Gang; readonly defenders: Defenders } | null
   private violation: { readonly thrown: unknown } | null = null
   private events = 0
 
@@ -128,8 +138,12 @@ class ClusterSimulation {
     this.ledger = new Ledger(people.verify)
     const disks = new Map<string, Server['disk']>()
     this.oracles = new Oracles(disks, this.ledger)
-    const level = options.upgradeEveryMs > 0 ? 1 : featureLevelMax
-    const founded = found(options.nodes, level)
+    const isUpgraded = options.upgradeEveryMs > 0
+    const build = isUpgraded ? 1 : featureLevelMax
+    // A stream of their own: without them a seed draws what it would draw anyway.
+    const plot = new SeededRandom(options.seed ^ 0xbad)
+    const sponsor = options.dishonest ? plot.pick([member, 'alice']) : null
+    const founded = found(options.nodes, isUpgraded ? 1 : options.featureLevel, sponsor)
     const world: ClusterWorld = {
       options,
       schedule: this.schedule,
@@ -151,7 +165,7 @@ class ClusterSimulation {
     const { genesis } = founded
     this.servers = genesis.nodes.map(
       ({ id }) =>
-        new Server({ id, known: genesis.nodes, diskNumber: 1, build: level }, world, random.fork()),
+        new Server({ id, known: genesis.nodes, diskNumber: 1, build }, world, random.fork()),
     )
     for (const server of this.servers) disks.set(server.id, server.disk)
     this.atlas = new DamageAtlas(this.servers, this.oracles, random.fork(), {
@@ -205,10 +219,10 @@ class ClusterSimulation {
               server.start()
             },
           })
-    this.release =
-      level === featureLevelMax
-        ? null
-        : new Release(new PersonAtWork('0', place, random.fork()), this.requests, random.fork())
+    this.release = isUpgraded
+      ? new Release(new PersonAtWork('0', place, random.fork()), this.requests, random.fork())
+      : null
+    this.dishonest = options.dishonest ? this.plotted(place, plot) : null
     const { ledger, schedule, servers } = this
     this.watchers = Array.from(
       { length: options.watchers },
@@ -227,6 +241,8 @@ class ClusterSimulation {
     for (const person of this.persons) this.attend(person.work())
     if (this.operator !== null) this.attend(this.operator.work())
     if (this.release !== null) this.attend(this.release.work())
+    const sides = this.dishonest === null ? [] : [this.dishonest.gang, this.dishonest.defenders]
+    for (const side of sides) this.attend(side.work())
     for (const watcher of this.watchers) watcher.follow()
     const { faultyMs, electionTicksMax, tickMs } = this.options
     // Two may be elected one after the other while nobody has led yet.
@@ -234,12 +250,27 @@ class ClusterSimulation {
     const { leadersSeen } = this.oracles
     await this.runUntil(faultyMs)
     this.checkCalm(leadersSeen)
-    for (const person of this.persons) person.isOver = true
+    for (const person of [...this.persons, ...sides]) person.isOver = true
     this.operator?.end()
     if (this.release !== null) this.release.isOver = true
     await this.live()
     this.checkLinearizable()
+    if (this.dishonest !== null) await this.removeDishonest(this.dishonest.defenders)
     return this.report()
+  }
+
+  private plotted(shared: Workplace, random: SeededRandom): { gang: Gang; defenders: Defenders } {
+    const requests = new Requests(this.schedule, random.fork(), this.servers, this.ledger)
+    const place = { ...shared, requests }
+    const gang = new Gang(place, random.fork())
+    return { gang, defenders: new Defenders(place, random.fork(), gang) }
+  }
+
+  private async removeDishonest(defenders: Defenders): Promise<void> {
+    this.attend(defenders.removeBoth())
+    await this.runUntil(this.schedule.nowMs + removalMsMax, () => defenders.removed === 2)
+    if (defenders.removed === 2) return
+    throw new OracleViolation(removable, { removed: defenders.removed, states: this.states() })
   }
 
   /** A random majority is healed, the rest stays dead: it must serve, and then be of one mind. */
@@ -394,6 +425,8 @@ class ClusterSimulation {
       faults: { ...Object.fromEntries(faults.counts), message: links.faults },
       machines: { ...Object.fromEntries(this.counts), ...refusedFor(links.refusals) },
       levelsRaised: this.release?.isLive === true ? 1 : 0,
+      dishonestRemoved: this.dishonest?.defenders.removed ?? 0,
+      dishonestAnswers: Object.fromEntries([...(this.dishonest?.gang.answers ?? [])].sort()),
       terms: oracles.leadersSeen,
       committed: oracles.committed.length,
       activated: ledger.activations.length,
