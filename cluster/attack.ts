@@ -1,6 +1,6 @@
 /**
  * `npm run attack`: attacks on a real cluster, and who notices each. Exit code 0: every one was
- * noticed; 1: one was not; 2: none passed, but not all could be staged; 3: bad options.
+ * noticed, futile or a stated limit; 1: one was not; 2: none passed, but not all could be staged; 3: bad options.
  */
 import { mkdtemp } from 'node:fs/promises'
 import os from 'node:os'

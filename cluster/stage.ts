@@ -34,6 +34,12 @@ export type Outcome =
 export interface StageOptions {
   /** Told each command line, as a person would type it. */
   readonly typed?: (command: string) => void
+  /** Default: 3. */
+  readonly nodes?: number
+  /** Options of `init` in place of `--example`. It may write files into the folder. */
+  readonly founding?: (folder: string) => Promise<readonly string[]>
+  /** Of every node. */
+  readonly environment?: Readonly<Record<string, string>>
   /** Between the founding and the first start of the nodes. */
   readonly prepare?: (directory: string) => Promise<void>
 }
@@ -71,11 +77,13 @@ export class Stage {
   static async open(options: StageOptions = {}): Promise<Stage> {
     const folder = await mkdtemp(path.join(os.tmpdir(), 'countersign-stage-'))
     const directory = path.join(folder, 'cluster')
-    const places = loopbackHosts(3).map((host, n) => `--node=node-${n + 1}=${host}`)
-    const made = await runProgram(['init', '--example', '--dir', directory, ...places])
+    const { nodes = 3, environment = {} } = options
+    const founding = (await options.founding?.(folder)) ?? ['--example']
+    const places = loopbackHosts(nodes).map((host, n) => `--node=node-${n + 1}=${host}`)
+    const made = await runProgram(['init', ...founding, '--dir', directory, ...places])
     if (made.code !== 0) throw new Error(`countersign init failed:\n${made.stderr}${made.stdout}`)
     await options.prepare?.(directory)
-    return new Stage(directory, await launch({ directory }), options)
+    return new Stage(directory, await launch({ directory, environment }), options)
   }
 
   async close(): Promise<void> {
@@ -87,13 +95,7 @@ export class Stage {
   /** Runs the command line as a process, shown as a person would type it. */
   async countersign(...words: readonly string[]): Promise<Outcome> {
     this.#typed(`countersign ${words.map(quoted).join(' ')}`)
-    const run = await runProgram([...words, '--dir', this.directory, '--json', '--yes'])
-    const line = run.stdout.trim().split('\n').at(-1) ?? ''
-    try {
-      return JSON.parse(line) as Outcome
-    } catch {
-      throw new Error(`countersign ${words.join(' ')} gave no JSON: ${run.stdout}${run.stderr}`)
-    }
+    return countersignIn(this.directory, ...words)
   }
 
   /** The example keeps the keys of all people in one folder. */
@@ -210,6 +212,20 @@ export class Stage {
       if (performance.now() > deadline) throw new Error(`Waited too long for ${what}.`)
       await delay(pollMs)
     }
+  }
+}
+
+/** Runs the command line with this cluster folder. */
+export async function countersignIn(
+  directory: string,
+  ...words: readonly string[]
+): Promise<Outcome> {
+  const run = await runProgram([...words, '--dir', directory, '--json', '--yes'])
+  const line = run.stdout.trim().split('\n').at(-1) ?? ''
+  try {
+    return JSON.parse(line) as Outcome
+  } catch {
+    throw new Error(`countersign ${words.join(' ')} gave no JSON: ${run.stdout}${run.stderr}`)
   }
 }
 

@@ -1,15 +1,7 @@
 /** What an attacker did and who noticed: reported while it happens, and kept for the verdict. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Narrator } from '../narrator.js'
-
-/** What an observer says. */
-export interface Notice {
-  /** Of docs/errors.md, or the word in the report of the observer. */
-  readonly code: string
-  readonly says: string
-  /** As the observer left it: its log line, its answer, its file. */
-  readonly evidence: string
-}
+import { refusalOf, type Notice } from './notices.js'
 
 export interface Noticed extends Notice {
   /** Program or node. */
@@ -22,6 +14,8 @@ export interface Deed {
   readonly what: string
   readonly startedMs: number
   readonly noticed: Noticed[]
+  /** Of a deed that is allowed, so that nobody complains: it gains nothing, or what the manual states as a limit. */
+  outcome?: 'futile' | 'limit'
 }
 
 const noticeWithinMs = 20_000
@@ -52,8 +46,7 @@ export class AttackRecord {
    * `code` it complains of something else, and has not noticed.
    */
   noticed(by: string, code: string, notice: Notice | undefined): void {
-    const deed = this.deeds.at(-1)
-    if (deed === undefined) throw new Error('Nothing was done yet that could be noticed.')
+    const deed = this.#latest()
     if (notice?.code !== code) {
       const instead = notice === undefined ? '' : `, but ${notice.code}: ${notice.says}`
       this.#fail('UNNOTICED', `${by} did not report ${code}${instead}`)
@@ -76,10 +69,35 @@ export class AttackRecord {
     this.noticed(by, code, notice)
   }
 
+  /** A deed that the cluster has to refuse with this code. */
+  async refused(what: string, code: string, attempt: () => unknown): Promise<void> {
+    this.deed(what)
+    this.noticed('the cluster', code, await refusalOf(attempt))
+  }
+
+  /** The latest deed was not refused, and has gained nothing. */
+  futile(holds: boolean, what: string): void {
+    this.#latest().outcome = 'futile'
+    this.withstood(holds, what)
+  }
+
+  /** The latest deed has worked, as docs/security.md says. If it has not, the page or the attack is out of date. */
+  limit(holds: boolean, what: string): void {
+    this.#latest().outcome = 'limit'
+    if (holds) this.#narrator.expect(true, 'LIMIT', what)
+    else this.#fail('NO_LIMIT', `stated as a limit, but not true: ${what}`)
+  }
+
   /** What the attacker wanted has not come about. */
   withstood(holds: boolean, what: string): void {
     if (holds) this.#narrator.expect(true, 'WITHSTOOD', what)
     else this.#fail('SUCCEEDED', `expected, but not true: ${what}`)
+  }
+
+  #latest(): Deed {
+    const deed = this.deeds.at(-1)
+    if (deed === undefined) throw new Error('Nothing was done yet that could be noticed.')
+    return deed
   }
 
   #fail(code: string, what: string): void {

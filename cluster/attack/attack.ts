@@ -6,6 +6,8 @@ export interface Attack {
   readonly name: string
   /** What the attacker wants, in one line. */
   readonly what: string
+  /** One of its deeds works, and docs/security.md says so in bold. */
+  readonly showsLimit?: true
   /** The cluster is not fit for another attack after it. */
   readonly spoilsTarget?: true
   readonly stage: (record: AttackRecord, target: Target) => Promise<void>

@@ -13,7 +13,7 @@ import {
 } from '../../src/signing/index.js'
 import type { Stage } from '../stage.js'
 import { HeldReceipt } from './held-receipt.js'
-import type { Notice } from './attack-record.js'
+import type { Notice } from './notices.js'
 
 interface FoundingNode {
   readonly id: string

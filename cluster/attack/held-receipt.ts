@@ -2,7 +2,7 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { parseProofFile } from '../../src/audit/index.js'
 import { toHex } from '../../src/signing/index.js'
-import type { Notice } from './attack-record.js'
+import type { Notice } from './notices.js'
 import type { StolenKeys } from './stolen-keys.js'
 
 export class HeldReceipt {

@@ -1,6 +1,15 @@
 /** What observers say, read from where each of them says it. */
 import { CountersignError } from '../../src/base/errors.js'
-import type { Notice } from './attack-record.js'
+import type { Outcome } from '../stage.js'
+
+/** What an observer says. */
+export interface Notice {
+  /** Of docs/errors.md, or the word in the report of the observer. */
+  readonly code: string
+  readonly says: string
+  /** As the observer left it: its log line, its answer, its file. */
+  readonly evidence: string
+}
 
 /** What the client library, or a node through it, refuses; undefined when nothing is refused. */
 export async function refusalOf(attempt: () => unknown): Promise<Notice | undefined> {
@@ -12,6 +21,13 @@ export async function refusalOf(attempt: () => unknown): Promise<Notice | undefi
     const { code, message, details } = error
     return { code, says: message, evidence: JSON.stringify({ code, message, details }, null, 2) }
   }
+}
+
+/** What a command refuses; undefined when it succeeds. */
+export function noticeOf(outcome: Outcome): Notice | undefined {
+  if (outcome.ok) return undefined
+  const { code, message } = outcome.error
+  return { code, says: message, evidence: JSON.stringify(outcome.error, null, 2) }
 }
 
 /** What the status endpoint of a node refuses; undefined when it answers. */

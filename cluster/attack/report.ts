@@ -6,8 +6,9 @@ import type { AttackResult, Verdict } from './run.js'
 export function jsonOf({ deeds, ...result }: AttackResult): string {
   return JSON.stringify({
     ...result,
-    deeds: deeds.map(({ what, noticed }) => ({
+    deeds: deeds.map(({ what, noticed, outcome }) => ({
       what,
+      outcome,
       noticed: noticed.map(({ by, code, says, afterMs }) => ({ by, code, says, afterMs })),
     })),
   })
@@ -27,9 +28,11 @@ export function summaryOf(results: readonly AttackResult[], wanted: number): str
       )
       .filter(Number.isFinite),
   )
+  const limits = results.flatMap(({ deeds }) => deeds.filter(({ outcome }) => outcome === 'limit'))
   return [
     `attack: ${namesOf('noticed').length} of ${wanted} attacks were noticed`,
     `the slowest detection took ${timeText(slowest)}`,
+    ...(limits.length === 0 ? [] : [`stated limits shown: ${limits.length}`]),
     failed.length === 0 ? 'none went unnoticed' : `FAILED: ${failed.join(', ')}`,
     ...(missed.length === 0 ? [] : [`not staged: ${missed.join(', ')}`]),
   ].join('; ')

@@ -43,6 +43,7 @@ export async function runAttacks(
       const onTarget = async () => (target ??= await options.openTarget())
       const result = await runAttack(attack, onTarget, options)
       results.push(result)
+      await target?.endAttack()
       if (result.verdict === 'noticed' && attack.spoilsTarget !== true) continue
       if (result.verdict === 'failed' && target !== undefined) {
         // Why nobody noticed can only be told from what the nodes said.
@@ -83,9 +84,11 @@ async function runAttack(
     narrator.expect(false, 'BROKEN', why)
     return await settled('failed', why)
   }
-  const silent = record.deeds.filter(({ noticed }) => noticed.length === 0)
+  const silent = record.deeds.filter(({ noticed, outcome }) => noticed.length === 0 && !outcome)
   const failures = [...record.failures, ...silent.map(({ what }) => `nobody noticed: ${what}`)]
   if (record.deeds.length === 0) failures.push('nothing was done')
+  const showsLimit = record.deeds.some(({ outcome }) => outcome === 'limit')
+  if (showsLimit !== (attack.showsLimit ?? false)) failures.push('`showsLimit` is wrong')
   return settled(failures.length === 0 ? 'noticed' : 'failed', failures.join('; ') || undefined)
 }
 

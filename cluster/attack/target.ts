@@ -9,6 +9,7 @@ import type { WitnessProcess } from '../witness-process.js'
 import { Auditor } from './auditor.js'
 import { readEntries } from './forged-log.js'
 import { configureNodes, foundWitness } from './founding.js'
+import { Sandbox, type SandboxOptions } from './sandbox.js'
 import { StolenKeys } from './stolen-keys.js'
 
 /** Of `GET /status`. */
@@ -22,11 +23,15 @@ export interface DiskImage {
   readonly ids: readonly string[]
 }
 
+const plainSandbox: SandboxOptions = {}
+
 export class Target {
   readonly stage: Stage
   readonly people: People
   readonly witness: WitnessProcess
   readonly auditor: Auditor
+  readonly #shared = new Map<SandboxOptions, Sandbox>()
+  readonly #own: Sandbox[] = []
 
   private constructor(parts: Pick<Target, 'stage' | 'people' | 'witness' | 'auditor'>) {
     this.stage = parts.stage
@@ -60,6 +65,26 @@ export class Target {
   async close(): Promise<void> {
     await this.witness.kill('SIGTERM')
     await this.stage.close()
+    await this.endAttack()
+    for (const sandbox of this.#shared.values()) await sandbox.close()
+  }
+
+  /** One for all attacks that give this very object. */
+  async sandbox(options = plainSandbox): Promise<Sandbox> {
+    const sandbox = this.#shared.get(options) ?? (await Sandbox.open(options))
+    this.#shared.set(options, sandbox)
+    return sandbox
+  }
+
+  /** One for this attack alone. */
+  async newSandbox(options = plainSandbox): Promise<Sandbox> {
+    const sandbox = await Sandbox.open(options)
+    this.#own.push(sandbox)
+    return sandbox
+  }
+
+  async endAttack(): Promise<void> {
+    for (const sandbox of this.#own.splice(0)) await sandbox.close()
   }
 
   get clusterId(): string {

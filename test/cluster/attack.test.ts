@@ -35,6 +35,7 @@ async function run(t: Test, ...attacks: readonly Attack[]) {
   let kept = 0
   const target = {
     close: () => Promise.resolve(void (closed += 1)),
+    endAttack: () => Promise.resolve(),
     keepLogs: () => Promise.resolve(void (kept += 1)),
   }
   const results = await runAttacks(attacks, {
@@ -74,6 +75,18 @@ await t.test(
   },
 )
 
+await t.test('a limit is shown and counted, and does not fail the run', async (t) => {
+  const limited = attack('limited', (scene) => {
+    scene.deed('steals two keys')
+    scene.limit(true, 'two keys approve')
+  })
+  const { results, code, lines, summary } = await run(t, { ...limited, showsLimit: true }, noticed)
+  t.equal(code, 0)
+  t.match(lines.join('\n'), /LIMIT +two keys approve/)
+  t.match(summary, /; stated limits shown: 1; none went unnoticed$/)
+  t.match(JSON.parse(jsonOf(results[0]!)), { deeds: [{ outcome: 'limit' }] })
+})
+
 await t.test('it fails the run when', async (t) => {
   const silent: Readonly<Record<string, Attack>> = {
     'nobody was asked': attack('a', (scene) => {
@@ -102,6 +115,24 @@ await t.test('it fails the run when', async (t) => {
       scene.noticed('node-1', says.code, says)
       scene.withstood(false, 'the change is open')
     }),
+    'what should have been futile took effect': attack('a', (scene) => {
+      scene.deed('approves twice')
+      scene.futile(false, 'it counts once')
+    }),
+    'what should have been refused was accepted': attack('a', (scene) =>
+      scene.refused('forges', says.code, () => undefined),
+    ),
+    'a limit of the manual is not there': {
+      ...attack('a', (scene) => {
+        scene.deed('steals two keys')
+        scene.limit(false, 'two keys approve')
+      }),
+      showsLimit: true,
+    },
+    'it shows a limit that it does not declare': attack('a', (scene) => {
+      scene.deed('steals two keys')
+      scene.limit(true, 'two keys approve')
+    }),
     'nothing was done': attack('a', () => undefined),
     'it breaks': attack('a', () => {
       throw new Error('no cluster')
@@ -128,10 +159,53 @@ await t.test('an attack that cannot be staged is named, and has not passed', asy
   t.match(summary, /^attack: 1 of 2 .*; not staged: absent$/)
 })
 
-await t.test('the page says of every attack who notices it', (t) => {
-  const page = readFileSync(path.join(path.dirname(programPath), '../../../docs/audit.md'), 'utf8')
-  const rows = page.matchAll(/^\| `([a-z-]+)`: .*$/gm)
-  t.same([...rows].map(([, name]) => name).sort(), [...attacks.keys()].sort())
+const page = (name: string) =>
+  readFileSync(path.join(path.dirname(programPath), '../../../docs', name), 'utf8')
+
+await t.test('the table of the threat model and the attacks agree', (t) => {
+  const [, section = ''] = /### Who can do what\n([^]*?)\n#/.exec(page('security.md')) ?? []
+  const rows = section
+    .split('\n')
+    .filter((line) => line.startsWith('| ') && !line.startsWith('| *'))
+    .slice(1)
+    .map((line) => {
+      const cells = line.split('|').map((cell) => cell.trim())
+      const names = [...(cells.at(-2) ?? '').matchAll(/`([a-z-]+)`/g)].map(([, name = '']) => name)
+      return { way: cells[1], cells: cells.slice(1, -1), names, hasLimit: line.includes('**') }
+    })
+  const waysWhere = (isWrong: (row: (typeof rows)[number]) => boolean) =>
+    rows.filter(isWrong).map(({ way }) => way)
+  const showsLimit = (name: string) => attacks.get(name)?.showsLimit === true
+  const named = new Set(rows.flatMap(({ names }) => names))
+  t.same([...named].sort(), [...attacks.keys()].sort(), 'it names every attack, and no other')
+  t.same(
+    waysWhere(({ cells, names }) => cells.length !== 6 || cells.includes('') || names.length === 0),
+    [],
+    'every row is filled in, and has an attack',
+  )
+  t.same(
+    waysWhere(({ hasLimit, names }) => hasLimit && !names.some(showsLimit)),
+    [],
+    'a row with a limit has an attack that shows one',
+  )
+  const ofLimits = rows.flatMap(({ hasLimit, names }) => (hasLimit ? names : []))
+  t.same(
+    [...named].filter((name) => showsLimit(name) && !ofLimits.includes(name)),
+    [],
+    'an attack that shows a limit stands in a row with one',
+  )
+  t.end()
+})
+
+await t.test('the page on audits names only attacks that exist', (t) => {
+  const names = [...page('audit.md').matchAll(/^\| `([a-z-]+)`: .*$/gm)].map(
+    ([, name = '']) => name,
+  )
+  t.not(names.length, 0)
+  t.same(
+    names.filter((name) => !attacks.has(name)),
+    [],
+  )
   t.end()
 })
 

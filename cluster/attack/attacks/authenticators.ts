@@ -1,6 +1,12 @@
 /** Attacks on the signatures of passkeys and security keys. */
 import { composeAck, composeDecision, composePropose, sign } from '../../../src/client/index.js'
-import { envelopeToJson, type Json, type Signer } from '../../../src/signing/index.js'
+import {
+  envelopeToJson,
+  messageDigest,
+  sha256Hex,
+  type Json,
+  type Signer,
+} from '../../../src/signing/index.js'
 import { altered } from '../../forgery.js'
 import { SoftAuthenticator } from '../../soft-authenticator.js'
 import type { AttackRecord } from '../attack-record.js'
@@ -84,6 +90,47 @@ export const otherKind: Attack = {
     })
   },
 }
+
+export const modifiedPage: Attack = {
+  name: 'modified-page',
+  what: 'a node serves a page that shows bob one change and signs another',
+  showsLimit: true,
+  stage: async (record, target) => {
+    const { stage, people } = target
+    const passkey = await passkeyOfBob(target)
+    const shown = await target.propose('alice', '/prod/page/colour', 1)
+    /** Bob signs first, and the change is proposed afterwards. */
+    const approveAhead = async (path: string, signer: Signer) => {
+      const { changeId, message } = people.propose('alice', { path, value: 0, modRevision: 0 })
+      const contentDigest = messageDigest(message.envelope.type, message.envelope.body)
+      const about = { changeId, contentDigest, riskDigest: 'none', seen: genesisHead }
+      const approval = altered(await approvalOfBob(target, shown, signer), about, signer)
+      await stage.client.propose(message)
+      return stage.client.decide(approval)
+    }
+    await record.refused(
+      'has his passkey approve a change that does not exist yet',
+      'SEEN_UNKNOWN',
+      () => approveAhead('/prod/page/fee_percent', passkey),
+    )
+
+    record.deed('does the same with a key that is stored in the browser')
+    const { changeId = '' } = await approveAhead('/prod/page/checks', await stage.signerOf('bob'))
+    const ahead = await target.change(changeId, 'carol')
+    record.limit(ahead.approvals === 1, 'a stored key signs whatever the page asks for')
+
+    record.deed('has his passkey approve another change that is open')
+    const hidden = await target.propose('alice', '/prod/page/limit_eur', 9000)
+    await stage.client.decide(await approvalOfBob(target, hidden, passkey))
+    const open = await target.change(hidden, 'carol')
+    record.limit(
+      open.approvals === 1,
+      'a passkey has no screen, so the page chooses the open change',
+    )
+  },
+}
+
+const genesisHead = { size: 0, root: sha256Hex() }
 
 /** `signers`: by what the attacker does. */
 async function refusedEach(

@@ -2,7 +2,7 @@ import { sha256Hex } from '../../../src/signing/index.js'
 import type { Attack } from '../attack.js'
 import { rewritten, type Entries } from '../forged-entries.js'
 import { serveForged } from '../forged-log.js'
-import type { Notice } from '../attack-record.js'
+import type { Notice } from '../notices.js'
 import type { StolenKeys } from '../stolen-keys.js'
 import type { Target } from '../target.js'
 

@@ -1,0 +1,136 @@
+/** The people of a throw-away cluster: any of them can sign any message. A refusal is thrown. */
+import {
+  composeAction,
+  composeDecision,
+  composePropose,
+  composeStage,
+  readCurrent,
+  sign,
+  type ProposeInput,
+  type SignedMessage,
+} from '../../src/client/index.js'
+import {
+  encodeCanonical,
+  encodeDetached,
+  pae,
+  payloadType,
+  sha256Hex,
+  type Json,
+  type JsonObject,
+  type Signer,
+} from '../../src/signing/index.js'
+import type { Stage } from '../stage.js'
+
+/** By path. */
+export type Values = Readonly<Record<string, Json>>
+
+const decisions = ['approve', 'reject', 'revoke', 'ratify'] as const
+export type Word =
+  (typeof decisions)[number] | 'withdraw' | 'activate' | 'rollback' | 'pause' | 'resume'
+
+export interface Saying {
+  /** Instead of the person's own key. */
+  readonly signer?: Signer
+  readonly comment?: string
+}
+
+export class Cast {
+  readonly #stage: Stage
+
+  constructor(stage: Stage) {
+    this.#stage = stage
+  }
+
+  get clusterId(): string {
+    return this.#stage.cluster.file.clusterId
+  }
+
+  /** On the current values. `more` goes on top. */
+  async proposal(author: string, values: Values, more: Partial<ProposeInput> = {}) {
+    const signer = await this.#stage.signerOf(author)
+    const { base } = await readCurrent(this.#stage.client, Object.keys(values))
+    const composed = composePropose({
+      ...{ clusterId: this.clusterId, person: author, keyId: signer.keyId, title: 'Tidy up', base },
+      ops: Object.entries(values).map(([path, value]) => ({ action: 'put', path, value })),
+      ...(author === 'agent' && { sponsor: 'alice', provenance }),
+      ...more,
+    })
+    return { ...composed.body, contentDigest: composed.digest, message: sign(composed, signer) }
+  }
+
+  /** The id of the change. */
+  async propose(author: string, values: Values, more: Partial<ProposeInput> = {}): Promise<string> {
+    const { changeId, message } = await this.proposal(author, values, more)
+    await this.#stage.client.propose(message)
+    return changeId
+  }
+
+  async revise(author: string, changeId: string, values: Values): Promise<void> {
+    const { revision, contentDigest: previousDigest } = await this.change(changeId)
+    await this.propose(author, values, { changeId, revision: revision + 1, previousDigest })
+  }
+
+  /** Proposed by alice, approved by bob and carol. */
+  async carry(values: Values, more: Partial<ProposeInput> = {}): Promise<string> {
+    const changeId = await this.propose('alice', values, more)
+    await this.approve(changeId, 'bob', 'carol')
+    return changeId
+  }
+
+  async approve(changeId: string, ...people: readonly string[]): Promise<void> {
+    for (const person of people) await this.say(person, 'approve', changeId)
+  }
+
+  async say(person: string, word: Word, changeId: string, saying: Saying = {}): Promise<void> {
+    const { client } = this.#stage
+    const { signer = await this.#stage.signerOf(person), comment = 'As agreed.' } = saying
+    const { value: change } = await client.getChange(changeId, { asker: person })
+    const about = { clusterId: this.clusterId, person, keyId: signer.keyId, change, comment }
+    if (word === 'pause' || word === 'resume') {
+      await client.stage(sign(composeStage({ ...about, action: word }), signer))
+    } else if (word === 'withdraw' || word === 'activate' || word === 'rollback') {
+      await client[word](sign(composeAction({ ...about, action: word }), signer))
+    } else {
+      await client.decide(sign(composeDecision({ ...about, decision: word }), signer))
+    }
+  }
+
+  /** What only a node's analyser or detector says; the library composes neither. */
+  report(word: 'risk' | 'detect', signer: Signer, fields: JsonObject): SignedMessage {
+    const { keyId } = signer
+    const part = encodeDetached({ findings: [] }, keyId.slice(0, 32))
+    const body = encodeCanonical({
+      ...{ v: 1, clusterId: this.clusterId, keyId, notAfter: Date.now() + 3_600_000, ...fields },
+      [word === 'risk' ? 'reportDigest' : 'evidenceDigest']: part.digest,
+    })
+    const type = payloadType(word)
+    const signature = signer.sign(pae(type, body))
+    return { envelope: { type, body, keyId, signature }, detached: [part.bytes] }
+  }
+
+  async change(changeId: string) {
+    return (await this.#stage.client.getChange(changeId)).value
+  }
+
+  async is(changeId: string, state: string): Promise<boolean> {
+    return (await this.change(changeId)).state === state
+  }
+
+  /** Undefined when there is none. */
+  async valueAt(path: string): Promise<Json | undefined> {
+    const entry = (await readCurrent(this.#stage.client, [path])).entries.get(path)
+    return entry?.content.kind === 'value' ? entry.content.value : undefined
+  }
+
+  /** What revokes the keys of these people. */
+  async revocationOf(...people: readonly string[]): Promise<Values> {
+    const values: Record<string, Json> = {}
+    for (const person of people) {
+      const path = `/sys/keys/${(await this.#stage.signerOf(person)).keyId}`
+      values[path] = { ...((await this.valueAt(path)) as JsonObject), status: 'revoked' }
+    }
+    return values
+  }
+}
+
+const provenance = { model: 'any', promptDigest: sha256Hex(), tool: 'attack' }

@@ -1,0 +1,19 @@
+/**
+ * Loaded into a node of a sandbox before its own code (`node --import`): edits the program in memory, as somebody
+ * who runs the node could. An edit that finds no place leaves the node honest, and the attack fails for that.
+ */
+import Module from 'node:module'
+import { edits, flawsVariable, type Flaw } from './flaws.js'
+
+interface Compiling {
+  _compile: (this: unknown, source: string, ...rest: unknown[]) => unknown
+}
+
+const flaws = JSON.parse(process.env[flawsVariable] ?? '[]') as readonly Flaw[]
+const modules = Module.prototype as unknown as Compiling
+const { _compile: compile } = modules
+
+modules._compile = function (source, ...rest) {
+  const edited = flaws.reduce((text, flaw) => text.replace(edits[flaw][0], edits[flaw][1]), source)
+  return compile.call(this, edited, ...rest)
+}

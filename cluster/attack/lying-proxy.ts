@@ -1,0 +1,49 @@
+/** A node that lies: its own certificate in front of its client port, and one text in every answer replaced. */
+import { once } from 'node:events'
+import { readFile } from 'node:fs/promises'
+import type { AddressInfo, Socket } from 'node:net'
+import path from 'node:path'
+import tls from 'node:tls'
+import { splitAddress } from '../../src/base/address.js'
+import type { Stage } from '../stage.js'
+
+export interface LyingProxy {
+  readonly address: string
+  close(): Promise<void>
+}
+
+/** For the first node. `truth` and `lie` have the same length, so that frames and messages keep theirs. */
+export async function lieInFrontOf(stage: Stage, truth: string, lie: string): Promise<LyingProxy> {
+  const { nodes, ca } = stage.cluster.file
+  const [{ id = '', client = '' } = {}] = nodes
+  const node = splitAddress(client)
+  const fileOf = (name: string) => readFile(path.join(stage.directory, 'nodes', id, name))
+  const own = { cert: await fileOf('certificate.pem'), key: await fileOf('certificate.key.pem') }
+  const sockets = new Set<Socket>()
+  const server = tls.createServer({ ...own, ALPNProtocols: ['h2'] }, (reader) => {
+    const upstream = tls.connect({ ...node, ca, ALPNProtocols: ['h2'] })
+    for (const socket of [reader, upstream]) {
+      sockets.add(socket)
+      for (const event of ['error', 'close']) {
+        socket.on(event, () => {
+          reader.destroy()
+          upstream.destroy()
+        })
+      }
+    }
+    reader.pipe(upstream)
+    upstream.on('data', (bytes: Buffer) => {
+      reader.write(bytes.toString('latin1').replaceAll(truth, lie), 'latin1')
+    })
+  })
+  server.listen(0, node.host)
+  await once(server, 'listening')
+  return {
+    address: `${node.host}:${(server.address() as AddressInfo).port}`,
+    async close() {
+      for (const socket of sockets) socket.destroy()
+      server.close()
+      await once(server, 'close')
+    },
+  }
+}

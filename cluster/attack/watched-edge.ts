@@ -1,0 +1,36 @@
+/** An edge of a sandbox, as its readers and its operator see it. It ends with the sandbox. */
+import type { Notice } from './notices.js'
+import type { Sandbox } from './sandbox.js'
+
+export class WatchedEdge {
+  readonly #sandbox: Sandbox
+  readonly #url: string
+
+  private constructor(sandbox: Sandbox, url: string) {
+    this.#sandbox = sandbox
+    this.#url = url
+  }
+
+  static async start(sandbox: Sandbox, upstreams: readonly string[]): Promise<WatchedEdge> {
+    const { url } = await sandbox.startServer(['edge', '--join', upstreams.join()])
+    return new WatchedEdge(sandbox, url)
+  }
+
+  async serves(path: string): Promise<boolean> {
+    return (await fetch(`${this.#url}/config${path}`)).ok
+  }
+
+  /** Waits until it has refused what an upstream sent. */
+  async refusal(): Promise<Notice> {
+    await this.#sandbox.stage.until(
+      'the edge to refuse its upstream',
+      () => this.#text('/metrics'),
+      (metrics) => /^countersign_edge_refused\S* [1-9]/m.test(metrics),
+    )
+    return { code: 'refused', says: 'keeps its data', evidence: await this.#text('/status') }
+  }
+
+  async #text(route: string): Promise<string> {
+    return (await fetch(this.#url + route)).text()
+  }
+}
