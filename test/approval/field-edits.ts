@@ -159,7 +159,7 @@ function otherThan(value: Json, die: number): Json {
     return value.slice(0, at) + alphabet.charAt((die >> 8) % alphabet.length) + value.slice(at + 1)
   }
   if (typeof value !== 'object' || value === null) return !value
-  const entries = Object.entries(value) as [string, Json][]
+  const entries = Object.entries<Json>(value as Record<string, Json>)
   const [name, inner] = entries[die % entries.length] ?? ['', null]
   return replaced(value, [name], otherThan(inner, die >> 4))
 }
