@@ -100,7 +100,7 @@ await t.test('nodes with their own keys approve a change and an artifact', async
     t.equal(await shell('office', 'countersign get /prod/timeout_ms'), '2500\n')
 
     await writeFile(path.join(root, 'office', 'shop.tar'), 'the artifact')
-    const gate = 'countersign gate shop.tar --for prod/shop --as alice'
+    const gate = 'countersign gate shop.tar --for prod/shop --as alice --yes'
     await approve(changeIn(await shell('office', `${gate} --wait 0 --json || test $? = 15`)))
     t.match(await shell('office', gate), 'approved')
   } finally {
