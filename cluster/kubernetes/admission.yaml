@@ -15,7 +15,7 @@ spec:
     - { name: status, port: 7501, targetPort: status }
 ---
 apiVersion: networking.k8s.io/v1
-# Whoever can keep the webhook busy can stop all new pods. This needs a network plugin that enforces policies.
+# Anybody who can keep the webhook busy can stop all new pods. This needs a network plugin that enforces policies.
 kind: NetworkPolicy
 metadata:
   name: countersign-admission

@@ -235,7 +235,7 @@ export function nextSteps(
       : [
           '  Move the folder of each node to its machine:',
           ...madeHere.map(({ id, folder: at }) => `    ${id}  ${at}`),
-          '  They have the private keys of the nodes: whoever keeps copies can act as those nodes.',
+          '  They have the private keys of the nodes: anybody who keeps copies can act as those nodes.',
           '  With `countersign key new --node`, a node creates its keys on its own machine.',
         ]),
     '  Start each node there: countersign node --config <folder>/node.json',

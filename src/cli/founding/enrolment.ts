@@ -1,6 +1,6 @@
 /**
  * The answer to a node's request: its certificate and the public files of the cluster. It is one document and not an
- * archive, so that whoever sends it can replace neither a key nor the configuration of the node.
+ * archive, so that its sender can replace neither a key nor the configuration of the node.
  */
 import { mkdir } from 'node:fs/promises'
 import path from 'node:path'

@@ -175,7 +175,7 @@ function stepsWithEnrolment(file: string): string[] {
 function stepsWithFolder(id: string, person: string, folder: string): string[] {
   return [
     `Folder of ${id}: ${folder}`,
-    'It has the private keys of the node: whoever keeps a copy can act as that node.',
+    'It has the private keys of the node: anybody who keeps a copy can act as that node.',
     'Next, in any order:',
     `  Start it:     countersign node --config ${path.join(folder, 'node.json')}`,
     '                (move the folder to its machine first)',
