@@ -7,7 +7,7 @@ import { escapeLine } from './escape.js'
 export function requestersText({ requestedBy, person }: ProposeBody): string | undefined {
   if (requestedBy === undefined) return undefined
   const these = requestedBy.length === 1 ? 'this account' : 'one of these accounts'
-  return `${requestedBy.map(escapeLine).join(', ')}, as ${escapeLine(person)} claims. Whoever is registered with ${these} cannot approve.`
+  return `${requestedBy.map(escapeLine).join(', ')}, as ${escapeLine(person)} claims. A person who is registered with ${these} cannot approve.`
 }
 
 /** Nobody can read a sealed value here, but its author and its approvers can compare that they have the same one. */
