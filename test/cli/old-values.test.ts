@@ -39,7 +39,7 @@ async function activate(line: string): Promise<string> {
 const mail = (relay: string, workers: number): string =>
   JSON.stringify({
     relay,
-    ...Object.fromEntries([...'stuv'].map((name) => [name, name.repeat(20)])),
+    ...Object.fromEntries(['s', 't', 'u', 'v'].map((name) => [name, name.repeat(20)])),
     workers,
   })
 const at = '/prod/mail'

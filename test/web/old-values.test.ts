@@ -9,7 +9,7 @@ import { sceneOf } from './signing-scene.js'
 t.setTimeout(180_000)
 
 const proxy = (upstream: string, workers: number): string =>
-  [`upstream ${upstream}`, ...'abcdefghij', `workers ${String(workers)}`].join('\n')
+  [`upstream ${upstream}`, ...Array.from('abcdefghij'), `workers ${String(workers)}`].join('\n')
 
 const world = new AuditedWorld()
 world.tick(minute)
@@ -41,10 +41,15 @@ await t.test('only a verified old value folds lines away', async (t) => {
 })
 
 await t.test('a value of genesis is verified against the cluster id', async (t) => {
-  const set = { '/sys/groups/operators': json(group('operators', ['alice', 'bob', 'carol'])) }
-  const { changeId } = world.propose({ by: 'alice', kind: 'identity', set })
+  const set = {
+    '/sys/groups/operators': json({
+      ...group('operators', ['alice', 'bob', 'carol']),
+      purpose: 'On call',
+    }),
+  }
+  const { changeId } = world.propose({ by: 'alice', set })
   const { page } = await sceneOf(t, world, `/changes/${changeId}`)
-  await page.locator('.differences del').first().waitFor()
+  t.match(await page.locator('.differences').innerText(), /^- .*"The operators"/m)
   await page.route('**/genesis', (route) =>
     route.fulfill({ json: { ...world.genesis, name: 'other' } }),
   )

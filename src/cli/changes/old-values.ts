@@ -7,7 +7,7 @@ import {
   type WriteCheck,
 } from '../../client/index.js'
 import { withoutProof, type ClaimedDiff, type ShownDiff } from '../../client/review/index.js'
-import { canonicalText, sha256Hex, type Json } from '../../signing/index.js'
+import { canonicalText, sha256Hex } from '../../signing/index.js'
 import type { Reviewed } from '../present/review.js'
 import type { Session } from '../session.js'
 
@@ -69,5 +69,5 @@ export function unasked(claimed: ClaimedDiff): readonly ShownDiff[] {
 }
 
 function digestOf(write: ClaimedWrite): string {
-  return sha256Hex(new TextEncoder().encode(canonicalText(write as unknown as Json)))
+  return sha256Hex(new TextEncoder().encode(canonicalText(write)))
 }
