@@ -24,9 +24,8 @@ import type { Stage } from '../stage.js'
 /** By path. */
 export type Values = Readonly<Record<string, Json>>
 
-const decisions = ['approve', 'reject', 'revoke', 'ratify'] as const
-export type Word =
-  (typeof decisions)[number] | 'withdraw' | 'activate' | 'rollback' | 'pause' | 'resume'
+type Decision = 'approve' | 'reject' | 'revoke' | 'ratify'
+export type Word = Decision | 'withdraw' | 'activate' | 'rollback' | 'pause' | 'resume'
 
 export interface Saying {
   /** Instead of the person's own key. */

@@ -15,7 +15,9 @@ export interface LyingProxy {
 /** For the first node. `truth` and `lie` have the same length, so that frames and messages keep theirs. */
 export async function lieInFrontOf(stage: Stage, truth: string, lie: string): Promise<LyingProxy> {
   const { nodes, ca } = stage.cluster.file
-  const [{ id = '', client = '' } = {}] = nodes
+  const [first] = nodes
+  if (first === undefined) throw new Error('There is no node.')
+  const { id, client } = first
   const node = splitAddress(client)
   const fileOf = (name: string) => readFile(path.join(stage.directory, 'nodes', id, name))
   const own = { cert: await fileOf('certificate.pem'), key: await fileOf('certificate.key.pem') }

@@ -164,7 +164,7 @@ async function receiptByInventedKeys(sandbox: Sandbox): Promise<string> {
     {
       ...{ keyId: signer.keyId, person, algorithm: 'ed25519', uses: ['approve'], status: 'active' },
       publicKey: toBase64(signer.publicKeySpki),
-      proof: envelopeToJson(ack(person, signer, notAfter).envelope) as unknown as Json,
+      proof: envelopeToJson(ack(person, signer, notAfter).envelope),
     },
   ])
   const registration = await cast.propose('mallory', Object.fromEntries(keys))

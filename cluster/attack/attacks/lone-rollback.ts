@@ -51,7 +51,7 @@ export const hiddenPlan: Attack = {
       () => cast.change(changeId),
       (change) => change.reports.length > 0,
     )
-    const [{ tier = '' } = {}] = reports
+    const tier = reports[0]?.tier ?? 'not at all'
     const says = `rates the change ${tier}`
     record.noticed('the analyser', 'high', { code: tier, says, evidence: says })
 
