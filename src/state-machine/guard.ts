@@ -110,7 +110,7 @@ export function bakesUnder(
   { state, reader }: ReadContext,
   change: ChangeRow,
 ): readonly { readonly change: Hex16; readonly path: Path; readonly until?: Ms }[] {
-  if (change.kind === 'emergency') return []
+  if (change.kind === 'emergency' || isRemoval(state, reader.body(change))) return []
   // A rollback does not wait for the bake time of its target.
   const target = change.kind === 'rollback' ? reader.body(change).target?.changeId : undefined
   return change.paths.flatMap((path) => {

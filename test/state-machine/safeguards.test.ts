@@ -124,6 +124,39 @@ await t.test('a freeze holds up no removal, and every other change to people', a
   t.match(world.change(changeId).explanation.blocked, [{ code: 'FROZEN' }])
 })
 
+await t.test('an earlier edit of a person neither delays nor voids their removal', async (t) => {
+  const world = safeWorld()
+  const set = { '/sys/people/dave': json(person('dave', { displayName: 'David' })) }
+  const baking = world.carry({ by: 'alice', set }, ['bob', 'carol']).changeId
+  const { changeId } = world.propose({ by: 'alice', set: suspending(world, 'dave') })
+  world.approve('bob', changeId)
+  t.equal(codeOf(world.askBack('dave', baking)), 'ROLLBACK_CONFLICT')
+  world.approve('carol', changeId)
+  t.equal(world.change(changeId).state, 'ACTIVE')
+})
+
+await t.test('a rollback undoes wider access, and never narrower access', async (t) => {
+  const readers = (...people: string[]) => ({
+    '/sys/readers/pay': { paths: ['/prod/pay/**'], people, groups: [] },
+  })
+  const agent = (...scope: string[]) => ({ '/sys/people/agent': json({ ...exampleAgent, scope }) })
+  const cases = [
+    [readers('alice', 'dave'), readers('alice'), 'NO_GRANT'],
+    [readers('alice'), readers('alice', 'dave'), 'accepted'],
+    [agent('/prod/a/**'), agent('/prod/a/b/**'), 'NO_GRANT'],
+    [agent('/prod/a/**'), agent('/prod/**'), 'accepted'],
+  ] as const
+  for (const [before, after, answer] of cases) {
+    const world = safeWorld()
+    const kind = '/sys/readers/pay' in before ? 'policy' : 'identity'
+    world.carry({ by: 'alice', kind, set: before }, ['bob', 'carol'])
+    world.tick()
+    world.tick(day)
+    const { changeId } = world.carry({ by: 'alice', kind, set: after }, ['bob', 'carol'])
+    t.equal(codeOf(world.askBack('dave', changeId)), answer, JSON.stringify(after))
+  }
+})
+
 await t.test('the id of a restore is refused, before the log at every level', async (t) => {
   const proposal = { by: 'bob', changeId: restoreId }
   t.equal(codeOf(safeWorld().propose(proposal)), 'BODY_INVALID')

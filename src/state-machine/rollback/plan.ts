@@ -65,7 +65,7 @@ function grantFor(
   }
   const named = ops?.map(({ path }) => path) ?? paths
   const oneWay = oneWayAmong(state, named)
-  const revoked = revocationsIn(state, body)
+  const revoked = revocationsIn(context, body)
   const stays = paths.filter(
     (path) => !named.includes(path) || oneWay.includes(path) || revoked.includes(path),
   )
@@ -77,7 +77,8 @@ function grantFor(
  * The paths that a grant leaves alone from feature level 11 on. One person can often use a grant, so it never writes
  * the approval of a deployment, and never gives back rights that the change took away.
  */
-function revocationsIn({ governance }: State, { ops, base, rollback }: ProposeBody): Path[] {
+function revocationsIn(context: ReadContext, { kind, ops, base, rollback }: ProposeBody): Path[] {
+  const { governance } = context.state
   if (governance.featureLevel < levelOfSafeguards) return []
   const rewritten =
     rollback?.ops?.filter(({ action }) => action === 'put') ??
@@ -85,7 +86,18 @@ function revocationsIn({ governance }: State, { ops, base, rollback }: ProposeBo
   return [
     ...rewritten.filter(({ path }) => isDeploymentPath(path)),
     ...ops.filter((op) => whoLosesRights(governance, op).length > 0),
+    ...ops.filter(
+      (op) => grantsAccess(context.state, op.path) && !weakens(context, { kind, ops: [op] }),
+    ),
   ].map(({ path }) => path)
+}
+
+/** Whether the document says who may read, which other cluster is believed, or what an agent may propose. */
+function grantsAccess({ governance }: State, path: Path): boolean {
+  const [, top, folder, name = ''] = path.split('/')
+  if (top !== 'sys') return false
+  if (folder === 'people') return governance.person(name)?.kind === 'agent'
+  return folder === 'readers' || folder === 'federation'
 }
 
 /**

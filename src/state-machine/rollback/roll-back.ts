@@ -6,6 +6,8 @@ import {
   isActiveHuman,
   isMember,
   later,
+  levelOfSafeguards,
+  whoLosesRights,
   type ActionBody,
   type Hex16,
   type Id,
@@ -147,7 +149,8 @@ export function askForRollback(
   const found = findRollback(context, change)
   if (found.kind === 'refused') return found
   const { grant, activation } = found.rollback
-  const outsider = checkAsker(context, grant, body.person)
+  const outsider =
+    checkAsker(context, grant, body.person) ?? checkOwnRemoval(context, change, body.person)
   if (outsider !== null) return refuse(outsider)
   const row = record(context, admitted, {
     word: 'rollback',
@@ -165,6 +168,25 @@ export function askForRollback(
   const by = filledBy(context, grant, askersOf(context, changeId))
   if (by !== null) rollBack(context, touched, found.rollback, by)
   return finish(context, row)
+}
+
+/** A rollback makes the open changes on its paths stale, so it must not be a way to stop one's own removal. */
+function checkOwnRemoval(
+  { state, reader }: ReadContext,
+  change: ChangeRow,
+  person: Id,
+): Refusal | null {
+  const { governance, changeIndex, changes } = state
+  if (governance.featureLevel < levelOfSafeguards) return null
+  const removal = [...changeIndex.openOn(change.paths)].sort(compareCodeUnits).find((id) => {
+    const open = changes.get(id)
+    return (
+      open && reader.body(open).ops.some((op) => whoLosesRights(governance, op).includes(person))
+    )
+  })
+  if (removal === undefined) return null
+  const message = `The rollback would void change ${removal}, which takes rights away from ${person}. Ask somebody else.`
+  return refusal('ROLLBACK_CONFLICT', message, { changeId: removal })
 }
 
 /** Whether the person could fill a line of the grant. */
