@@ -226,7 +226,7 @@ await t.test('revise keeps what is not said anew; reject and withdraw', async (t
   for (const person of ['bob', 'carol']) await json(`approve ${id} --as ${person}`)
   t.match((await json(`activate ${id} --as alice`)).result, { state: 'ACTIVE' })
   const other = await json('propose --as alice --set /prod/w=1 --title w')
-  t.match((await json(`withdraw ${String(other.result['changeId'])} --as bob`)).result, {
+  t.match((await json(`withdraw ${String(other.result['changeId'])} --as alice`)).result, {
     state: 'WITHDRAWN',
   })
 })

@@ -27,7 +27,7 @@ const told = [
   '    Close it.',
   '  and 2 more',
   '  raises the learned risk: changes on this path',
-  '  rollback: restores 1 path, but not /prod/b',
+  '  reversible: 1 path, but not /prod/b',
 ]
 
 const risk = { high: { need: [{ count: 2, group: 'operators' }] } }
@@ -87,6 +87,21 @@ await t.test('a preview says what the rule asks for at this risk, and what other
   t.equal(needText(rule, undefined), low, 'without a report')
   t.equal(needText({ id: 'a', paths: [], need: rule.need }, 'high'), '2 of operators')
   t.equal(needText({ id: 'a', paths: [] }, 'low'), 'no approvals')
+  t.end()
+})
+
+await t.test('a signer is shown only the start of the last comment of each person', (t) => {
+  const { world, changeId } = proposed()
+  for (const letter of ['a', 'b']) {
+    const part = encodeDetached(letter.repeat(4000), '00'.repeat(16))
+    const said = world.decisionCommand('reject', 'bob', changeId, { commentDigest: part.digest })
+    world.apply({ ...said, detached: [part.bytes] })
+  }
+  const shown = (comments: 'whole' | 'brief'): string =>
+    decisionLines(world.change(changeId), plainStyle, comments).join('\n')
+  t.match(shown('whole'), /"a{4000}"[^]*"b{4000}"/)
+  t.match(shown('brief'), /"b{300}… \(the rest: countersign show\)"/)
+  t.notMatch(shown('brief'), /aaa/)
   t.end()
 })
 

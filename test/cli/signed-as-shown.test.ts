@@ -75,7 +75,8 @@ await t.test('a change that is revised while somebody reads it', async (t) => {
   for (const word of ['approve', 'reject --reason no', 'withdraw'] as const) {
     const id = await propose('--set /prod/timeout=60')
     const revise = () => json(`revise ${id} --as alice --set /prod/timeout=525600`)
-    const no = await cs(`${word} ${id} --as bob`, meanwhile(revise, 'n'))
+    const by = word === 'withdraw' ? 'alice' : 'bob'
+    const no = await cs(`${word} ${id} --as ${by}`, meanwhile(revise, 'n'))
     t.equal(no.exit, 130, word)
     t.equal(no.asked.length, 2, `${word}: asked again`)
     t.match(no.stderr, 'alice changed this while you were reading: 60 -> 525600\n')

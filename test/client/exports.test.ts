@@ -7,9 +7,9 @@ import * as openfeature from '../../src/client/openfeature/index.js'
 const clientNames = `composeAck composeAction composeDecision composeProposal composePropose
   composeReadToken composeReadTokenAsync composeSamples composeStage connect createWriteCheck
   currentCa
-  diffOps diffWayBack featureLevelMax generateIdentity kindOfPaths messageLifeMs
+  diffOps diffWayBack earlierObjections featureLevelMax generateIdentity kindOfPaths messageLifeMs
   nextRevisionOf openComment openEvidence openReport openRevision openRisk openSealed
-  outcomeOfRejection readClusterDirectory readCurrent readFailure recipientsOf requestOf
+  outcomeOfRejection readClusterDirectory readCurrent readFailure readLevel recipientsOf requestOf
   requestOfInverse sealValue sign signAsync signForPreview titleOf valueOf verifyOldValues`.split(
   /\s+/,
 )

@@ -163,7 +163,7 @@ async function changesNamed(
 }
 
 async function reportOne(
-  { session, client, word }: Decider,
+  { session, client, word, author }: Decider,
   { opened, change }: OpenChange,
   result: SubmitResult,
 ): Promise<void> {
@@ -174,12 +174,15 @@ async function reportOne(
     output.note(...whoLines(change.wayBack))
   }
   if (word === 'reject' && result.state !== 'REJECTED') {
-    output.note(rejectionText(change))
+    output.note(rejectionText(change, author.person))
   }
 }
 
 /** Why a rejection has not closed the change. */
-function rejectionText({ rules }: ChangeView): string {
+function rejectionText({ rules, explanation }: ChangeView, person: string): string {
+  if (explanation.hasNoVeto === person) {
+    return 'Recorded. The change takes away your own rights, so you have no veto.'
+  }
   const vetoes = rules.flatMap(({ rule }) => rule.veto ?? [])
   if (vetoes.length === 0)
     return 'Recorded. This policy has no veto, so others can still approve it.'

@@ -29,7 +29,7 @@ interface Options {
 export function decisionSheet(found: OpenChange, options: Options): string[] {
   const { person, style, nowMs } = options
   const { change, reviewed, moved } = found
-  const decisions = decisionLines(change, style)
+  const decisions = decisionLines(change, style, 'brief')
   const isStaged = change.rollout !== undefined
   const sections = [
     reviewLines(reviewed, style, change.state),
@@ -165,12 +165,29 @@ export function staleText({ change, writers }: OpenChange): string | undefined {
     .join(' ')
 }
 
-/** Who said what, in the order of the log, and whether it counts. */
-export function decisionLines(change: ChangeView, style: Style): string[] {
+const briefCharactersMax = 300
+
+/**
+ * Who said what, in the order of the log, and whether it counts. `brief` has only the start of each person's last
+ * comment, so that nobody can push the diff off the screen of a signer.
+ */
+export function decisionLines(
+  change: ChangeView,
+  style: Style,
+  comments: 'whole' | 'brief' = 'whole',
+): string[] {
   const said = [...change.decisions, ...change.actions].sort((a, b) => a.index - b.index)
+  const lastOf = new Map(said.map((one) => [one.person, one]))
+  const shownComment = (one: DecisionView | ActionView): string | undefined => {
+    const comment = commentOf(one)
+    if (comments === 'whole' || comment === undefined) return comment
+    if (lastOf.get(one.person) !== one) return undefined
+    const start = Array.from(comment).slice(0, briefCharactersMax).join('')
+    return start === comment ? comment : `${start}… (the rest: countersign show)`
+  }
   return said.flatMap((one) => {
     const what = 'action' in one ? actionWords[one.action] : decisionText(change, one, style)
-    const comment = commentOf(one)
+    const comment = shownComment(one)
     return [
       `  ${timeText(one.at)}  ${escapeLine(one.person)} ${what}`,
       ...(comment === undefined ? [] : [`    "${escapeLine(comment)}"`]),

@@ -72,8 +72,8 @@ function reportLines(report: RiskReport, style: Style): string[] {
       return style.dim(`  ${way} the learned risk: ${escapeLine(meaning)}`)
     }),
     stays.length === 0
-      ? `  rollback: restores ${paths(restores)}`
-      : `  rollback: restores ${paths(restores)}, but not ${stays.map(escapeLine).join(', ')}`,
+      ? `  reversible: ${paths(restores)}`
+      : `  reversible: ${paths(restores)}, but not ${stays.map(escapeLine).join(', ')}`,
   ]
 }
 
