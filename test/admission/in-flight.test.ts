@@ -75,7 +75,9 @@ await t.test('a request gives its bytes back, however it ends', async (t) => {
   waiting.stream.write(Buffer.alloc(1000))
   for (const end of ['end', 'destroy', 'end'] as const) {
     const { stream, body } = arriving(share)
-    await Promise.all([once(stream, 'data'), stream.write(Buffer.alloc(7000))])
+    const arrived = once(stream, 'data')
+    stream.write(Buffer.alloc(7000))
+    await arrived
     stream[end]()
     await body.catch(() => null)
   }

@@ -85,7 +85,10 @@ await t.test('nodes with their own keys approve a change and an artifact', async
         stdio: ['ignore', 'ignore', 'inherit'],
       })
       const ended = once(node, 'close')
-      stops.push(() => Promise.all([ended, node.kill('SIGTERM')]))
+      stops.push(() => {
+        node.kill('SIGTERM')
+        return ended
+      })
     }
     const endAtMs = performance.now() + 60_000
     for (const { host } of nodes) {
