@@ -130,7 +130,7 @@ export class Proofs {
 
   /** What stood when the cluster was restored. */
   #stood(file: Extract<ReceiptFile, { kind: 'stood' }>): ProvenWrites {
-    const { verdict, findings, stood } = checkReceiptFile(file, this.#trust)
+    const { verdict, findings, stood } = checkReceiptFile(file, this.#trust, this.level)
     const [first] = stood
     if (first === undefined) {
       const fault = findings.find((each) => each.verdict === verdict)

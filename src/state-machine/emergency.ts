@@ -18,6 +18,7 @@ import { oneWayAmong } from './after-state.js'
 import type { ApplyContext, BindingRules, ReadContext } from './apply-context.js'
 import { isOpen, isUnderReview } from './state/change-index.js'
 import { findChange, finish, record, touch } from './decide.js'
+import { checkMayWrite } from './epoch/earlier-changes.js'
 import type { Admitted } from './admit.js'
 import {
   countedOf,
@@ -124,7 +125,10 @@ export function endReviews(context: ApplyContext): void {
     const until = reviewEndOf(change)
     if (change?.review === undefined || until === undefined || until > state.logTime) continue
     const inverse = inverseOf(context, change)
-    const conflict = checkWhole(context, change) ?? checkRestored(context, change, inverse)
+    const conflict =
+      checkMayWrite(state, change) ??
+      checkWhole(context, change) ??
+      checkRestored(context, change, inverse)
     if (conflict === null) {
       const why = 'Nobody ratified this emergency in time, so it was undone.'
       rollBack(context, change, inverse, [], refusal('UNRATIFIED', why, { until }))

@@ -4,7 +4,8 @@
  */
 import { limits, restoreId } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
-import type { Admitted } from './admit.js'
+import type { Admitted, Message } from './admit.js'
+import { checkSameEpoch } from './epoch/earlier-changes.js'
 import type { State } from './state/state.js'
 
 export function checkMessageLimits(state: State, { message, parts }: Admitted): Refusal | null {
@@ -13,6 +14,8 @@ export function checkMessageLimits(state: State, { message, parts }: Admitted): 
     const text = 'A change id of only zeros is reserved for restores. Use a random id.'
     return refusal('BODY_INVALID', text, { field: 'changeId' })
   }
+  const ended = checkGrantUse(state, message)
+  if (ended !== null) return ended
   if (!('seq' in body)) return null
   const comment = body.commentDigest === undefined ? '' : parts.get(body.commentDigest)
   if (typeof comment !== 'string') {
@@ -34,4 +37,12 @@ export function checkMessageLimits(state: State, { message, parts }: Admitted): 
   if (sent.length < most) return null
   const text = `${body.person} has sent "${word}" ${most} times for this revision, which is the limit.`
   return refusal('QUOTA_EXCEEDED', text, { quota: 'decisions', most })
+}
+
+/** Refuses a message that could lead to a write in the name of a change from before a restore. A pause cannot. */
+function checkGrantUse(state: State, message: Message): Refusal | null {
+  const isResume = message.word === 'stage' && message.body.action === 'resume'
+  if (message.word !== 'rollback' && message.word !== 'detect' && !isResume) return null
+  const change = state.changes.get(message.body.changeId)
+  return change === undefined ? null : checkSameEpoch(state, change)
 }

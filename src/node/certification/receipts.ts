@@ -258,14 +258,16 @@ export class PreviousValues {
   }
 
   /** Throws UNKNOWN_TILE while this node lacks those leaves. */
-  async compose({ changeId, genesis, epoch }: StoodEvidence): Promise<Uint8Array> {
+  async compose({ changeId, genesis, epoch, undone }: StoodEvidence): Promise<Uint8Array> {
     this.#state ??= this.#read()
     const state = await this.#state.catch((thrown: unknown) => {
       this.#state = null
       throw thrown
     })
     const founding = { genesis: genesis as unknown as JsonObject, epoch }
-    return new TextEncoder().encode(renderStood({ ...founding, ...state.writtenBy(changeId) }))
+    return new TextEncoder().encode(
+      renderStood({ ...founding, ...state.writtenBy(changeId, undone) }),
+    )
   }
 
   async #read(): Promise<StoodState> {

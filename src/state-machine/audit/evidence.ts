@@ -16,6 +16,7 @@ import {
 import { requiresLineage, type Lineage } from '../../audit/receipt/index.js'
 import { refusal } from '../../base/errors.js'
 import { detachedDigest, type Envelope, type Json, type JsonObject } from '../../signing/index.js'
+import { restoredAt } from '../epoch/earlier-changes.js'
 import type { Activation } from '../events.js'
 import { auditLevel } from '../features.js'
 import { epochRowId, revisionRowId, writeRowId, type ChangeRow } from '../state/records.js'
@@ -62,6 +63,8 @@ export interface StoodEvidence extends Pick<ReceiptEvidence, 'genesis'> {
   readonly changeId: Hex16
   /** The signed document with which the cluster was restored. */
   readonly epoch: JsonObject
+  /** Paths that were rolled back since the restore. The proof leaves them out. */
+  readonly undone: readonly Path[]
 }
 
 export type FoundEvidence =
@@ -82,7 +85,7 @@ export function evidenceOf(
     changeId === restoreProofId ||
     (changeId === restoreId && state.subjects.get(`change/${changeId}`)?.activated === undefined)
   if (epoch !== null && isOfRestore) {
-    return { kind: 'stood', evidence: { changeId: restoreId, epoch, genesis } }
+    return { kind: 'stood', evidence: { changeId: restoreId, epoch, genesis, undone: [] } }
   }
   const change = state.changes.get(changeId)
   if (change === undefined) {
@@ -96,7 +99,7 @@ export function evidenceOf(
   const own = activationEvidence(state, change)
   const text = state.rules.get(activation.rulesDigest)?.text
   if (own === undefined || text === undefined) {
-    if (epoch !== null) return { kind: 'stood', evidence: { changeId, epoch, genesis } }
+    if (epoch !== null) return stoodEvidence(state, change, { epoch, genesis })
     const message = `The change has no receipt: it was activated before the audit log began (feature level ${String(auditLevel)}).`
     return refuse(refusal('FEATURE_LEVEL', message, { changeId, index: activation.index }))
   }
@@ -118,6 +121,22 @@ export function evidenceOf(
       lineage: asksLineage || requiresLineage(genesis) ? lineageOf(state, change) : null,
     },
   }
+}
+
+/** The restored state cannot show a later rollback, so it must not vouch for the values that one has undone. */
+function stoodEvidence(
+  state: State,
+  { changeId, paths, takenBack = '' }: ChangeRow,
+  founding: Pick<StoodEvidence, 'epoch' | 'genesis'>,
+): FoundEvidence {
+  const back = state.activations.get(takenBack)
+  const isSince = back !== undefined && back.index > restoredAt(state)
+  const undone = isSince ? back.written.map(({ path }) => path) : []
+  if (!isSince || paths.some((path) => !undone.includes(path))) {
+    return { kind: 'stood', evidence: { ...founding, changeId, undone } }
+  }
+  const message = `Change ${changeId.slice(0, 8)} took effect before the cluster was restored and was rolled back since, so it has no receipt.`
+  return refuse(refusal('NOT_ACTIVE', message, { changeId, state: 'ROLLED_BACK' }))
 }
 
 /** Undefined for what took effect before the log began. */

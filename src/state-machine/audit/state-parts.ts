@@ -97,9 +97,10 @@ export class StoodState {
     }
   }
 
-  /** What the change had written and still stood. */
-  writtenBy(changeId: string): StoodRecords {
-    const its = this.#written.get(changeId) ?? new Map<string, JsonObject>()
+  /** What the change had written and still stood, except at the paths `without`. */
+  writtenBy(changeId: string, without: readonly string[] = []): StoodRecords {
+    const its = new Map(this.#written.get(changeId))
+    for (const path of without) its.delete(`${entryPrefix}${path}`)
     return { records: Object.fromEntries(its), nodes: this.#map.extract(its.keys()) }
   }
 }

@@ -9,6 +9,7 @@ import {
   epochPath,
   featureLevelPath,
   levelOfClock,
+  levelOfSafeguards,
   restoreId,
   type Genesis,
   type GenesisNode,
@@ -43,6 +44,7 @@ import { statePartsOf } from '../audit/state-parts.js'
 import { levelOfEpochs } from '../features.js'
 import { transition } from '../lifecycle.js'
 import { approverKey } from '../counted-approvals.js'
+import { findRollback, rollBack } from '../rollback/roll-back.js'
 import { setBack } from '../set-log-time.js'
 import { contentAfter, writeOp } from '../state/config-tree.js'
 import { epochRowId } from '../state/records.js'
@@ -200,6 +202,7 @@ function beginAnew(constants: ClusterConstants, state: State, beginning: Beginni
   closeChanges(context)
   const isSetBack = beginning.logTime < state.logTime
   if (isSetBack) setBack(context, beginning.logTime)
+  if (beginning.featureLevel >= levelOfSafeguards) endRollouts(context)
   empty(state.subjects)
   empty(state.logKeys)
   empty(state.checkpoints)
@@ -220,6 +223,21 @@ function closeChanges(context: ApplyContext): void {
   for (const changeId of [...state.changeIndex.open].sort(compareCodeUnits)) {
     const change = state.changes.get(changeId)
     if (change !== undefined) transition(context, change, 'VOIDED', { reason })
+  }
+}
+
+/**
+ * Rolls back what has not reached everybody. The restored state proves one value for each path, so it could prove
+ * neither a later stage nor the value of the readers who still wait for it.
+ */
+function endRollouts(context: ApplyContext): void {
+  const { state } = context
+  const reason = refusal('EPOCH_ENDED', 'The cluster was restored before its last stage began.')
+  for (const changeId of [...state.stageIndex.goingOut].sort(compareCodeUnits)) {
+    const change = state.changes.get(changeId)
+    if (change === undefined) continue
+    const found = findRollback(context, change)
+    if (found.kind === 'open') rollBack(context, change, found.rollback, [], reason)
   }
 }
 

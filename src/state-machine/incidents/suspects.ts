@@ -11,6 +11,7 @@ import {
 } from '../../approval/index.js'
 import type { Json } from '../../signing/index.js'
 import type { ReadContext } from '../apply-context.js'
+import { checkSameEpoch } from '../epoch/earlier-changes.js'
 import type { StageMove } from '../reads/views.js'
 import { grantInForce, grantUntil } from '../rollback/roll-back.js'
 import { writeRowId, type WriteRow } from '../state/records.js'
@@ -50,7 +51,8 @@ export function liveChanges(context: ReadContext): readonly LiveChange[] {
       return []
     const { changeId, contentDigest, title, paths } = change
     const found = grantInForce(context, change)
-    const triggers = found.kind === 'granted' ? found.grant.triggers : []
+    const mayAct = found.kind === 'granted' && checkSameEpoch(state, change) === null
+    const triggers = mayAct ? found.grant.triggers : []
     const until = found.kind === 'granted' ? grantUntil(change, found.grant) : undefined
     const mayFreeze = triggers.length > 0 && reader.binding(change).terms.freezeMs !== null
     const rollout = change.rollout &&

@@ -271,10 +271,13 @@ export function checkTarget(
   }
   if (inTheWay.length > 0) return conflict(state, inTheWay)
   const oneWay = oneWayAmong(state, [...left.keys()])
-  const stays = state.governance.featureLevel < levelOfSafeguards ? [] : activation.grant?.stays
+  const stays =
+    state.governance.featureLevel < levelOfSafeguards
+      ? []
+      : [...(activation.grant?.stays ?? []), ...writtenOver(state, change)]
   for (const { path, previousModRevision } of left.values()) {
     const now = state.entries.get(path)?.content
-    if (oneWay.includes(path) || stays?.includes(path) === true) continue
+    if (oneWay.includes(path) || stays.includes(path)) continue
     if (isSame(now, contentAt(state, path, previousModRevision))) continue
     return notInverse(`${path}, which the target wrote, is left out`, path)
   }

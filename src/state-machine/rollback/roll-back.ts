@@ -22,6 +22,7 @@ import { checkAfterState } from '../after-state.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
 import { checkWritten } from '../check-values.js'
 import { checkContent, findChange, finish, record, touch } from '../decide.js'
+import { checkMayWrite } from '../epoch/earlier-changes.js'
 import type { Activation, CountedApproval, Grant } from '../events.js'
 import { markRolledBack } from '../lifecycle.js'
 import type { Admitted } from '../admit.js'
@@ -89,6 +90,8 @@ export function grantInForce({ state }: ReadContext, change: ChangeRow): FoundGr
     const message = 'No way back was approved together with this change.'
     return refuse(refusal('NO_GRANT', message, { changeId: change.changeId }))
   }
+  const ended = checkMayWrite(state, change)
+  if (ended !== null) return refuse(ended)
   const until = grantUntil(change, grant)
   if (until !== undefined && state.logTime >= until) {
     const message =

@@ -6,6 +6,8 @@ import { isOpen } from '../state/change-index.js'
 import type { Grant } from '../events.js'
 import type { ChangeRow } from '../state/records.js'
 import type { ReadContext } from '../apply-context.js'
+import { checkSameEpoch } from '../epoch/earlier-changes.js'
+import { refuse } from '../refused.js'
 import { grantOf, writtenOver } from './plan.js'
 import type { RollbackStep, RollbackView } from '../reads/views.js'
 import { askersOf, grantUntil, groupsOf, findRollback } from './roll-back.js'
@@ -22,7 +24,8 @@ export function rollbackView(context: ReadContext, change: ChangeRow): RollbackV
   if (activation === undefined) return undefined
   const over = writtenOver(context.state, change)
   const first = change.state === 'ACTIVE' && over.length === 0 ? buildingOn(context, change) : []
-  const found = findRollback(context, change)
+  const ended = activation.grant && checkSameEpoch(context.state, change)
+  const found = ended ? refuse(ended) : findRollback(context, change)
   const why = found.kind === 'refused' ? found.refusal.message : ''
   const state = found.kind === 'open' ? 'open' : 'closed'
   const { grant } = activation

@@ -4,6 +4,7 @@ import { refusal, type Refusal } from '../../base/errors.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
 import { checkContent, findChange, finish, record, touch } from '../decide.js'
+import { checkMayWrite } from '../epoch/earlier-changes.js'
 import { frozenUntil } from '../guard.js'
 import { blamedUntil } from '../incidents/detect.js'
 import type { Admitted } from '../admit.js'
@@ -35,6 +36,8 @@ export function holdsOn(context: ReadContext, change: Staged): readonly Refusal[
   } else if (paused !== undefined) {
     hold(`It was paused by ${paused.by.join(', ')}.`)
   }
+  const ended = checkMayWrite(context.state, change)
+  if (ended !== null) hold(`No further stage begins. ${ended.message}`)
   const blamed = blamedUntil(context, change.changeId)
   if (blamed !== undefined) hold('A detector has blamed it recently.', blamed)
   const frozen = frozenUntil(context, change)
@@ -53,6 +56,7 @@ export function holdsOn(context: ReadContext, change: Staged): readonly Refusal[
 export function nextStageAt(context: ReadContext, change: Staged): Ms | undefined {
   const { until, paused } = change.rollout
   if (until === undefined || paused !== undefined) return undefined
+  if (checkMayWrite(context.state, change) !== null) return undefined
   const from = Math.max(
     ...[until, context.state.logTime],
     blamedUntil(context, change.changeId) ?? 0,
