@@ -169,6 +169,7 @@ export {
   isDrill,
   isDrillName,
   isInDrill,
+  isOfDrill,
   stateOldCluster,
   type RecoveryCheck,
   type OldCluster,

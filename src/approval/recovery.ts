@@ -18,7 +18,7 @@ import { whyNotEntitled, type ApproverKey } from './rules/approvals.js'
 import { effectiveRules } from './rules/effective.js'
 import { evaluateQuorum, type Floor } from './rules/quorum.js'
 import type { Genesis, GenesisNode } from './documents/types.js'
-import type { Hex16, Hex32, Id, Ms, Path, Revision } from './types.js'
+import type { Hex16, Hex32, Id, Ms, Path, ProposeBody, Revision } from './types.js'
 
 export interface RecoverBody {
   readonly v: 1
@@ -219,6 +219,13 @@ export function beginningFor(body: Pick<RecoverBody, 'revision' | 'reason'>): Re
 /** False in drills of builds that began them where a real restore begins. */
 export function isInDrill(revision: Revision): boolean {
   return revision >= drillsApart
+}
+
+/** Whether a proposal asserts the epoch of a drill. Then neither it nor a decision on it counts in production. */
+export function isOfDrill({ asserts }: Pick<ProposeBody, 'asserts'>): boolean {
+  return (
+    asserts?.some(({ path, modRevision }) => path === epochPath && isInDrill(modRevision)) === true
+  )
 }
 
 /** The log index at which the epoch of this revision began; 0 in the first one. */

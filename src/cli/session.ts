@@ -107,8 +107,10 @@ export function createSession(
     person: () => options.as ?? nonEmpty(environment.variables['COUNTERSIGN_AS']),
     async signer() {
       // Without a cluster there is nothing to sign for: say that first.
-      await session.cluster()
-      return (await ownKey()).signatory()
+      const folder = await session.cluster()
+      const { person, signer } = await (await ownKey()).signatory()
+      const { signerFor } = await import('./restore/drill.js')
+      return { person, signer: signerFor(folder, signer) }
     },
     async author() {
       const { person, signer } = await session.signer()

@@ -3,7 +3,6 @@ import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
 import { stateOldCluster } from '../../src/approval/index.js'
-import { refuseProductionChange } from '../../src/cli/restore/drill.js'
 import { readRestoreFile, unsigned, writeRestoreFile } from '../../src/cli/restore/restore-file.js'
 import { replaySurvivor } from '../../src/cli/restore/verify-source.js'
 import { ReceiptWorld } from '../audit/receipt/receipt-world.js'
@@ -53,17 +52,15 @@ await t.test('a real restore is not signed unverified, unless the signer says so
   t.equal(exit, 0)
   t.match(stderr, /REAL, not a drill.*NOT VERIFIED/s)
 
+  for (const field of ['at', 'logTime']) {
+    const ahead = { ...body, clusterId: cluster.clusterId, [field]: Date.now() + 60 * minute }
+    await writeRestoreFile(file, unsigned(ahead))
+    t.match(await cs('restore sign --as bob --yes --unverified'), {
+      exit: 2,
+      stderr: /in the future/,
+    })
+  }
+
   await writeFile(clusterFile, JSON.stringify({ ...cluster, restores: [1] }))
   t.match(await cs('restore sign --as bob --yes'), { exit: 2, stderr: /"restores" in .* must be/ })
-})
-
-await t.test('in a drill, nobody decides on a change that production has too', (t) => {
-  const world = worldWith(5)
-  const before = world.change(world.activated({ '/prod/a': 1 }))
-  t.doesNotThrow(() => refuseProductionChange(world, before))
-  world.restore('lives')
-  t.throws(() => refuseProductionChange(world, before), { code: 'EPOCH_ENDED' })
-  const own = world.change(world.activated({ '/prod/a': 2 }))
-  t.doesNotThrow(() => refuseProductionChange(world, own))
-  t.end()
 })

@@ -11,6 +11,7 @@ import type { AsyncSigner } from '../../signing/index.js'
 import { badInput } from '../failures.js'
 import { unchangedPaths } from '../present/diff.js'
 import { reviewLines, signatoryLines, type Reviewed } from '../present/review.js'
+import { isDrillFolder, refuseProductionChange } from '../restore/drill.js'
 import type { Session } from '../session.js'
 
 /** Shows what the signature will cover, then `remarks` on it, and waits for a yes. */
@@ -22,10 +23,11 @@ export async function reviewBeforeSigning(
 ): Promise<void> {
   const { output } = session
   refuseUnchanged(reviewed.diff)
-  const { name } = await session.cluster()
+  const cluster = await session.cluster()
+  if (isDrillFolder(cluster)) refuseProductionChange(reviewed.body)
   output.note(
     ...reviewLines(reviewed, output.remarkStyle),
-    ...signatoryLines(reviewed.body, name),
+    ...signatoryLines(reviewed.body, cluster.name),
     '',
   )
   if (remarks.length > 0) output.note(...remarks, '')

@@ -4,6 +4,7 @@
  * about the new content.
  */
 import type { Command } from 'commander'
+import { isOfDrill } from '../../approval/index.js'
 import { CountersignError, errorTable } from '../../base/errors.js'
 import {
   composeAction,
@@ -46,7 +47,7 @@ import {
   reportSubmitted,
   type Outcome,
 } from './outcome.js'
-import { refuseProductionChange } from '../restore/drill.js'
+import { isDrillFolder, refuseProductionChange } from '../restore/drill.js'
 import { readRollbackWrites } from './rollback-writes.js'
 import type { Author, Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
@@ -103,7 +104,9 @@ export async function decide(
   client.notAfter().catch(() => undefined)
   const read = await readAll(decider, ids)
   checkCodes(read, options.code ?? [])
-  for (const { change } of read) refuseProductionChange(await session.cluster(), change)
+  const cluster = await session.cluster()
+  const isDrill = isDrillFolder(cluster) || read.some(({ opened }) => isOfDrill(opened.body))
+  if (isDrill) for (const { opened } of read) refuseProductionChange(opened.body)
   for (const { opened } of read) refuseUnread(word, opened)
   if (word === 'rollback') for (const { change } of read) refuseRollback(change, author.person)
   // Before somebody reads in vain, or signs some of several.
@@ -111,9 +114,11 @@ export async function decide(
   show(decider, read)
   const comment = await commentOf(session, word, options)
   const signatory = { ...author, notAfter: await client.notAfter() }
-  const { name } = await session.cluster()
-  session.output.note(...signatoryLines(signatory, name), ...commentLines(word, comment), '')
+  const signsAs = { ...signatory, asserts: read[0]?.opened.body.asserts ?? [] }
+  session.output.note(...signatoryLines(signsAs, cluster.name), ...commentLines(word, comment), '')
   const agreed = asks ? await agree(decider, read) : read
+  // A revision that came while the person read may be one for production.
+  if (isDrill) for (const { opened } of agreed) refuseProductionChange(opened.body)
 
   const outcomes: Outcome[] = []
   for (const found of agreed) {

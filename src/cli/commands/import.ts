@@ -1,6 +1,7 @@
 import type { Command } from 'commander'
 import { limits } from '../../approval/index.js'
 import { recipientsOf, signAsync, type CountersignClient } from '../../client/index.js'
+import { isOfDrill } from '../../approval/index.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
 import { shortCode } from '../../signing/index.js'
 import {
@@ -17,6 +18,7 @@ import { verifiedDiff } from '../changes/old-values.js'
 import { diffLines } from '../present/diff.js'
 import { plainJson } from '../present/plain-json.js'
 import { decisionQuestion, proposalQuestion, signatoryLines } from '../present/review.js'
+import { refuseProductionChange } from '../restore/drill.js'
 import type { Session } from '../session.js'
 import { sourceOf, withdrawOvertaken, type EarlierChange } from '../settings/earlier-imports.js'
 import { planImport, planLines, type ImportPlan, type Wish } from '../settings/plan-import.js'
@@ -178,6 +180,9 @@ async function importOnce(session: Session, client: CountersignClient, task: Tas
   const [first] = prepared
   if (first !== undefined) {
     const { name } = await session.cluster()
+    // One line speaks for all of them.
+    if (isOfDrill(first.message.body))
+      for (const { message } of prepared) refuseProductionChange(message.body)
     output.note(...sheet(output.remarkStyle), '', ...signatoryLines(first.message.body, name), '')
   }
   const titles = overtaken.map(({ change: { title } }) => ({ title }))

@@ -15,7 +15,7 @@ import { composeChange } from '../changes/compose-change.js'
 import { verifiedSheet } from '../changes/old-values.js'
 import { explainUnsatisfiable, lookUpRequesters } from '../changes/requesters.js'
 import type { Output } from '../output.js'
-import { proposalQuestion, reviewLines } from '../present/review.js'
+import { proposalQuestion, reviewLines, signatoryLines } from '../present/review.js'
 import type { Session } from '../session.js'
 import { askedAgain, type Unasked } from './standing.js'
 
@@ -84,7 +84,8 @@ export async function proposeDeployment(
     { changeId },
   )
   if (message.body.base[0]?.modRevision !== standing.modRevision) return false
-  log.note(...reviewLines(await verifiedSheet(session, reviewed), log.remarkStyle), '')
+  const signsAs = isAgent ? [] : signatoryLines(message.body, (await session.cluster()).name)
+  log.note(...reviewLines(await verifiedSheet(session, reviewed), log.remarkStyle), ...signsAs, '')
   // A pipeline has nobody to ask, even where its runner gives it a terminal.
   if (!isAgent) await session.confirm(proposalQuestion([{ title: message.body.title }]))
   try {

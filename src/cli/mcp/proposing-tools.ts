@@ -20,6 +20,7 @@ import { openChange } from '../changes/open-change.js'
 import { badInput, usage } from '../failures.js'
 import { tierIn } from '../present/risk.js'
 import { needText } from '../../client/review/index.js'
+import { isDrillFolder, refuseProductionChange } from '../restore/drill.js'
 import type { Session } from '../session.js'
 import { timeText } from '../time.js'
 import { changeArgument } from './reading-tools.js'
@@ -133,6 +134,7 @@ export function proposingTools(
         await readAgent(client, person)
         const { clusterId } = await session.cluster()
         const found = await openChange(session, client, change, { asker: person, showsDiff: false })
+        if (isDrillFolder(await session.cluster())) refuseProductionChange(found.opened.body)
         const remark = comment === undefined ? {} : { comment }
         const notAfter = await client.notAfter()
         const signatory = { clusterId, person, keyId: signer.keyId, notAfter, change: found.change }

@@ -8,7 +8,7 @@ import {
   signatoryText,
   stageText,
   type ShownDiff,
-  type Signatory,
+  type ShownSignatory,
   type questions,
 } from '../../client/review/index.js'
 import type { Finding } from '../../risk/index.js'
@@ -94,7 +94,10 @@ export function termLines(reviewed: Reviewed): string[] {
 }
 
 /** Who signs, and where. `clusterName`: undefined where only the id of the cluster is known. */
-export function signatoryLines(signatory: Signatory, clusterName: string | undefined): string[] {
+export function signatoryLines(
+  signatory: ShownSignatory,
+  clusterName: string | undefined,
+): string[] {
   return fact('you sign as', signatoryText(signatory, clusterName, timeText))
 }
 

@@ -18,6 +18,7 @@ import { canonicalText, sha256Hex } from '../../signing/index.js'
 import type { ChangeView, DiffView } from '../../state-machine/index.js'
 import { contentLine } from '../present/content.js'
 import { isOpenState } from '../present/state.js'
+import { isDrillFolder, refuseProductionChange } from '../restore/drill.js'
 import type { Session } from '../session.js'
 
 /** What an import is known by: the same call again is the same import. */
@@ -114,6 +115,7 @@ export async function withdrawOvertaken(
       `Change ${change.changeId.slice(0, 8)} has approvals now.`,
     )
   }
+  if (isDrillFolder(await session.cluster())) refuseProductionChange(opened.body)
   const { signer } = await session.signer()
   const message = composeAction({
     ...(await session.author()),

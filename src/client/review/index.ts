@@ -21,7 +21,7 @@ export {
 } from './shown-diff.js'
 export { contentMove, movedSince, questions, type Move, type ShownChange } from './moved-since.js'
 export { consequenceOf, type Consequence } from './consequence.js'
-export { rulesText, signatoryText, type Signatory } from './signature.js'
+export { rulesText, signatoryText, type ShownSignatory, type Signatory } from './signature.js'
 export { rollbackWrites, type RollbackWrites } from './rollback-writes.js'
 export { shownReport } from './shown-report.js'
 export { requestersText, sealedTexts } from './signed-terms.js'

@@ -1,5 +1,10 @@
 /** What a signed message says beside its subject: who signs, for which cluster, for how long, and under which rules. */
-import { rulesDigest, type ReadTokenBody } from '../../approval/index.js'
+import {
+  isOfDrill,
+  rulesDigest,
+  type ProposeBody,
+  type ReadTokenBody,
+} from '../../approval/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import { needText } from './approvals.js'
 import type { TimeText } from './compare-revisions.js'
@@ -8,15 +13,22 @@ import { escapeLine } from './escape.js'
 /** The fields that every signed message has. */
 export type Signatory = Pick<ReadTokenBody, 'clusterId' | 'person' | 'keyId' | 'notAfter'>
 
+/** With the assertions of the proposal that is signed or decided on, which say whether it belongs to a drill. */
+export type ShownSignatory = Signatory & Pick<ProposeBody, 'asserts'>
+
 /** `bob, with key 1a2b3c4d, for cluster production (5e6f7a8b); valid until ...`. */
 export function signatoryText(
-  { clusterId, person, keyId, notAfter }: Signatory,
+  signatory: ShownSignatory,
   clusterName: string | undefined,
   timeText: TimeText,
 ): string {
+  const { clusterId, person, keyId, notAfter } = signatory
+  // The word stands first and the name is lowered, because whoever runs a drill also writes the cluster's name.
+  const drill = isOfDrill(signatory) ? 'DRILL participant ' : ''
   const id = clusterId.slice(0, 8)
-  const cluster = clusterName === undefined ? id : `${escapeLine(clusterName)} (${id})`
-  return `${escapeLine(person)}, with key ${keyId.slice(0, 8)}, for cluster ${cluster}; the signature expires ${timeText(notAfter)}`
+  const cluster =
+    clusterName === undefined ? id : `${escapeLine(clusterName.toLowerCase())} (${id})`
+  return `${drill}${escapeLine(person)}, with key ${keyId.slice(0, 8)}, for cluster ${cluster}; the signature expires ${timeText(notAfter)}`
 }
 
 /** An approval names these rules by their digest, and counts only while they are in force. */

@@ -65,7 +65,7 @@ export function Confirm({ word, shown, latest, signer, comment, close, look }: C
   const written = (): string => textarea.current?.value.trim() ?? ''
   const logTimeMs = useLive(({ heard }) => heard?.status.logTimeMs ?? 0)
   const signatory = useSignatory(signer, failure)
-  const signsAs = useSignatoryText(signatory)
+  const signsAs = useSignatoryText({ ...signatory, asserts: shown.opened.body.asserts ?? [] })
   const canSign = !isSending && moves.length === 0
   const submit = async (): Promise<void> => {
     setSending(true)

@@ -173,7 +173,7 @@ function Ask({ shown, signer }: { readonly shown: OpenedChange; readonly signer:
   const [failure, setFailure] = useState<Failure | null>(null)
   const { effect, text } = consequenceOf('rollback', shown, signer.person, momentText)
   const signatory = useSignatory(signer, failure)
-  const signsAs = useSignatoryText(signatory)
+  const signsAs = useSignatoryText({ ...signatory, asserts: shown.opened.body.asserts ?? [] })
   const sign = async (): Promise<void> => {
     setStep('sending')
     const signed = await signShown({
