@@ -3,7 +3,10 @@ import fc from 'fast-check'
 import t from 'tap'
 import { stateOldCluster, type GenesisNode, type RecoverBody } from '../../src/approval/index.js'
 import { restoreLines, unsigned } from '../../src/cli/restore/restore-file.js'
-import { nodeOf } from '../state-machine/world.js'
+import { nodeCode } from '../../src/client/review/index.js'
+import { ReceiptWorld } from '../audit/receipt/receipt-world.js'
+import { planned } from '../state-machine/restored-world.js'
+import { day, nodeOf } from '../state-machine/world.js'
 
 await t.test('no text of the document leaves its line', (t) => {
   const evil = 'x\u001b[2J\u202e\nshort code'
@@ -13,8 +16,28 @@ await t.test('no text of the document leaves its line', (t) => {
     ...{ revision: 1, logTime: 0, index: 1_000_000_000, term: 2, featureLevel: 8, at: 0 },
     ...{ nodes: [nodeOf('node-4')], reason: evil },
   }
-  const lines = restoreLines(body, unsigned(body))
+  const lines = restoreLines(body, unsigned(body), { nowMs: 0 })
   t.notMatch(lines.join(''), /[\p{Cc}\p{Cf}]/u)
+  t.end()
+})
+
+await t.test('the preparer does not choose how much is lost', (t) => {
+  const honest = planned(new ReceiptWorld({}, 8))
+  const nowMs = honest.logTime + 30 * day
+  const undated = { ...honest, at: honest.logTime }
+  const edited = { ...honest, at: nowMs, logTime: nowMs }
+  for (const body of [undated, edited]) {
+    const lines = restoreLines(body, unsigned(body), { nowMs, replayedMs: honest.logTime })
+    t.match(lines.join('\n'), /LOST +all that took effect in the 30d .*\n +UNDONE +all revocations/)
+  }
+  t.end()
+})
+
+await t.test('each new node has the code that its operator saw', (t) => {
+  const body = planned(new ReceiptWorld({}, 8))
+  const lines = restoreLines(body, unsigned(body), { nowMs: body.at })
+  const codes = lines.flatMap((line) => /^ +node code +(\S+)$/.exec(line)?.[1] ?? [])
+  t.same(codes, body.nodes.map(nodeCode))
   t.end()
 })
 
@@ -44,7 +67,7 @@ const fields: Fields<Omit<RecoverBody, 'v'>> = {
 /** Without the digests, which change with anything and tell a reader nothing. */
 function shown(body: Omit<RecoverBody, 'v'>): string {
   const whole = { ...body, v: 1 } as const
-  return restoreLines(whole, unsigned(whole))
+  return restoreLines(whole, unsigned(whole), { nowMs: 1_767_000_002_000 })
     .filter((line) => !/^ {2}(name|short code) /.test(line))
     .join('\n')
 }

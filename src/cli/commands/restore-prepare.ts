@@ -159,7 +159,7 @@ export function define(command: Command, open: OpenSession): void {
       await noteSource(session, options)
       const need = ended.genesis.floor.sys
       output.result({ file, from: ended.from, needed: need, ...restoreJson(body, signed) }, () => [
-        ...restoreLines(body, signed),
+        ...restoreLines(body, signed, { nowMs: at }),
         `  document      ${file}`,
       ])
       output.note(

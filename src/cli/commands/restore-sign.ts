@@ -1,12 +1,14 @@
 import type { Command } from 'commander'
-import { isDrill } from '../../approval/index.js'
+import { isDrill, type RecoverBody } from '../../approval/index.js'
 import type { RestoreDocument } from '../../audit/receipt/index.js'
 import { planEpoch, restoreMachine } from '../../state-machine/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { invariant } from '../../base/invariant.js'
 import { messageDigest, pae, shortCode, withSignatures } from '../../signing/index.js'
 import { codeOption, isCodeOf } from '../changes/open-change.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput, usage } from '../failures.js'
+import { clocksDifferMs } from '../nodes/read-clocks.js'
 import { endedCluster, type SourceOptions } from '../restore/ended-cluster.js'
 import {
   readRestoreFile,
@@ -64,8 +66,10 @@ export function define(command: Command, open: OpenSession): void {
           details: { next: 'Ask the person who gave you the code which document they mean.' },
         })
       }
-      const verified = await verifyState(session, restore, options)
-      output.note(...restoreLines(body, signed), ...verified, '')
+      refuseFuture(body, session.environment.wallMs())
+      const { lines, ...replayed } = await verifyState(session, restore, options)
+      const times = { ...replayed, nowMs: session.environment.wallMs() }
+      output.note(...restoreLines(body, signed, times), ...lines, '')
       await session.confirm(`Sign this restore as ${person}?`)
       const signature = await signer.sign(pae(signed.type, signed.body))
       const now = await readRestoreFile(path)
@@ -86,21 +90,39 @@ export function define(command: Command, open: OpenSession): void {
     })
 }
 
-/** Returns the lines that say how the state was verified. Throws CONTENT_MISMATCH, USAGE. */
+/** A later `logTime` would end the cool-off of new keys, and a later `at` would keep the restore fresh for edges. */
+function refuseFuture({ at, logTime }: RecoverBody, nowMs: number): void {
+  const latest = Math.max(at, logTime)
+  if (latest <= nowMs + clocksDifferMs) return
+  throw badInput(
+    `Nothing was signed: the restore is dated ${timeText(latest)}, which is in the future.`,
+    "Check this computer's clock. If it is right, have the restore prepared again with a correct clock.",
+  )
+}
+
+interface Verified {
+  /** How the state was verified. */
+  readonly lines: readonly string[]
+  readonly replayedMs?: number
+}
+
+/** Throws CONTENT_MISMATCH, USAGE. */
 async function verifyState(
   session: Session,
   { file, body, signed }: RestoreDocument & { readonly file: string },
   options: Options,
-): Promise<readonly string[]> {
+): Promise<Verified> {
   const isGiven = options.backup !== undefined || options.survivor !== undefined
   if (isGiven && options.unverified)
     throw usage('Use --unverified without --backup and --survivor.')
   const source = isGiven ? options : options.unverified ? null : await notedSource(file)
   if (source === null) {
     if (options.unverified || isDrill(body)) {
-      return [
-        '  state         NOT VERIFIED: it may hold values, people and keys that nobody approved',
+      const lines = [
+        '  state         NOT VERIFIED: it may hold values, people and keys that nobody approved,',
+        '                and be older than it says',
       ]
+      return { lines }
     }
     throw usage(
       'Nothing was signed: the state of this restore has to be verified first.',
@@ -116,23 +138,34 @@ async function verifyState(
       details: { next: 'One of the two is older or wrong. Find out which before you sign.' },
     })
   }
-  const { logTime } = restoreMachine(ended.genesis, ended.clusterId, ended.records).status()
-  return [
+  const { replayedMs } = ended
+  invariant(replayedMs !== null, 'A verified source was not replayed.')
+  // A survivor's own log time is outside the state root, and goes on while nothing is logged.
+  const stored = restoreMachine(ended.genesis, ended.clusterId, ended.records).status().logTime
+  const logTime = Math.max(stored, replayedMs)
+  const lines = [
     `  state         verified: the audit log of ${from} leads to it`,
     ...(ended.older === null
       ? []
       : [
           `                except for ${String(ended.older.records)} records that are older than that log`,
         ]),
+    ...(body.logTime > replayedMs + clocksDifferMs
+      ? [
+          `  TIME          not proven: that log ends at ${timeText(replayedMs)}. Ask whether anything happened since`,
+        ]
+      : []),
     ...(logTime > body.logTime
       ? [`  CLOCK         set back: the cluster's time was ${timeText(logTime)}`]
       : []),
   ]
+  return { lines, replayedMs }
 }
 
 const remarks = `
 Before you sign, compare the short code with the person who asked you, and make
-sure that the old nodes are really gone.
+sure that the old nodes are really gone. Compare each node code with the operator
+of that node.
 
 The state in the document is verified from genesis, by replaying the audit log of
 --backup or --survivor. So a copy from the preparer will do. Where the restore

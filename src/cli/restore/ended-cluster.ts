@@ -46,6 +46,8 @@ export interface EndedCluster extends EndedState {
   readonly term: number
   /** Set if the cluster is older than its audit log, which then cannot show who approved the older records. */
   readonly older: LogReplay['older']
+  /** Log time after the replay of the audit log; null if a survivor's log was not replayed. */
+  readonly replayedMs: number | null
   /** Nodes whose data must not run again. */
   readonly survivors: readonly Survivor[]
 }
@@ -82,6 +84,7 @@ export async function endedCluster(
       term: checked.term,
       survivors: [],
       older: checked.older,
+      replayedMs: checked.machine.status().logTime,
     }
   }
   // Only this needs what a node is made of.
@@ -92,9 +95,11 @@ export async function endedCluster(
     (a, b) => b.last.term - a.last.term || b.last.index - a.last.index,
   )
   if (newest?.machine.status().clusterId !== clusterId) throw otherCluster(files.join(', '))
-  const older = wish.withLeaves ? replaySurvivor(newest, await session.cluster()).older : null
+  const replay = wish.withLeaves ? replaySurvivor(newest, await session.cluster()) : null
   return {
-    ...{ genesis, clusterId, survivors, older, records: [...newest.machine.records()] },
+    ...{ genesis, clusterId, survivors, records: [...newest.machine.records()] },
+    older: replay?.older ?? null,
+    replayedMs: replay?.machine?.status().logTime ?? null,
     from: newest.nodeId,
     term: Math.max(...survivors.map(({ term }) => term)),
   }

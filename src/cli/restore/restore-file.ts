@@ -10,6 +10,7 @@ import {
 } from '../../approval/index.js'
 import type { RestoreDocument } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { nodeCode } from '../../client/review/index.js'
 import {
   encodeCanonical,
   jointFromJson,
@@ -58,16 +59,30 @@ export async function readRestoreFile(file: string): Promise<RestoreFile> {
   return { file, signed: signed.value, body, name: restoreName(signed.value, body) }
 }
 
+/** The times that the reader knows without the preparer, who chooses `at` and can edit a survivor's `logTime`. */
+interface KnownTimes {
+  readonly nowMs: number
+  /** Log time after the replay of the audit log; absent if the state was not verified. */
+  readonly replayedMs?: number
+}
+
 /** What people have to know before they sign a restore: every field of the document. */
-export function restoreLines(body: RecoverBody, signed: JointEnvelope): readonly string[] {
+export function restoreLines(
+  body: RecoverBody,
+  signed: JointEnvelope,
+  { nowMs, replayedMs = body.logTime }: KnownTimes,
+): readonly string[] {
   const { epoch, revision, logTime, size, at, nodes, featureLevel, index, term } = body
   const { reason, old } = readOldCluster(body.reason)
-  const lostSeconds = Math.max(0, Math.round((at - logTime) / 1000))
+  const lostFrom = Math.min(logTime, replayedMs)
+  const lostSeconds = Math.max(0, Math.round((nowMs - lostFrom) / 1000))
   return [
     `Restore of ${escapeLine(body.origin.split('/')[0] ?? '')}, epoch ${String(epoch)}: ${escapeLine(reason)}`,
     `  kind          ${old === 'lives' ? 'DRILL: it counts only in its own folder' : 'REAL, not a drill: production can change over to it for good'}`,
     `  restored to   revision ${String(revision)}, ${exactTime(logTime)} (${String(size)} audit log entries)`,
-    `  LOST          all that took effect in the ${lengthText(lostSeconds) || '0s'} from then to ${exactTime(at)}`,
+    `  LOST          all that took effect in the ${lengthText(lostSeconds) || '0s'} from ${timeText(lostFrom)} to now, by this computer's clock`,
+    '  UNDONE        all revocations since then, of keys, people and deployments: repeat them first',
+    `  prepared      ${exactTime(at)}`,
     '  closed        all open changes; propose them again if they are still needed',
     ...nodes.flatMap((node, n) => nodeLines(node, n === 0 ? 'new nodes' : '')),
     '  removed       all old nodes; their ids cannot be used again',
@@ -87,6 +102,7 @@ function nodeLines(node: GenesisNode, label: string): readonly string[] {
   return [
     `  ${label.padEnd(14)}${id} at ${address}${role === 'learner' ? ' (learner)' : ''}, owner ${escapeLine(owner)}`,
     ...Object.entries({
+      'node code': nodeCode(node),
       incarnation,
       'node key': nodeKey,
       'log key': logKey,
