@@ -98,6 +98,14 @@ export async function copyOptionsOf(
         `not ready, cannot follow the cluster: ${escapeLine(message)}`,
       ])
     },
+    switched: (to) => {
+      const { name, epoch, setBack, paths } = to
+      session.output.result({ event: 'restored', ...to }, () => [
+        `switched to restore ${name}, epoch ${String(epoch)}. Repeat every revocation that it lost. Paths set back: ${String(setBack)}`,
+        ...paths.map((each) => `  ${escapeLine(each)}`),
+        ...(setBack > paths.length ? [`  and ${String(setBack - paths.length)} more`] : []),
+      ])
+    },
     alarmed: (alarm) => {
       session.output.result({ event: 'alarm', ...alarm }, () => [
         `REFUSED ${alarm.kind} from ${escapeLine(alarm.address)}: ${escapeLine(alarm.found)}`,

@@ -8,6 +8,7 @@ import type { WatchBatch } from '../node/ports/index.js'
 import type { AsyncSigner } from '../signing/index.js'
 import { EdgeStore } from '../storage/index.js'
 import { Alarms, Follower, type Alarm } from './follower.js'
+import type { RestoreSwitch } from './held-restore.js'
 import { seenAtMs } from './known-log.js'
 import { usualPace, type Pace } from './limits.js'
 import { Replica } from './replica.js'
@@ -34,6 +35,8 @@ export interface CopyOptions {
   readonly alarmed: (alarm: Alarm) => void
   /** The upstreams keep sending what the copy refuses. Called once for each reason. */
   readonly stuck?: (error: CountersignError) => void
+  /** A copy that was complete has gone over to a restored cluster. */
+  readonly switched?: (to: RestoreSwitch) => void
   /** The copy cannot go on; it is to be stopped. */
   readonly failed: (error: CountersignError) => void
   readonly pace?: Pace
@@ -112,7 +115,10 @@ export async function openCopy(options: CopyOptions, events: CopyEvents): Promis
   try {
     store = await EdgeStore.open(options.directory, clusterId)
     const { activated = () => undefined, refreshed = () => undefined } = events
-    const replica = await Replica.read({ store, genesis, clusterId, trust, completed, refreshed })
+    const replica = await Replica.read({
+      ...{ store, genesis, clusterId, trust, completed, refreshed },
+      ...(options.switched && { switched: options.switched }),
+    })
     accepts = (restore) => replica.accepts(restore)
     const alarms = await Alarms.read(store)
     const follower = new Follower({

@@ -4,12 +4,15 @@ import {
   checkRecovery,
   decodeDocument,
   durationMs,
+  epochPath,
   governedOf,
   readOldCluster,
   type Genesis,
   type Governed,
+  type Path,
 } from '../approval/index.js'
 import { readRestore, type RestoreDocument } from '../audit/receipt/index.js'
+import type { WatchBatch } from '../node/ports/index.js'
 import { verifyStrict } from '../signing/index.js'
 import { receiptIn } from './records.js'
 import type { View } from './view.js'
@@ -20,6 +23,38 @@ export function restoreIn(proof: Uint8Array | null | undefined): RestoreDocument
   if (!file || 'members' in file || file.epoch === null) return null
   const read = readRestore(file.epoch)
   return read.kind === 'ok' ? read.value : null
+}
+
+/** An honest restore may be prepared while the old cluster still runs for some hours. */
+const overlapMs = 24 * 60 * 60_000
+
+/** Whether the old cluster signed a checkpoint so long after the document that people may have given it up. */
+export function isOutlived({ body }: RestoreDocument, checkpointAtMs: number): boolean {
+  return checkpointAtMs > body.at + overlapMs
+}
+
+/** What the operator is told when the copy goes over to a restored cluster. */
+export interface RestoreSwitch {
+  readonly name: string
+  readonly epoch: number
+  /** How many paths the restore changed or deleted in this copy, apart from the nodes and the epoch. */
+  readonly setBack: number
+  /** The first of them; those under `/sys/` lead, because they hold the revocations of keys and people. */
+  readonly paths: readonly Path[]
+}
+
+const pathsShownMax = 50
+
+export function switchOf(
+  { name, body }: RestoreDocument,
+  { written }: Pick<WatchBatch, 'written'>,
+): RestoreSwitch {
+  const all = written
+    .map(({ path }) => path)
+    .filter((path) => path !== epochPath && !path.startsWith('/sys/nodes/'))
+  const isSys = (path: Path): boolean => path.startsWith('/sys/')
+  const paths = [...all.filter(isSys), ...all.filter((path) => !isSys(path))]
+  return { name, epoch: body.epoch, setBack: all.length, paths: paths.slice(0, pathsShownMax) }
 }
 
 /** Whether a restore begins after the view's epoch, and is signed by enough keys that the view has as current. */

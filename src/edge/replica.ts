@@ -24,7 +24,13 @@ import {
   type Trust,
 } from '../audit/receipt/index.js'
 import type { EdgeRecord, EdgeStore } from '../storage/index.js'
-import { isSignedByCurrentKeys, restoreIn } from './held-restore.js'
+import {
+  isOutlived,
+  isSignedByCurrentKeys,
+  restoreIn,
+  switchOf,
+  type RestoreSwitch,
+} from './held-restore.js'
 import {
   certifiedBy,
   certifiedCheckpoint,
@@ -79,6 +85,8 @@ export interface ReplicaOptions {
   readonly completed: () => void
   /** It has everything of a newer checkpoint. */
   readonly refreshed?: () => void
+  /** A copy that was complete has gone over to a restored cluster. */
+  readonly switched?: (to: RestoreSwitch) => void
 }
 
 export class Replica {
@@ -91,6 +99,7 @@ export class Replica {
   #log: KnownLog
   readonly #completed: () => void
   readonly #refreshed: () => void
+  readonly #switched: ReplicaOptions['switched']
   /** The trusted signers of the next checkpoints. */
   #signers: TrustPolicy
   #confirmed: Confirmed | null
@@ -113,6 +122,7 @@ export class Replica {
     readonly confirmed: Confirmed | null
     readonly completed: () => void
     readonly refreshed: () => void
+    readonly switched: ReplicaOptions['switched']
   }) {
     this.view = parts.view
     this.#trust = { ...parts.trust, accepts: (restore) => this.accepts(restore) }
@@ -124,6 +134,7 @@ export class Replica {
     this.#confirmed = parts.confirmed
     this.#completed = parts.completed
     this.#refreshed = parts.refreshed
+    this.#switched = parts.switched
   }
 
   /** Throws STORE_DAMAGED. */
@@ -146,6 +157,7 @@ export class Replica {
     const held = { ...trust, restores: restore === null ? [] : [restore] }
     return new Replica({
       ...{ view, trust, store, completed, refreshed, restore, cluster: { genesis, clusterId } },
+      switched: options.switched,
       log: new KnownLog(steps, tip && checkpointOf(readJson(tip) as StoredCheckpoint)),
       signers: (latest && signersOf(receiptIn(latest), held)) ?? known,
       confirmed: confirmed && readConfirmed(confirmed),
@@ -165,7 +177,9 @@ export class Replica {
   /** The restore that the view continues stays accepted. A copy that was never complete knows only genesis. */
   accepts(restore: RestoreDocument): boolean {
     if (restore.name === this.#restore) return true
-    return this.#confirmed !== null && isSignedByCurrentKeys(this.view, this.#cluster, restore)
+    if (this.#confirmed === null) return false
+    if (isOutlived(restore, seenAtMs(this.#confirmed.certified))) return false
+    return isSignedByCurrentKeys(this.view, this.#cluster, restore)
   }
 
   /** Since the nodes have said that there was nothing else; infinite before they ever have. */
@@ -246,7 +260,9 @@ export class Replica {
       this.#unwritten = []
       this.#next = null
       this.#heard = revision
-      notify([this.view.restore(restored)])
+      const news = this.view.restore(restored)
+      notify([news])
+      if (this.#confirmed !== null) this.#switched?.(switchOf(restore, news))
     })
   }
 

@@ -1,7 +1,7 @@
 /** Edges of a cluster that was restored from a backup which lacks what they have seen. */
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { json, minute, signerOf } from '../state-machine/world.js'
+import { day, json, minute, signerOf } from '../state-machine/world.js'
 import { until } from '../node/in-process-cluster.js'
 import { ReceiptWorld } from '../audit/receipt/receipt-world.js'
 import { EdgeStore } from '../../src/storage/index.js'
@@ -41,9 +41,13 @@ await t.test('an edge goes over to the restored cluster, and never back', async 
   await api?.stop()
   const on = await above(t, restoredWorld())
   const join = [old.address, on.address]
-  const first = await edgeBelow(t, on.world, { join, directory })
+  const switches: unknown[] = []
+  const switched = (to: unknown) => switches.push(to)
+  const first = await edgeBelow(t, on.world, { join, directory, switched })
   await until(() => first.edge.status().revision > restoredFrom)
   t.same(await first.get('/config/prod/both'), [200, 1])
+  const paths = ['/prod/both', '/prod/lost']
+  t.same(switches, [{ name: on.world.restores[0], epoch: 1, setBack: 2, paths }])
   t.match(await first.get('/config/prod/lost'), [404, { error: { code: 'UNKNOWN_PATH' } }])
   const revision = on.write('/prod/after', 1)
   await until(() => first.edge.status().revision === revision)
@@ -145,6 +149,34 @@ await t.test('keys that the edge knows as revoked restore nothing', async (t) =>
   const on = await above(t, restoredWorld())
   const { why } = await refusing(t, on, directory)
   t.match(why, `--restore ${on.world.restores.join()}`)
+})
+
+await t.test('a restore that the old cluster outlived by a day needs its name', async (t) => {
+  for (const [livedMs, needsName] of [
+    [day / 4, false],
+    [2 * day, true],
+  ] as const) {
+    await t.test(`${String(livedMs / day)} days`, async (t) => {
+      const world = backedUp()
+      world.tick(livedMs)
+      const old = await above(t, world)
+      const revision = old.write('/prod/both', 2)
+      const directory = path.join(t.testdir(), 'edge')
+      const { edge } = await edgeBelow(t, world, { join: [old.address], directory })
+      await until(() => edge.status().ready && edge.status().revision === revision)
+      await edge.stop()
+      const on = await above(t, restoredWorld())
+      const restores = needsName ? on.world.restores : []
+      if (needsName) {
+        const met = await refusing(t, on, directory)
+        t.match(met.why, `--restore ${restores.join()}`)
+        await met.edge.stop()
+      }
+      const below = await edgeBelow(t, on.world, { join: [on.address], directory, restores })
+      await until(() => below.edge.status().revision > restoredFrom)
+      t.same(await below.get('/config/prod/both'), [200, 1])
+    })
+  }
 })
 
 await t.test('a new edge needs the name, and so does a document without a statement', async (t) => {
