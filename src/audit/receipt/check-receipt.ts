@@ -52,6 +52,11 @@ import { checkStood, type StoodEntry, type StoodFile } from './stood.js'
 /** `certified` by a majority of the nodes; `witnessed` by outsiders too, as the policy asks. */
 export type ProvenLevel = 'certified' | 'witnessed'
 
+const noWitnessAsked = missing(
+  'cosignatures',
+  'the level witnessed needs a trust policy that requires an external witness',
+)
+
 /** What a valid receipt proves. */
 export interface ProvenChange {
   readonly changeId: Hex16
@@ -135,8 +140,7 @@ export function checkReceipt(
     return { ...reportOf(findings), cosignatures: proven.cosignatures, isUnwitnessed }
   }
   if (level === 'witnessed' && !isWitnessed) {
-    const found = 'the level witnessed needs a trust policy that requires an external witness'
-    const report = reportOf([...findings, missing('cosignatures', found)])
+    const report = reportOf([...findings, noWitnessAsked])
     return { ...report, cosignatures: proven.cosignatures, isUnwitnessed: true }
   }
   return {
@@ -293,6 +297,10 @@ export function checkReceiptFile(
   if (file.kind === 'stood') {
     const { findings, entries: stood } = checkStood(file.stood, trust)
     const verdict = worstOf(findings)
+    if (verdict === 'valid' && level === 'witnessed' && !requiresWitnesses(file.stood, trust)) {
+      const report = reportOf([...findings, noWitnessAsked])
+      return { ...report, isUnwitnessed: true, promised: null, stood: [] }
+    }
     return {
       ...{ verdict, findings, cosignatures: [], change: null, promised: null, stood },
       ...{ isUnwitnessed: false, level: verdict === 'valid' ? 'certified' : null },
@@ -318,6 +326,14 @@ export function checkReceiptFile(
     },
     level: verdict === 'valid' ? 'promised' : null,
   }
+}
+
+/** Restored values have no checkpoint to cosign: where the trust asks for witnesses, the restore stands in for them. */
+function requiresWitnesses(file: StoodFile, trust: Trust): boolean {
+  const { cluster } = checkCluster(file, trust)
+  return (
+    cluster !== null && trust.kind === 'policy' && asksForWitnesses(trust.policy, cluster.origin)
+  )
 }
 
 interface HandedOver {

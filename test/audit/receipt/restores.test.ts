@@ -12,7 +12,7 @@ import {
 import { jointToJson } from '../../../src/signing/index.js'
 import { factsOf } from '../../state-machine/audited-world.js'
 import { nodesOf, planned, signed } from '../../state-machine/restored-world.js'
-import { minute } from '../../state-machine/world.js'
+import { minute, nodeOf } from '../../state-machine/world.js'
 import { quorum, ReceiptWorld } from './receipt-world.js'
 
 /** A restored cluster, with the proofs of a value from before the restore and of one from after it. */
@@ -27,10 +27,10 @@ async function scene(old: OldCluster | null, limit = 5) {
   return { world, name, stood, receipt: await world.receiptBytes(later) }
 }
 
-function verdictOf(file: Uint8Array, trust: Trust): string {
+function verdictOf(file: Uint8Array, trust: Trust, level?: 'witnessed'): string {
   const decoded = decodeReceiptFile(file)
   if (decoded.kind === 'refused') throw new Error(decoded.why)
-  const { verdict, findings } = checkReceiptFile(decoded.value, trust)
+  const { verdict, findings } = checkReceiptFile(decoded.value, trust, level)
   const fault = findings.find((each) => each.verdict !== 'valid')
   return fault === undefined ? verdict : `${verdict}: ${fault.found}`
 }
@@ -72,6 +72,21 @@ await t.test(
     t.equal(verdictOf(receipt, byPolicy(world)), 'valid')
     t.match(verdictOf(stood, byPolicy(world)), new RegExp(`^undecided: .*: restore ${name}$`))
     t.throws(() => byPolicy(world, 'restore 1\n'), /a restore line is/)
+  },
+)
+
+await t.test(
+  'a restored value is witnessed only for a trust that asks for witnesses',
+  async (t) => {
+    const { world, name, stood } = await scene('gone')
+    const ofNodes = byPolicy(world, `restore ${name}\n`)
+    for (const trust of [byGenesis(world, name), ofNodes]) {
+      t.match(verdictOf(stood, trust, 'witnessed'), /^undecided: .*requires an external witness/)
+    }
+    const policy = { ...policyOfNodes(factsOf(world.machine).origin, nodesOf(1)), restores: [name] }
+    const outsider = policyOfNodes('elsewhere', [nodeOf('auditor')]).witnesses
+    const witnessed = { ...policy, witnesses: outsider, groups: new Map(), quorum: 'auditor' }
+    t.equal(verdictOf(stood, { kind: 'policy', policy: witnessed }, 'witnessed'), 'valid')
   },
 )
 
