@@ -96,7 +96,7 @@ const clockSkewMs = 60_000
 
 /** The age of the approval, not of the file: a node hands out a fresh receipt of a change that was undone by another. */
 function refuseOld(
-  { signed, changeId }: DeploymentApproval,
+  { signed, changeId, deployment, restoredAt }: DeploymentApproval,
   { nowMs, maxAgeMs }: { readonly nowMs: number; readonly maxAgeMs: number },
 ): void {
   if (signed !== null && signed.at > nowMs + clockSkewMs) {
@@ -104,10 +104,21 @@ function refuseOld(
     const next = "Check this machine's clock, and the cluster's with `countersign status`."
     throw new CountersignError('APPROVAL_TOO_OLD', message, { details: { changeId, next } })
   }
-  if (signed !== null && nowMs - signed.at <= maxAgeMs) return
-  const message =
-    signed === null
-      ? 'The age of the approval is not known: a rollback or a restore of the cluster brought it back.'
-      : `The approval is older than --max-age: it was given ${distanceText(signed.at, nowMs)}.`
+  if (signed === null) {
+    const isRestored = restoredAt === undefined
+    const message = `The age of the approval is not known: ${isRestored ? 'it is from before a restore of the cluster' : 'a rollback brought it back'}.`
+    const next = [
+      isRestored
+        ? 'Use the receipt from before the restore: it still verifies, and has the age.'
+        : '',
+      'A new receipt from `gate` has no age. To have the digest approved again, run',
+      `\`countersign deployments revoke ${deployment.digest} --for ${deployment.target}\`, then \`countersign gate\` with --again.`,
+    ]
+      .join(' ')
+      .trim()
+    throw new CountersignError('APPROVAL_TOO_OLD', message, { details: { changeId, next } })
+  }
+  if (nowMs - signed.at <= maxAgeMs) return
+  const message = `The approval is older than --max-age: it was given ${distanceText(signed.at, nowMs)}.`
   throw new CountersignError('APPROVAL_TOO_OLD', message, { details: { changeId } })
 }
