@@ -148,6 +148,7 @@ await t.test('a restore rolls back a rollout that has not reached everybody', as
   world.tick(minute)
   world.restore()
   t.equal(world.state(changeId), 'ROLLED_BACK')
+  t.match(world.machine.reads.rollbacks({ limit: 1 }), [{ changeId, byRestore: true }])
   t.same(await provenValues(world), before)
   world.tick(hour)
   t.same(await provenValues(world), before)

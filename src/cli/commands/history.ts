@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { beginningOf } from '../../approval/index.js'
 import type { HistoryView } from '../../state-machine/index.js'
 import { contentLine, writerText } from '../present/content.js'
 import type { OpenSession } from '../command-module.js'
@@ -33,9 +34,10 @@ export function define(command: Command, open: OpenSession): void {
     })
 }
 
-function whoText({ author, approvers }: Pick<HistoryView, 'author' | 'approvers'>): string {
+function whoText({ author, approvers, modRevision }: HistoryView): string {
   const people = approvers.map(escapeLine).join(', ')
   if (author !== '') return `by ${escapeLine(author)}, approved by ${people}`
+  if (modRevision === beginningOf(modRevision)) return 'rolled back by the restore of the cluster'
   // Nobody signs the rollback of an emergency that was not ratified.
   return people === '' ? 'rolled back automatically: it was not ratified in time' : `by ${people}`
 }

@@ -3,6 +3,7 @@ import path from 'node:path'
 import {
   decodeRecovery,
   readOldCluster,
+  levelOfSafeguards,
   restoreName,
   type GenesisNode,
   type OldCluster,
@@ -84,6 +85,15 @@ export function restoreLines(
     '  UNDONE        all revocations since then, of keys, people and deployments: repeat them first',
     `  prepared      ${exactTime(at)}`,
     '  closed        all open changes; propose them again if they are still needed',
+    '  ended         the pre-approved rollbacks of earlier changes; use `rollback --propose`',
+    ...(featureLevel < levelOfSafeguards
+      ? [
+          '  UNSETTLED     unfinished rollouts and unratified emergencies stop edges; settle them at once',
+        ]
+      : [
+          '  rolled back   all rollouts that had not reached everybody',
+          '  kept          unratified emergencies; at their deadline they raise an alarm, and stay',
+        ]),
     ...nodes.flatMap((node, n) => nodeLines(node, n === 0 ? 'new nodes' : '')),
     '  removed       all old nodes; their ids cannot be used again',
     `  old nodes     ${old === null ? 'the document says nothing about them' : oldNodesText[old]}`,

@@ -1,5 +1,5 @@
 /** What readers get to see of an incident: an active change that was blamed for harm, or rolled back. */
-import type { Hex16, Id, Ms, Revision } from '../../approval/index.js'
+import { beginningOf, type Hex16, type Id, type Ms, type Revision } from '../../approval/index.js'
 import type { DetectionRow } from '../state/records.js'
 
 /**
@@ -128,6 +128,9 @@ function textOf(
     case 'frozen':
       return `paths frozen by ${who}`
     case 'rolled-back':
+      if (by.length === 0 && index > 0 && index === beginningOf(index)) {
+        return 'rolled back: the cluster was restored before its last stage'
+      }
       if (by.length === 0) return 'rolled back: the emergency change was not ratified in time'
       return through === undefined
         ? `rolled back by ${who}`

@@ -13,6 +13,8 @@ export interface RolledBack {
   readonly trigger: Id | null
   /** Who asked for it or approved it. Nobody: it was an emergency that was not ratified in time. */
   readonly by: readonly Id[]
+  /** A restore of the cluster did it, because the rollout was unfinished. Then `by` is empty too. */
+  readonly byRestore?: true
 }
 
 export interface RollbackQuery extends Restricted {
@@ -39,7 +41,9 @@ export function latestRollbacks(context: ReadContext, query: RollbackQuery): rea
     if (path !== undefined && !back.written.some((one) => isAtOrBelow(one.path, path))) continue
     const { changeId, title } = change
     const trigger = detectionIndex.of(changeId, 1)[0]?.trigger ?? null
-    found.push({ changeId, title, at: back.at, trigger, by: back.counted.map((one) => one.person) })
+    const by = back.counted.map((one) => one.person)
+    const byRestore = change.closed?.reason?.code === 'EPOCH_ENDED'
+    found.push({ changeId, title, at: back.at, trigger, by, ...(byRestore && { byRestore }) })
   }
   return found
 }

@@ -77,7 +77,8 @@ function Line({ rollback, isNamed }: { readonly rollback: Rollback; readonly isN
   )
 }
 
-function causeOf({ trigger, by }: Rollback): string {
+function causeOf({ trigger, by, byRestore }: Rollback): string {
+  if (byRestore) return 'because the cluster was restored before its last stage'
   if (by.length === 0) return 'because nobody ratified the emergency in time'
   return trigger === null ? `by ${by.join(', ')}` : `because of ${trigger}`
 }
