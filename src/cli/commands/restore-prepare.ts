@@ -51,8 +51,8 @@ interface Options extends SourceOptions {
 export function define(command: Command, open: OpenSession): void {
   addSourceOptions(command)
     .option(
-      '--node <request | id=host[:peer:client:status]>',
-      'a new node, with an id that was never used before, as for `init`; repeatable',
+      '--node <request | id=host>',
+      'a new node, with an id that was never used before, in any form that `init` takes; repeatable',
       gather,
     )
     .option('--reason <text>', 'why you restore; recorded permanently in the audit log')
