@@ -46,8 +46,8 @@ export function define(command: Command, open: OpenSession): void {
       'read people, keys, groups and policies from this file (docs/operating.md#found-a-cluster)',
     )
     .option(
-      '--node <request | id=host[:peer:client:status]>',
-      'a node: the .json request of `key new --node`, or its place if its keys are to be created here; repeatable (default: three nodes on this machine)',
+      '--node <request | id=host>',
+      'a node: the .json request of `key new --node`, or id=host[:peer:client:status] if its keys are to be created here; repeatable (default: three nodes on this machine)',
       gather,
     )
     .option(
