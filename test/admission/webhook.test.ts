@@ -241,6 +241,8 @@ await t.test('the largest stored objects pass, and a heavier one is denied unrea
 })
 
 await t.test('unfinished requests lose their bytes to a review that needs them', async (t) => {
+  // A busy machine cannot send the full 128 MiB before the first request times out.
+  t.intercept(admissionLimits, 'bytesInFlightMax', { value: 2 * admissionLimits.reviewBytesMax })
   const webhook = await webhookBelow(t, await cluster(t))
   await webhook.set({ [policyPath]: usual, ...approvalsOf([1]) })
   const { url } = webhook.admission

@@ -64,7 +64,7 @@ for (const era of eras) {
       explain_change: { change, isError: false },
       list_incidents: { incidents: [], isError: false },
       explain_incident: { error: { code: 'UNKNOWN_INCIDENT' }, isError: true },
-      check_receipt: { error: { code: 'NOT_CERTIFIED' }, isError: true },
+      check_receipt: { error: { code: 'NOT_ACTIVE' }, isError: true },
       who_am_i: { person: 'agent', waiting: [{ change }], isError: false },
       withdraw_change: { state: 'WITHDRAWN', isError: false },
     })

@@ -23,7 +23,7 @@ await t.test('a stage is whom it reaches, and for how long alone', async (t) => 
     [
       'host=[::1]:5m',
       { labels: [{ name: 'host', value: '[::1]' }], bake: '5m' },
-      'units with host=[::1]',
+      'units with host="[::1]"',
     ],
   ]
   for (const [text, stage, shown] of cases) {

@@ -35,7 +35,7 @@ await t.test('an attack on a real cluster is noticed, with a code and its eviden
 await t.test('options that make no sense are refused with the usage', async (t) => {
   const unknown = await attack('--only', 'bribery')
   t.equal(unknown.code, 3)
-  t.match(unknown.stderr, /There is no attack bribery. There are swapped-diff, [^]*--list/)
+  t.match(unknown.stderr, /There is no attack bribery. There are .*swapped-diff, [^]*--list/)
   const listed = await attack('--list')
   t.equal(listed.code, 0)
   t.match(listed.stdout, /^old-image +all nodes start from old disks/m)

@@ -12,7 +12,8 @@ await t.test('whether people stand behind it, and that it was undone', async (t)
     world.certify()
     const { verdict, change, findings } = checkReceipt(await world.receipt(changeId), world.trust)
     t.equal(verdict, 'valid')
-    return { change, said: findings.slice(-2).map((each) => each.found) }
+    const own = findings.filter(({ step }) => step !== 'lineage')
+    return { change, said: own.slice(-2).map((each) => each.found) }
   }
   const [kept, undone] = [broken(world, { '/prod/a': 1 }), broken(world, { '/prod/b': 1 })]
   t.match(await found(kept), {

@@ -87,7 +87,7 @@ await t.test('a cluster removes them, and takes in a node that never had them', 
   const others = cluster.ids.filter((id) => id !== behind).map((id) => cluster.node(id))
   while (others.some(({ audit }) => audit.entriesFrom() === 0)) await more(5)
   t.equal(leader.audit.entriesFrom(), 256)
-  await t.rejects(leader.receipt(old.changeId, certified), {
+  await t.rejects((await cluster.leader()).receipt(old.changeId, certified), {
     code: 'UNKNOWN_TILE',
     details: { entriesFrom: 256 },
   })

@@ -109,6 +109,9 @@ await t.test('a refusal keeps its code: gone, busy, silent', async (t) => {
   const owner = await startPeers(t, { ...first, timing })
   const asker = await startPeers(t, { ...second, timing })
   const others = await Promise.all(more.map((each) => startPeers(t, { ...each, timing })))
+  await eventually(() =>
+    [asker, ...others].every(({ peers }) => peers.links().every(({ connected }) => connected)),
+  )
   const wanted: Wanted = { kind: 'snapshot', index: 7, offset: 0 }
   owner.seen.answers = () => {
     throw new CountersignError('FETCH_GONE', 'It is gone.')

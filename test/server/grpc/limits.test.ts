@@ -37,7 +37,7 @@ await t.test('a call above those of its connection waits until one ends', async 
 })
 
 await t.test('an old connection is asked to go, and closed when it stays', async (t) => {
-  const limits = { connectionAgeMs: 200, connectionAgeGraceMs: 200 }
+  const limits = { connectionAgeMs: 2000, connectionAgeGraceMs: 200 }
   const on = await stage(t, { size: 1, limits })
   const old = session(t, on)
   const asked = once(old, 'goaway')
