@@ -38,7 +38,7 @@ export interface StageOptions {
   readonly nodes?: number
   /** Options of `init` in place of `--example`. It may write files into the folder. */
   readonly founding?: (folder: string) => Promise<readonly string[]>
-  /** Of every node. */
+  /** Variables for every node. */
   readonly environment?: Readonly<Record<string, string>>
   /** Between the founding and the first start of the nodes. */
   readonly prepare?: (directory: string) => Promise<void>

@@ -14,7 +14,7 @@ export interface Deed {
   readonly what: string
   readonly startedMs: number
   readonly noticed: Noticed[]
-  /** Of a deed that is allowed, so that nobody complains: it gains nothing, or what the manual states as a limit. */
+  /** What an allowed deed gains: nothing, or what the manual states as a limit. Nobody reports such a deed. */
   outcome?: 'futile' | 'limit'
 }
 

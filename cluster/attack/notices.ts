@@ -4,7 +4,7 @@ import type { Outcome } from '../stage.js'
 
 /** What an observer says. */
 export interface Notice {
-  /** Of docs/errors.md, or the word in the report of the observer. */
+  /** A code from docs/errors.md, or the word in the report of the observer. */
   readonly code: string
   readonly says: string
   /** As the observer left it: its log line, its answer, its file. */

@@ -73,7 +73,7 @@ export const limits = {
   groupPurposeBytesMax: 200,
   displayNameBytesMax: 100,
   accountBytesMax: 128,
-  /** Of one person. */
+  /** Accounts of one person. */
   accountsMax: 16,
   scopeGlobsMax: 64,
   /** Of one agent, so that a quota is a bound at all. */

@@ -13,7 +13,7 @@ export type ClaimedWrite = Pick<EntryView, 'path' | 'modRevision' | 'changeId' |
 
 export interface OldValueSource {
   readonly history: CountersignClient['history']
-  /** Of the writes of one change, the paths that its receipt does not confirm. Rejects without a valid receipt. */
+  /** The paths among one change's writes that its receipt does not confirm. Rejects without a valid receipt. */
   readonly unconfirmed: (
     changeId: string,
     writes: readonly ClaimedWrite[],

@@ -69,7 +69,7 @@ export interface Plan {
   readonly edits: readonly Edit[]
   /** Paths at which it writes a sealed value. Absent: none. */
   readonly sealed?: readonly string[]
-  /** Of the change and its plan together. */
+  /** The approvals of the change and its plan together. */
   readonly approvals?: Approvals
 }
 

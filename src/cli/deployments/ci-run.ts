@@ -7,7 +7,7 @@ export interface CiRun {
   readonly source: DeploymentSource
   /** Who started the job, and its address. It differs between attempts, so it goes into the reason only. */
   readonly started?: string
-  /** Of who started the job or ran it again, such as `github:Bob`. */
+  /** The accounts that started the job or ran it again, such as `github:Bob`. */
   readonly accounts: readonly string[]
 }
 

@@ -42,7 +42,7 @@ export interface NodeRequest {
 /** A node of a new cluster. Without a request, its keys are made where the command runs. */
 export interface PlannedNode extends NodePlace {
   readonly request?: NodeRequest
-  /** Of the request, as it was typed. */
+  /** The name of the request's file, as it was typed. */
   readonly file?: string
 }
 

@@ -28,12 +28,12 @@ export interface Reviewed {
   /** Computed here, from the exact bytes. */
   readonly contentDigest: string
   readonly diff: readonly ShownDiff[]
-  /** Of a proposal whose old values are still to be verified: by path, the change that wrote it. */
+  /** The change that wrote each path, while a proposal's old values are still to be verified. */
   readonly writers?: ReadonlyMap<string, string>
   /** What the change names for its own rollback. */
   readonly rollbackDiff: readonly DiffView[]
   readonly rationale?: string
-  /** Of the change that a rollback undoes, from its signed bytes. */
+  /** The title of the change that a rollback undoes, from its signed bytes. */
   readonly targetTitle?: string
   /** Of the code that goes live with it, where the clone is at hand. */
   readonly deploymentRisk?: NonNullable<Deployment['risk']>

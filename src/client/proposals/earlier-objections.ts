@@ -16,7 +16,7 @@ export interface ObjectionSource extends Pick<CountersignClient, 'getChange' | '
   listChanges(query: ChangesQuery): Promise<{ readonly value: readonly Listed[] }>
 }
 
-/** Of each deployment, so many vetoes, other changes and writes are read, the newest of each. */
+/** How many of the newest vetoes, other changes and writes are read for each deployment. */
 const readMax = 10
 /** A node bounds what one caller may ask at a time. */
 const pathsAtOnce = 4

@@ -118,7 +118,7 @@ const isWord = (text: string): boolean => /[\p{L}\p{N}]/u.test(text)
 function partsOf(words: readonly string[], isCommon: readonly boolean[]): readonly DiffPart[] {
   const count = (isOf: (at: number) => boolean): number =>
     words.filter((word, at) => isWord(word) && isOf(at)).length
-  // Of a line that is all new, a word or two stand in the other text by chance.
+  // A line that is all new still shares a word or two with the other text by chance.
   const isOther = count((at) => isCommon[at] === true) * 3 < count(() => true)
   if (isOther || !isCommon.includes(true)) return plain(words.join(''))
   const parts: { text: string; isMarked: boolean }[] = []

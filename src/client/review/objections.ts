@@ -58,7 +58,7 @@ export function commentLine(said: DecisionView | ActionView): string | undefined
   return `${line.slice(0, commentCharactersMax).replace(/\p{Cs}$/u, '')}…`
 }
 
-/** Of a write that approves nothing. */
+/** Describes a write that approves nothing as a revocation. */
 export function revocationIn({ changeId, author, approvers, content }: HistoryView): Objection {
   const id = changeId.slice(0, 8)
   const people = approvers.join(', ')

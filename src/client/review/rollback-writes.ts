@@ -13,7 +13,7 @@ export interface RollbackWrites {
 interface RolledBack {
   readonly change: Pick<ChangeView, 'wayBack' | 'activation'>
   readonly body: ProposeBody
-  /** Of the change, against the values of its base. */
+  /** The diff of the change, against the values of its base. */
   readonly diff: readonly ShownDiff[]
   /** What the change names for its own rollback. */
   readonly planned: readonly ShownDiff[]

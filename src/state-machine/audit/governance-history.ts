@@ -44,7 +44,7 @@ export class GovernanceHistory {
     this.#state = state
   }
 
-  /** Of all policies that there ever were. */
+  /** The names of all policies that there ever were. */
   policyNames(): readonly Id[] {
     const { governance, writes } = this.#state
     if (this.#policies?.version !== governance.policiesVersion) {

@@ -45,7 +45,7 @@ const linksKeptMax = 1024
 
 const finders = new WeakMap<State, LineageFinder>()
 
-/** Of a change that took effect. Null when genesis is enough. */
+/** The lineage of a change that took effect. Null when genesis is enough. */
 export function lineageOf(state: State, change: ChangeRow): Lineage | null {
   const finder = finders.get(state) ?? new LineageFinder(state)
   finders.set(state, finder)

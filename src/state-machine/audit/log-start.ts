@@ -74,7 +74,7 @@ export function raisedMachine(options: Options, leaves: readonly ReadLeaf[]): Ra
 /** Who began an epoch, as its log has it. */
 export interface EpochStart {
   readonly epoch: number
-  /** By which an operator names this restore. */
+  /** The name that an operator gives a verifier to believe this restore. */
   readonly name: string
   /** By genesis; null when it does not know enough of them. */
   readonly signers: readonly Id[] | null
