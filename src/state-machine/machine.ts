@@ -72,6 +72,7 @@ export type Check =
 
 export interface Machine {
   readonly logTime: Ms
+  readonly featureLevel: number
   /** 0 before the first Tick. */
   readonly lastTickIndex: Revision
   readonly reads: MachineReads
@@ -185,6 +186,10 @@ class ReplicatedMachine implements Machine {
 
   get logTime(): Ms {
     return this.state.logTime
+  }
+
+  get featureLevel(): number {
+    return this.state.governance.featureLevel
   }
 
   get lastTickIndex(): Revision {

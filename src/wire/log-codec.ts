@@ -5,6 +5,7 @@
  * change nothing and accuse the leader; and a format, or a field, of a newer build, on which the
  * node halts, because another node may understand it.
  */
+import { featureLevelMax, levelOfSafeguards } from '../approval/index.js'
 import { CountersignError } from '../base/errors.js'
 import type { Command } from '../state-machine/index.js'
 import {
@@ -22,11 +23,16 @@ const { LogCommand } = countersign.v1
 
 export const logFormat = 1
 
-export function encodeCommand(command: Command): Uint8Array {
+/**
+ * From feature level 11 on an entry names the level. An older build that is started on such a cluster's data then halts
+ * at its first entry, and never applies one by its own rules. Builds up to level 10 halt at the unknown field.
+ */
+export function encodeCommand(command: Command, featureLevel = 0): Uint8Array {
+  const head = { format: logFormat, ...(featureLevel >= levelOfSafeguards && { featureLevel }) }
   switch (command.kind) {
     case 'submit':
       return encodeBytes(LogCommand, {
-        format: logFormat,
+        ...head,
         submit: {
           envelope: envelopeToWire(command.envelope),
           detached: [...command.detached],
@@ -34,11 +40,11 @@ export function encodeCommand(command: Command): Uint8Array {
       })
     case 'tick':
       return encodeBytes(LogCommand, {
-        format: logFormat,
+        ...head,
         tick: { stamps: command.stamps.map(envelopeToWire) },
       })
     case 'checkpoint':
-      return encodeBytes(LogCommand, { format: logFormat, checkpoint: command.note })
+      return encodeBytes(LogCommand, { ...head, checkpoint: command.note })
     case 'undecodable':
       throw new CountersignError('INTERNAL', 'A command that was not decoded is never written.')
   }
@@ -65,6 +71,8 @@ function decodeFormat1(bytes: Uint8Array): Command {
   })
   if (wire.format !== logFormat) throw malformed('The log entry has no format')
   if (hasUnknownField(wire)) throw newerBuild('an unknown field')
+  const level = wire.featureLevel ?? 0
+  if (level > featureLevelMax) throw newerBuild(`feature level ${level}`)
   switch (wire.command) {
     case 'submit':
       return {

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
 import t from 'tap'
+import { featureLevelMax } from '../../src/approval/index.js'
 import { CountersignError } from '../../src/base/errors.js'
 import type { Command } from '../../src/state-machine/index.js'
 import { decodeCommand, encodeCommand } from '../../src/wire/index.js'
@@ -108,6 +109,16 @@ await t.test('malformed bytes are a command that changes nothing', (t) => {
   for (const [name, row, reason] of rows) {
     t.match(decodeCommand(new Uint8Array(row)), { kind: 'undecodable', reason }, name)
   }
+  t.end()
+})
+
+await t.test('from level 11 an entry names its level, and a build that lacks it halts', (t) => {
+  const command = { kind: 'checkpoint', note: Uint8Array.of(7) } as const
+  t.same(encodeCommand(command, 10), encodeCommand(command), 'older builds can read it')
+  t.same([...encodeCommand(command, 11)], [...encodeCommand(command), 5 << 3, 11])
+  t.same(decodeCommand(encodeCommand(command, featureLevelMax)), command)
+  const later = encodeCommand(command, featureLevelMax + 1)
+  t.throws(() => decodeCommand(later), { code: 'VERSION_UNKNOWN' })
   t.end()
 })
 

@@ -96,7 +96,7 @@ export class Submissions {
         `${String(this.size)} commands are waiting on this node. Retry in a moment.`,
       )
     }
-    const payload = encodeCommand(command)
+    const payload = encodeCommand(command, options.machine.featureLevel)
     this.#commands.set(payload, command)
     this.#lastId += 1
     const id = this.#lastId

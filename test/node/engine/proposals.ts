@@ -22,7 +22,7 @@ export function submissionsOf(commandsInFlightMax: number): {
 } {
   const proposals: Extract<Event, { kind: 'propose' }>[] = []
   const parts = {
-    options: { limits: { commandsInFlightMax } },
+    options: { limits: { commandsInFlightMax }, machine: { featureLevel: 1 } },
     hint: { notLeader: () => new CountersignError('NOT_LEADER', 'another one leads') },
     isStopping: () => false,
     push: (event: Event) => {
