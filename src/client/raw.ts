@@ -36,7 +36,7 @@ import type {
   RiskReportView,
   WrittenPath,
 } from '../state-machine/index.js'
-import type { ShownDiff } from './review/shown-diff.js'
+import type { ShownDiff } from './shown-diff.js'
 import type { CountersignClient, ReadOptions } from './types.js'
 
 /** A revision whose bytes agree with everything that was claimed about it. */

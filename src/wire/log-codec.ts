@@ -5,7 +5,6 @@
  * change nothing and accuse the leader; and a format, or a field, of a newer build, on which the
  * node halts, because another node may understand it.
  */
-import { featureLevelMax, levelOfSafeguards } from '../approval/index.js'
 import { CountersignError } from '../base/errors.js'
 import type { Command } from '../state-machine/index.js'
 import {
@@ -23,12 +22,9 @@ const { LogCommand } = countersign.v1
 
 export const logFormat = 1
 
-/**
- * From feature level 11 on an entry names the level. An older build that is started on such a cluster's data then halts
- * at its first entry, and never applies one by its own rules. Builds up to level 10 halt at the unknown field.
- */
-export function encodeCommand(command: Command, featureLevel = 0): Uint8Array {
-  const head = { format: logFormat, ...(featureLevel >= levelOfSafeguards && { featureLevel }) }
+/** A build that lacks `featureLevel` halts at the entry. Builds up to level 10 halt because they do not know the field. */
+export function encodeCommand(command: Command, featureLevel?: number): Uint8Array {
+  const head = { format: logFormat, ...(featureLevel !== undefined && { featureLevel }) }
   switch (command.kind) {
     case 'submit':
       return encodeBytes(LogCommand, {
@@ -50,13 +46,13 @@ export function encodeCommand(command: Command, featureLevel = 0): Uint8Array {
   }
 }
 
-/** Throws VERSION_UNKNOWN for a newer format; malformed bytes are the command `undecodable`. */
-export function decodeCommand(bytes: Uint8Array): Command {
+/** Throws VERSION_UNKNOWN for a newer format or a level above `levelMax`; malformed bytes are the command `undecodable`. */
+export function decodeCommand(bytes: Uint8Array, levelMax = Infinity): Command {
   // First, since a newer format may give the other fields another meaning.
   const format = peekVarint(bytes, 1)
   if (format !== undefined && format > logFormat) throw newerBuild(`format ${String(format)}`)
   try {
-    return decodeFormat1(bytes)
+    return decodeFormat1(bytes, levelMax)
   } catch (error) {
     if (error instanceof CountersignError && error.code === 'MALFORMED_REQUEST') {
       return { kind: 'undecodable', reason: error.message }
@@ -65,14 +61,14 @@ export function decodeCommand(bytes: Uint8Array): Command {
   }
 }
 
-function decodeFormat1(bytes: Uint8Array): Command {
+function decodeFormat1(bytes: Uint8Array, levelMax: number): Command {
   const wire: countersign.v1.LogCommand.$Shape = decodeBytes(LogCommand, bytes, 'The log entry', {
     keepUnknown: true,
   })
   if (wire.format !== logFormat) throw malformed('The log entry has no format')
   if (hasUnknownField(wire)) throw newerBuild('an unknown field')
   const level = wire.featureLevel ?? 0
-  if (level > featureLevelMax) throw newerBuild(`feature level ${level}`)
+  if (level > levelMax) throw newerBuild(`feature level ${level}`)
   switch (wire.command) {
     case 'submit':
       return {

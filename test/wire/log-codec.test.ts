@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
 import t from 'tap'
-import { featureLevelMax } from '../../src/approval/index.js'
 import { CountersignError } from '../../src/base/errors.js'
 import type { Command } from '../../src/state-machine/index.js'
 import { decodeCommand, encodeCommand } from '../../src/wire/index.js'
@@ -112,13 +111,12 @@ await t.test('malformed bytes are a command that changes nothing', (t) => {
   t.end()
 })
 
-await t.test('from level 11 an entry names its level, and a build that lacks it halts', (t) => {
+await t.test('an entry can name its level, and a build that lacks it halts', (t) => {
   const command = { kind: 'checkpoint', note: Uint8Array.of(7) } as const
-  t.same(encodeCommand(command, 10), encodeCommand(command), 'older builds can read it')
-  t.same([...encodeCommand(command, 11)], [...encodeCommand(command), 5 << 3, 11])
-  t.same(decodeCommand(encodeCommand(command, featureLevelMax)), command)
-  const later = encodeCommand(command, featureLevelMax + 1)
-  t.throws(() => decodeCommand(later), { code: 'VERSION_UNKNOWN' })
+  const named = encodeCommand(command, 11)
+  t.same([...named], [...encodeCommand(command), 5 << 3, 11])
+  t.same(decodeCommand(named, 11), command)
+  t.throws(() => decodeCommand(named, 10), { code: 'VERSION_UNKNOWN' })
   t.end()
 })
 

@@ -10,7 +10,7 @@ import {
   type Written,
 } from './content.js'
 import { escapeLine } from './escape.js'
-import type { ShownDiff } from './shown-diff.js'
+import type { ShownDiff } from '../shown-diff.js'
 
 export interface RevisionDifference {
   /** Paths at which the later revision writes something else, in order. */

@@ -18,7 +18,7 @@ export {
   withoutProof,
   type ClaimedDiff,
   type ShownDiff,
-} from './shown-diff.js'
+} from '../shown-diff.js'
 export { contentMove, movedSince, questions, type Move, type ShownChange } from './moved-since.js'
 export { consequenceOf, type Consequence } from './consequence.js'
 export { rulesText, signatoryText, type ShownSignatory, type Signatory } from './signature.js'

@@ -1,7 +1,7 @@
 /** What signing a rollback sets. The change's own difference runs the other way, and a plan may write other values. */
 import type { ProposeBody } from '../../approval/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
-import type { ShownDiff } from './shown-diff.js'
+import type { ShownDiff } from '../shown-diff.js'
 
 export interface RollbackWrites {
   /** From what the change wrote to what the rollback writes. */

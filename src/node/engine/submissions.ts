@@ -4,6 +4,7 @@
  * is answered by the entry of its own index *and* term. Whatever else happens to it is an unknown outcome, and the
  * caller sends the same bytes again (they are applied once).
  */
+import { levelOfSafeguards } from '../../approval/index.js'
 import { CountersignError, type ErrorCode, type Refusal } from '../../base/errors.js'
 import { membersOf, type Event, type ProposalOutcome } from '../../raft/index.js'
 import {
@@ -96,7 +97,12 @@ export class Submissions {
         `${String(this.size)} commands are waiting on this node. Retry in a moment.`,
       )
     }
-    const payload = encodeCommand(command, options.machine.featureLevel)
+    // An entry names its level, so that an older build never applies it by the older rules.
+    const { featureLevel } = options.machine
+    const payload = encodeCommand(
+      command,
+      featureLevel < levelOfSafeguards ? undefined : featureLevel,
+    )
     this.#commands.set(payload, command)
     this.#lastId += 1
     const id = this.#lastId
@@ -141,7 +147,7 @@ export class Submissions {
    */
   readonly commandIn = (payload: Uint8Array): Command => {
     const command = this.#commands.get(payload)
-    if (command === undefined) return decodeCommand(payload)
+    if (command === undefined) return decodeCommand(payload, featureLevelMax)
     this.#commands.delete(payload)
     return command
   }

@@ -2,7 +2,7 @@
  * Everything that a start reads from the disk, brought together: log, snapshot, state. What a crash
  * left between two stores is finished here, before the core sees any of it.
  */
-import type { Genesis } from '../../approval/index.js'
+import { featureLevelMax, type Genesis } from '../../approval/index.js'
 import {
   decodeConfiguration,
   foundingSnapshot,
@@ -207,7 +207,10 @@ export async function readSurvivor(parts: SurvivorParts): Promise<Survivor> {
       if (index <= raft.applied) continue
       const applied =
         kind === 'command'
-          ? machine.apply({ index, term, command: decodeCommand(payload) }, verifyStrict)
+          ? machine.apply(
+              { index, term, command: decodeCommand(payload, featureLevelMax) },
+              verifyStrict,
+            )
           : machine.skip(index, term)
       leaves?.push(...applied.leaves)
     }
