@@ -1,6 +1,5 @@
 /** Everyday work on a cluster in one process. */
-import { CountersignError, errorTable } from '../../../src/base/errors.js'
-import type { ClusterNode } from '../../../src/node/cluster-node.js'
+import { CountersignError } from '../../../src/base/errors.js'
 import { command, type InProcessCluster } from '../in-process-cluster.js'
 
 /** Activates `count` changes: `/prod/key-N` = N, from `first` on. */
@@ -10,30 +9,31 @@ export async function write(
   count: number,
 ): Promise<void> {
   for (let at = first; at < first + count; at += 1) {
+    let leader = await cluster.leader()
+    // On a busy machine a slow leader hands over, so this follows the leader as a client does.
+    const atLeader = async <T>(call: () => Promise<T>): Promise<T> => {
+      const endAtMs = performance.now() + 30_000
+      for (;;) {
+        try {
+          return await call()
+        } catch (thrown) {
+          if (!isHandover(thrown) || performance.now() > endAtMs) throw thrown
+          await new Promise(setImmediate)
+          leader = await cluster.leader()
+        }
+      }
+    }
     const { changeId, message } = cluster.propose('alice', `/prod/key-${String(at)}`, at)
-    await atLeader(cluster, (leader) => leader.submit(command(message)))
+    await atLeader(() => leader.submit(command(message)))
     for (const by of ['bob', 'carol'] as const) {
-      const approval = await atLeader(cluster, (leader) => cluster.approve(by, changeId, leader))
-      await atLeader(cluster, (leader) => leader.submit(command(approval)))
+      const approval = await atLeader(() => cluster.approve(by, changeId, leader))
+      await atLeader(() => leader.submit(command(approval)))
     }
   }
 }
 
-/** On a busy machine a slow leader hands over, so this follows the leader as a client does. */
-async function atLeader<T>(
-  cluster: InProcessCluster,
-  call: (leader: ClusterNode) => Promise<T>,
-): Promise<T> {
-  const endAtMs = performance.now() + 30_000
-  for (;;) {
-    try {
-      return await call(await cluster.leader())
-    } catch (thrown) {
-      const mayRetry = thrown instanceof CountersignError && errorTable[thrown.code].retryable
-      if (!mayRetry || performance.now() > endAtMs) throw thrown
-      await new Promise(setImmediate)
-    }
-  }
+function isHandover(thrown: unknown): boolean {
+  return thrown instanceof CountersignError && ['BUSY', 'NOT_LEADER'].includes(thrown.code)
 }
 
 /** One applied index and one state on every running node. */
