@@ -1,5 +1,6 @@
 /** What a node is made of. All of the world comes in here, so that a simulator can be the world. */
 import type { Logger } from 'pino'
+import type { Turns } from '../base/turns.js'
 import type { Machine } from '../state-machine/index.js'
 import type { ConfigurationInForce, NodeId, Raft } from '../raft/index.js'
 import type { RiskReport, Subject } from '../risk/index.js'
@@ -59,6 +60,8 @@ export interface ClusterNodeOptions {
   /** Of this clock. Absent: it is taken for right. */
   readonly clockTrust?: ClockTrust
   readonly defer: Defer
+  /** Long work pauses by these. */
+  readonly turns: Turns
   readonly log: Logger
   /** Absent: tracing is off. */
   readonly tracing?: Tracing

@@ -1,5 +1,6 @@
 /** The node itself: its state recovered from the stores, consensus, and what both need to run. */
 import { CountersignError } from '../base/errors.js'
+import { turns } from '../base/turns.js'
 import { version as versionOfBuild } from '../base/version.js'
 import { AnalysisThread } from '../node/analysis/analysis-thread.js'
 import { Diverged } from '../node/certification/divergence.js'
@@ -66,7 +67,7 @@ export async function startEngine(
     ...{ identity: identityOf(parts), version, ...(tracing && { tracing }) },
     ...{ machine, committed: configuration, appliedBefore, raft: raftOf(parts, recovered) },
     ...{ logStore, stateStore, auditLog, signedTrees, snapshotStore },
-    ...{ clock, clockTrust: clock, defer: setImmediate, log, verify: verifyStrict },
+    ...{ clock, clockTrust: clock, defer: setImmediate, turns, log, verify: verifyStrict },
     assess: (subject) => analysis.assess(subject),
     clientAddress: config.advertise.client,
     snapshots: config.raft,

@@ -1,4 +1,5 @@
 /** Three nodes in one process: real cores and machines, memory stores, peers in memory. */
+import { turns } from '../../src/base/turns.js'
 import { analysesBeside } from '../../src/node/analysis/analyses.js'
 import { assess } from '../../src/risk/index.js'
 import { pino } from 'pino'
@@ -205,6 +206,7 @@ export class InProcessCluster {
       addresses: {},
       clock: this.#options.clock ?? systemClock,
       defer: setImmediate,
+      turns,
       log: pino({ level: process.env['TEST_LOG'] ?? 'silent', base: { node: id } }),
       nodeKey,
       auditKeys: this.#auditKeysOf(id),

@@ -1,4 +1,5 @@
 /** One life of a simulated node: the stores opened, repaired if need be, recovered, and a real node. */
+import { Turns } from '../../../src/base/turns.js'
 import { BelievedClock, lookEveryMs } from '../../../src/node/engine/believed-clock.js'
 import { analysesBeside } from '../../../src/node/analysis/analyses.js'
 import { assess } from '../../../src/risk/index.js'
@@ -119,6 +120,7 @@ export async function startLife(parts: LifeParts): Promise<Running> {
       if (chance('loop: a turn takes long')) process.later(random.between(1, 60), callback)
       else process.defer(callback)
     },
+    turns: new Turns(process.defer, () => process.monotonicMs()),
     log: world.log,
     nodeKey: realSigner(`${hello.nodeId} node`),
     auditKeys: {
