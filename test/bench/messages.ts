@@ -36,8 +36,13 @@ export function proposal(cluster: BenchPeople, ...puts: readonly [Put, ...Put[]]
   }
 }
 
-export function withdrawal(cluster: BenchPeople, of: Proposal): SignedMessage {
+export function withdrawal(
+  cluster: BenchPeople,
+  of: Pick<Proposal, 'changeId' | 'contentDigest'>,
+  notAfter = Date.now() + hourMs,
+): SignedMessage {
   return signed(cluster, 'alice', 'withdraw', {
+    notAfter,
     changeId: of.changeId,
     contentDigest: of.contentDigest,
     revision: 1,
@@ -50,8 +55,10 @@ export function approval(
   person: BenchPerson,
   of: Pick<Proposal, 'changeId' | 'contentDigest'>,
   rules: string,
+  notAfter = Date.now() + hourMs,
 ): SignedMessage {
   return signed(cluster, person, 'approve', {
+    notAfter,
     changeId: of.changeId,
     contentDigest: of.contentDigest,
     decision: 'approve',
@@ -80,7 +87,6 @@ function signed(
     ...fields,
     clusterId: cluster.clusterId,
     keyId: signer.keyId,
-    notAfter: Date.now() + hourMs,
     person,
     v: 1,
   })

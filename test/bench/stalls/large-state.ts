@@ -1,0 +1,44 @@
+/** What a large cluster holds: its size, and where its values stand. */
+import type { Json } from '../../../src/signing/index.js'
+
+export interface Size {
+  /** Small ones, a thousand in a folder. */
+  readonly values: number
+  /** Of 80 kB each. */
+  readonly largeValues: number
+  /** Of one value each, made after all values. One in four was withdrawn, the others took effect. */
+  readonly closedChanges: number
+  readonly openChanges: number
+  readonly watchers: number
+}
+
+export const sizes = {
+  full: {
+    ...{ values: 100_000, largeValues: 300, closedChanges: 100_000 },
+    ...{ openChanges: 80, watchers: 1000 },
+  },
+  quick: { values: 10_000, largeValues: 100, closedChanges: 3000, openChanges: 20, watchers: 100 },
+} as const satisfies Record<string, Size>
+
+export const smallPath = (n: number): string =>
+  `/prod/teams/t${String(Math.floor(n / 1000))}/key-${String(n % 1000)}`
+export const largePrefix = '/prod/routes/'
+export const largePath = (n: number): string => `${largePrefix}table-${String(n)}`
+/** Every tenth closed change wrote it, so its history is long. */
+export const busyPath = '/prod/flags/busy'
+/** Written by the first change, and never again. */
+export const oldPath = '/prod/old/value'
+
+export function smallValue(n: number): Json {
+  if (n % 4 === 0) return n
+  if (n % 4 === 1) return `host-${String(n)}.example`
+  return n % 4 === 2 ? n % 3 === 0 : { timeoutMs: n % 5000, retries: n % 5 }
+}
+
+export function largeValue(seed: number): Json {
+  const routes = Array.from({ length: 1350 }, (_, n): [string, Json] => [
+    `route-${String(n)}`,
+    { backend: `pool-${String(seed)}-${String(n * 31)}`, share: n % 100, live: true },
+  ])
+  return Object.fromEntries(routes)
+}

@@ -1,0 +1,131 @@
+/**
+ * Gives the nodes of a new example cluster a long history, many times faster than they could live through it: one state
+ * machine applies it in memory, and each node starts from the snapshot of that. All signatures are real.
+ *
+ * A process of its own, for the memory: `node make-history.js DIRECTORY SIZE`, where SIZE is JSON.
+ */
+import { cp, rm } from 'node:fs/promises'
+import path from 'node:path'
+import { composePropose, sign, type SignedMessage } from '../../../src/client/index.js'
+import { readGenesis } from '../../../src/node/membership/identity.js'
+import { foundingOf, recoverNode } from '../../../src/node/recovery/recover-node.js'
+import { logIndex, term } from '../../../src/raft/index.js'
+import { payloadType, signBody, type Json, type Signer } from '../../../src/signing/index.js'
+import { readKeyFile } from '../../../src/signing/key-file.js'
+import { createMachine, type Command } from '../../../src/state-machine/index.js'
+import { initialiseDataDirectory, openStores } from '../../../src/storage/index.js'
+import { dataFiles } from '../../../src/storage/keys.js'
+import { progress } from '../command-line.js'
+import { approval, rulesDigestOf, withdrawal } from '../messages.js'
+import * as large from './large-state.js'
+import { readPeople } from './people.js'
+
+const [directory = '', sizeText = ''] = process.argv.slice(2)
+const size = JSON.parse(sizeText) as large.Size
+const { genesis, clusterId } = await readGenesis(path.join(directory, 'genesis.json'))
+const people = await readPeople(directory, clusterId)
+const folderOf = (node: string): string => path.join(directory, 'nodes', node)
+const stampers = new Map<string, Signer>()
+for (const { id } of genesis.nodes.slice(0, Math.floor(genesis.nodes.length / 2) + 1)) {
+  stampers.set(id, await readKeyFile(path.join(folderOf(id), 'node.key.pem')))
+}
+
+const machine = createMachine(genesis, clusterId)
+const leaves = [...machine.genesisLeaves()]
+const written = new Map<string, number>()
+let [index, stateDigest, rules] = [0, '', '']
+
+function apply(command: Command): void {
+  index += 1
+  const applied = machine.apply({ index, term: 1, command }, () => true)
+  if (applied.result?.kind === 'refused') throw new Error(applied.result.refusal.message)
+  leaves.push(...applied.leaves)
+  stateDigest = applied.digest
+}
+
+const submit = (message: SignedMessage): void => {
+  apply({ kind: 'submit', ...message })
+}
+
+/** Messages live until the next Tick, so that the state forgets them as it would over months. */
+function tick(): void {
+  const ms = Math.max(Date.now(), machine.logTime + 1)
+  const stamps = [...stampers].map(([node, signer]) => {
+    const body = { v: 1, clusterId, node, keyId: signer.keyId, notAfter: ms, ms, lastIndex: index }
+    return signBody(payloadType('stamp'), body, signer)
+  })
+  apply({ kind: 'tick', stamps })
+}
+
+function change(
+  puts: readonly (readonly [path: string, value: Json])[],
+  end: 'active' | 'withdrawn' | 'open' = 'active',
+): void {
+  const { alice } = people.signers
+  const notAfter = machine.logTime
+  const composed = composePropose({
+    ...{ clusterId, person: 'alice', keyId: alice.keyId, notAfter },
+    title: `Set ${puts[0]?.[0] ?? ''}`,
+    ops: puts.map(([path, value]) => ({ action: 'put', path, value })),
+    base: puts.map(([path]) => ({ path, modRevision: written.get(path) ?? 0 })),
+  })
+  const made = { changeId: composed.body.changeId, contentDigest: composed.digest }
+  submit(sign(composed, alice))
+  if (end === 'withdrawn') submit(withdrawal(people, made, notAfter))
+  if (end !== 'active') return
+  rules ||= rulesDigestOf(machine.reads.change(made.changeId)?.rules ?? [])
+  for (const person of ['bob', 'carol'] as const) {
+    submit(approval(people, person, made, rules, notAfter))
+  }
+  for (const [path] of puts) written.set(path, index)
+}
+
+function inChanges(count: number, each: number, put: (n: number) => readonly [string, Json]): void {
+  for (let first = 0; first < count; first += each) {
+    change(Array.from({ length: Math.min(each, count - first) }, (_, n) => put(first + n)))
+    progress(`${String(first)} of ${String(count)} values`)
+  }
+}
+
+tick()
+change([[large.oldPath, 1]])
+inChanges(size.values, 200, (n) => [large.smallPath(n), large.smallValue(n)])
+inChanges(size.largeValues, 10, (n) => [large.largePath(n), large.largeValue(n)])
+for (let n = 0; n < size.closedChanges; n += 1) {
+  if (n % 200 === 0) {
+    tick()
+    progress(`${String(n)} of ${String(size.closedChanges)} changes`)
+  }
+  const target = n % 10 === 0 ? large.busyPath : large.smallPath((n * 7919) % size.values)
+  change([[target, n]], n % 4 === 3 ? 'withdrawn' : 'active')
+}
+for (let n = 0; n < size.openChanges; n += 1) change([[`/prod/open/key-${String(n)}`, n]], 'open')
+tick()
+
+progress('writing the data directories')
+const snapshot = {
+  ...{ index: logIndex(index), term: term(1), configurationIndex: logIndex(0) },
+  configuration: foundingOf(genesis).configuration,
+}
+const records = [...machine.records()]
+let first: string | null = null
+for (const { id: nodeId, incarnation } of genesis.nodes) {
+  const data = path.join(folderOf(nodeId), 'data')
+  const identity = { clusterId, nodeId, incarnation }
+  await rm(data, { recursive: true })
+  const epoch = { snapshot, stateDigest, records, leaves: first === null ? leaves : [] }
+  await initialiseDataDirectory({ ...identity, directory: data, epoch })
+  if (first !== null) {
+    // These two do not name their node.
+    for (const part of [dataFiles.state, dataFiles.auditLog]) {
+      await rm(path.join(data, part), { recursive: true, force: true })
+      await cp(path.join(first, part), path.join(data, part), { recursive: true })
+    }
+    continue
+  }
+  const { snapshots, recovered, ...stores } = await openStores({ directory: data, identity })
+  await recoverNode({ genesis, clusterId, ...stores, recovered, snapshotStore: snapshots })
+  for (const store of [snapshots, ...Object.values(stores)]) await store.close()
+  first = data
+}
+progress('')
