@@ -1,5 +1,5 @@
 /** The field above a list. What is typed goes into the address, so that a link and Back show the same list. */
-import { useEffect, useRef } from 'preact/hooks'
+import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
 import { escapeLine } from '../../client/review/index.js'
 import { typedLengthMax } from './search.js'
 
@@ -21,7 +21,8 @@ export function SearchField({
   const input = useRef<HTMLInputElement>(null)
   const written = useRef<string | null>(null)
   const timer = useRef(0)
-  useEffect(() => {
+  // A later effect would show an empty field for a frame, and overwrite what is typed in it.
+  useLayoutEffect(() => {
     // What comes back from the address is older than what has been typed since.
     if (input.current !== null && text !== written.current) input.current.value = text
     written.current = text
