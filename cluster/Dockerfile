@@ -1,5 +1,5 @@
 # The image of a node and of the command line. Build it from the root of the repository:
-#   docker build -f cluster/Dockerfile -t countersign .
+#   docker build -f cluster/Dockerfile -t countersign --build-arg COUNTERSIGN_COMMIT=$(git rev-parse HEAD) .
 FROM node:20-bookworm-slim AS build
 WORKDIR /app
 COPY package.json package-lock.json .npmrc ./
@@ -8,6 +8,7 @@ COPY tsconfig.json ./
 COPY proto proto
 COPY cluster cluster
 COPY src src
+ARG COUNTERSIGN_COMMIT
 # Source maps are only for developers.
 RUN node cluster/build.js && find dist -name '*.map' -delete
 
@@ -17,6 +18,7 @@ WORKDIR /app
 COPY --from=build /app/package.json ./
 # The program is bundled: these need no packages.
 COPY --from=build /app/dist/bundle dist/bundle
+COPY --from=build /app/dist/commit dist/commit
 COPY --from=build /app/dist/src dist/src
 COPY --from=build /app/dist/cluster/health.js dist/cluster/health.js
 # The reflection service shows these files.

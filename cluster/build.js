@@ -45,6 +45,33 @@ function sourceDigest(root) {
   return hash.digest('hex')
 }
 
+/** `git archive` puts the commit here. */
+const archivedCommit = '$Format:%H$'
+
+/**
+ * The commit of the sources, with `-dirty` after edits. Sources that do not come with one, as in a Docker build
+ * without COUNTERSIGN_COMMIT, are named by their digest: two different builds never say the same.
+ */
+function commitOf(root, digest) {
+  const git = (...words) =>
+    spawnSync('git', ['--no-optional-locks', ...words], { cwd: root, encoding: 'utf8' }).stdout
+  const given = process.env['COUNTERSIGN_COMMIT']
+  if (given) return given
+  const head = existsSync(path.join(root, '.git')) && git('rev-parse', '-q', '--verify', 'HEAD')
+  if (head) return `${head.trim()}${git('status', '--porcelain', '-uno') ? '-dirty' : ''}`
+  return archivedCommit.startsWith('$') ? `sources-${digest.slice(0, 12)}` : archivedCommit
+}
+
+/** Writes `commit` into a build. A new commit of the same sources needs only this, and no new build. */
+export function nameBuild(root, dist = path.join(root, 'dist')) {
+  const file = path.join(dist, 'commit')
+  const text = `${commitOf(root, readFileSync(path.join(dist, stampName), 'utf8'))}\n`
+  if (existsSync(file) && readFileSync(file, 'utf8') === text) return
+  const next = `${file}.${process.pid}`
+  writeFileSync(next, text)
+  renameSync(next, file)
+}
+
 export function isBuilt(root) {
   const stamp = path.join(root, 'dist', stampName)
   return existsSync(stamp) && readFileSync(stamp, 'utf8') === sourceDigest(root)
@@ -71,6 +98,7 @@ export function build(root) {
   // The compiler does not make it executable, and `npx countersign` needs that.
   chmodSync(path.join(next, 'src', 'cli', 'main.js'), 0o755)
   writeFileSync(path.join(next, stampName), digest)
+  nameBuild(root, next)
 
   const dist = path.join(root, 'dist')
   const old = path.join(root, 'dist.old')

@@ -11,7 +11,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { build, isBuilt } from './build.js'
+import { build, isBuilt, nameBuild } from './build.js'
 import { withLock } from './setup-lock.js'
 
 const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '..')
@@ -100,6 +100,7 @@ try {
       if (wantsBuild && !isBuilt(root)) build(root)
     })
   }
+  if (wantsBuild) nameBuild(root)
 } catch (error) {
   console.error(error instanceof Error ? error.message : error)
   process.exit(1)

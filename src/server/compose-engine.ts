@@ -1,7 +1,8 @@
 /** The node itself: its state recovered from the stores, consensus, and what both need to run. */
+import { featureLevelPath } from '../approval/index.js'
 import { CountersignError } from '../base/errors.js'
 import { turns } from '../base/turns.js'
-import { version as versionOfBuild } from '../base/version.js'
+import { commit, version as versionOfBuild } from '../base/version.js'
 import { AnalysisThread } from '../node/analysis/analysis-thread.js'
 import { Diverged } from '../node/certification/divergence.js'
 import { ClusterNode } from '../node/cluster-node.js'
@@ -22,6 +23,7 @@ import {
   endDataDirectory,
   keepEvidence,
   keepSetBack,
+  noteFeatureLevel,
   powerCutStateStore,
   readClockAnchor,
   readSetBack,
@@ -55,6 +57,7 @@ export async function startEngine(
   const recovered = await recover(parts, stores)
   const { machine, configuration, appliedBefore } = recovered
   const version = versionOfBuild()
+  log.info({ version, commit: commit() }, 'build')
   const tracing = await startTracingOf(parts, version, ends)
   const analysis = new AnalysisThread(version)
   ends.set('analysis', () => analysis.close())
@@ -96,9 +99,34 @@ export async function startEngine(
   ends.set('node', () => node.stop())
   // The node closes them.
   ends.release('stores')
+  await keepFeatureLevel(parts, node, machine)
   await node.start()
   certificates.withPeers(() => node.status().links)
   return { node, machine, tracing }
+}
+
+/** Notes the level in the data directory now and whenever it rises, so that an older build does not touch the stores. */
+function keepFeatureLevel(
+  { config, log }: NodeParts,
+  node: ClusterNode,
+  machine: Machine,
+): Promise<void> {
+  let kept = Promise.resolve()
+  const keep = (): Promise<void> =>
+    (kept = kept
+      .then(() => noteFeatureLevel(config.dataDirectory, machine.status().featureLevel))
+      .catch((thrown: unknown) => {
+        log.warn({ reason: CountersignError.from(thrown).message }, 'cannot note the feature level')
+      }))
+  node.onApplied(({ events }) => {
+    const isRaised = events.some(
+      (event) =>
+        event.kind === 'activated' &&
+        event.activation.written.some(({ path }) => path === featureLevelPath),
+    )
+    if (isRaised) void keep()
+  })
+  return keep()
 }
 
 type UsedStores = Omit<OpenedStores, 'stateStore'> & { readonly stateStore: StateStore }

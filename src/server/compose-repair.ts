@@ -4,10 +4,11 @@ import { systemClock } from '../node/clock.js'
 import { heldEntries } from '../node/recovery/peer-answers.js'
 import { foundingOf } from '../node/recovery/recover-node.js'
 import { RepairMode, type RepairStorage } from '../node/recovery/repair-mode.js'
-import { createMachine } from '../state-machine/index.js'
+import { createMachine, requireKnownLevel } from '../state-machine/index.js'
 import {
   examineStores,
   holdingWithDamage,
+  notedFeatureLevel,
   openSignedTrees,
   repairStores,
   setDivergedAside,
@@ -22,6 +23,7 @@ import { identityOf, peersOf, type NodeParts } from './compose-parts.js'
 /** Throws what no other node can repair. */
 export async function examineOwnStores(parts: NodeParts): Promise<ExaminedStores> {
   const { config, log, disk } = parts
+  requireKnownLevel(await notedFeatureLevel(config.dataDirectory))
   const aside = await setDivergedAside(config.dataDirectory, disk.files)
   if (aside !== null) {
     const folder = { evidence: aside }

@@ -4,7 +4,6 @@
  * waited for this becomes active in turn.
  */
 import {
-  featureLevelMax,
   featureLevelPath,
   kindWritten,
   later,
@@ -21,7 +20,6 @@ import {
   type PersonKey,
   type Revision,
 } from '../approval/index.js'
-import { CountersignError } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
 import { compareCodeUnits } from '../signing/index.js'
 import { isWeakening, setsClock } from './after-state.js'
@@ -31,6 +29,7 @@ import { isOpen } from './state/change-index.js'
 import { setBack } from './set-log-time.js'
 import { changesGovernance, contentAfter, writeOp, type Write } from './state/config-tree.js'
 import type { Activation, WrittenPath } from './events.js'
+import { requireKnownLevel } from './features.js'
 import { checkBase, firstObstacle } from './guard.js'
 import { noteIsolatedByPeople } from './healing/autopilot.js'
 import { markRolledBack, reevaluate, transition } from './lifecycle.js'
@@ -199,7 +198,7 @@ function keepActivation(context: ApplyContext, activation: Activation): string {
 /** What these writes mean for people, nodes and other changes, at the same index. */
 function settle(context: ApplyContext, written: Written, ops: readonly Op[]): void {
   applyGovernanceOps(context, ops)
-  haltAboveBuild(context)
+  requireKnownLevel(context.state.governance.featureLevel)
   checkOthers(context, written)
 }
 
@@ -248,17 +247,6 @@ function inApprovalOrder(context: ApplyContext, ids: readonly Hex16[]): readonly
   }
   const at = (change: ChangeRow): number => change.approvedIndex ?? 0
   return approved.sort((a, b) => at(a) - at(b) || compareCodeUnits(a.changeId, b.changeId))
-}
-
-/** A node that does not know the committed level cannot check the next entry: it stops. */
-function haltAboveBuild({ state }: ApplyContext): void {
-  const level = state.governance.featureLevel
-  if (level <= featureLevelMax) return
-  throw new CountersignError(
-    'VERSION_UNKNOWN',
-    `The cluster has committed feature level ${String(level)}; this build knows ${String(featureLevelMax)}.`,
-    { details: { committed: level, known: featureLevelMax } },
-  )
 }
 
 const peoplePrefix = '/sys/people/'

@@ -36,3 +36,4 @@ export {
   stateProofFormat,
   type StateProof,
 } from './audit/state-proof.js'
+export { requireKnownLevel } from './features.js'

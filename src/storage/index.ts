@@ -93,3 +93,4 @@ export {
   MemorySnapshotDisk,
   MemoryStateDisk,
 } from './simulated/memory-stores.js'
+export { notedFeatureLevel, noteFeatureLevel } from './feature-level-file.js'

@@ -37,6 +37,7 @@ export const dataFiles = {
   cosigned: 'cosigned',
   reserve: 'reserve',
   ended: 'ended',
+  featureLevel: 'feature-level',
   clock: 'clock.json',
   setBack: 'set-back.json',
 } as const

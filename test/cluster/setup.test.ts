@@ -1,5 +1,5 @@
 /** The set-up that every script runs first, on a small project of its own. */
-import { execFile } from 'node:child_process'
+import { execFile, execFileSync } from 'node:child_process'
 import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
@@ -102,4 +102,25 @@ await t.test('the lock of a set-up that died is taken over', async (t) => {
   const run = await node(directory, '--input-type=module', '--eval', job)
   t.equal(run.code, 0, run.output)
   t.notOk(existsSync(path.join(directory, 'lock')))
+})
+
+await t.test('a build says what it was made from', async (t) => {
+  const clone = project(t)
+  const git = (...words: readonly string[]): string =>
+    execFileSync('git', ['-c', 'user.name=a', '-c', 'user.email=a@example.com', ...words], {
+      cwd: clone,
+      encoding: 'utf8',
+    }).trim()
+  const named = async (): Promise<string> => {
+    await node(clone, 'cluster/setup.js')
+    return readFileSync(path.join(clone, 'dist/commit'), 'utf8').trim()
+  }
+  t.match(await named(), /^sources-[0-9a-f]{12}$/, 'without git, the digest of its sources')
+  writeFileSync(path.join(clone, 'README.md'), 'one')
+  git('init', '-q')
+  git('add', 'README.md')
+  git('commit', '-q', '--no-gpg-sign', '-m', 'One')
+  t.equal(await named(), git('rev-parse', 'HEAD'))
+  writeFileSync(path.join(clone, 'README.md'), 'two')
+  t.equal(await named(), `${git('rev-parse', 'HEAD')}-dirty`)
 })

@@ -107,7 +107,8 @@ await t.test('Ctrl-K finds by title, path, person, id and day, by keyboard alone
   await page.getByText('No change matches.').waitFor()
   await page.keyboard.press('Enter')
   await page.waitForURL('**/#/changes?q=nothing+like+it')
-  t.equal(await page.getByRole('searchbox').inputValue(), 'nothing like it')
+  const search = page.getByRole('searchbox', { name: 'Search changes' })
+  t.equal(await search.inputValue(), 'nothing like it')
 })
 
 await t.test('filters stand in the address', async (t) => {

@@ -15,7 +15,12 @@ import {
 } from '../../raft/index.js'
 import { partsInLeaf } from '../../audit/index.js'
 import { verifyStrict } from '../../signing/index.js'
-import { restoreMachine, type BegunEpoch, type Machine } from '../../state-machine/index.js'
+import {
+  requireKnownLevel,
+  restoreMachine,
+  type BegunEpoch,
+  type Machine,
+} from '../../state-machine/index.js'
 import type {
   AuditLeaf,
   AuditLogStore,
@@ -47,7 +52,7 @@ interface Founders {
   readonly nodes: readonly { readonly id: string; readonly role: 'voter' | 'learner' }[]
 }
 
-/** Throws STORE_DAMAGED when the snapshot that the log rests on cannot be used. */
+/** Throws STORE_DAMAGED when the snapshot that the log rests on cannot be used, and VERSION_UNKNOWN. */
 export async function recoverNode(options: {
   readonly genesis: Genesis
   readonly clusterId: string
@@ -70,6 +75,7 @@ export async function recoverNode(options: {
     firstIndex: log.anchor.index + 1,
     lastIndex: log.entries.at(-1)?.index ?? log.anchor.index,
   })
+  requireKnownLevel(machine.status().featureLevel)
   const { anchor, hardState, entries } = log
   return {
     machine,

@@ -38,7 +38,7 @@ export const metricCatalogue = {
   buildInfo: gauge(
     'countersign_build_info',
     'Always 1. The labels identify the build and the node.',
-    ['version', 'node', 'cluster'],
+    ['version', 'node', 'cluster', 'commit'],
   ),
   ready: gauge('countersign_ready', '1 when the node knows a leader and has caught up.'),
   loopBusy: counter(

@@ -1,6 +1,7 @@
 /** The Prometheus registry of one node: asked for at each scrape, counted as entries are applied. */
 import { performance } from 'node:perf_hooks'
 import { Counter, Gauge, Histogram, Registry } from 'prom-client'
+import { commit } from '../../base/version.js'
 import type {
   NodePort,
   NodeStatus,
@@ -74,6 +75,7 @@ function fill(rows: RowSet, status: NodeStatus, tickMs: number): void {
     version: status.version,
     node: status.nodeId,
     cluster: machine.clusterName,
+    commit: commit(),
   })
   rows.set('ready', status.ready ? 1 : 0)
   rows.set('removed', status.removed ? 1 : 0)

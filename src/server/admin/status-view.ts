@@ -1,4 +1,5 @@
 /** What `GET /status` answers: this node's own view, plain JSON, a documented stable shape. */
+import { commit } from '../../base/version.js'
 import type {
   AuditLogFacts,
   LogFacts,
@@ -20,6 +21,8 @@ export interface StatusView {
     readonly id: string
     readonly incarnation: string
     readonly version: string
+    /** What the build was made from. */
+    readonly commit: string
     readonly ready: boolean
     /** The cluster has given this node up: stop it. */
     readonly removed: boolean
@@ -168,6 +171,7 @@ export function statusView(
       id: status.nodeId,
       incarnation: status.incarnation,
       version: status.version,
+      commit: commit(),
       ready: status.ready,
       removed: status.removed,
       isolated: status.isolated.includes(status.nodeId),

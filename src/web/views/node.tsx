@@ -91,7 +91,10 @@ function Own({ status }: { readonly status: StatusView }) {
         <Facts
           label="Process"
           rows={[
-            ['Version', node.version],
+            [
+              'Version',
+              `${node.version}, commit ${node.commit.replace(/(?<=^[0-9a-f]{12})[0-9a-f]+/, '')}`,
+            ],
             ['Started', <Age ms={node.startedAtMs} />],
             ['Client address', node.clientAddress],
             own === undefined ? null : ['Certificate expires', <Age ms={own.endsAtMs} />],

@@ -1,4 +1,5 @@
 import t from 'tap'
+import { commit } from '../../../src/base/version.js'
 import type { AuditLogFacts } from '../../../src/node/ports/index.js'
 import { metricCatalogue } from '../../../src/server/admin/index.js'
 import { createMetrics } from '../../../src/server/admin/metrics.js'
@@ -49,7 +50,10 @@ await t.test('a leader: the figures of its status', async (t) => {
   node.changes = [{ changeId: 'a'.repeat(32), state: 'OPEN', title: 'x' }]
   const seen = samples(await metrics.text())
   const expected: [string, number][] = [
-    ['countersign_build_info{version="0.1.0",node="node-1",cluster="example"}', 1],
+    [
+      `countersign_build_info{version="0.1.0",node="node-1",cluster="example",commit="${commit()}"}`,
+      1,
+    ],
     ['countersign_ready', 1],
     ['countersign_watchers', 2],
     ['countersign_raft_role{role="leader"}', 1],

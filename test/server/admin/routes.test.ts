@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import net from 'node:net'
 import t, { type Test } from 'tap'
+import { commit } from '../../../src/base/version.js'
 import type { FastifyInstance } from 'fastify'
 import { CountersignError } from '../../../src/base/errors.js'
 import { logIndex } from '../../../src/raft/index.js'
@@ -85,6 +86,7 @@ await t.test('status of a leader: everything, with the lag of each peer', async 
       id: 'node-1',
       incarnation: id('1'),
       version: '0.1.0',
+      commit: commit(),
       ready: true,
       clientAddress: '127.0.0.1:7201',
       startedAtMs: openedAt - 60_000,
