@@ -71,7 +71,7 @@ export interface ClusterNodeOptions {
   readonly auditKeys: AuditKeys | null
   /** Signs reports on proposed changes while this node leads. Absent or null: it makes none. */
   readonly analyserKey?: Signer | null
-  /** What is found in a change. Reads the subject before it returns. */
+  /** What is found in a change. */
   readonly assess: (subject: Subject) => Promise<RiskReport>
   readonly ticks: {
     readonly tickMs: number

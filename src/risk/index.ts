@@ -1,5 +1,7 @@
 export {
   afterChanges,
+  configurationOf,
+  isSame,
   type BakingChange,
   type ConfigurationView,
   type Edit,
@@ -11,6 +13,7 @@ export {
   type Severity,
   type Subject,
 } from './subject.js'
+export { editWeight, weightOf, weightOfEdit } from './weight.js'
 export { assess, readReport, type Analyses, type RiskReport } from './report.js'
 
 export { findDeprecatedNames, checkSettings, checkValues } from './values/check-change.js'

@@ -54,6 +54,8 @@ export interface PastChange {
   /** Changes that had to be active before it. */
   readonly dependsOn?: readonly string[]
   readonly outcome: Outcome
+  /** It wrote more than `edits`, which are only those at the paths of the subject. */
+  readonly isExcerpt?: true
 }
 
 /** What a change of people, keys or policies does to later approvals. */
@@ -117,6 +119,32 @@ export function isSame(one: Json | undefined, other: Json | undefined): boolean 
 
 function isComposed(value: Json | undefined): value is Json {
   return typeof value === 'object' && value !== null
+}
+
+/** A configuration of these values. Nobody may alter the map afterwards. */
+export function configurationOf(values: ReadonlyMap<string, Json>): ConfigurationView {
+  let sorted: readonly string[] | undefined
+  return {
+    valueAt: (path) => values.get(path),
+    *under(prefix) {
+      const paths = (sorted ??= [...values.keys()].sort(compareCodeUnits))
+      for (let at = firstAtOrAfter(paths, prefix); paths[at]?.startsWith(prefix) === true; at++) {
+        const path = paths[at] as string
+        yield [path, values.get(path) as Json]
+      }
+    },
+  }
+}
+
+function firstAtOrAfter(paths: readonly string[], prefix: string): number {
+  let low = 0
+  let high = paths.length
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if ((paths[middle] as string) < prefix) low = middle + 1
+    else high = middle
+  }
+  return low
 }
 
 /** The configuration once these changes are active. They write different paths, so any order will do. */

@@ -1,6 +1,7 @@
 /** What a change names for its own rollback becomes active with its approvals, so it is rated with it. */
 import fc from 'fast-check'
 import t from 'tap'
+import { atOnce } from '../../src/base/steps.js'
 import type { Op } from '../../src/approval/index.js'
 import { analysesBeside } from '../../src/node/analysis/analyses.js'
 import { AnalysisThread } from '../../src/node/analysis/analysis-thread.js'
@@ -26,7 +27,7 @@ function worldWith(set?: Readonly<Record<string, Json>>): World {
 function subjectOf(world: World, ops: Op[], plan?: Op[], more?: Partial<ProposeFields>): Subject {
   const rollback = plan && { rollback: { plan: 'ops', ops: plan } as const }
   const command = world.proposeCommand({ by: 'alice', ops, ...rollback, ...more })
-  const subject = world.machine.reads.proposedSubject(command)
+  const subject = atOnce(world.machine.reads.proposedSubject(command))
   if (subject === undefined) throw new Error('there is no subject')
   return subject
 }
@@ -66,9 +67,9 @@ await t.test('the report of a proposed change reads a detached value of its plan
     ops: [{ action: 'put', path, detached: { digest, size } }],
   } as const
   const fields = { by: 'alice', ops: [put({ tls: true })], rollback }
-  t.equal(world.machine.reads.proposedSubject(world.proposeCommand(fields)), undefined)
+  t.equal(atOnce(world.machine.reads.proposedSubject(world.proposeCommand(fields))), undefined)
   const { changeId } = world.propose({ ...fields, detached: [bytes] })
-  t.same(inPlan(rated(world.machine.reads.subject(changeId)!)), ['security.tls-off'])
+  t.same(inPlan(rated(atOnce(world.machine.reads.subject(changeId))!)), ['security.tls-off'])
   t.end()
 })
 

@@ -1,6 +1,7 @@
 /** With a cool-off for new keys people are told before they sign for how long a change locks them out. */
 import t from 'tap'
 import { SoftAuthenticator } from '../../cluster/soft-authenticator.js'
+import { atOnce } from '../../src/base/steps.js'
 import type { ApprovalGap } from '../../src/approval/index.js'
 import { findApprovalGaps } from '../../src/risk/index.js'
 import type { Json } from '../../src/signing/index.js'
@@ -30,7 +31,9 @@ const revoked = (world: World, keyId: string): Json => {
 }
 
 function foreseen(world: World, set: Readonly<Record<string, Json>>) {
-  const subject = world.machine.reads.proposedSubject(world.proposeCommand({ by: 'alice', set }))
+  const subject = atOnce(
+    world.machine.reads.proposedSubject(world.proposeCommand({ by: 'alice', set })),
+  )
   if (subject === undefined) throw new Error('there is no subject')
   return { gaps: subject.approvals?.gaps ?? [], findings: findApprovalGaps(subject) }
 }

@@ -1,6 +1,7 @@
 /** Risk reports at apply: they make a change harder to approve, never easier, and their absence does not block. */
 import fc from 'fast-check'
 import t from 'tap'
+import { atOnce } from '../../src/base/steps.js'
 import type { Tier } from '../../src/approval/index.js'
 import { LogReplay } from '../../src/state-machine/index.js'
 import { detachedDigest, verifyStrict } from '../../src/signing/index.js'
@@ -78,8 +79,8 @@ await t.test('a change with a sealed value is not judged by the rest of it', asy
   const ops = [{ action: 'put', path: '/prod/password', sealed }] as const
   const { changeId } = world.propose({ by: 'alice', ops })
   t.equal(world.state(changeId), 'OPEN')
-  t.equal(world.machine.reads.subject(changeId), undefined)
-  t.not(world.machine.reads.subject(world.propose({ by: 'alice' }).changeId), undefined)
+  t.equal(atOnce(world.machine.reads.subject(changeId)), undefined)
+  t.not(atOnce(world.machine.reads.subject(world.propose({ by: 'alice' }).changeId)), undefined)
 })
 
 await t.test('approvals from before the report have not seen it', async (t) => {

@@ -1,6 +1,7 @@
 /** What analyses are given of a change. */
 import fc from 'fast-check'
 import t from 'tap'
+import { atOnce } from '../../src/base/steps.js'
 import { createMachine } from '../../src/state-machine/index.js'
 import { findConflicts, type Subject } from '../../src/risk/index.js'
 import { encodeDetached, verifyStrict } from '../../src/signing/index.js'
@@ -16,23 +17,24 @@ await t.test('the change beside what stands, what is open, and what was', (t) =>
   world.carry({ by: 'alice', set: { '/prod/a': 2 } }, quorum)
   world.carry({ by: 'alice', set: { '/prod/a': 1 } }, quorum)
   world.tick(8 * day)
-  const open = world.propose({ by: 'bob', set: { '/prod/c': 1 } })
+  world.propose({ by: 'bob', set: { '/prod/elsewhere': 1 } })
+  const open = world.propose({ by: 'bob', set: { '/prod/a/c': 1, '/prod/d': 1 } })
   const { changeId } = world.propose({ by: 'alice', set: { '/prod/a': 5, '/prod/b': null } })
-  const subject = world.machine.reads.subject(changeId)
+  const subject = atOnce(world.machine.reads.subject(changeId))
   t.match(subject, {
     author: 'alice',
     edits: [
       { path: '/prod/a', before: 1, after: 5 },
       { path: '/prod/b', before: 1, after: undefined },
     ],
-    open: [{ changeId: open.changeId, edits: [{ path: '/prod/c', after: 1 }] }],
+    open: [{ changeId: open.changeId, edits: [{ path: '/prod/a/c', after: 1 }] }],
     history: [
       { changeId: first.changeId, outcome: 'quiet' },
       { edits: [{ path: '/prod/a', before: 1, after: 2 }], outcome: 'rolled-back' },
       { outcome: 'quiet' },
     ],
   })
-  t.equal(subject?.open.length, 1, 'not itself')
+  t.equal(subject?.open.length, 1, 'neither itself nor one that it does not meet')
   t.equal(subject?.configuration.valueAt('/prod/a'), 1)
   t.same(
     [...(subject?.configuration.under('/prod/') ?? [])],
@@ -41,7 +43,7 @@ await t.test('the change beside what stands, what is open, and what was', (t) =>
       ['/prod/b', 1],
     ],
   )
-  t.equal(world.machine.reads.subject('ee'.repeat(16)), undefined)
+  t.equal(atOnce(world.machine.reads.subject('ee'.repeat(16))), undefined)
   t.end()
 })
 
@@ -50,11 +52,11 @@ await t.test('a change that nobody has proposed yet', (t) => {
   const { bytes, digest, size } = encodeDetached('long', '11'.repeat(16))
   const ops = [{ action: 'put', path: '/prod/a', detached: { digest, size } }] as const
   const command = world.proposeCommand({ by: 'alice', ops, detached: [bytes] })
-  t.match(world.machine.reads.proposedSubject(command), { edits: [{ after: 'long' }] })
-  t.equal(world.machine.reads.proposedSubject({ ...command, detached: [] }), undefined)
+  t.match(atOnce(world.machine.reads.proposedSubject(command)), { edits: [{ after: 'long' }] })
+  t.equal(atOnce(world.machine.reads.proposedSubject({ ...command, detached: [] })), undefined)
   const { changeId } = world.propose({ by: 'alice' })
   const approval = world.decisionCommand('approve', 'bob', changeId)
-  t.equal(world.machine.reads.proposedSubject(approval), undefined)
+  t.equal(atOnce(world.machine.reads.proposedSubject(approval)), undefined)
   t.end()
 })
 
@@ -77,7 +79,7 @@ await t.test(
           if (minutes > 0) world.tick(minutes * minute)
         }
         const { changeId } = world.propose({ by: 'alice', set: setting(own) })
-        const subject = world.machine.reads.subject(changeId)
+        const subject = atOnce(world.machine.reads.subject(changeId))
         if (subject === undefined) throw new Error('there is no subject')
         const told = findConflicts(subject).some(({ ruleId }) => ruleId === 'conflict.bake')
         const waits = world
@@ -96,14 +98,14 @@ await t.test('what is remembered of other changes is what a new machine reads', 
   world.tick(minute)
   const set = (value: number) => ({ by: 'alice', set: { '/prod/a': value, '/prod/b': value } })
   const seen = (): Subject | undefined => {
-    const { changeId } = world.propose({ by: 'bob', set: { '/prod/c': 1 } })
+    const { changeId } = world.propose({ by: 'bob', set: { '/prod/a/c': 1, '/prod/b/c': 1 } })
     const replayed = createMachine(world.genesis, world.clusterId)
     world.log.forEach((command, at) => {
       if (command === null) replayed.skip(at + 1, 1)
       else replayed.apply({ index: at + 1, term: 1, command }, verifyStrict)
     })
-    const subject = world.machine.reads.subject(changeId)
-    t.same(JSON.stringify(subject), JSON.stringify(replayed.reads.subject(changeId)))
+    const subject = atOnce(world.machine.reads.subject(changeId))
+    t.same(JSON.stringify(subject), JSON.stringify(atOnce(replayed.reads.subject(changeId))))
     return subject
   }
   world.carry(set(1), quorum)
@@ -113,7 +115,10 @@ await t.test('what is remembered of other changes is what a new machine reads', 
     history: [{ outcome: 'open' }],
   })
   world.carry(set(2), quorum)
-  t.match(seen(), { open: [{ edits: [{ path: '/prod/c' }] }], history: [{}, { outcome: 'open' }] })
+  t.match(seen(), {
+    open: [{ edits: [{ path: '/prod/a/c' }, {}] }],
+    history: [{}, { outcome: 'open' }],
+  })
   world.carry(set(1), quorum)
   t.match(seen(), { history: [{}, { outcome: 'rolled-back' }, { outcome: 'open' }] })
   world.tick(8 * day)

@@ -1,4 +1,5 @@
 /** A shop's configuration, and changes to it with what the real analyses find in them. */
+import { atOnce } from '../../src/base/steps.js'
 import type { DecisionWord } from '../../src/approval/index.js'
 import { deploymentPath } from '../../src/client/deployments/index.js'
 import { analysesBeside } from '../../src/node/analysis/analyses.js'
@@ -127,7 +128,7 @@ export class ReviewWorld extends AuditedWorld {
   }
 
   private analyse(changeId: string): void {
-    const report = assess(this.machine.reads.subject(changeId)!, analysesBeside([]), 'test')
+    const report = assess(atOnce(this.machine.reads.subject(changeId))!, analysesBeside([]), 'test')
     const { digest, bytes } = detach(json(report))
     const command = this.riskCommand('analyser', changeId, report.tier, { reportDigest: digest })
     this.apply({ ...command, detached: [bytes] })

@@ -7,6 +7,7 @@
 import { randomBytes } from 'node:crypto'
 import type { Logger } from 'pino'
 import { CountersignError } from '../../base/errors.js'
+import type { Turns } from '../../base/turns.js'
 import type {
   ChangeView,
   Command,
@@ -32,7 +33,7 @@ interface AnalyserOptions {
   readonly key: Signer
   readonly clusterId: string
   readonly machine: Machine
-  /** Reads the subject before it returns. */
+  readonly turns: Turns
   readonly assess: (subject: Subject) => Promise<RiskReport>
   readonly clock: Clock
   readonly log: Pick<Logger, 'debug' | 'warn' | 'error'>
@@ -136,7 +137,7 @@ export class Analyser {
 
   /** Null when there is nothing to say, or nobody to say it. */
   async #reportOn(changeId: string): Promise<Command | null> {
-    const { machine, key, log, assess } = this.#options
+    const { machine, key, log, assess, turns } = this.#options
     const person = this.#service.person()
     const change = machine.reads.change(changeId)
     const isOpen = change?.state === 'OPEN' || change?.state === 'APPROVED'
@@ -150,13 +151,13 @@ export class Analyser {
     const isAnalysed = change.reports.some(
       ({ revision, envelope }) => revision === change.revision && envelope.keyId === key.keyId,
     )
-    const subject = isAnalysed ? undefined : machine.reads.subject(changeId)
-    if (subject === undefined) return null
+    if (isAnalysed) return null
     try {
-      return this.#signed(person, change, await assess(subject))
+      const subject = await turns.run(machine.reads.subject(changeId))
+      return subject === undefined ? null : this.#signed(person, change, await assess(subject))
     } catch (thrown) {
       // Without a report the top tier applies; with half of one the bar would be too low.
-      log.error({ err: thrown, changeId }, 'a change could not be analysed')
+      if (!this.#isStopped) log.error({ err: thrown, changeId }, 'a change could not be analysed')
       return null
     }
   }

@@ -5,10 +5,12 @@
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
 import { CountersignError } from '../../base/errors.js'
+import type { Steps } from '../../base/steps.js'
+import { turns } from '../../base/turns.js'
 import type { Edit, KnownSecret, RiskReport, Subject } from '../../risk/index.js'
 import type { Json } from '../../signing/index.js'
 import type { Question } from './analysis-worker.js'
-import { dataOf, SubjectSender, type SubjectData } from './subject-data.js'
+import { headOf, SubjectSender } from './subject-data.js'
 
 /** One that takes longer is given up, and its thread with it. */
 const patienceMs = 20_000
@@ -29,9 +31,8 @@ export class AnalysisThread {
     this.#version = version
   }
 
-  /** One after the other; the subject is read before this returns. Rejects with INTERNAL. */
-  assess(change: Subject): Promise<RiskReport> {
-    const subject = dataOf(change)
+  /** One after the other. Rejects with INTERNAL. */
+  assess(subject: Subject): Promise<RiskReport> {
     const report = this.#last.then(async () => {
       const answer = await this.#ask(subject, {
         secrets: await this.#secrets.scan(subject.edits),
@@ -54,13 +55,18 @@ export class AnalysisThread {
     await thread?.terminate()
   }
 
-  async #ask(subject: SubjectData, secrets: Omit<Question, 'subject'>): Promise<Answer> {
+  async #ask(subject: Subject, secrets: Omit<Question, 'subject'>): Promise<Answer> {
     this.#thread ??= await this.#open()
     const thread = this.#thread
     // It keeps the process alive only while somebody waits for it.
     thread.ref()
     try {
-      const question: Question = { subject: this.#sender.send(subject), ...secrets }
+      for (const portion of this.#sender.portionsOf(subject)) {
+        thread.postMessage(portion)
+        if (turns.isSpent()) await turns.next()
+      }
+      if (this.#thread !== thread) throw new Error('The thread has ended.')
+      const question: Question = { subject: headOf(subject), ...secrets }
       thread.postMessage(question)
       const signal = AbortSignal.timeout(patienceMs)
       return ((await once(thread, 'message', { signal })) as [Answer])[0]
@@ -126,7 +132,7 @@ export class SecretScanner {
   }
 
   async #scanNow(edits: readonly Edit[]): Promise<readonly KnownSecret[]> {
-    const { text, places } = written(edits)
+    const { text, places } = await turns.run(written(edits))
     if (text === '') return []
     const hits = await this.#ask(text)
     const found = new Map<string, KnownSecret>()
@@ -179,21 +185,25 @@ interface Written {
   readonly places: readonly { readonly from: number; readonly path: string }[]
 }
 
+/** The name of a list is repeated for each of its items. */
+const nameLengthMax = 64
+
 /** As `name=value` lines: some forms are known only beside their name. */
-function written(edits: readonly Edit[]): Written {
+function* written(edits: readonly Edit[]): Steps<Written> {
   const places: { from: number; path: string }[] = []
   let text = ''
   const write = (name: string, value: Json): void => {
     if (typeof value === 'string') text += `${name}=${value}\n`
     else if (Array.isArray(value)) for (const one of value as readonly Json[]) write(name, one)
     else if (typeof value === 'object' && value !== null) {
-      for (const [inner, one] of Object.entries(value)) write(inner, one)
+      for (const [inner, one] of Object.entries(value)) write(inner.slice(-nameLengthMax), one)
     }
   }
   for (const { path, after } of edits) {
     if (after === undefined) continue
     places.push({ from: text.length, path })
     write(path.slice(path.lastIndexOf('/') + 1), after)
+    yield 0
   }
   return { text, places }
 }

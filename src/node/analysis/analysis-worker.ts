@@ -2,10 +2,10 @@
 import { parentPort, workerData } from 'node:worker_threads'
 import { assess, type KnownSecret } from '../../risk/index.js'
 import { analysesBeside } from './analyses.js'
-import { SubjectReceiver, type SubjectNews } from './subject-data.js'
+import { SubjectReceiver, type Portion, type SubjectHead } from './subject-data.js'
 
 export interface Question {
-  readonly subject: SubjectNews
+  readonly subject: SubjectHead
   readonly secrets: readonly KnownSecret[]
   readonly secretsOfPlan: readonly KnownSecret[]
 }
@@ -13,10 +13,15 @@ export interface Question {
 const version = workerData as string
 const listener = new SubjectReceiver()
 
-parentPort?.on('message', ({ subject, secrets, secretsOfPlan }: Question) => {
+parentPort?.on('message', (message: Portion | Question) => {
+  if ('list' in message) {
+    listener.hear(message)
+    return
+  }
+  const { subject, secrets, secretsOfPlan } = message
   try {
     const [own, ofPlan] = [analysesBeside(secrets), analysesBeside(secretsOfPlan)]
-    const report = assess(listener.hear(subject), own, version, ofPlan)
+    const report = assess(listener.subjectOf(subject), own, version, ofPlan)
     parentPort?.postMessage({ report })
   } catch (thrown) {
     parentPort?.postMessage({ failure: thrown instanceof Error ? thrown.stack : String(thrown) })

@@ -2,6 +2,7 @@
  * Which services read what, for the reports on changes. A watcher may give its name, and may watch any node; only
  * the leader looks at changes. So each node tells the leader from time to time who watches it.
  */
+import type { Turns } from '../../base/turns.js'
 import type { NodeId } from '../../raft/index.js'
 import type { RiskReport, Subject } from '../../risk/index.js'
 import type { Json } from '../../signing/index.js'
@@ -74,7 +75,8 @@ interface RiskReportsOptions {
   readonly read: NodePort['read']
   readonly clock: Pick<Clock, 'wallMs'>
   readonly consumers: Pick<Consumers, 'of'>
-  /** What is found in a change. Reads the subject before it returns. */
+  readonly turns: Turns
+  /** What is found in a change. */
   readonly assess: (subject: Subject) => Promise<RiskReport>
 }
 
@@ -94,19 +96,17 @@ export class RiskReports {
 
   /** As {@link NodePort.previewRisk}. */
   readonly preview = async (command: Command): Promise<Json | null> => {
-    const { machine, read, clock } = this.#options
+    const { machine, read, clock, turns } = this.#options
     // Reports wait in the same queue, and a preview can be asked for again and again.
     if (this.#previews >= previewsMax) return null
     this.#previews += 1
     try {
-      const { value } = await read('linearizable', () => {
-        const subject = machine.reads.proposedSubject(command)
-        if (subject === undefined) return null
-        // Log time stands still while nothing happens; the proposal would move it on.
-        const now = Math.max(subject.now, clock.wallMs())
-        return { report: this.assess({ ...subject, now }) }
-      })
-      return value && ((await value.report) as unknown as Json)
+      const steps = await read('linearizable', () => machine.reads.proposedSubject(command))
+      const subject = await turns.run(steps.value)
+      if (subject === undefined) return null
+      // Log time stands still while nothing happens; the proposal would move it on.
+      const now = Math.max(subject.now, clock.wallMs())
+      return (await this.assess({ ...subject, now })) as unknown as Json
     } finally {
       this.#previews -= 1
     }

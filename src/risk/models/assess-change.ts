@@ -50,7 +50,8 @@ export function assessChange(subject: Subject): ChangeAssessment {
     return [features, learner.estimate(valuesOf(features), change.at)]
   }
   const scores: number[] = []
-  for (const { author, activatedAt, edits, outcome } of subject.history.slice(-historyMax)) {
+  const history = subject.history.filter(({ isExcerpt }) => isExcerpt !== true).slice(-historyMax)
+  for (const { author, activatedAt, edits, outcome } of history) {
     const change = { author, at: activatedAt, edits }
     const [features, estimated] = estimate(change)
     scores.push(estimated.opinion.logOdds)

@@ -125,7 +125,8 @@ function checkFailedBefore(
 function checkCoChanges({ edits: now, history, configuration }: Subject): readonly Finding[] {
   const written = new Set(now.map(({ path }) => path))
   const changesOf = new Map<string, PastChange[]>([...written].map((path) => [path, []]))
-  for (const past of history.filter(({ edits }) => edits.length <= editsMax)) {
+  for (const past of history) {
+    if (past.isExcerpt === true || past.edits.length > editsMax) continue
     for (const path of new Set(past.edits.map((edit) => edit.path))) changesOf.get(path)?.push(past)
   }
   return [...changesOf].flatMap(([path, withIt]) => {

@@ -12,6 +12,7 @@ import {
 } from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
+import type { Steps } from '../../base/steps.js'
 import type { Subject } from '../../risk/index.js'
 import { compareCodeUnits, type Json } from '../../signing/index.js'
 import type { ClusterConstants, ReadContext } from '../apply-context.js'
@@ -35,7 +36,7 @@ import { previewOf, proposalIn, type Attempt } from './preview.js'
 import { latestRollbacks, type RollbackQuery, type RolledBack } from './rollbacks.js'
 import { searchChanges, type ChangeSearch, type FoundChanges } from './search.js'
 import { waitingChanges, type WaitingPage, type WaitingQuery } from './waiting.js'
-import { openSubjectOf, proposalOf } from '../risk/subject.js'
+import { gatherSubject, proposalOf } from '../risk/subject.js'
 import { entryFor, leavingPaths, rolloutOfWrite, runningRollouts } from '../stages/view.js'
 import { mayTouch } from '../state/change-list.js'
 import { activationRowId, writeRowId, type ChangeRow, type WriteRow } from '../state/records.js'
@@ -103,10 +104,10 @@ export interface MachineReads {
   preview(command: Command): PreviewView
   /** The refusal of this command, with what helps its sender. */
   explained(command: Command, refusal: Refusal): Refusal
-  /** What analyses are given of a change, to be used at once; undefined when a part of it is sealed. */
-  subject(changeId: Hex16): Subject | undefined
+  /** What analyses are given of a change. Undefined when all of it is sealed, or a snapshot replaces the state. */
+  subject(changeId: Hex16): Steps<Subject | undefined>
   /** The same of a change that somebody may propose; undefined for another message. */
-  proposedSubject(command: Command): Subject | undefined
+  proposedSubject(command: Command): Steps<Subject | undefined>
   /** Null in a cluster that was never restored (epoch/epoch-document.ts). */
   lost(): ReturnType<typeof lostRevisions>
   /** What a receipt of this change is made of. */
@@ -157,14 +158,12 @@ export function createReads(sight: () => ReadContext, attempt: Attempt): Machine
     incident: (changeId) => incidentOf(sight(), changeId),
     preview: (command) => previewOf(sight(), command, attempt),
     explained: (command, refusal) => explainRefusal(sight(), command, refusal),
-    subject: (changeId) => {
-      const change = sight().state.changes.get(changeId)
-      return change && openSubjectOf(sight(), proposalOf(sight(), change))
-    },
-    proposedSubject: (command) => {
-      const proposal = proposalIn(sight(), command)
-      return proposal && openSubjectOf(sight(), proposal)
-    },
+    subject: (changeId) =>
+      gatherSubject(sight, (context) => {
+        const change = context.state.changes.get(changeId)
+        return change && proposalOf(context, change)
+      }),
+    proposedSubject: (command) => gatherSubject(sight, (context) => proposalIn(context, command)),
     lost: () => lostRevisions(sight().state),
     evidence: (changeId, asksLineage) => evidenceOf(sight(), changeId, asksLineage),
     live: () => liveChanges(sight()),

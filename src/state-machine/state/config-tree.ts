@@ -25,6 +25,11 @@ export function contentAfter(op: Op, parts: Parts): EntryContent | undefined {
   return { kind: 'detached', ...op.detached, value }
 }
 
+/** Undefined where nothing stands, and where nobody can read what does. */
+export function valueIn(content: WrittenPath['content'] | undefined): Json | undefined {
+  return content === undefined || !('value' in content) ? undefined : content.value
+}
+
 /**
  * Writes one op at this log index. `modRevision` of all paths of one activation is its index;
  * a path that comes back after a delete starts a new life with a new `createRevision`.

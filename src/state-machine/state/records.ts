@@ -483,6 +483,8 @@ export const checkpointRowId = (size: number): string => padded(size, 16)
 export const activationRowId = (index: Revision, order: number): string =>
   `${padded(index, 16)}@${padded(order, 4)}`
 
+export const indexOfActivationRowId = (id: string): Revision => Number.parseInt(id, 10)
+
 /** Zeros in front, so that code-unit order is numeric order. */
 export function padded(value: number, width: number): string {
   return String(value).padStart(width, '0')

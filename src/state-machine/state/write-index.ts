@@ -20,6 +20,16 @@ export class WriteIndex {
     return this.entries.idsFrom(start, from)
   }
 
+  /** The same backwards, from before one on. */
+  pathsBefore(start: string, before: string): Iterable<Path> {
+    return this.entries.idsBelow(start, before)
+  }
+
+  /** Whether any path below this one was ever written. */
+  isWrittenBelow(path: Path): boolean {
+    return this.writes.firstIds(`${path}/`, 1).length > 0
+  }
+
   /** Revisions at which a path was written, deletions too, oldest first. All of them: for paths that are rarely written. */
   revisions(path: Path): readonly Revision[] {
     return this.writes.firstIds(`${path}@`).map(revisionIn)

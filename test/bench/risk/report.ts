@@ -2,6 +2,7 @@
  * `npm run bench -- --risk`: how long a risk report takes, from the state of the machine to the report, for
  * changes of a hundred paths on a large configuration. No change is judged twice.
  */
+import { atOnce } from '../../../src/base/steps.js'
 import { AnalysisThread } from '../../../src/node/analysis/analysis-thread.js'
 import { cores, percentile } from '../cost.js'
 import { LargeTree } from './large-tree.js'
@@ -68,7 +69,7 @@ async function judge(
       const { changeId } = world.propose({ by: 'alice', set: tree.next(pathsOfChange) })
       const before = process.cpuUsage()
       const begin = performance.now()
-      const subject = world.machine.reads.subject(changeId)
+      const subject = atOnce(world.machine.reads.subject(changeId))
       if (subject === undefined) throw new Error('the change cannot be judged')
       const report = thread.assess(subject)
       const collected = performance.now()

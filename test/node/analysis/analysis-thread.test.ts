@@ -1,13 +1,12 @@
-/** The thread gives the same report as the analyses here, out of the part of the tree that it is sent. */
+/** The thread gives the same report as the analyses here, out of the portions that it is sent. */
 import fc from 'fast-check'
 import t from 'tap'
 import { AnalysisThread } from '../../../src/node/analysis/analysis-thread.js'
 import { analysesBeside } from '../../../src/node/analysis/analyses.js'
 import {
-  dataOf,
   DeltaReceiver,
   DeltaSender,
-  subjectFrom,
+  headOf,
   SubjectReceiver,
   SubjectSender,
   type Named,
@@ -94,9 +93,10 @@ await t.test('a report does not depend on what was analysed before', (t) => {
         configuration: viewOf(Object.fromEntries(stands)),
       }
       // As it stands in a thread that has seen all before it, and as one that begins with it has it.
-      const data = dataOf(change)
-      const news = structuredClone(sender.send(data))
-      const [warm, fresh] = [listener.hear(news), subjectFrom(structuredClone(data))].map((each) =>
+      for (const portion of sender.portionsOf(change)) listener.hear(structuredClone(portion))
+      const { configuration } = change
+      const copy = { ...structuredClone({ ...change, configuration: null }), configuration }
+      const [warm, fresh] = [listener.subjectOf(headOf(change)), copy].map((each) =>
         assess(each, analysesBeside([]), 'test'),
       )
       t.equal(JSON.stringify(warm), JSON.stringify(fresh))
@@ -115,9 +115,10 @@ await t.test('a report does not depend on what was analysed before', (t) => {
 await t.test('threads begin anew once too much was told', (t) => {
   const [sender, listener] = [new DeltaSender<Json>(() => 10, 25), new DeltaReceiver<Json>()]
   const numbersOf = (things: Named<Json>): readonly number[] => {
-    const told = sender.send(things)
-    t.same(listener.hear(told), things)
-    return [...told.numbers]
+    const told = [...sender.send(things)]
+    for (const delta of told) listener.hear(delta)
+    t.same(listener.take(), things)
+    return told.flatMap(({ numbers }) => [...numbers])
   }
   t.same(numbersOf([['a', 1], ['b', 2]]), [0, 1]) // prettier-ignore
   t.same(numbersOf([['b', 2], ['a', 3]]), [1, 2]) // prettier-ignore
@@ -139,16 +140,24 @@ await t.test('it looks for secrets of known form, too', async (t) => {
   t.notMatch(JSON.stringify(findings), after)
 })
 
-await t.test('what is sent stays small, however large the values are', (t) => {
-  const large = 'x'.repeat(60_000)
-  const edits = [{ path: '/prod/api/port', before: large, after: large }]
-  const change = { author: 'bob', activatedAt: 0, outcome: 'quiet' as const, edits }
-  const history = Array.from({ length: 100 }, (_, n) => ({ ...change, changeId: String(n) }))
-  const data = dataOf({ ...subject, history })
-  t.equal(data.history.length, 16)
-  t.equal(data.history.at(-1)?.changeId, '99', 'the newest are kept')
-  t.ok(JSON.stringify(data).length < 2_200_000)
-  t.same(data.edits, subject.edits)
+await t.test('each portion stays small, however large the subject is', (t) => {
+  const edits = Array.from({ length: 100 }, (_, n) => ({
+    path: `/prod/texts/${String(n)}`,
+    before: 'x'.repeat(60_000),
+    after: undefined,
+  }))
+  const configuration = viewOf(Object.fromEntries(edits.map(({ path, before }) => [path, before])))
+  const large = { ...subject, edits, plan: { edits: edits.slice(50) }, configuration }
+  const listener = new SubjectReceiver()
+  const sizes = [JSON.stringify(headOf(large)).length]
+  for (const portion of new SubjectSender().portionsOf(large)) {
+    sizes.push(JSON.stringify(portion).length)
+    listener.hear(portion)
+  }
+  t.ok(Math.max(...sizes) < 200_000)
+  const heard = listener.subjectOf(headOf(large))
+  t.same({ ...heard, configuration }, large)
+  t.same([...heard.configuration.under('/')], configuration.under('/'))
   t.end()
 })
 

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { readdirSync } from 'node:fs'
 import fc from 'fast-check'
 import t from 'tap'
+import { atOnce } from '../../../src/base/steps.js'
 import { indexStore, replaceStore, sourceIn } from '../../../src/node/recovery/fill-store.js'
 import {
   createMachine,
@@ -106,7 +107,7 @@ function answersOf(machine: Machine): unknown {
       reads.incident(id),
       reads.evidence(id),
     ]),
-    changes.slice(0, 2).map(({ changeId }) => reads.subject(changeId)),
+    changes.slice(0, 2).map(({ changeId }) => atOnce(reads.subject(changeId))),
     paths.map((path) => [reads.history(path, page), machine.proveRecord(`entry/${path}`)]),
     [0, middle].map((from) => [...machine.writtenSince(from, '/', { unit: 'shop-1' })]),
     [reads.list('/', page), reads.live(), reads.settledServices(), reads.blameRecord()],

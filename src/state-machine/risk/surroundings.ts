@@ -1,0 +1,179 @@
+/** The part of the configuration that an analysis of one change reads. Its size does not depend on that of the whole. */
+import type { Path, Revision } from '../../approval/index.js'
+import { groupedBy } from '../../base/grouped-by.js'
+import type { Steps } from '../../base/steps.js'
+import { editWeight, weightOf, type Edit, type PastChange } from '../../risk/index.js'
+import type { Json } from '../../signing/index.js'
+import { Cache } from '../state/cache.js'
+import { valueIn } from '../state/config-tree.js'
+import type { State } from '../state/state.js'
+
+const servicesPrefix = '/sys/services/'
+const schemasPrefix = '/sys/schemas/'
+
+/** Values of one folder or environment, and documents of one kind. */
+const valuesMax = 2000
+/** Of all folders of a change together; they get equal shares. */
+const inFoldersMax = 6000
+/** Of a folder that is larger than its share: the paths next to the written ones, where a mistyped name sorts. */
+const nearestMax = 400
+/** Of paths that services name, and again of those that used to change together with the written ones. */
+const relatedMax = 4000
+/** A heavier value of another path is passed on as null: its name counts, its content does not. */
+const valueWeightMax = 16_000
+/** For each kind of surroundings. */
+const weightMax = 2_000_000
+
+/** By path. `edits`: of the change and of its rollback plan. */
+export function* surroundingsOf(
+  state: State,
+  edits: readonly Edit[],
+  history: readonly PastChange[],
+): Steps<ReadonlyMap<Path, Json>> {
+  const paths = [...new Set(edits.map(({ path }) => path))]
+  const values = new Values(state, edits)
+  const { writeIndex } = state
+  const services = [...first(valuesMax, writeIndex.paths(servicesPrefix))]
+  yield* values.take(services)
+  yield* values.take(first(valuesMax, writeIndex.paths(schemasPrefix)))
+  yield* values.take(first(relatedMax, yield* amountsOfServices(values, services, edits)))
+  yield* values.take(first(relatedMax, companionsOf(new Set(paths), history)))
+
+  // Documents below /sys/ are checked by their own schemas, not against their neighbours.
+  const plain = paths.filter((path) => !path.startsWith('/sys/'))
+  const folders = groupedBy(plain, parentOf)
+  for (const [folder, written] of folders) {
+    const share = Math.min(valuesMax, Math.floor(inFoldersMax / folders.size))
+    const near = (yield* childrenOf(state, folder, share)) ?? nearest(state, folder, written, share)
+    yield* values.take(near, weightMax / folders.size)
+  }
+  const environments = new Set(plain.map(environmentOf))
+  for (const environment of environments) {
+    const share = Math.floor(valuesMax / environments.size)
+    yield* values.take(first(share, writeIndex.paths(environment)), weightMax / environments.size)
+  }
+  return values.byPath
+}
+
+/** The paths of the numbers that the load model needs. It runs only when a service or such a number changes. */
+function* amountsOfServices(
+  values: Values,
+  services: readonly Path[],
+  edits: readonly Edit[],
+): Steps<Iterable<Path>> {
+  const described = edits.filter(({ path }) => path.startsWith(servicesPrefix))
+  const named = new Set(described.flatMap(({ after }) => pathsIn(after)))
+  for (const service of services) {
+    for (const path of pathsIn(values.byPath.get(service))) named.add(path)
+    yield 0
+  }
+  return described.length > 0 || edits.some(({ path }) => named.has(path)) ? named : []
+}
+
+function pathsIn(value: Json | undefined): readonly Path[] {
+  if (typeof value === 'string') return value.startsWith('/') && !value.includes('*') ? [value] : []
+  if (typeof value !== 'object' || value === null) return []
+  return Object.values(value).flatMap(pathsIn)
+}
+
+/** What changed together with these paths may have to change now; the newest first. */
+function companionsOf(paths: ReadonlySet<Path>, history: readonly PastChange[]): Iterable<Path> {
+  const together = history.filter(({ edits }) => edits.some(({ path }) => paths.has(path)))
+  return new Set(together.reverse().flatMap(({ edits }) => edits.map(({ path }) => path)))
+}
+
+/** The paths directly in a folder. Null when it has more than `most` of them and of subfolders. */
+function* childrenOf(state: State, folder: string, most: number): Steps<readonly Path[] | null> {
+  const children: Path[] = []
+  let paths = state.writeIndex.paths(folder)[Symbol.iterator]()
+  for (let looked = 0; looked <= most; looked++) {
+    const next = paths.next()
+    if (next.done === true) return children
+    const slash = next.value.indexOf('/', folder.length)
+    if (slash < 0) children.push(next.value)
+    // `0` follows the slash, so this skips the subfolder.
+    else paths = state.writeIndex.paths(folder, `${next.value.slice(0, slash)}0`)[Symbol.iterator]()
+    yield 0
+  }
+  return null
+}
+
+function* nearest(
+  { writeIndex }: State,
+  folder: string,
+  written: readonly Path[],
+  share: number,
+): Iterable<Path> {
+  const aside = 1 + Math.ceil(Math.min(share, nearestMax) / written.length / 2)
+  for (const path of written) {
+    yield* first(aside, writeIndex.pathsBefore(folder, path))
+    yield* first(aside, writeIndex.paths(folder, `${path}\0`))
+  }
+}
+
+function* first<Item>(count: number, items: Iterable<Item>): Iterable<Item> {
+  let left = count
+  for (const item of items) {
+    if (left-- <= 0) return
+    yield item
+  }
+}
+
+const environmentOf = (path: Path): string => path.slice(0, path.indexOf('/', 1) + 1) || '/'
+
+const parentOf = (path: Path): string => path.slice(0, path.lastIndexOf('/') + 1)
+
+interface Known {
+  readonly revision: Revision | undefined
+  readonly value: Json | undefined
+  readonly bytes: number
+}
+
+/** One change after the other has the same surroundings, and a large value is not read again only to be left out. */
+const caches = new WeakMap<State, Cache<Path, Known>>()
+const cacheBytes = 8 * 1024 * 1024
+
+class Values {
+  readonly byPath = new Map<Path, Json>()
+  readonly #state: State
+  readonly #cache: Cache<Path, Known>
+  readonly #seen = new Set<Path>()
+
+  /** The written paths keep the values that their edits name, whatever is applied between two steps. */
+  constructor(state: State, edits: readonly Edit[]) {
+    this.#state = state
+    this.#cache = caches.get(state) ?? new Cache(cacheBytes)
+    caches.set(state, this.#cache)
+    for (const { path, before } of edits) {
+      this.#seen.add(path)
+      if (before !== undefined) this.byPath.set(path, before)
+    }
+  }
+
+  /** Stops when they weigh more than `room`. */
+  *take(paths: Iterable<Path>, room = weightMax): Steps<void> {
+    let left = room
+    for (const path of paths) {
+      if (left < 0) return
+      if (!this.#seen.has(path)) {
+        this.#seen.add(path)
+        const { value, bytes } = this.#read(path)
+        if (value !== undefined) this.byPath.set(path, value)
+        left -= bytes
+      }
+      yield 0
+    }
+  }
+
+  #read(path: Path): Known {
+    const revision = this.#state.writeIndex.lastRevision(path)
+    const cached = this.#cache.get(path)
+    if (cached !== undefined && cached.revision === revision) return cached
+    const whole = valueIn(this.#state.entries.get(path)?.content)
+    const isKept = path.startsWith('/sys/') || weightOf(whole) <= valueWeightMax
+    const value = isKept ? whole : null
+    const known = { revision, value, bytes: editWeight + weightOf(value) }
+    this.#cache.add(path, known)
+    return known
+  }
+}
