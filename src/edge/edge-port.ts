@@ -1,5 +1,6 @@
 /** The replica as the ports of the edge see it: what a node offers to readers, as far as an edge can. */
 import { CountersignError } from '../base/errors.js'
+import { turns } from '../base/turns.js'
 import type {
   ConfigPort,
   ConfigReads,
@@ -38,9 +39,9 @@ export class EdgePort implements ConfigPort {
     this.#level = options.level
     this.#wallMs = options.wallMs
     this.#hub = new WatchHub({
-      writtenSince: (revision, prefix) => replica.view.writtenSince(revision, prefix),
+      catchUp: (revision, prefix) => replica.view.catchUp(revision, prefix),
       appliedIndex: () => replica.view.revision,
-      defer: setImmediate,
+      turns,
       watchersMax,
     })
     this.#reads = {

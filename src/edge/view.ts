@@ -6,7 +6,7 @@
 import { restoreId, type Path } from '../approval/index.js'
 import { SortedList, type EntryView, type WrittenPath } from '../state-machine/index.js'
 import type { WatchBatch } from '../node/ports/index.js'
-import { covers } from '../node/engine/watch-hub.js'
+import { covers, prefixesOf } from '../node/engine/watch-hub.js'
 import { canonicalText, type Json } from '../signing/index.js'
 
 const genesisRevision = 1
@@ -30,6 +30,8 @@ export class View {
   readonly #paths = new SortedList<Path>()
   /** In rising order of their revisions. */
   readonly #batches: WatchBatch[] = []
+  /** The same by all that a watch may name, so that it looks only at what it gets. */
+  readonly #byPrefix = new Map<string, WatchBatch[]>()
   /** Asked for each watcher and each activation. */
   readonly #byChange = new Map<string, WatchBatch[]>()
   /** Of changes that came with a restore. */
@@ -65,8 +67,7 @@ export class View {
     const written = batch.written
       .filter(({ path, modRevision }) => modRevision > (this.#writtenAt.get(path) ?? 0))
       .map((each) => this.#write(each, batch.changeId))
-    const at = this.#firstAfter(batch.revision)
-    this.#batches.splice(at, 0, batch)
+    this.#keep(batch)
     const ofChange = this.#byChange.get(batch.changeId)
     if (ofChange === undefined) this.#byChange.set(batch.changeId, [batch])
     else ofChange.push(batch)
@@ -107,7 +108,9 @@ export class View {
     }
     for (const path of gone) this.#writtenAt.set(path, revision)
     const batch: WatchBatch = { revision, at, changeId: restoreId, written, isRestore: true }
-    this.#batches.splice(0, Infinity, batch)
+    this.#batches.length = 0
+    this.#byPrefix.clear()
+    this.#keep(batch)
     this.#byChange.clear()
     const isNews = ({ path, content }: WrittenPath): boolean => {
       const held = before.get(path)?.content ?? { kind: 'deleted' }
@@ -135,7 +138,7 @@ export class View {
   /** The log time at which the path got its first value; 0 if that was in genesis, or before a restore. */
   createdAt(path: Path): number {
     const revision = this.#entries.get(path)?.createRevision ?? 0
-    const batch = this.#batches[this.#firstAfter(revision - 1)]
+    const batch = this.#batches[firstAfter(this.#batches, revision - 1)]
     return batch?.revision === revision && batch.isRestore !== true ? batch.at : 0
   }
 
@@ -161,11 +164,33 @@ export class View {
     return found
   }
 
-  *writtenSince(revision: number, prefix: string): Generator<WatchBatch> {
-    for (let at = this.#firstAfter(revision); at < this.#batches.length; at++) {
-      const batch = this.#batches[at] as WatchBatch
-      const written = batch.written.filter(({ path }) => covers(prefix, path))
-      if (written.length > 0) yield { ...batch, written }
+  /** The batches of one revision in each step. The view may move on between two steps. */
+  *catchUp(after: number, prefix: string): Generator<readonly WatchBatch[], void, undefined> {
+    for (let from = after; ;) {
+      const batches = this.#byPrefix.get(prefix) ?? []
+      const at = firstAfter(batches, from)
+      const next = batches[at]
+      if (next === undefined) return
+      from = next.revision
+      yield batches.slice(at, firstAfter(batches, from)).map((batch) => {
+        const written = batch.written.filter(({ path }) => covers(prefix, path))
+        return written.length === batch.written.length ? batch : { ...batch, written }
+      })
+    }
+  }
+
+  #keep(batch: WatchBatch): void {
+    const insert = (batches: WatchBatch[]): void => {
+      const at = firstAfter(batches, batch.revision)
+      if (batches[at - 1] !== batch) batches.splice(at, 0, batch)
+    }
+    insert(this.#batches)
+    for (const { path } of batch.written) {
+      for (const prefix of prefixesOf(path)) {
+        const batches = this.#byPrefix.get(prefix)
+        if (batches === undefined) this.#byPrefix.set(prefix, [batch])
+        else insert(batches)
+      }
     }
   }
 
@@ -187,15 +212,15 @@ export class View {
     if (!this.#entries.has(path)) this.#paths.add(path)
     this.#entries.set(path, entry)
   }
+}
 
-  /** Place of the first batch behind this revision. */
-  #firstAfter(revision: number): number {
-    let [low, high] = [0, this.#batches.length]
-    while (low < high) {
-      const middle = (low + high) >> 1
-      if ((this.#batches[middle] as WatchBatch).revision > revision) high = middle
-      else low = middle + 1
-    }
-    return low
+/** Place of the first batch behind this revision. */
+function firstAfter(batches: readonly WatchBatch[], revision: number): number {
+  let [low, high] = [0, batches.length]
+  while (low < high) {
+    const middle = (low + high) >> 1
+    if ((batches[middle] as WatchBatch).revision > revision) high = middle
+    else low = middle + 1
   }
+  return low
 }

@@ -49,7 +49,8 @@ import { checkState, stateFrom, stateIn } from './state/restore.js'
 import type { State } from './state/state.js'
 import { checkAlive, submit } from './submit.js'
 import type { MachineStatus, Membership, TimedPending, Viewer } from './reads/views.js'
-import { writtenSince, type WrittenBatch } from './reads/watch.js'
+import { catchUp, type CatchUpStep } from './reads/catch-up.js'
+import type { WrittenBatch } from './reads/watch.js'
 
 export interface Applied {
   /** Null for a no-op, and for an entry to which nobody waits for an answer. */
@@ -97,6 +98,8 @@ export interface Machine {
    * entries gave it. Undefined: a reader that names nobody.
    */
   writtenSince(revision: Revision, prefix: Path, viewer?: Viewer): Iterable<WrittenBatch>
+  /** The same in small steps, between which entries may be applied. */
+  catchUp(revision: Revision, prefix: Path, viewer?: Viewer): IterableIterator<CatchUpStep>
   timedPending(): TimedPending
   status(): MachineStatus
   /** The same object until a change under `/sys/nodes/` is active. */
@@ -255,8 +258,12 @@ class ReplicatedMachine implements Machine {
     )
   }
 
-  writtenSince(revision: Revision, prefix: Path, viewer?: Viewer): Iterable<WrittenBatch> {
-    return writtenSince(this.state, revision, prefix, viewer)
+  *writtenSince(revision: Revision, prefix: Path, viewer?: Viewer): Iterable<WrittenBatch> {
+    for (const step of this.catchUp(revision, prefix, viewer)) yield* step
+  }
+
+  catchUp(revision: Revision, prefix: Path, viewer?: Viewer): IterableIterator<CatchUpStep> {
+    return catchUp({ sight: () => this.state, prefix, viewer }, revision)
   }
 
   timedPending(): TimedPending {

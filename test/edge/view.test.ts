@@ -50,7 +50,7 @@ await t.test('what was kept back undoes nothing that came later', (t) => {
   t.match(view.get('/a'), { content: { value: 7 }, createRevision: 3, modRevision: 7 })
   t.equal(view.revision, 7)
   const since = (revision: number) =>
-    [...view.writtenSince(revision, '/a')].map((each) => each.revision)
+    [...view.catchUp(revision, '/a')].flat().map((each) => each.revision)
   t.same(since(0), [3, 5, 7], 'others get it in its place')
   t.same(since(5), [7])
   t.end()

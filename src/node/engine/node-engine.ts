@@ -102,9 +102,9 @@ export class NodeEngine {
       latencies: this.latencies,
     })
     this.watches = new WatchHub({
-      writtenSince: (...wanted) => machine.writtenSince(...wanted),
+      catchUp: (...wanted) => machine.catchUp(...wanted),
       appliedIndex,
-      defer: options.defer,
+      turns: options.turns,
       watchersMax: limits.watchersMax,
     })
     this.reads = new Reads({ ...asked, watches: this.watches })

@@ -72,7 +72,9 @@ export function configFor(port: ConfigPort, reader: ReaderIdentity): ReaderPort 
           return
         }
         const written = batch.written.filter(({ path }) => sees(path))
-        if (written.length > 0) next({ ...batch, written })
+        // The same object is encoded once for all who get it.
+        if (written.length === batch.written.length) next(batch)
+        else if (written.length > 0) next({ ...batch, written })
       })
     },
     async receipt(changeId, options) {

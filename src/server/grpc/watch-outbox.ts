@@ -6,6 +6,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { ServerWritableStream } from '@grpc/grpc-js'
 import { CountersignError, errorTable } from '../../base/errors.js'
+import { turns } from '../../base/turns.js'
 import type { ReceiptLevel } from '../../node/ports/index.js'
 import { configMethods, type WatchResponse } from '../../wire/index.js'
 import type { ReaderPort } from '../access/index.js'
@@ -40,7 +41,8 @@ export class WatchOutbox {
   #isWriting = false
   #isProving = false
   #isClosed = false
-  #writtenAtMs = performance.now()
+  /** Null unless the reader has a message that it has not taken. */
+  #writtenAtMs: number | null = null
   /** Everything up to here has been written. */
   #toldRevision = 0
 
@@ -80,7 +82,7 @@ export class WatchOutbox {
   }
 
   get unreadMs(): number {
-    return this.#isWriting ? performance.now() - this.#writtenAtMs : 0
+    return this.#writtenAtMs === null ? 0 : performance.now() - this.#writtenAtMs
   }
 
   /** What is sent from now on waits for the first message. */
@@ -89,7 +91,7 @@ export class WatchOutbox {
   }
 
   begin(first: WatchResponse): void {
-    this.#write({ response: first, bytes: encoded(first) })
+    this.#writeNow({ response: first, bytes: encoded(first) })
   }
 
   send(response: WatchResponse): void {
@@ -137,6 +139,8 @@ export class WatchOutbox {
     this.#isProving = true
     try {
       const receipt = await receiptOf(batch)
+      // Thousands of watches get the same receipt at the same moment.
+      if (turns.isSpent()) await turns.next()
       if (receipt === null || this.#isClosed) return
       const response = { ...batch, receipt }
       const proven = { response, bytes: encoded(response) }
@@ -149,11 +153,23 @@ export class WatchOutbox {
     }
   }
 
-  #write({ response, bytes }: Waiting): void {
+  /** The library copies the bytes for each watch, and the socket encrypts them. */
+  #write(waiting: Waiting): void {
     this.#isWriting = true
+    if (turns.isSpent()) void turns.next().then(() => this.#writeNow(waiting))
+    else this.#writeNow(waiting)
+  }
+
+  #writeNow({ response, bytes }: Waiting): void {
+    if (this.#isClosed) {
+      this.#isWriting = false
+      return
+    }
+    turns.isSpent(bytes.length)
     this.#writtenAtMs = performance.now()
     this.#call.write(bytes, () => {
       this.#isWriting = false
+      this.#writtenAtMs = null
       if (response.kind !== 'batch' || !response.more) this.#toldRevision = response.revision
       if (this.#isClosed || this.#isProving) return
       this.#writeNext()
@@ -239,6 +255,7 @@ export class WatchReceipts {
       asked.wantedBy.add(isWanted)
       asked.receipt ??= this.#untilMade(name, changeId, { level, lineage }, asked.wantedBy)
       const receipt = await asked.receipt
+      if (turns.isSpent()) await turns.next()
       if (receipt !== null) return isWanted() ? this.#admitted(changeId, receipt) : null
     }
     return null

@@ -2,6 +2,7 @@
 import type { ServerWritableStream } from '@grpc/grpc-js'
 import { beginningOf } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { turns } from '../../base/turns.js'
 import type { WatchBatch, WatchRequest, WatchSubscription } from '../../node/ports/index.js'
 import type { ReaderPort } from '../access/index.js'
 import { failStream, type Logger } from './handlers.js'
@@ -117,6 +118,8 @@ function notReady(): CountersignError {
 
 /** Time for the status of a cut watch to leave, before its connection is closed. */
 const lastWordMs = 5_000
+/** Clients give up a watch after five. */
+const silentTicksMax = 2
 
 /**
  * One watch. The node pushes, the caller pulls; between them is a queue with a bound. When it is full the watch
@@ -144,6 +147,7 @@ class WatchStream {
   /** False while a reader who resumes does not know yet that it has everything. */
   #isCaughtUp: boolean
   #notReadyTicks = 0
+  #catchingUpTicks = 0
 
   constructor(
     call: ServerWritableStream<Buffer, Buffer>,
@@ -228,8 +232,10 @@ class WatchStream {
       this.#outbox.stillThere()
       return
     }
-    if (this.#held !== null) return
-    this.#reportProgress()
+    // A service takes the first progress for the end of its start, so it comes only if silence would end the watch.
+    if (!this.#isCaughtUp && ++this.#catchingUpTicks <= silentTicksMax) return
+    if (this.#held !== null) this.#outbox.stillThere()
+    else this.#reportProgress()
   }
 
   #reportProgress(): void {
@@ -278,7 +284,7 @@ class WatchStream {
     }
     if (batch.revision <= this.#completeRevision) return
     const held = this.#held
-    if (held === null) setImmediate(this.#releaseWhenComplete)
+    if (held === null) void turns.next().then(this.#releaseWhenComplete)
     else this.#release(held, held.revision === batch.revision)
     if (this.#ofNextRevision.has(batch.changeId)) return
     if (this.#outbox.isFull()) this.#unsubscribe()
@@ -293,7 +299,7 @@ class WatchStream {
       this.#release(held, false)
       if (this.#outbox.isFull()) this.#unsubscribe()
     } else if (this.#subscription !== null) {
-      setImmediate(this.#releaseWhenComplete)
+      void turns.next().then(this.#releaseWhenComplete)
     }
   }
 

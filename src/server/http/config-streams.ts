@@ -6,11 +6,12 @@
 import { createHash } from 'node:crypto'
 import type { ServerResponse } from 'node:http'
 import { CountersignError } from '../../base/errors.js'
+import { turns } from '../../base/turns.js'
 import type { WatchBatch, WatchRequest, WatchSubscription } from '../../node/ports/index.js'
 import type { Json, JsonObject } from '../../signing/index.js'
 import type { EntryView, WrittenPath } from '../../state-machine/index.js'
 import type { ReaderPort } from '../access/index.js'
-import { eventTextsMax, type ConfigHttpLimits } from './limits.js'
+import { eventTextBytesMax, eventTextsMax, type ConfigHttpLimits } from './limits.js'
 
 /** Everything before `revision`, and so many of its own activations: one entry may have several. */
 export interface Place {
@@ -38,7 +39,8 @@ export class ConfigStreams {
   readonly #readers = new Set<Reader>()
   readonly #endings = new Set<() => void>()
   /** Most readers of a prefix get the same. */
-  readonly #texts = new Map<string, string>()
+  readonly #texts = new Map<string, Buffer>()
+  #textBytes = 0
   readonly #timer: NodeJS.Timeout
 
   /** `refuse` throws when readers should ask another node. */
@@ -154,16 +156,21 @@ export class ConfigStreams {
     give(reader, this.#textOf(reader, batch))
   }
 
-  #textOf({ at }: Reader, batch: WatchBatch): string {
+  #textOf({ at }: Reader, batch: WatchBatch): Buffer {
     const id = idOf(at)
     // Not everybody gets all of a change, and what is open today may be closed tomorrow.
     const name = [id, batch.changeId, ...batch.written.map(({ path }) => path)].join(' ')
     const known = this.#texts.get(name)
     if (known !== undefined) return known
-    const text = `event: change\nid: ${id}\ndata: ${JSON.stringify(shownBatch(batch))}\n\n`
+    const data = JSON.stringify(shownBatch(batch))
+    const text = Buffer.from(`event: change\nid: ${id}\ndata: ${data}\n\n`)
     this.#texts.set(name, text)
-    const [oldest] = this.#texts.keys()
-    if (this.#texts.size > eventTextsMax && oldest !== undefined) this.#texts.delete(oldest)
+    this.#textBytes += text.length
+    for (const [oldest, { length }] of this.#texts) {
+      if (this.#texts.size <= eventTextsMax && this.#textBytes <= eventTextBytesMax) break
+      this.#texts.delete(oldest)
+      this.#textBytes -= length
+    }
     return text
   }
 
@@ -194,7 +201,8 @@ function requestOf({ source: _port, ...request }: Wanted): Omit<WatchRequest, 'a
   return request
 }
 
-function give(reader: Reader, text: string): void {
+function give(reader: Reader, text: Buffer | string): void {
+  turns.isSpent(text.length)
   if (reader.response.write(text)) return
   reader.stuckSinceMs = performance.now()
   letGo(reader)

@@ -29,6 +29,7 @@ export const entriesListedMax = 1000
 export const listBytesMax = 4 * 1024 * 1024
 /** Events that are kept as text for the next readers of the same prefix. */
 export const eventTextsMax = 64
+export const eventTextBytesMax = 16 * 1024 * 1024
 /** Labels of a reader, and characters of its unit and of each name and value: those of the gRPC API. */
 export const readerLabelsMax = 32
 export const readerTextMax = 128

@@ -1,5 +1,7 @@
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import t from 'tap'
 import type { Reader, Stage } from '../../../src/approval/index.js'
+import { Turns } from '../../../src/base/turns.js'
 import { isFor, type WrittenBatch } from '../../../src/state-machine/index.js'
 import { WatchHub } from '../../../src/node/engine/watch-hub.js'
 
@@ -20,54 +22,76 @@ function batchAt(revision: number, path: string): WrittenBatch {
   }
 }
 
-/** A log of activations and a hub over it; deferred work runs when the test says so. */
-function fixture(watchersMax = 10): {
+/** A log of activations and a hub over it. A turn comes when the test says so, and has time for so many steps. */
+function fixture(
+  watchersMax = 10,
+  stepsInTurn = 64,
+): {
   hub: WatchHub
   apply: (...batches: readonly WrittenBatch[]) => void
-  turn: () => void
+  turn: () => Promise<void>
+  settle: () => Promise<void>
+  gathered: () => number
 } {
   const applied: WrittenBatch[] = []
   let deferred: (() => void)[] = []
+  let [steps, gathered] = [0, 0]
   const hub = new WatchHub({
-    writtenSince: (revision, prefix, reader) =>
-      applied.filter(
-        (batch) =>
-          batch.revision > revision &&
-          batch.written[0]?.path.startsWith(prefix) === true &&
-          isFor(batch, reader),
-      ),
+    *catchUp(after, prefix, reader) {
+      for (let from = after; ;) {
+        const next = applied.find(({ revision }) => revision > from)?.revision
+        if (next === undefined) return
+        from = next
+        gathered += 1
+        yield applied.filter(
+          (batch) =>
+            batch.revision === next &&
+            batch.written[0]?.path.startsWith(prefix) === true &&
+            isFor(batch, reader),
+        )
+      }
+    },
     appliedIndex: () => applied.at(-1)?.revision ?? 0,
-    defer: (callback) => deferred.push(callback),
+    turns: new Turns(
+      (callback) => deferred.push(callback),
+      () => (++steps * 5) / stepsInTurn,
+    ),
     watchersMax,
   })
+  const turn = async (): Promise<void> => {
+    const now = deferred
+    deferred = []
+    for (const callback of now) {
+      callback()
+      await nextTurn()
+    }
+  }
   return {
-    hub,
+    ...{ hub, turn, gathered: () => gathered },
     apply: (...batches) => {
       applied.push(...batches)
       hub.written(batches)
     },
-    turn: () => {
-      const now = deferred
-      deferred = []
-      for (const callback of now) callback()
+    settle: async () => {
+      while (deferred.length > 0) await turn()
     },
   }
 }
 
-await t.test('no gap and no duplicate, wherever catching up meets new activations', (t) => {
+await t.test('no gap and no duplicate, wherever catching up meets new activations', async (t) => {
   for (let meet = 0; meet < 6; meet += 1) {
-    const { hub, apply, turn } = fixture()
+    const { hub, apply, turn, settle } = fixture()
     for (let revision = 1; revision <= 200; revision += 1) apply(batchAt(revision, '/a/x'))
     const seen: number[] = []
     hub.watch({ prefix: '/a/', afterRevision: 20 }, ({ revision }) => seen.push(revision))
     for (let step = 0; step < 6; step += 1) {
       if (step === meet) apply(batchAt(201, '/a/x'), batchAt(201, '/a/y'))
-      turn()
+      await turn()
     }
+    await settle()
     const expected = Array.from({ length: 180 }, (_, at) => at + 21)
     t.same(seen, [...expected, 201, 201])
   }
-  t.end()
 })
 
 const plan: readonly Stage[] = [
@@ -84,8 +108,8 @@ function staged(revision: number, later: number): readonly [WrittenBatch, Writte
   ]
 }
 
-await t.test('each reader gets a staged change once, live and after any revision', (t) => {
-  const { hub, apply, turn } = fixture(100)
+await t.test('each reader gets a staged change once, live and after any revision', async (t) => {
+  const { hub, apply, settle } = fixture(100)
   const readers: Readonly<Record<string, Reader | undefined>> = {
     early: { unit: 'shop-1', labels: [{ name: 'region', value: 'eu' }] },
     late: { unit: 'shop-2' },
@@ -100,7 +124,7 @@ await t.test('each reader gets a staged change once, live and after any revision
     return seen
   }
   const live = Object.entries(readers).map(([name, reader]) => ({ name, got: watch(reader, 0) }))
-  turn()
+  await settle()
   const [first, second] = staged(2, 5)
   for (const batch of [batchAt(1, '/a/y'), first, batchAt(3, '/a/y'), second]) apply(batch)
   const late = ['1@1', '3@3', '2@5']
@@ -112,7 +136,7 @@ await t.test('each reader gets a staged change once, live and after any revision
   for (const { name, got } of live) {
     for (let after = 0; after <= 5; after += 1) {
       const replayed = watch(readers[name], after)
-      turn()
+      await settle()
       t.same(
         replayed,
         got.filter((each) => Number(each.split('@')[1]) > after),
@@ -120,7 +144,6 @@ await t.test('each reader gets a staged change once, live and after any revision
       )
     }
   }
-  t.end()
 })
 
 await t.test('who watches is known by name, while he does', (t) => {
@@ -135,56 +158,52 @@ await t.test('who watches is known by name, while he does', (t) => {
   t.end()
 })
 
-await t.test('without a revision only what comes; other paths are left out', (t) => {
-  const { hub, apply, turn } = fixture()
+await t.test('without a revision only what comes; other paths are left out', async (t) => {
+  const { hub, apply, settle } = fixture()
   apply(batchAt(1, '/a/x'))
   const seen: string[] = []
   hub.watch({ prefix: '/a/x' }, ({ changeId }) => seen.push(changeId))
-  turn()
+  await settle()
   apply(batchAt(2, '/a/xy'))
   apply(batchAt(3, '/a/x'))
   t.same(seen, ['3/a/x'])
-  t.end()
 })
 
-await t.test('a revision that is still to come is waited for', (t) => {
-  const { hub, apply, turn } = fixture()
+await t.test('a revision that is still to come is waited for', async (t) => {
+  const { hub, apply, settle } = fixture()
   const seen: number[] = []
   hub.watch({ prefix: '/', afterRevision: 5 }, ({ revision }) => seen.push(revision))
-  turn()
+  await settle()
   for (const revision of [4, 5, 6]) apply(batchAt(revision, '/a'))
   t.same(seen, [6])
-  t.end()
 })
 
-await t.test('closed means closed, also in the middle of catching up', (t) => {
-  const { hub, apply, turn } = fixture()
+await t.test('closed means closed, also in the middle of catching up', async (t) => {
+  const { hub, apply, settle } = fixture()
   for (let revision = 1; revision <= 10; revision += 1) apply(batchAt(revision, '/a'))
   const seen: number[] = []
   const watch = hub.watch({ prefix: '/', afterRevision: 0 }, ({ revision }) => {
     seen.push(revision)
     if (revision === 3) watch.close()
   })
-  turn()
+  await settle()
   apply(batchAt(11, '/a'))
   t.same(seen, [1, 2, 3])
   t.equal(hub.size, 0)
-  t.end()
 })
 
-await t.test('a subscriber that throws loses its watch, the others keep theirs', (t) => {
-  const { hub, apply, turn } = fixture()
+await t.test('a subscriber that throws loses its watch, the others keep theirs', async (t) => {
+  const { hub, apply, settle } = fixture()
   const seen: number[] = []
   hub.watch({ prefix: '/' }, () => {
     throw new Error('broken')
   })
   hub.watch({ prefix: '/' }, ({ revision }) => seen.push(revision))
-  turn()
+  await settle()
   apply(batchAt(1, '/a'))
   apply(batchAt(2, '/a'))
   t.same(seen, [1, 2])
   t.equal(hub.size, 1)
-  t.end()
 })
 
 await t.test('no more watchers than the limit', (t) => {
@@ -194,33 +213,54 @@ await t.test('no more watchers than the limit', (t) => {
   t.end()
 })
 
-await t.test('who lets go early has not had all gathered that is behind it', (t) => {
-  let gathered = 0
-  const deferred: (() => void)[] = []
-  const hub = new WatchHub({
-    *writtenSince(revision) {
-      for (let next = revision + 1; next <= 10_000; next += 1) {
-        gathered += 1
-        yield batchAt(next, '/a/x')
-      }
-    },
-    appliedIndex: () => 10_000,
-    defer: (callback) => deferred.push(callback),
-    watchersMax: 10,
-  })
+await t.test('who lets go early has not had all gathered that is behind it', async (t) => {
+  const { hub, apply, settle, gathered } = fixture()
+  for (let revision = 1; revision <= 1000; revision += 1) apply(batchAt(revision, '/a/x'))
   const seen: number[] = []
   for (let from = 0; from < 100; from += 10) {
     const watch = hub.watch({ prefix: '/a/', afterRevision: from }, ({ revision }) => {
       seen.push(revision)
       if (revision === from + 10) watch.close()
     })
-    deferred.shift()?.()
+    await settle()
   }
-  t.same(
-    seen,
-    Array.from({ length: 100 }, (_, at) => at + 1),
-  )
-  t.ok(gathered < 1000, `${String(gathered)} for 100 that were taken`)
-  t.same(deferred, [])
-  t.end()
+  t.same(seen, upTo(100))
+  t.equal(gathered(), 100)
 })
+
+await t.test('a catch-up that finds nothing takes turns, and ends with its watch', async (t) => {
+  const { hub, apply, turn, settle, gathered } = fixture()
+  for (let revision = 1; revision <= 1000; revision += 1) apply(batchAt(revision, '/b/x'))
+  const watch = hub.watch({ prefix: '/a/', afterRevision: 1 }, () => undefined)
+  await turn()
+  const first = gathered()
+  t.ok(first > 0 && first <= 64, `${String(first)} in the first turn`)
+  t.ok(watch.delivered() < 1, 'it does not count as up to date')
+  watch.close()
+  await settle()
+  t.equal(gathered(), first)
+})
+
+await t.test('many watchers get everything in order, however far they fall behind', async (t) => {
+  for (const [revisions, isReplaced] of [[1, false], [5, false], [5, true], [80, false]] as const) {
+    const { hub, apply, settle } = fixture(40, 16)
+    const watchers = Array.from({ length: 40 }, () => {
+      const seen: number[] = []
+      return { seen, watch: hub.watch({ prefix: '/a/' }, ({ revision }) => seen.push(revision)) }
+    })
+    await settle()
+    for (const revision of upTo(revisions)) apply(batchAt(revision, '/a/x'))
+    t.ok(watchers.flatMap(({ seen }) => seen).length <= 16, 'one turn reaches only some')
+    t.ok(watchers.every(({ seen, watch }) => watch.delivered() <= (seen.at(-1) ?? 0)))
+    if (isReplaced) hub.restored(revisions)
+    await settle()
+    t.same(
+      watchers.map(({ seen, watch }) => [seen, watch.delivered()]),
+      watchers.map(() => [upTo(revisions), revisions]),
+    )
+  }
+})
+
+function upTo(last: number): readonly number[] {
+  return Array.from({ length: last }, (_, at) => at + 1)
+}

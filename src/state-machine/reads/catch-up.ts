@@ -1,0 +1,171 @@
+/**
+ * What a watcher has missed, looked up in small steps between which the state may move on.
+ *
+ * Two ways lead there. The log of activations is short for a watcher that was away for a moment. The writes under its
+ * prefix are few for a service whose values are old. Each activation that is read in vain pays for one step of the
+ * second way, so a watcher costs about twice the cheaper of the two.
+ */
+import type { Path, Revision } from '../../approval/index.js'
+import { invariant } from '../../base/invariant.js'
+import type { Activation, WrittenPath } from '../events.js'
+import { stagedActivationOf, writtenAt, writtenByStage } from '../stages/rollout.js'
+import type { StageStart } from '../state/change-index.js'
+import { activationRowId, writeOfRowId, writeRowId } from '../state/records.js'
+import type { State } from '../state/state.js'
+import type { Viewer } from './views.js'
+import { isFor, type WrittenBatch } from './watch.js'
+
+/** All batches of one revision, stages first; none after a step that has only looked. */
+export type CatchUpStep = readonly WrittenBatch[]
+
+interface Wanted {
+  /** Asked again after each step: a snapshot may have replaced the state. */
+  readonly sight: () => State
+  readonly prefix: Path
+  readonly viewer: Viewer | undefined
+}
+
+/** Looking at so many costs about as much as reading one row. */
+const idsInStep = 64
+
+/** What the viewer got after a revision, in log order. It ends in the step in which it finds nothing left. */
+export function* catchUp(wanted: Wanted, after: Revision): Generator<CatchUpStep, void, undefined> {
+  const { sight } = wanted
+  let search: ReturnType<typeof ownRevisions> | null = null
+  for (let from = after; ;) {
+    const revision = revisionAfter(sight(), from)
+    if (revision === Infinity) return
+    const batches = yield* batchesAt(wanted, revision)
+    from = revision
+    yield batches
+    if (batches.length > 0) continue
+    search ??= ownRevisions(wanted, from)
+    const step = search.next()
+    if (step.done !== true) continue
+    search = null
+    for (const own of step.value.revisions) if (own > from) yield yield* batchesAt(wanted, own)
+    from = Math.max(from, step.value.upTo)
+  }
+}
+
+/** Of the next activation or stage; infinite when there is none. */
+function revisionAfter({ writeIndex, stageIndex }: State, revision: Revision): Revision {
+  const [id] = writeIndex.activationsFrom(activationRowId(revision + 1, 0))
+  const [start] = stageIndex.startsSince(revision)
+  return Math.min(id === undefined ? Infinity : Number.parseInt(id, 10), start?.index ?? Infinity)
+}
+
+/** In rising order, every revision up to `upTo` at which something under the prefix may have reached a reader. */
+function* ownRevisions(
+  { sight, prefix }: Wanted,
+  after: Revision,
+): Generator<void, { readonly revisions: Iterable<Revision>; readonly upTo: Revision }> {
+  const upTo = sight().stored.appliedIndex
+  const hasStages = sight().stageIndex.startsSince(after).next().done !== true
+  const start = prefix.endsWith('/') ? prefix : `${prefix}@`
+  const found = new Set<Revision>()
+  for (let from: string | null = start; from !== null;) {
+    from = collectWrites(sight(), { start, from, after, hasStages }, found)
+    if (from !== null) yield
+  }
+  for (const written of hasStages ? [...found] : []) {
+    for (const { changeId, stages } of activationsAt(sight(), written)) {
+      const moves = stages && sight().changes.get(changeId)?.rollout?.moves
+      for (const { index } of moves ?? []) found.add(index)
+    }
+    yield
+  }
+  const revisions = Float64Array.from(found).filter((one) => one > after && one <= upTo)
+  return { revisions: revisions.sort(), upTo }
+}
+
+/** One step through the ids of the writes. Returns where to go on; null at the end. */
+function collectWrites(
+  { writes, writeIndex }: State,
+  place: {
+    readonly start: string
+    readonly from: string
+    readonly after: Revision
+    /** A stage that began later hands out what was written before. */
+    readonly hasStages: boolean
+  },
+  found: Set<Revision>,
+): string | null {
+  const { start, from, after, hasStages } = place
+  let looked = 0
+  for (const id of writes.idsFrom(start, from)) {
+    const { path, modRevision } = writeOfRowId(id)
+    if (modRevision > after) found.add(modRevision)
+    else if (hasStages) {
+      const [last = modRevision] = writeIndex.revisionsBefore(path, after + 1)
+      found.add(last)
+    }
+    // However often a path was written before, the next step begins behind all of that.
+    if (++looked === idsInStep) return writeRowId(path, Math.max(modRevision, after) + 1)
+  }
+  return null
+}
+
+function activationsAt(state: State, revision: Revision): readonly Activation[] {
+  const found: Activation[] = []
+  for (const id of state.writeIndex.activationsFrom(activationRowId(revision, 0))) {
+    if (Number.parseInt(id, 10) !== revision) break
+    const activation = state.activations.get(id)
+    invariant(activation !== undefined, 'The list of activations names one that is not kept.')
+    found.push(activation)
+  }
+  return found
+}
+
+function startsAt({ stageIndex }: State, revision: Revision): readonly StageStart[] {
+  const found: StageStart[] = []
+  for (const start of stageIndex.startsSince(revision - 1)) {
+    if (start.index !== revision) break
+    found.push(start)
+  }
+  return found
+}
+
+/** A step for each value: one activation may have written hundreds, or large ones. */
+function* batchesAt(
+  { sight, prefix, viewer }: Wanted,
+  revision: Revision,
+): Generator<CatchUpStep, CatchUpStep, undefined> {
+  const batches: WrittenBatch[] = []
+  function* add(
+    head: Omit<WrittenBatch, 'written'>,
+    activation: Activation,
+    read: (one: Activation['written'][number]) => readonly WrittenPath[],
+  ): Generator<CatchUpStep, void, undefined> {
+    const written: WrittenPath[] = []
+    if (!isFor({ ...head, written }, viewer)) return
+    for (const one of activation.written) {
+      if (!isBelow(one.path, prefix)) continue
+      written.push(...read(one))
+      yield []
+    }
+    if (written.length > 0) batches.push({ ...head, written })
+  }
+  for (const { changeId, at, stage } of startsAt(sight(), revision)) {
+    const change = sight().changes.get(changeId)
+    invariant(change?.rollout !== undefined, 'The list of stages names a change without any.')
+    const activation = stagedActivationOf(sight(), change)
+    const reaches = { stages: activation.stages, stage }
+    yield* add({ revision, at, changeId, reaches }, activation, (one) =>
+      writtenByStage(sight(), { ...activation, written: [one] }, revision),
+    )
+  }
+  for (const activation of activationsAt(sight(), revision)) {
+    const { at, changeId, stages } = activation
+    const reaches = stages && { reaches: { stages, stage: 0 } }
+    yield* add({ revision, at, changeId, ...reaches }, activation, ({ path, modRevision }) => [
+      writtenAt(sight(), path, modRevision),
+    ])
+  }
+  return batches
+}
+
+/** A path itself, or, ending in `/`, everything below it. */
+function isBelow(path: Path, prefix: Path): boolean {
+  return prefix.endsWith('/') ? path.startsWith(prefix) : path === prefix
+}
