@@ -167,7 +167,8 @@ export class Core {
         options.electionTicksMax > options.electionTicksMin,
       'heartbeat < least election timeout < greatest election timeout',
     )
-    this.options = options
+    // The log decides which entries stay in memory.
+    this.options = { ...options, entries: [] }
     const { electionTicksMin, electionTicksMax, refusalTicksMax } = options
     this.timing = {
       ...{ electionTicksMin, electionTicksMax, refusalTicksMax },
@@ -183,14 +184,14 @@ export class Core {
       anchor: anchor.index,
     })
     this.snapshot = snapshot
-    const readBack = new Log(entries, anchor)
+    const readBack = new Log(entries, anchor, options.readEntry)
     const isInstalled = readBack.matches(snapshot)
     invariant(
       isInstalled || snapshot.index > Math.min(hardState.commit, readBack.lastIndex),
       'a snapshot does not contradict what the log has committed',
       { snapshot: snapshot.index, snapshotTerm: snapshot.term, commit: hardState.commit },
     )
-    this.log = isInstalled ? readBack : new Log([], snapshot)
+    this.log = isInstalled ? readBack : new Log([], snapshot, options.readEntry)
     const movesTerm = snapshot.term > hardState.term
     this.currentTerm = movesTerm ? snapshot.term : hardState.term
     this.votedFor = movesTerm ? null : hardState.votedFor

@@ -1,5 +1,6 @@
 /**
- * The log of one node in memory, from its anchor on, and what of it is durable.
+ * The log of one node from its anchor on, and what of it is durable. Old applied entries are released from memory,
+ * and read from the disk when a peer needs them.
  *
  * The anchor is the position before the first entry that is kept (chapter 5): its index and term
  * are known, as an append that follows it must be checked; before it nothing is known. At and below
@@ -7,7 +8,14 @@
  */
 import { invariant } from '../base/invariant.js'
 import { origin } from './membership/configuration.js'
-import { logIndex, type Entry, type LogAnchor, type LogIndex, type Term } from './types.js'
+import {
+  logIndex,
+  type Entry,
+  type LogAnchor,
+  type LogIndex,
+  type ReadEntry,
+  type Term,
+} from './types.js'
 
 /**
  * Share of an entry in a message limit. 32 bytes stand for index, term, kind and framing, so that
@@ -17,18 +25,29 @@ export function entryBytes(entry: Entry): number {
   return entry.payload.length + 32
 }
 
+/** Reading from the disk blocks the node, so a message carries no more released entries than this. */
+const readAtOnce = 512
+
 export class Log {
   readonly unstable: Unstable
   private position: LogAnchor
-  /** The entries after the anchor. */
+  /** Entries up to here are not in memory; never below the anchor. */
+  private released: LogIndex
+  /** The entries after `released`. */
   private entries: Entry[] = []
-  /** Of each entry: payload bytes from the beginning of the process up to and with it. */
+  /** The configuration entries after the anchor. They are never released. */
+  private configurations: Entry[] = []
+  /** Of each entry after the anchor: payload bytes from the beginning of the process up to and with it. */
   private bytesUpTo: number[] = []
   private bytesAtAnchor = 0
   private readonly runs: TermRuns
+  private readonly readEntry: ReadEntry | undefined
 
-  constructor(entries: readonly Entry[], anchor: LogAnchor = origin) {
+  /** Without `readEntry` all entries stay in memory. */
+  constructor(entries: readonly Entry[], anchor: LogAnchor = origin, readEntry?: ReadEntry) {
     this.position = { index: anchor.index, term: anchor.term }
+    this.released = anchor.index
+    this.readEntry = readEntry
     this.runs = new TermRuns(anchor)
     for (const entry of entries) this.push(entry)
     this.unstable = new Unstable(this.lastIndex)
@@ -44,11 +63,11 @@ export class Log {
   }
 
   get lastIndex(): LogIndex {
-    return logIndex(this.position.index + this.entries.length)
+    return logIndex(this.released + this.entries.length)
   }
 
   get lastTerm(): Term {
-    return this.entries.at(-1)?.term ?? this.position.term
+    return this.runs.lastTerm
   }
 
   get durableIndex(): LogIndex {
@@ -57,18 +76,29 @@ export class Log {
 
   /** Null beyond the end, and before the anchor, where it is not known any more. */
   termAt(index: LogIndex): Term | null {
-    if (index === this.position.index) return this.position.term
-    return this.entries[index - this.firstIndex]?.term ?? null
+    if (!this.isReleased(index)) return this.entries[index - this.released - 1]?.term ?? null
+    return this.runs.lastWithTermAtMost(index, this.lastTerm)?.term ?? null
+  }
+
+  isReleased(index: LogIndex): boolean {
+    return index <= this.released
   }
 
   entryAt(index: LogIndex): Entry {
-    const entry = this.entries[index - this.firstIndex]
+    const entry = this.isReleased(index)
+      ? this.read(index)
+      : this.entries[index - this.released - 1]
     invariant(entry, 'an entry that is asked for is in the log', {
       index,
       first: this.firstIndex,
       last: this.lastIndex,
     })
     return entry
+  }
+
+  /** The last configuration entry at or below `index`, if it lies after the anchor. */
+  configurationUpTo(index: LogIndex): Entry | undefined {
+    return this.configurations.findLast((entry) => entry.index <= index)
   }
 
   /** False before the anchor: what is not known proves nothing. */
@@ -82,26 +112,35 @@ export class Log {
     return end.lastIndex >= this.lastIndex
   }
 
-  /** Entries from `first` to `last`, both included; `first` lies after the anchor. */
+  /** Entries from `first` to `last`, both included; none of them is released. */
   range(first: LogIndex, last: LogIndex): Entry[] {
     this.checkKept(first)
-    return this.entries.slice(first - this.firstIndex, last - this.position.index)
+    invariant(!this.isReleased(first), 'entries that are not applied are in memory', { first })
+    return this.entries.slice(first - this.released - 1, last - this.released)
   }
 
   /** From `first` on as many as fit into `bytesMax`, but at least one when there is one. */
   rangeWithin(first: LogIndex, bytesMax: number): Entry[] {
     this.checkKept(first)
-    const start = first - this.firstIndex
+    const entries: Entry[] = []
     let bytes = 0
-    let end = start
-    for (;;) {
-      const entry = this.entries[end]
-      if (entry === undefined) break
+    for (let index = first; index <= this.lastIndex; index = logIndex(index + 1)) {
+      if (this.isReleased(index) && entries.length === readAtOnce) break
+      const entry = this.entryAt(index)
       bytes += entryBytes(entry)
-      if (bytes > bytesMax && end > start) break
-      end += 1
+      if (bytes > bytesMax && entries.length > 0) break
+      entries.push(entry)
     }
-    return this.entries.slice(start, end)
+    return entries
+  }
+
+  /** Keeps between one and two times `bytesHeld` of the entries up to `applied` in memory. */
+  release(applied: LogIndex, bytesHeld: number): void {
+    if (this.readEntry === undefined) return
+    if (this.payloadBytes(this.released, applied) <= 2 * bytesHeld) return
+    let to = applied
+    while (this.payloadBytes(logIndex(to - 1), applied) <= bytesHeld) to = logIndex(to - 1)
+    this.releaseTo(to)
   }
 
   /** Payload bytes of the entries after `after` up to and with `last`; both are kept positions. */
@@ -124,19 +163,20 @@ export class Log {
   /** Removes everything after `index`. The caller has made sure that none of it is committed. */
   truncateAfter(index: LogIndex): void {
     invariant(
-      index >= this.position.index && index <= this.lastIndex,
+      index >= this.released && index <= this.lastIndex,
       'a truncation lies within the log',
-      { index, anchor: this.position.index, last: this.lastIndex },
+      { index, released: this.released, last: this.lastIndex },
     )
-    this.entries.length = index - this.position.index
-    this.bytesUpTo.length = this.entries.length
+    this.entries.length = index - this.released
+    this.bytesUpTo.length = index - this.position.index
+    this.configurations = this.configurations.filter((entry) => entry.index <= index)
     this.runs.truncateAfter(index)
     this.unstable.truncateAfter(index)
   }
 
   /**
    * Drops the entries up to and with `to`, which becomes the anchor. They are durable, so no write
-   * that is still to come needs them. The rest moves up: once for each snapshot, and pointers only.
+   * that is still to come needs them.
    */
   purge(to: LogIndex): void {
     if (to <= this.position.index) return
@@ -147,9 +187,9 @@ export class Log {
       last: this.lastIndex,
     })
     this.bytesAtAnchor = this.bytesTo(to)
-    const dropped = to - this.position.index
-    this.entries = this.entries.slice(dropped)
-    this.bytesUpTo = this.bytesUpTo.slice(dropped)
+    this.releaseTo(to)
+    this.bytesUpTo = this.bytesUpTo.slice(to - this.position.index)
+    this.configurations = this.configurations.filter((entry) => entry.index > to)
     this.position = { index: to, term: toTerm }
     this.runs.purge(this.position)
   }
@@ -160,7 +200,9 @@ export class Log {
    */
   reset(anchor: LogAnchor, commonIndex: LogIndex): void {
     this.position = { index: anchor.index, term: anchor.term }
+    this.released = anchor.index
     this.entries = []
+    this.configurations = []
     this.bytesUpTo = []
     this.runs.reset(this.position)
     this.unstable.restartAfter(anchor.index, commonIndex)
@@ -182,8 +224,20 @@ export class Log {
     })
     const bytesBefore = this.bytesUpTo.at(-1) ?? this.bytesAtAnchor
     this.entries.push(entry)
+    if (entry.kind === 'configuration') this.configurations.push(entry)
     this.bytesUpTo.push(bytesBefore + entry.payload.length)
     this.runs.push(entry.index, entry.term)
+  }
+
+  private releaseTo(index: LogIndex): void {
+    if (this.isReleased(index)) return
+    this.entries = this.entries.slice(index - this.released)
+    this.released = index
+  }
+
+  private read(index: LogIndex): Entry | undefined {
+    const term = index > this.position.index ? this.termAt(index) : null
+    return term === null ? undefined : this.readEntry?.(index, term)
   }
 
   private bytesTo(index: LogIndex): number {
@@ -317,6 +371,10 @@ class TermRuns {
 
   constructor(anchor: LogAnchor) {
     this.reset(anchor)
+  }
+
+  get lastTerm(): Term {
+    return (this.runs.at(-1) as TermRun).term
   }
 
   /** Does not change afterwards, and costs nothing while the terms stay the same. */

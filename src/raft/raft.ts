@@ -138,6 +138,7 @@ export class Raft {
     const { core } = this
     if (core.role.kind === 'leader') finishDrain(core, core.role)
     compact(core)
+    core.log.release(core.appliedIndex, core.options.limits.appendBytesMax)
     const persist = core.output.takePersist(core.log, core.hardState(), core.now)
     const restore = takeRestore(core)
     const apply = takeApply(core)

@@ -45,8 +45,11 @@ export function sendAppends(core: Core, leader: LeaderState): void {
   for (const [peer, progress] of leader.peers) {
     if (leader.heartbeatDue) sendHeartbeat(core, leader, peer, progress)
     while (progress.wantsAppend(core.log.lastIndex, core.commitIndex)) {
+      const isFromDisk = core.log.isReleased(progress.nextIndex)
       if (progress.nextIndex > core.log.anchor.index) sendAppend(core, peer, progress)
       else needSnapshot(core, peer, progress)
+      // One read of the disk for each drain: the peer's answer brings the next.
+      if (isFromDisk) break
     }
     if (progress.offerDue) offerSnapshot(core, peer, progress)
   }

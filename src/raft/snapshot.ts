@@ -131,14 +131,15 @@ export function snapshotServed(
 function committedAt(core: Core, index: LogIndex): ConfigurationInForce {
   const { snapshot, log, configurations } = core
   if (configurations.committed.index <= index) return configurations.committed
-  const entry = log
-    .range(logIndex(snapshot.index + 1), index)
-    .findLast(({ kind }) => kind === 'configuration')
+  const entry = log.configurationUpTo(index)
   const configuration = entry === undefined ? null : decodeConfiguration(entry.payload)
   return entry === undefined || configuration === null
     ? { configuration: snapshot.configuration, index: snapshot.configurationIndex }
     : { configuration, index: entry.index }
 }
+
+/** A write removes each purged entry by its key. The rest follows in the drain that its completion brings. */
+const purgedAtOnce = 2048
 
 /**
  * Cuts off what a synced snapshot covers of the own log (5.1), less a tail for followers that are a little behind,
@@ -150,7 +151,8 @@ export function compact(core: Core): void {
   const { snapshot, log, appliedIndex } = core
   const covered = snapshot.index - core.options.limits.keptEntries
   // While a restore is under way, applied lies below the anchor.
-  const target = unpinned(core, logIndex(Math.min(covered, appliedIndex)))
+  const allowed = unpinned(core, logIndex(Math.min(covered, appliedIndex)))
+  const target = logIndex(Math.min(allowed, log.anchor.index + purgedAtOnce))
   if (target <= log.anchor.index) return
   log.purge(target)
   core.output.purgeTo = target

@@ -350,6 +350,9 @@ export interface RaftTiming {
 
 // ---- construction and status --------------------------------------------------------------
 
+/** Gives the durable entry of this index and term, or throws. */
+export type ReadEntry = (index: LogIndex, term: Term) => Entry
+
 export interface RaftOptions {
   readonly id: NodeId
   /**
@@ -362,6 +365,8 @@ export interface RaftOptions {
   readonly hardState: HardState
   /** The durable log after the anchor, unbroken. */
   readonly entries: readonly Entry[]
+  /** Reads an applied entry from the disk. Absent: the whole log stays in memory. */
+  readonly readEntry?: ReadEntry
   /** What the state machine has applied already; not below the anchor. */
   readonly applied: LogIndex
   /** The timing of the start. Whom a leader waits for, it never waits for shorter than this. */

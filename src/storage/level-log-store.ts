@@ -14,8 +14,9 @@
  * Writing every commit index would double the syncs. The price of not doing so: after all nodes have died at once,
  * reads wait until the new leader has committed its no-op.
  */
+import { CountersignError } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
-import type { LogIndex } from '../raft/index.js'
+import type { Entry, LogIndex, Term } from '../raft/index.js'
 import type { BatchOperation, BinaryLevel } from './disk.js'
 import { damaged, guardLost, openFailure, writeFailure } from './failure.js'
 import type { Files, OpenFile } from './files.js'
@@ -103,6 +104,22 @@ export class LevelLogStore implements LogStore, VerifiableLog {
   async chainAt(index: LogIndex): Promise<string | null> {
     const isKept = index >= this.#anchor.index && index <= this.#head.lastIndex
     return isKept ? (await this.#pointAt(index)).chain.toString('hex') : null
+  }
+
+  entryAt(index: LogIndex, term: Term): Entry {
+    if (this.#closed) throw new CountersignError('NODE_STOPPING', 'The log store is closed.')
+    let value: Buffer | undefined
+    try {
+      value = this.#db.getSync(entryKey(index))
+    } catch (thrown) {
+      throw openFailure(this.#file, thrown)
+    }
+    const decoded = value === undefined ? null : decodeEntry(index, value)
+    const key = `entry ${String(index)}`
+    if (decoded?.kind !== 'ok') throw damaged(this.#file, key, decoded?.why ?? 'is missing')
+    // Damage in LevelDB can uncover an entry that was truncated and overwritten.
+    if (decoded.entry.term !== term) throw damaged(this.#file, key, 'is of another term')
+    return decoded.entry
   }
 
   written(): WrittenLog {

@@ -1,6 +1,6 @@
 /** Port: the durable Raft log of one node. Implementations: level-log-store.ts, simulated/memory-stores.ts. */
 import { invariant } from '../base/invariant.js'
-import type { Entry, HardState, LogAnchor, LogIndex, SnapshotMeta } from '../raft/index.js'
+import type { Entry, HardState, LogAnchor, LogIndex, SnapshotMeta, Term } from '../raft/index.js'
 import type { SnapshotInfo } from './snapshots/snapshot-store.js'
 
 export interface LogBatch {
@@ -41,6 +41,8 @@ export interface LogStore {
   write(batch: LogBatch): Promise<void>
   /** Chain value at a durable index from the anchor on, hex; null when it is not kept. */
   chainAt(index: LogIndex): Promise<string | null>
+  /** A durable entry after the anchor, checked against its digest. Blocks. Throws STORE_DAMAGED, NODE_STOPPING. */
+  entryAt(index: LogIndex, term: Term): Entry
   /** Absent: a store that does not count its writes. */
   written?(): WrittenLog
   close(): Promise<void>

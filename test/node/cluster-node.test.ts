@@ -131,6 +131,7 @@ await t.test(
       logStore: (_id, store) => ({
         write: (batch) => (isBroken ? Promise.reject(new Error('EIO')) : store.write(batch)),
         chainAt: (index) => store.chainAt(index),
+        entryAt: (index, term) => store.entryAt(index, term),
         close: () => store.close(),
       }),
     })

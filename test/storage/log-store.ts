@@ -95,6 +95,20 @@ export const logStoreCases: readonly LogCase[] = [
     },
   ],
   [
+    'a single entry is read back, and only with its own term',
+    async (t, disk) => {
+      const { logStore } = await disk.open()
+      await logStore.write(batch({ term: 1, entries: [entry(1, 1), entry(2, 1)] }))
+      await logStore.write(batch({ term: 2, truncateAfter: 1, entries: [entry(2, 2, 'other')] }))
+      const read = (index: number, inTerm: number) =>
+        logStore.entryAt(logIndex(index), term(inTerm))
+      t.same(plain([read(1, 1), read(2, 2)]), plain([entry(1, 1), entry(2, 2, 'other')]))
+      t.throws(() => read(2, 1), { code: 'STORE_DAMAGED' })
+      t.throws(() => read(3, 2), { code: 'STORE_DAMAGED' })
+      await logStore.close()
+    },
+  ],
+  [
     'entries, term, vote and commit come back as they were written',
     async (t, disk) => {
       const written = [entry(1, 1, ''), entry(2, 1), entry(3, 2)]

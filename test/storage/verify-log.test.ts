@@ -47,6 +47,9 @@ await t.test('what rots while the store is open is found', async (t) => {
   await handle.write(byte, 0, 1, at)
   await handle.close()
   await t.rejects(verifyAll(stores.logStore, 16), { code: 'STORE_DAMAGED' })
+  const readEach = () =>
+    writtenEntries.map(({ index, term }) => stores.logStore.entryAt(index, term))
+  t.throws(readEach, { code: 'STORE_DAMAGED' }, 'also by reading entries for a peer')
 })
 
 await t.test('a log that is cut while it is read is no damaged one', async (t) => {

@@ -1,5 +1,6 @@
 /** One round of collecting signed stamps: this node's own and those of enough others. */
 import { decodeBody, type StampBody } from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
 import { logIndex, type Raft } from '../../raft/index.js'
 import { verifyEnvelope, type Envelope } from '../../signing/index.js'
 import { featureLevelMax } from '../../state-machine/index.js'
@@ -85,9 +86,18 @@ export class OldestTick {
     return this.#ms
   }
 
+  /** They are read from the disk. A status must not fail for damage there: the scrub reports it. */
+  #entriesFrom(firstIndex: number): ReturnType<Raft['durableEntries']> {
+    try {
+      return this.#raft.durableEntries(logIndex(firstIndex), bytesLookedAt)
+    } catch (thrown) {
+      if (thrown instanceof CountersignError) return []
+      throw thrown
+    }
+  }
+
   #find(firstIndex: number): number | null {
-    const entries = this.#raft.durableEntries(logIndex(firstIndex), bytesLookedAt)
-    for (const { kind, payload } of entries.slice(0, entriesLookedAt)) {
+    for (const { kind, payload } of this.#entriesFrom(firstIndex).slice(0, entriesLookedAt)) {
       const command = kind === 'command' ? decodeCommand(payload) : null
       if (command?.kind !== 'tick') continue
       const times = command.stamps.flatMap((stamp) => {

@@ -116,7 +116,7 @@ export function heldEntries(
   return entries
 }
 
-/** The log of a node that runs: everything durable in it was verified when it was written or read. */
+/** The log of a node that runs: each entry was verified when it was written, or is when it is read. */
 export function heldLogOf(raft: Raft): HeldLog {
   return {
     entries: (first, bytesMax) => Promise.resolve(raft.durableEntries(first, bytesMax)),

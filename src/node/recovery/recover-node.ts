@@ -45,7 +45,10 @@ export interface RecoveredNode {
   readonly configuration: ConfigurationInForce
   /** What is applied beyond the newest snapshot, as far as the log still holds it. */
   readonly appliedBefore: AppliedSince
-  readonly raft: Pick<RaftOptions, 'snapshot' | 'anchor' | 'hardState' | 'entries' | 'applied'>
+  readonly raft: Pick<
+    RaftOptions,
+    'snapshot' | 'anchor' | 'hardState' | 'entries' | 'readEntry' | 'applied'
+  >
 }
 
 interface Founders {
@@ -83,7 +86,10 @@ export async function recoverNode(options: {
     setAside,
     configuration: configurationAt(appliedIndex, snapshot, entries),
     appliedBefore: appliedSince(snapshot, appliedIndex, entries),
-    raft: { snapshot, anchor, hardState, entries, applied: logIndex(appliedIndex) },
+    raft: {
+      ...{ snapshot, anchor, hardState, entries, applied: logIndex(appliedIndex) },
+      readEntry: logStore.entryAt.bind(logStore),
+    },
   }
 }
 

@@ -6,6 +6,7 @@ import type { AuditLogStore } from '../audit-log/audit-log-store.js'
 import type { PartStore } from '../audit-log/detached-parts.js'
 import { SignedTreeFile, type SignedTreeStore } from '../audit-log/signed-tree-file.js'
 import { StoredAuditLog } from '../audit-log/stored-audit-log.js'
+import { damaged } from '../failure.js'
 import {
   checkPurge,
   endAfterInstall,
@@ -80,6 +81,12 @@ export class MemoryLogDisk {
     return this.#entries[index - this.#anchor.index - 1]?.chain.toString('hex') ?? null
   }
 
+  entryAt(index: LogIndex, term: Term): Entry {
+    const entry = this.#entries[index - this.#anchor.index - 1]?.entry
+    if (entry?.term === term) return entry
+    throw damaged('raft', `entry ${String(index)}`, entry ? 'is of another term' : 'is missing')
+  }
+
   apply(batch: LogBatch): void {
     const { install, purgeTo, truncateAfter } = batch
     const last = this.#entries.at(-1)?.entry ?? this.#anchor
@@ -150,6 +157,10 @@ class MemoryLogStore implements LogStore {
 
   chainAt(index: LogIndex): Promise<string | null> {
     return Promise.resolve(this.#disk.chainAt(index))
+  }
+
+  entryAt(index: LogIndex, term: Term): Entry {
+    return this.#disk.entryAt(index, term)
   }
 
   written(): WrittenLog {

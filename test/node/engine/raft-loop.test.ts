@@ -187,17 +187,13 @@ class ScriptedCore {
 }
 
 /** A disk whose writes end when the test says so. */
-class HeldStore implements LogStore {
+class HeldStore implements Pick<LogStore, 'write'> {
   readonly batches: LogBatch[] = []
   readonly #held: { resolve: () => void; reject: (error: Error) => void }[] = []
 
   write(batch: LogBatch): Promise<void> {
     this.batches.push(batch)
     return new Promise((resolve, reject) => this.#held.push({ resolve, reject }))
-  }
-
-  chainAt(): Promise<null> {
-    return Promise.resolve(null)
   }
 
   async finish(): Promise<void> {

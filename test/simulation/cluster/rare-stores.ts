@@ -16,6 +16,7 @@ export function rareLogStore(store: LogStore, pauseAt: PauseAt): LogStore {
       await pauseAt('log: a chain value comes late')
       return store.chainAt(index)
     },
+    entryAt: (index, term) => store.entryAt(index, term),
     close: () => store.close(),
   }
 }

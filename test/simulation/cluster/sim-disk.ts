@@ -106,6 +106,7 @@ export class SimDisk {
       logStore: {
         write: (batch) => this.writeLog(process, logStore, batch),
         chainAt: (index) => logStore.chainAt(index),
+        entryAt: (index, term) => logStore.entryAt(index, term),
         close: () => logStore.close(),
       },
     }
