@@ -106,7 +106,10 @@ export class Oracles {
     }
   }
 
-  /** After each drain of a node: `log` is all that it has in memory. */
+  /**
+   * After each drain of a node, also one without output: a node whose apply window is full commits
+   * without handing anything out. `log` is all that it has in memory.
+   */
   observe(node: NodeId, before: RaftFacts, after: RaftFacts, log: LogView): void {
     if (after.role === 'leader') this.leads(node, before, after, log)
     // A drain may commit by one configuration and append the next: either gave the majority.
@@ -115,6 +118,15 @@ export class Oracles {
     for (let index = first; index <= after.commitIndex; index += 1) {
       this.commits(node, after.term, log.at(index), inForce)
     }
+    // A restart and a snapshot move the commit index past entries that the loop above never sees.
+    const { commitIndex } = after
+    const term = after.termRuns.findLast((run) => run.first <= commitIndex)?.term
+    const knownTerm = this.committed[commitIndex - 1]?.entry.term
+    hold(
+      commitIndex === 0 || (knownTerm !== undefined && knownTerm === term),
+      'a commit index names an entry that was seen to be committed',
+      { node, commitIndex, term, knownTerm },
+    )
   }
 
   applied(node: NodeId, entry: Entry): void {
@@ -188,6 +200,11 @@ export class Oracles {
       })
       return
     }
+    hold(entry.index === this.committed.length + 1, 'entries are committed without a gap', {
+      node,
+      index: entry.index,
+      committed: this.committed.length,
+    })
     const holds = (id: NodeId): boolean => this.disks.get(id)?.holds(entry) === true
     hold(
       inForce.some((configuration) => isQuorum(configuration, holds)),

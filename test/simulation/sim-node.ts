@@ -243,8 +243,10 @@ export class SimNode {
       life.checker.check(life.facts)
     }
     const output = life.raft.takeOutput()
-    // Nothing to do: most ticks. Whatever moved all the same, the check of the next step sees.
-    if (output === null) return
+    if (output === null) {
+      oracles.observe(this.id, before, life.facts, life.log)
+      return
+    }
     life.facts = life.raft.facts()
     life.checker.check(life.facts)
     digest.add(output.send.length, output.apply.length, output.persist?.token ?? 0)

@@ -1,5 +1,5 @@
 /**
- * The real core with an observer at its mouth: the oracles see every output before the node's loop
+ * The real core with an observer at its mouth: the oracles see every drain before the node's loop
  * does. Nothing of what the core does is changed.
  */
 import { Raft, type Output, type RaftFacts, type RaftOptions } from '../../../src/raft/index.js'
@@ -25,15 +25,14 @@ export class ObservedRaft extends Raft {
     const output = super.takeOutput()
     const before = this.seen
     this.seen = this.facts()
-    if (output === null) return null
     const { nodeId, oracles } = this
-    if (output.persist !== null) {
+    if (output?.persist) {
       this.view.follow(output.persist, (entry, termBefore) => {
         oracles.appended(nodeId, entry, termBefore)
       })
     }
     oracles.observe(nodeId, before, this.seen, this.view)
-    for (const entry of output.apply) oracles.applied(nodeId, entry)
+    for (const entry of output?.apply ?? []) oracles.applied(nodeId, entry)
     return output
   }
 }
