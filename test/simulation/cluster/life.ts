@@ -223,11 +223,11 @@ function believedClock({ world, process, clock: machine }: LifeParts): BelievedC
   const patienceMs = mutant === 'every wall clock is believed' ? 0 : clockPatienceMs
   const clock = new BelievedClock(
     { ...lateClock(process, world.rare.chance), uptimeMs: () => machine.uptimeMs() },
-    { known: machine.remembered, patienceMs },
+    { known: machine.recall(), patienceMs },
   )
   const look = (): void => {
     clock.look()
-    machine.remembered = clock.moment()
+    machine.remember(clock.moment())
     process.later(lookEveryMs, look)
   }
   look()

@@ -8,7 +8,7 @@ import { epochMs } from './people.js'
 
 export class MachineClock {
   /** What a process leaves behind for the next one. */
-  remembered: BelievedMoment | null = null
+  private remembered: BelievedMoment | null = null
   private readonly schedule: Schedule
   /** Its seconds are a little longer or shorter. */
   private readonly rate: number
@@ -21,7 +21,8 @@ export class MachineClock {
   private aheadBeforeMs = 0
   private setAtMs = 0
   private bootedAtMs = 0
-  private hasBootedAhead = false
+  /** The greatest skew that a process had to accept, since it knew nothing of its boot. */
+  private acceptedSkewMs = 0
 
   constructor(schedule: Schedule, rate: number, skewMs: number, patienceMs: number) {
     this.schedule = schedule
@@ -51,21 +52,34 @@ export class MachineClock {
     this.skewMs = skewMs
   }
 
-  /** The power is back: what the wall clock shows now is all that is known. */
+  /** The power is back, and nothing is known of the time. */
   boot(): void {
     this.remembered = null
     this.bootedAtMs = this.monotonicMs()
-    this.hasBootedAhead ||= this.isAhead
   }
 
   /**
-   * The latest time that a node here may believe: it has been told nothing else since the machine
-   * was started, or a clock that is ahead has lasted.
+   * What a process finds when it first reads its clock. The first process of a boot finds nothing,
+   * and accepts what the wall clock shows at this moment, which may be long after the boot.
+   */
+  recall(): BelievedMoment | null {
+    if (this.remembered === null) this.acceptedSkewMs = Math.max(this.acceptedSkewMs, this.skewMs)
+    return this.remembered
+  }
+
+  remember(moment: BelievedMoment): void {
+    this.remembered = moment
+  }
+
+  /**
+   * The latest time that a node here may believe: what it had to accept after a boot, plus a small
+   * jump, plus the time for which the clock has been ahead.
    */
   greatestBelievableMs(): number {
     const aheadMs = this.aheadMs()
-    if (this.hasBootedAhead || aheadMs >= this.patienceMs) return Number.MAX_SAFE_INTEGER
-    return epochMs + this.monotonicMs() + this.honestSkewMs + smallJumpMs + aheadMs
+    if (aheadMs >= this.patienceMs) return Number.MAX_SAFE_INTEGER
+    const skewMs = Math.max(this.honestSkewMs, this.acceptedSkewMs)
+    return epochMs + this.monotonicMs() + skewMs + smallJumpMs + aheadMs
   }
 
   /** How long `ms` of this machine's own seconds take. */
