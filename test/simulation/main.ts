@@ -23,7 +23,8 @@ const usage = `npm run simulate -- [options]
   --replay                   run one seed twice and compare every event; print its options
   --history FILE             with --replay at level cluster: what clients did and saw, as JSON lines
   --no-shrink                tell a failure as it is
-  --json                     one JSON line instead of text`
+  --json                     one JSON line instead of text
+  --help                     this text`
 
 interface Arguments {
   readonly levels: readonly LevelName[]
@@ -39,7 +40,8 @@ interface Arguments {
   readonly json: boolean
 }
 
-function readArguments(): Arguments {
+/** Null when the usage is asked for. */
+function readArguments(): Arguments | null {
   const { values } = parseArgs({
     options: {
       level: { type: 'string', default: 'both' },
@@ -53,8 +55,10 @@ function readArguments(): Arguments {
       history: { type: 'string' },
       'no-shrink': { type: 'boolean', default: false },
       json: { type: 'boolean', default: false },
+      help: { type: 'boolean', short: 'h', default: false },
     },
   })
+  if (values.help) return null
   const minutes = Number(values.minutes)
   const seeds = values.seeds ?? (Number.isFinite(minutes) ? 'Infinity' : '200')
   const chosen: readonly LevelName[] =
@@ -192,12 +196,16 @@ function commit(): string {
 }
 
 async function main(): Promise<number> {
-  let args: Arguments
+  let args: Arguments | null
   try {
     args = readArguments()
   } catch (thrown) {
     console.error(`${thrown instanceof Error ? thrown.message : String(thrown)}\n${usage}`)
     return 2
+  }
+  if (args === null) {
+    console.log(usage)
+    return 0
   }
   try {
     return (await (args.replay ? replays(args) : campaigns(args))) ? 0 : 1
