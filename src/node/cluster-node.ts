@@ -13,7 +13,7 @@ import { inRounds } from './clock.js'
 import type { ClusterNodeOptions } from './cluster-node-options.js'
 import { nodeStopping } from './engine/leadership.js'
 import { NodeEngine } from './engine/node-engine.js'
-import { nodeStatus } from './engine/node-status.js'
+import { isReady, nodeStatus } from './engine/node-status.js'
 import { createPeerEvents } from './engine/peer-events.js'
 import { ClockWatch } from './health/clock-watch.js'
 import { HealthWatch } from './health/health-watch.js'
@@ -193,6 +193,10 @@ export class ClusterNode implements NodePort {
 
   onLatency(listener: LatencyListener): Subscription {
     return this.#engine.latencies.listen(listener)
+  }
+
+  isReady(): boolean {
+    return isReady({ options: this.#options, engine: this.#engine, isStopping: this.#isStopping })
   }
 
   status(): NodeStatus {

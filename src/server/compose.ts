@@ -40,7 +40,7 @@ export async function composeNode(options: StartOptions): Promise<RunningNode> {
     ends.set('drain', () => engine.node.drain())
     return {
       ...ports,
-      isReady: () => engine.node.status().ready,
+      isReady: () => engine.node.isReady(),
       reloadCertificates: async () => {
         await certificates.reload()
       },

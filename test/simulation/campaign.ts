@@ -52,7 +52,9 @@ export async function runCampaign(campaign: Campaign): Promise<void> {
 }
 
 function startWorker(): Worker {
-  return new Worker(new URL('./worker.js', import.meta.url))
+  // Most of what a seed allocates dies young, if the young generation leaves it the time.
+  const resourceLimits = { maxYoungGenerationSizeMb: 192 }
+  return new Worker(new URL('./worker.js', import.meta.url), { resourceLimits })
 }
 
 /** Null when the seed has not ended in time. */

@@ -19,6 +19,16 @@ interface NodeStatusParts {
   readonly isStopping: boolean
 }
 
+/** Costs a small part of the whole status. */
+export function isReady(
+  parts: Pick<NodeStatusParts, 'options' | 'engine' | 'isStopping'>,
+): boolean {
+  const { options, engine } = parts
+  if (parts.isStopping || engine.membership.isRemoved) return false
+  if (options.machine.reads.isolated().includes(options.identity.nodeId)) return false
+  return engine.readiness.isReady(options.raft.status())
+}
+
 export function nodeStatus(parts: NodeStatusParts): NodeStatus {
   const { options, engine, clocks } = parts
   const { identity, raft, machine, peers, ticks } = options
@@ -26,7 +36,6 @@ export function nodeStatus(parts: NodeStatusParts): NodeStatus {
   const raftStatus = raft.status()
   const { isRemoved } = membership
   const isolated = machine.reads.isolated()
-  const serves = !parts.isStopping && !isRemoved && !isolated.includes(identity.nodeId)
   const tickMs = oldestTick.ms()
   const links = peers.links()
   const stallMs = ticks.electionTicksMax * ticks.tickMs
@@ -35,7 +44,7 @@ export function nodeStatus(parts: NodeStatusParts): NodeStatus {
     incarnation: identity.incarnation,
     version: options.version,
     startedAt: parts.startedAt,
-    ready: serves && engine.readiness.isReady(raftStatus),
+    ready: isReady(parts),
     isolated,
     clientAddress: options.clientAddress,
     leaderClientAddress: engine.hint.addressOf(raftStatus.leader),

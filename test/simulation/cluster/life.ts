@@ -3,7 +3,7 @@ import { Turns } from '../../../src/base/turns.js'
 import { BelievedClock, lookEveryMs } from '../../../src/node/engine/believed-clock.js'
 import { analysesBeside } from '../../../src/node/analysis/analyses.js'
 import { assess } from '../../../src/risk/index.js'
-import { createMachine } from '../../../src/state-machine/index.js'
+import { createMachine, type Machine } from '../../../src/state-machine/index.js'
 import { ClusterNode } from '../../../src/node/cluster-node.js'
 import { heldEntries } from '../../../src/node/recovery/peer-answers.js'
 import type { Clock, PeerHello, PeerMember, Peers } from '../../../src/node/ports/index.js'
@@ -48,6 +48,7 @@ export interface LifeParts {
 export interface Running {
   readonly node: ClusterNode
   readonly raft: ObservedRaft
+  readonly machine: Machine
 }
 
 /** Resolves when the node serves; rejects with what it cannot start for. */
@@ -140,7 +141,7 @@ export async function startLife(parts: LifeParts): Promise<Running> {
     failed: parts.failed,
   })
   await node.start()
-  return { node, raft }
+  return { node, raft, machine }
 }
 
 /** As compose.ts does: until the disk is sound the node hands out what is, and does nothing else. */

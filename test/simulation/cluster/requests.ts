@@ -119,7 +119,7 @@ export class Requests {
     const hinted = this.servers.find(({ id }) => id === this.hint)
     if (hinted !== undefined && this.random.chance(0.8)) return hinted
     // Who was removed, or never admitted, is on few people's lists.
-    const ready = this.servers.filter(({ node }) => node?.status().ready === true)
+    const ready = this.servers.filter(({ node }) => node?.isReady() === true)
     const isOnList = ready.length > 0 && this.random.chance(0.7)
     return this.random.pick(isOnList ? ready : this.servers)
   }

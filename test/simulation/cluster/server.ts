@@ -100,6 +100,11 @@ export class Server {
     return this.life?.running?.raft.status().role === 'leader'
   }
 
+  /** Of its state machine. */
+  get appliedIndex(): number | null {
+    return this.life?.running?.machine.status().appliedIndex ?? null
+  }
+
   get leader(): NodeId | null {
     return this.life?.running?.raft.status().leader ?? null
   }

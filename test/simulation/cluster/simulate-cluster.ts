@@ -339,14 +339,13 @@ class ClusterSimulation {
     // Who was removed need not hear of anything any more.
     const members = leader.configurations.flatMap(membersOf)
     const living = core.filter(({ id }) => members.includes(id))
-    const standings = living.map(({ node }) => node?.status())
     const certifies = withCheckpoint && canCertify(living)
     return (
-      standings.every(
-        (status) =>
-          status?.ready === true &&
-          status.machine.appliedIndex === this.oracles.committed.length &&
-          (isCertified(status) || !certifies),
+      living.every(
+        ({ node, appliedIndex }) =>
+          appliedIndex === this.oracles.committed.length &&
+          node?.isReady() === true &&
+          (!certifies || isCertified(node.audit.facts())),
       ) && this.watchers.every((watcher) => watcher.isUpToDate)
     )
   }
@@ -451,7 +450,7 @@ function canCertify(living: readonly Server[]): boolean {
 }
 
 /** The newest leaves too: only that of the checkpoint itself comes after them. */
-function isCertified({ audit }: NodeStatus): boolean {
+function isCertified(audit: NodeStatus['audit']): boolean {
   return audit === null || audit.certified?.size === audit.size - 1
 }
 

@@ -45,7 +45,7 @@ export class Watcher {
     const server = this.random.pick(this.servers)
     const { node, process } = server
     // As the API does: a node that was removed or knows no leader shows an old state.
-    if (node === null || process === null || !node.status().ready) {
+    if (node === null || process === null || !node.isReady()) {
       this.later()
       return
     }
