@@ -6,6 +6,7 @@ import {
   type HistoryVerdict,
   type Operation,
 } from '../linearizability/index.js'
+import { alarmCheck } from './alarms.js'
 import { electionTimeoutMs, type Arena } from './arena.js'
 import type { Check } from './check.js'
 import { logBound, memoryBound } from './bounds.js'
@@ -22,6 +23,8 @@ export interface PhaseChecks {
 
 export interface Evidence {
   readonly arena: Arena
+  /** Name of the nemesis. */
+  readonly nemesis: string
   readonly recorder: Recorder
   readonly watchers: readonly Watcher[]
   readonly paths: readonly string[]
@@ -53,6 +56,7 @@ export async function checkPhase(evidence: Evidence): Promise<PhaseChecks> {
       holds: ended.length === 0,
       fact: ended.length === 0 ? 'none' : ended.join(', '),
     },
+    alarmCheck(evidence.nemesis, arena.nodes),
   ]
   if (views === undefined) {
     const history = recorder.operations

@@ -82,6 +82,7 @@ async function underLoad(
   await readAll({ arena, people, recorder, random }, keys)
   const checked = await checkPhase({
     ...{ arena, recorder, watchers, endedBefore, memoryBefore },
+    nemesis: nemesis.name,
     paths: keys.all,
   })
   const counts = {

@@ -25,6 +25,7 @@ import {
   type ApplyContext,
   type ClusterConstants,
 } from './apply-context.js'
+import { isBasisOpen, mayChangeNodes } from './check-basis.js'
 import { auditLevel } from './features.js'
 import type { Command, CommittedCommand } from './commands.js'
 import { MultisetDigest, recordHash } from './state/digest.js'
@@ -91,6 +92,10 @@ export interface Machine {
    * consensus configuration, itself among them.
    */
   check(command: Command, verify: Verify, builds?: readonly MemberBuild[]): Check
+  /** An open change could alter what {@link check} says of this command (check-basis.ts). */
+  isBasisOpen(command: Command): boolean
+  /** This command could alter what {@link check} says of a Tick or a checkpoint, without an open change. */
+  mayChangeNodes(command: Command): boolean
   /** The refusal that the command would get as the next entry; no effect. */
   dryRun(command: Command, verify: Verify): Refusal | null
   /**
@@ -250,6 +255,16 @@ class ReplicatedMachine implements Machine {
         return this.checkBuilds(admitted.message, command, verify, builds)
       }
     }
+  }
+
+  isBasisOpen(command: Command): boolean {
+    return isBasisOpen(this.state, command)
+  }
+
+  mayChangeNodes(command: Command): boolean {
+    if (command.kind !== 'submit') return false
+    const read = this.readings.take(command, this.state.governance.featureLevel)
+    return read.kind === 'ok' && mayChangeNodes(read.reading.message)
   }
 
   dryRun(command: Command, verify: Verify): Refusal | null {

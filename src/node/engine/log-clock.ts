@@ -27,8 +27,10 @@ const startTickMs = 1000
 const idleAfterMs = 10_000
 /** A deadline that a round just missed is tried again after this. */
 const roundGapMs = 200
-/** A round without enough answers is given up after this; a command waits no longer for it. */
+/** A round without enough answers is given up after this. */
 const roundTimeoutMs = 500
+/** Commands wait for stamps until rounds have failed for this long. A leader without a majority steps down sooner. */
+const stampWaitMs = 3000
 /** A Tick that was proposed and not applied for this long is taken for lost. */
 const tickLostAfterMs = 2000
 /** Time held back for longer than this by the leader is stalling. */
@@ -57,6 +59,8 @@ interface LogClockPorts {
   readonly lastIndex: () => number
   /** Everything that is known to be committed has been applied here. */
   readonly isCaughtUp: () => boolean
+  /** As leader: the entries of earlier terms are applied. One of them may be a Tick that outdates all stamps. */
+  readonly hasAppliedInherited: () => boolean
   readonly machine: TimedMachine
   /** A majority of the nodes has said that it is so late. */
   readonly attested?: (ms: number) => void
@@ -80,8 +84,8 @@ export class LogClock {
   #seenTickIndex = 0
   /** Stamps for the next Tick must be made after this one, so it has to be applied first. */
   #proposed: { readonly afterTickIndex: number; readonly atMs: number } | null = null
-  /** No Tick was applied since the last round began. */
-  #isRoundFruitless = false
+  /** When the first of the latest rounds began that brought no Tick. */
+  #fruitlessSinceMs: number | null = null
   #lookedAtMs = Number.NEGATIVE_INFINITY
   #cancelLook: (() => void) | null = null
   #cancel: () => void = () => undefined
@@ -95,6 +99,7 @@ export class LogClock {
   leadershipChanged(leadership: Leadership): void {
     this.#leadership = leadership
     this.#proposed = null
+    this.#fruitlessSinceMs = null
     this.#doubt = null
     this.#endRound()
     this.#quietSinceMs = this.#ports.clock.monotonicMs()
@@ -106,11 +111,13 @@ export class LogClock {
   applied(): void {
     const { machine, clock, attested } = this.#ports
     const { lastTickIndex } = machine
+    // Commands that waited for the inherited entries ask again.
+    if (this.#round === null) this.#endRound()
     if (lastTickIndex !== this.#seenTickIndex) {
       attested?.(machine.logTime)
       this.#seenTickIndex = lastTickIndex
       this.#quietSinceMs = clock.monotonicMs()
-      this.#isRoundFruitless = false
+      this.#fruitlessSinceMs = null
       this.#look()
     } else if (this.#cancelLook === null && !this.#stopped) {
       const inMs = this.#lookedAtMs + lookGapMs - clock.monotonicMs()
@@ -119,15 +126,19 @@ export class LogClock {
     }
   }
 
-  /** Resolves when a command may be proposed: at once, unless log time is old and we lead. */
+  /**
+   * Resolves when a command may be proposed: at once, unless log time is old and we lead. Without stamps it gives
+   * up after a while, for it takes commands to replace dead voters.
+   */
   async beforeCommand(): Promise<void> {
-    const { logTime } = this.#ports.machine
-    if (!this.#leads() || this.#ports.clock.wallMs() - logTime <= idleAfterMs) return
-    if (this.#isTickInFlight()) return
-    await new Promise<void>((resolve) => {
-      this.#roundWaiters.push(resolve)
-      this.#startRound()
-    })
+    while (this.#needsTick()) {
+      await new Promise<void>((resolve) => {
+        this.#roundWaiters.push(resolve)
+        this.#startRound()
+      })
+      const sinceMs = this.#fruitlessSinceMs
+      if (sinceMs !== null && this.#ports.clock.monotonicMs() - sinceMs >= stampWaitMs) return
+    }
   }
 
   stampRequested(from: NodeId, request: { readonly id: number; readonly lastIndex: number }): void {
@@ -174,6 +185,12 @@ export class LogClock {
     return this.#leadership?.role === 'leader'
   }
 
+  #needsTick(): boolean {
+    const { clock, machine } = this.#ports
+    if (this.#stopped || !this.#leads() || this.#isTickInFlight()) return false
+    return clock.wallMs() - machine.logTime > idleAfterMs
+  }
+
   #isTickInFlight(): boolean {
     if (this.#proposed === null) return false
     const { afterTickIndex, atMs } = this.#proposed
@@ -184,9 +201,11 @@ export class LogClock {
   }
 
   #startRound(): void {
-    if (this.#round !== null || this.#stopped) return
-    this.#lastRoundAtMs = this.#ports.clock.monotonicMs()
-    this.#isRoundFruitless = true
+    if (this.#round !== null || this.#stopped || !this.#ports.hasAppliedInherited()) return
+    const now = this.#ports.clock.monotonicMs()
+    if (now - this.#lastRoundAtMs > stallMs) this.#fruitlessSinceMs = null
+    this.#fruitlessSinceMs ??= now
+    this.#lastRoundAtMs = now
     const round = this.#ask(this.#ports.machine.logTime)
     this.#round = round
     if (round.isComplete) this.#finish(round)
@@ -262,7 +281,7 @@ export class LogClock {
     const { clock, machine } = this.#ports
     const now = clock.monotonicMs()
     if (this.#round !== null) return Math.max(0, this.#lastRoundAtMs + roundTimeoutMs - now)
-    if (!pending.pending) return null
+    if (!pending.pending || !this.#ports.hasAppliedInherited()) return null
     if (this.#isTickInFlight()) return tickLostAfterMs
     const untilRegular = this.#lastRoundAtMs + this.#regularMs(pending) - now
     const untilDeadline =
@@ -274,7 +293,7 @@ export class LogClock {
   }
 
   #regularMs({ isUnhurried, startsWait }: TimedPending): number {
-    if (isUnhurried) return this.#isRoundFruitless ? unhurriedRetryMs : unhurriedTickMs
+    if (isUnhurried) return this.#fruitlessSinceMs === null ? unhurriedTickMs : unhurriedRetryMs
     return startsWait ? startTickMs : tickEveryMs
   }
 

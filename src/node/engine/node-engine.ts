@@ -138,7 +138,7 @@ export class NodeEngine {
     this.audit = new NodeAudit({
       options: { ...options, clock },
       leads: this.leads,
-      propose: this.submissions.propose,
+      propose: this.submissions.proposeInTurn,
       failed: fail,
     })
   }
@@ -265,6 +265,7 @@ export class NodeEngine {
     if (won) {
       this.readiness.becameLeader({ id: identity.nodeId, term, index: this.leadership.termStart })
     }
+    this.submissions.look()
     this.membership.leadershipChanged(next)
     this.logClock.leadershipChanged(next)
     this.audit.leadershipChanged()
@@ -274,6 +275,7 @@ export class NodeEngine {
 
   #appliedUpTo(index: number): void {
     this.loop.push({ kind: 'applied', index: logIndex(index) })
+    this.submissions.look()
     this.logClock.applied()
     this.audit.applied()
     this.membership.applied()
@@ -320,6 +322,7 @@ function createNodeLogClock(parts: NodeLogClockParts): LogClock {
     },
     lastIndex: () => raft.status().lastIndex,
     isCaughtUp: () => appliedIndex() >= raft.status().commitIndex,
+    hasAppliedInherited: () => appliedIndex() >= leadership.termStart,
     machine,
     attested: (ms) => {
       clockTrust?.attested(ms)

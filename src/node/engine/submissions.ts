@@ -3,6 +3,8 @@
  * pre-check refuses what every node would refuse, and finds what has been said before. The rest goes into the log, and
  * is answered by the entry of its own index *and* term. Whatever else happens to it is an unknown outcome, and the
  * caller sends the same bytes again (they are applied once).
+ *
+ * Noise in the log accuses the leader, so an honest one appends nothing whose check an unapplied entry could overturn.
  */
 import { levelOfSafeguards } from '../../approval/index.js'
 import { CountersignError, type ErrorCode, type Refusal } from '../../base/errors.js'
@@ -16,6 +18,7 @@ import {
 import { decodeCommand, encodeCommand } from '../../wire/index.js'
 import type { ClusterNodeOptions } from '../cluster-node-options.js'
 import type { ProposalsRefused } from '../ports/index.js'
+import { AppendGate } from './append-gate.js'
 import { KeyBudgets } from './key-budgets.js'
 import type { Latencies } from './latencies.js'
 import {
@@ -60,6 +63,9 @@ export class Submissions {
   /** What this node put into the log itself, by the very payload object that the log keeps. */
   readonly #commands = new WeakMap<Uint8Array, Command>()
   readonly #budgets: KeyBudgets
+  readonly #gate = new AppendGate()
+  /** Commands on their way through the log that could make a later Tick or checkpoint invalid. */
+  readonly #unsettling = new Set<Command>()
   #lastId = 0
   #refused = { notLeader: 0, bytesWaiting: 0, commandsWaiting: 0 }
   #heldBack: string | null = null
@@ -76,6 +82,11 @@ export class Submissions {
     const cameMs = options.clock.monotonicMs()
     await leaderWait.untilKnown()
     let result = options.admitForged ? null : this.#answerAtOnce(command)
+    while (result === 'too early') {
+      this.#checkRoom()
+      await this.#gate.pass(this.#isCurrent, () => Promise.resolve())
+      result = this.#answerAtOnce(command)
+    }
     if (result === null) {
       if (!leadership.leads) throw hint.notLeader()
       await logClock.beforeCommand()
@@ -86,17 +97,10 @@ export class Submissions {
     return { ...result, refusal: options.machine.reads.explained(command, result.refusal) }
   }
 
-  /** Puts it into the log as it is: what this node has made and checked itself. */
+  /** Puts it into the log as it is, unchecked. */
   readonly propose = async (command: Command): Promise<CommandResult> => {
-    const { options, isStopping, push } = this.#parts
-    if (isStopping()) throw nodeStopping()
-    if (this.size >= options.limits.commandsInFlightMax) {
-      this.#refused.commandsWaiting += 1
-      throw new CountersignError(
-        'BUSY',
-        `${String(this.size)} commands are waiting on this node. Retry in a moment.`,
-      )
-    }
+    const { options, push } = this.#parts
+    this.#checkRoom()
     // An entry names its level, so that an older build never applies it by the older rules.
     const { featureLevel } = options.machine
     const payload = encodeCommand(
@@ -112,18 +116,42 @@ export class Submissions {
     })
   }
 
+  /** Appends a Tick, a checkpoint or a checked message, once no unapplied entry can make it noise. */
+  readonly proposeInTurn = async (command: Command): Promise<CommandResult> => {
+    const { options, leadership, hint } = this.#parts
+    this.#checkRoom()
+    return this.#gate.pass(
+      () => this.#isSettledFor(command),
+      async (hasWaited) => {
+        if (!leadership.leads) {
+          this.#refused.notLeader += 1
+          throw hint.notLeader()
+        }
+        if (command.kind !== 'submit' || hasWaited) this.#checkAgain(command)
+        if (command.kind === 'tick' || options.machine.mayChangeNodes(command)) {
+          this.#unsettling.add(command)
+        }
+        try {
+          return await this.propose(command)
+        } finally {
+          this.#unsettling.delete(command)
+          this.#gate.look()
+        }
+      },
+    )
+  }
+
   /** Nobody waits for a Tick: one that is lost is followed by the next. */
   proposeTick(tick: Command): void {
-    const { machine, verify, log } = this.#parts.options
-    const found = machine.check(tick, verify, this.#builds())
-    const isTooHigh = found.kind === 'noise' && found.refusal.code === 'LEVEL_UNSUPPORTED'
-    const why = isTooHigh ? found.refusal.message : null
-    if (why !== null && why !== this.#heldBack) log.warn({ why }, 'log time has stopped')
-    this.#heldBack = why
-    if (why !== null) return
-    this.propose(tick).catch((error: unknown) => {
-      log.debug({ code: CountersignError.from(error).code }, 'tick not committed')
+    this.proposeInTurn(tick).catch((error: unknown) => {
+      const { code } = CountersignError.from(error)
+      this.#parts.options.log.debug({ code }, 'tick not committed')
     })
+  }
+
+  /** Entries were applied, or the leadership has changed. */
+  look(): void {
+    this.#gate.look()
   }
 
   /** What the core made of a proposal. */
@@ -168,11 +196,12 @@ export class Submissions {
   close(): void {
     rejectAll(this.#proposed, nodeStopping)
     rejectAll(this.#appended, () => unknownOutcome('this node stopped'))
+    this.#gate.look()
   }
 
   /** Commands that wait for their answer. */
   get size(): number {
-    return this.#proposed.size + this.#appended.size
+    return this.#proposed.size + this.#appended.size + this.#gate.size
   }
 
   /** Not put into the log, by reason. */
@@ -185,11 +214,53 @@ export class Submissions {
     return this.#parts.leadership.leads ? this.#heldBack : null
   }
 
+  #checkRoom(): void {
+    const { options, isStopping } = this.#parts
+    if (isStopping()) throw nodeStopping()
+    if (this.size < options.limits.commandsInFlightMax) return
+    this.#refused.commandsWaiting += 1
+    throw new CountersignError(
+      'BUSY',
+      `${String(this.size)} commands are waiting on this node. Retry in a moment.`,
+    )
+  }
+
+  /** The entries of earlier leaders are applied here, or nothing will be appended anyway. */
+  readonly #isCurrent = (): boolean => {
+    const { leadership, appliedIndex, isStopping } = this.#parts
+    return isStopping() || !leadership.leads || appliedIndex() >= leadership.termStart
+  }
+
+  #isSettledFor(command: Command): boolean {
+    const { options, leadership, isStopping } = this.#parts
+    if (isStopping() || !leadership.leads) return true
+    if (!this.#isCurrent()) return false
+    if (this.#proposed.size + this.#appended.size === 0) return true
+    const isExposed = (earlier: Command): boolean =>
+      earlier.kind === 'submit' || command.kind === 'tick'
+    if (command.kind !== 'submit' && [...this.#unsettling].some(isExposed)) return false
+    return !options.machine.isBasisOpen(command)
+  }
+
+  /** Throws when the command has become noise. A client then sends its message again, and is told why. */
+  #checkAgain(command: Command): void {
+    const { machine, verify, log } = this.#parts.options
+    const found = machine.check(command, verify, this.#builds())
+    const refusal = found.kind === 'noise' ? found.refusal : null
+    if (command.kind === 'tick') {
+      const why = refusal?.code === 'LEVEL_UNSUPPORTED' ? refusal.message : null
+      if (why !== null && why !== this.#heldBack) log.warn({ why }, 'log time has stopped')
+      this.#heldBack = why
+    }
+    // A majority has signed more leaves than this node has made: only the entry shows whether it has diverged.
+    if (refusal !== null && refusal.code !== 'DIVERGED') throw busy()
+  }
+
   #proposeWithinBudget(command: Command): Promise<CommandResult> {
     const { options, leadership, appliedIndex } = this.#parts
     if (command.kind !== 'submit' || options.admitForged) return this.propose(command)
     return this.#budgets.spend(command, {
-      append: () => this.propose(command),
+      append: () => this.proposeInTurn(command),
       dryRun: () => {
         const refusal = options.machine.dryRun(command, options.verify)
         if (refusal === null) return null
@@ -199,8 +270,8 @@ export class Submissions {
     })
   }
 
-  /** Null: it has to go through the log. */
-  #answerAtOnce(command: Command): CommandResult | null {
+  /** Null: it has to go through the log. `too early`: this leader has yet to apply what it inherited. */
+  #answerAtOnce(command: Command): CommandResult | 'too early' | null {
     const { options, leadership, appliedIndex, hint } = this.#parts
     const found = options.machine.check(command, options.verify, this.#builds())
     if (found.kind === 'append') return null
@@ -209,7 +280,7 @@ export class Submissions {
     if (found.refusal.code === 'LEVEL_UNSUPPORTED' && !leadership.leads) throw hint.notLeader()
     if (codesOfLag.has(found.refusal.code)) {
       if (!leadership.leads) throw hint.notLeader()
-      if (appliedIndex() < leadership.termStart) return null
+      if (appliedIndex() < leadership.termStart) return 'too early'
     }
     return this.#refusedBeforeLog(command, found.refusal)
   }

@@ -167,6 +167,8 @@ interface Held {
   readonly term: Term
   readonly session: number
   readonly index: LogIndex
+  /** Acknowledged on earlier streams. A disk cannot go back under a stream that stands. */
+  readonly earlier: LogIndex
 }
 
 interface SetBackPorts {
@@ -216,14 +218,15 @@ export class SetBackMembers {
     // An answer of an earlier stream may come late.
     if (isSameTerm && session < held.session) return
     const acknowledged = isSameTerm ? held.index : logIndex(0)
+    const earlier = isSameTerm && session === held.session ? held.earlier : acknowledged
     if (result.kind === 'matched') {
       const index = logIndex(Math.max(acknowledged, result.matchIndex))
-      this.#held.set(from, { term, session, index })
+      this.#held.set(from, { term, session, index, earlier })
       return
     }
     const holds = result.hintIndex
-    if (holds >= acknowledged) return
-    this.#held.set(from, { term, session, index: holds })
+    if (holds >= earlier) return
+    this.#held.set(from, { term, session, index: holds, earlier: holds })
     this.#found(from, { lastTerm: term, lastIndex: acknowledged }, holds)
   }
 

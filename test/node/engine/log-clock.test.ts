@@ -1,3 +1,4 @@
+import { setImmediate as turn } from 'node:timers/promises'
 import t from 'tap'
 import type { Command } from '../../../src/state-machine/index.js'
 import { LogClock } from '../../../src/node/engine/log-clock.js'
@@ -13,6 +14,7 @@ class Fixture {
   readonly clock = new ManualClock()
   /** The clock of the node under test is ahead of the others by so much. */
   aheadMs = 0
+  hasAppliedInherited = true
   readonly ownClock = {
     monotonicMs: this.clock.monotonicMs,
     wallMs: () => this.clock.wallMs() + this.aheadMs,
@@ -79,6 +81,7 @@ class Fixture {
       sendStamp: (_to, stamp) => this.sent.push(stamp.envelope),
       lastIndex: () => 10,
       isCaughtUp: () => true,
+      hasAppliedInherited: () => this.hasAppliedInherited,
       machine: this.machine,
       propose: (tick) => this.ticks.push(tick),
       distrustLeader: (why) => this.distrusted.push(why),
@@ -161,14 +164,40 @@ await t.test(
   },
 )
 
-await t.test('a round without answers lets the command go on', async (t) => {
+await t.test('without answers a command waits three seconds, the next ones a round', async (t) => {
   const at = new Fixture()
   at.lead()
   at.clock.pass(60_000)
-  const waiting = at.logClock.beforeCommand()
-  at.clock.pass(500)
-  await waiting
+  for (const expectedMs of [3000, 500]) {
+    const state = { isReady: false }
+    void at.logClock.beforeCommand().then(() => (state.isReady = true))
+    const fromMs = at.clock.nowMs
+    while (!state.isReady) {
+      at.clock.pass(100)
+      await turn()
+    }
+    t.equal(at.clock.nowMs - fromMs, expectedMs)
+  }
   t.same(at.ticks, [])
+})
+
+await t.test('a new leader asks for stamps only after the Tick that it inherited', async (t) => {
+  const at = new Fixture()
+  at.machine.pending = true
+  at.hasAppliedInherited = false
+  at.clock.pass(60_000)
+  at.lead()
+  const waiting = at.logClock.beforeCommand()
+  at.clock.pass(5000)
+  t.same(at.requests, [])
+  Object.assign(at.machine, { lastTickIndex: 7, logTime: startMs + 1000 })
+  at.hasAppliedInherited = true
+  at.logClock.applied()
+  await turn()
+  t.match(at.requests, [{ lastIndex: 7 }, { lastIndex: 7 }])
+  at.logClock.stampReceived('b', { id: 1, envelope: at.stampOf('b') })
+  await waiting
+  t.equal(at.ticks.length, 1)
 })
 
 await t.test('fresh log time, or no leadership: a command goes at once', async (t) => {

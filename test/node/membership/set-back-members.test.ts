@@ -69,6 +69,12 @@ await t.test('no report is made of', (t) => {
       [3, 1, matched(20)],
       [5, 2, rejected(20, 8)],
     ],
+    'a rejection that is repeated after the entries have arrived': [
+      [3, 1, matched(5)],
+      [3, 2, rejected(9, 5)],
+      [3, 2, matched(20)],
+      [3, 2, rejected(9, 5)],
+    ],
     'an answer that comes late, of the stream before': [
       [3, 1, matched(5)],
       [3, 2, matched(20)],

@@ -18,6 +18,7 @@ import { examined, rots, rotten, storedLogOf, type Rot, type StoredLog } from '.
 const snapshotFile = /(\d{16})\.snapshot$/
 
 export class DiskDamage {
+  wasStruck = false
   private readonly disk: SimDisk
   private readonly identity: Identity
   private readonly random: SeededRandom
@@ -38,6 +39,7 @@ export class DiskDamage {
   strike(): Rot | 'a snapshot rots' | null {
     const { disk, random, identity } = this
     if (this.stored !== null) return null
+    this.wasStruck = true
     const sound = storedLogOf(disk.log, identity, disk.snapshots.latest())
     if (random.chance(0.25) && this.spoilSnapshot()) {
       this.stored = sound

@@ -79,6 +79,7 @@ export async function startLife(parts: LifeParts): Promise<Running> {
     members: () => membersOf(raft.status().configuration),
     links: () => peers.links(),
     asksNobody: options.mutant === 'a level is raised whoever knows it',
+    misjudges: options.mutant === 'one node judges signatures differently',
   })
   const clock = believedClock(parts)
   const rng = random.fork()

@@ -9,6 +9,7 @@ import type { Applied, Command, Machine } from '../../../src/state-machine/index
 import type { PeerLink } from '../../../src/node/ports/index.js'
 import type { NodeId } from '../../../src/raft/index.js'
 import { OracleViolation } from '../oracles.js'
+import { checkNotForged } from './alarm-oracle.js'
 import type { AuditOracle } from './audit-oracle.js'
 import type { Ledger } from './ledger.js'
 import type { LogTimeOracle, LogTimes } from './log-time-oracle.js'
@@ -27,6 +28,8 @@ export interface Observed {
   readonly links: () => readonly PeerLink[]
   /** A leader that asks nobody: for a mutant. */
   readonly asksNobody: boolean
+  /** A node takes good signatures for forged ones: for a mutant. */
+  readonly misjudges: boolean
 }
 
 /** The ledger hears of an entry before any watcher does. */
@@ -38,6 +41,7 @@ export function observeMachine(machine: Machine, observed: Observed): void {
     if (featureLevel > build) throw tooOld(featureLevel, build)
     ledger.applied(name, index, applied.digest, applied.events)
     audit.applied(index, applied)
+    if (!observed.misjudges) checkNotForged(name, index, applied)
     return applied
   }
   const apply = machine.apply.bind(machine)

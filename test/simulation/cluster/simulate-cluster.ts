@@ -3,7 +3,6 @@
  * faults in which only safety is asked for, then a healed majority that must commit and converge.
  * Rejects with what an oracle found, with the seed and every option in front.
  */
-import { pino } from 'pino'
 import { featureLevelMax } from '../../../src/approval/index.js'
 import { checkHistory, type Operation } from '../../../cluster/linearizability/index.js'
 import type { NodeStatus, PeerHello } from '../../../src/node/ports/index.js'
@@ -13,6 +12,7 @@ import { EventDigest } from '../digest.js'
 import { Oracles, OracleViolation } from '../oracles.js'
 import { SeededRandom } from '../random.js'
 import { Schedule } from '../schedule.js'
+import { alarmedLog } from './alarm-oracle.js'
 import { AuditOracle } from './audit-oracle.js'
 import { ClusterFaults } from './cluster-faults.js'
 import { ClusterHistory } from './cluster-history.js'
@@ -155,7 +155,10 @@ class ClusterSimulation {
       audit: this.audit,
       founded,
       verify: options.mutant === 'a verifier that accepts everything' ? () => true : people.verify,
-      log: pino({ level: 'silent' }),
+      log: alarmedLog(
+        () => this.servers.some(({ damage }) => damage.wasStruck),
+        (thrown) => world.violated(thrown),
+      ),
       rare: this.rare,
       count: (what) => this.counts.set(what, (this.counts.get(what) ?? 0) + 1),
       violated: (thrown) => {

@@ -1,0 +1,35 @@
+/** An alarm must mean something: a node raises none that the fault of the run does not explain. */
+import type { Check } from './check.js'
+
+interface Alarm {
+  /** Matches a line of a node's log. */
+  readonly line: RegExp
+  /** The nemeses that really cause it. */
+  readonly causes: readonly string[]
+}
+
+const alarms: Readonly<Record<string, Alarm>> = {
+  // The released build of a mixed cluster may write a Tick that has become stale.
+  forgery: { line: /wrote an unchecked command/, causes: ['mixed-version'] },
+  damage: { line: /_DAMAGED|GUARD_LOST/, causes: ['byte-flip'] },
+  'a fork': { line: /DIVERGED|_CONTRADICTED|RAFT_SAFETY_VIOLATION/, causes: [] },
+  'an older disk': { line: /_SET_BACK/, causes: ['image-back', 'copied-folder'] },
+  'a copy': { line: /NODE_COPIED/, causes: ['copied-folder'] },
+}
+
+interface LoggingNode {
+  readonly id: string
+  log(): string
+}
+
+export function alarmCheck(nemesis: string, nodes: readonly LoggingNode[]): Check {
+  const unexplained = Object.entries(alarms).filter(([, { causes }]) => !causes.includes(nemesis))
+  const raised = nodes.flatMap((node) => {
+    const lines = node.log().split('\n')
+    return unexplained.flatMap(([name, { line }]) => {
+      const said = lines.find((each) => line.test(each))
+      return said === undefined ? [] : [`${node.id} reports ${name}: ${said}`]
+    })
+  })
+  return { name: 'no false alarm', holds: raised.length === 0, fact: raised[0] ?? 'none' }
+}
