@@ -4,6 +4,7 @@ import { recipientsOf, signAsync, type CountersignClient } from '../../client/in
 import { isOfDrill } from '../../approval/index.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
 import { shortCode } from '../../signing/index.js'
+import type { DiffView } from '../../state-machine/index.js'
 import {
   explainUnsatisfiable,
   lookUpRequesters,
@@ -21,6 +22,14 @@ import { decisionQuestion, proposalQuestion, signatoryLines } from '../present/r
 import { refuseProductionChange } from '../restore/drill.js'
 import type { Session } from '../session.js'
 import { sourceOf, withdrawOvertaken, type EarlierChange } from '../settings/earlier-imports.js'
+import {
+  quotaLines,
+  quotaNext,
+  quotaUsedUp,
+  readQuota,
+  resumeNext,
+  type Quota,
+} from '../settings/import-quota.js'
 import { planImport, planLines, type ImportPlan, type Wish } from '../settings/plan-import.js'
 import { leftOutLines, type LeftOut } from '../settings/read-folder.js'
 import {
@@ -29,7 +38,12 @@ import {
   readSettings,
   type PlacingOptions,
 } from '../settings/read-settings.js'
-import { onBaseOf, prepareChanges, type Prepared } from '../settings/prepare-changes.js'
+import {
+  onBaseOf,
+  prepareChanges,
+  splitDifferences,
+  type Prepared,
+} from '../settings/prepare-changes.js'
 import { maskSecrets, pathsWithSecrets, secretLines } from '../settings/secrets.js'
 import { escapeLine } from '../terminal-text.js'
 
@@ -139,14 +153,14 @@ interface Task {
 async function importOnce(session: Session, client: CountersignClient, task: Task): Promise<void> {
   const { output } = session
   const { wish, options, done } = task
-  const { plan, prepared, secrets } = await prepare(session, client, task)
+  const { plan, prepared, differences, secrets, quota, needed } = await prepare(
+    session,
+    client,
+    task,
+  )
   const { overtaken } = plan
   const writers = new Map(plan.entries.map(({ path, changeId }) => [path, changeId]))
-  const verified = await verifiedDiff(session, {
-    diff: plan.differences,
-    base: plan.differences,
-    writers,
-  })
+  const verified = await verifiedDiff(session, { diff: differences, base: differences, writers })
   const shown = maskSecrets(verified, secrets)
   const result = (): object => ({
     ...{ below: wish.origin.below, same: plan.same, waiting: plan.waiting },
@@ -162,6 +176,7 @@ async function importOnce(session: Session, client: CountersignClient, task: Tas
     '',
     ...prepared.flatMap((each) => each.remarks),
     ...secretLines(secrets),
+    ...quotaLines(quota, needed),
   ]
   const nothing =
     plan.waiting === 0
@@ -196,6 +211,10 @@ async function importOnce(session: Session, client: CountersignClient, task: Tas
   await proposeAll(session, client, prepared, done.changes)
   if (session.options.yes === true && prepared.length > 0) {
     await withdrawOlderRuns(session, client, { wish, done })
+  }
+  if (prepared.length < needed) {
+    output.note(...doneLines(done))
+    throw quotaUsedUp(quota, needed)
   }
   output.result(result(), () => [...(done.changes.length > 0 ? [] : [nothing]), ...doneLines(done)])
 }
@@ -232,6 +251,11 @@ function doneLines({ changes, withdrawn }: Done): readonly string[] {
 interface Ready {
   readonly plan: ImportPlan
   readonly prepared: readonly Prepared[]
+  /** What these write. */
+  readonly differences: readonly DiffView[]
+  /** How many changes the whole import takes. Those that the quota has no room for are not prepared. */
+  readonly needed: number
+  readonly quota: Quota
   /** Paths whose secrets would be stored in plain text. */
   readonly secrets: ReadonlySet<string>
 }
@@ -244,19 +268,21 @@ async function prepare(
 ): Promise<Ready> {
   const { origin, sealFor } = wish
   const plan = await planImport(client, { ...wish, alsoSecret })
-  const { differences, entries, overtaken } = plan
-  if (differences.length === 0) return { plan, prepared: [], secrets: new Set() }
-  const prepared = await prepareChanges(
-    session,
-    onBaseOf(entries, origin.below, client),
-    differences,
-    { ...options, origin, freesQuota: overtaken.length > 0 },
-  )
+  const { entries, overtaken } = plan
+  const batches = splitDifferences(plan.differences, options.perChange)
+  const needed = batches.length
+  const quota = await readQuota(session, client, overtaken.length)
+  if (needed > 0 && quota.room === 0) throw quotaUsedUp(quota, needed)
+  const most = options.dryRun === true ? needed : quota.room
+  const prepared = await prepareChanges(session, onBaseOf(entries, origin.below, client), batches, {
+    ...{ ...options, most, origin, freesQuota: overtaken.length > 0 },
+  })
+  const differences = batches.slice(0, most).flat()
   const reports = prepared.map(({ risk }) => risk)
   const secrets = pathsWithSecrets(differences, reports)
   // The nodes know more forms of secrets than this program.
   const isSealable = sealFor.length > 0 && [...secrets].some((path) => !alsoSecret.has(path))
-  if (!isSealable) return { plan, prepared, secrets }
+  if (!isSealable) return { plan, prepared, differences, secrets, quota, needed }
   return prepare(session, client, { wish, options, done: { changes: [], withdrawn: [] } }, secrets)
 }
 
@@ -290,7 +316,7 @@ async function proposeAll(
     const error = CountersignError.from(thrown)
     const sent = `${String(changes.length - before)} of ${String(prepared.length)} changes are proposed`
     const { message, next: first } = explain(error)
-    const next = `${first} Then run the import again: it continues where it stopped.`
+    const next = `${error.code === 'QUOTA_EXCEEDED' && error.details['quota'] !== 'perDay' ? quotaNext : first} ${resumeNext}`
     const details = { ...error.details, next }
     throw new CountersignError(error.code, `${message} (${sent})`, { details, cause: error })
   }

@@ -1,4 +1,5 @@
 /** What an import would do now: files beside what is in effect, and beside what waits for approval. */
+import { groupedBy } from '../../base/grouped-by.js'
 import { sealValue, type CountersignClient, type SealTarget } from '../../client/index.js'
 import { canonicalText } from '../../signing/index.js'
 import type { DiffView, EntryView } from '../../state-machine/index.js'
@@ -81,9 +82,13 @@ export async function planImport(client: CountersignClient, wish: Wish): Promise
   const old = new Set(earlier.filter((each) => isOvertaken(each, lines, isUnread)))
   const overtaken = [...old].filter(({ change }) => isUntouched(change))
   const remaining = earlier.filter((each) => !overtaken.includes(each))
+  const waitingAt = groupedBy(
+    remaining.flatMap(({ written }) => [...written]),
+    ([path]) => path,
+  )
   const linesWaiting = (path: string): readonly string[] =>
-    remaining
-      .flatMap(({ written }) => written.get(path) ?? [])
+    (waitingAt.get(path) ?? [])
+      .map(([, line]) => line)
       .filter((line) => isSameOrSealed(line, lines.get(path) ?? ''))
   const differences = wanted.filter(({ path }) => linesWaiting(path).length === 0)
   return {

@@ -24,7 +24,8 @@ export interface Prepared extends Questioned {
 
 interface Wanted {
   readonly title: string
-  readonly perChange: number
+  /** Only the first so many are prepared. */
+  readonly most: number
   readonly reason?: string
   readonly model?: string
   readonly requestedBy?: readonly string[]
@@ -59,16 +60,15 @@ export function onBaseOf(
 export async function prepareChanges(
   session: Session,
   client: CountersignClient,
-  differences: readonly DiffView[],
-  { title, perChange, reason, model, requestedBy = [], origin, freesQuota }: Wanted,
+  batches: readonly (readonly DiffView[])[],
+  { title, most, reason, model, requestedBy = [], origin, freesQuota }: Wanted,
 ): Promise<readonly Prepared[]> {
   const { output } = session
   const { signer } = await session.signer()
   const author = await session.author()
-  const batches = batchesOf(differences.map(opOf), perChange)
-  const byPath = new Map(differences.map((item) => [item.path, item]))
   const prepared: Prepared[] = []
-  for (const [index, ops] of batches.entries()) {
+  for (const [index, written] of batches.slice(0, most).entries()) {
+    const ops = written.map(opOf)
     const place = batches.length === 1 ? '' : ` (${String(index + 1)} of ${String(batches.length)})`
     output.progress(`checking${place}`)
     const request = {
@@ -76,7 +76,6 @@ export async function prepareChanges(
       ...(reason !== undefined && { reason }),
       ...(model !== undefined && { provenance: { model, tool: 'countersign import' } }),
     }
-    const written = ops.flatMap(({ path }) => byPath.get(path) ?? [])
     const changeId = await nextIdOf(client, written, { ...origin, person: author.person })
     const next = changeId === undefined ? undefined : { changeId }
     const { message } = await composeChange(client, request, author, next)
@@ -102,6 +101,18 @@ export async function prepareChanges(
     })
   }
   return prepared
+}
+
+/** The differences of each change. */
+export function splitDifferences(
+  differences: readonly DiffView[],
+  perChange: number,
+): readonly (readonly DiffView[])[] {
+  let end = 0
+  return batchesOf(differences.map(opOf), perChange).map(({ length }) => {
+    end += length
+    return differences.slice(end - length, end)
+  })
 }
 
 function opOf({ path, after }: DiffView): ProposedOp {

@@ -1,0 +1,46 @@
+/** An import that needs more changes than its author may have open is proposed in several runs. */
+import { CountersignError } from '../../base/errors.js'
+import type { CountersignClient } from '../../client/index.js'
+import type { Session } from '../session.js'
+
+export interface Quota {
+  /** Open changes that one person may have. */
+  readonly most: number
+  /** How many more the author may open. */
+  readonly room: number
+}
+
+/** `withdrawing`: open changes of the author that the import withdraws first. */
+export async function readQuota(
+  session: Session,
+  client: CountersignClient,
+  withdrawing: number,
+): Promise<Quota> {
+  const { genesis } = await session.cluster()
+  const { person } = await session.author()
+  const { value: open } = await client.listChanges({ author: person, states: ['OPEN', 'APPROVED'] })
+  const most = genesis.limits.openChangesPerPerson
+  return { most, room: Math.max(0, most - open.length + withdrawing) }
+}
+
+/** Said before anything is signed. */
+export function quotaLines({ most, room }: Quota, changes: number): readonly string[] {
+  if (changes <= room) return []
+  return [
+    `The import needs ${String(changes)} changes. You may have ${String(most)} open at a time, so one run proposes only the first ${String(room)}.`,
+    '  Run it again when they are approved. A larger --per-change needs fewer changes.',
+  ]
+}
+
+export const quotaNext =
+  'Have your open changes approved: `countersign changes --open` lists them, and `countersign approve` takes many at once.'
+
+export const resumeNext = 'Then run the import again: it continues where it stopped.'
+
+export function quotaUsedUp({ most, room }: Quota, changes: number): CountersignError {
+  return new CountersignError(
+    'QUOTA_EXCEEDED',
+    `The import is not complete: you may have ${String(most)} open changes. (${String(room)} of ${String(changes)} changes are proposed)`,
+    { details: { next: `${quotaNext} ${resumeNext}` } },
+  )
+}
