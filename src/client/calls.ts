@@ -55,7 +55,7 @@ export async function callUntilAnswered<Request, Response>(
   const bytes = toBuffer(method.request.encode(request))
   const endAtMs = performance.now() + plan.deadlineMs
   // Time for others is kept back only where others may be asked.
-  const attemptMs = isOnly(plan)
+  let attemptMs = isOnly(plan)
     ? plan.deadlineMs
     : Math.min(Math.max(plan.deadlineMs / 3, 500), 5_000)
   const backoff = backoffOf({ backoffMs, search })
@@ -77,6 +77,7 @@ export async function callUntilAnswered<Request, Response>(
       isOnly(plan) ||
       search.isGiven(address) ||
       (await connections.settled(client, Math.min(hintMs, leftMs)))
+    const beganAtMs = performance.now()
     const outcome = await connections.callerOn(client).attempt(method.path, bytes, {
       address,
       // Without a connection it only says why.
@@ -112,6 +113,8 @@ export async function callUntilAnswered<Request, Response>(
       connections.drop(address, client)
       if (plan.target === 'leader') connections.warmOthers(search.addresses, address)
       search.failed(address)
+      // The one address may be a balancer, so a new connection is worth a try; or its node is slow, and needs longer.
+      if (search.isOneAddress && performance.now() - beganAtMs > attemptMs / 2) attemptMs *= 2
       // The first loss is no reason to back off: the next node holds the call until it knows a leader.
       if (isFirstFailure && !search.isOneAddress) continue
     } else if (later.has(error.error.code)) {

@@ -1,6 +1,7 @@
 /** How much of a call's time one attempt gets. */
 import type { Client } from '@grpc/grpc-js'
 import t from 'tap'
+import { CountersignError } from '../../src/base/errors.js'
 import { Caller } from '../../src/client/call-stream.js'
 import { callUntilAnswered, type Attempts, type CallPlan } from '../../src/client/calls.js'
 import type { Method } from '../../src/wire/index.js'
@@ -46,3 +47,30 @@ await t.test(
     t.ok((await attemptMs({ address: 'a:1' })) > 3_000_000)
   },
 )
+
+await t.test('the only address gets more time after an attempt ran out of it', async (t) => {
+  let nowMs = 0
+  t.capture(performance, 'now', () => nowMs)
+  const givenMs: number[] = []
+  const attempt = (_path: string, _bytes: Uint8Array, { deadlineMs }: { deadlineMs: number }) => {
+    givenMs.push(deadlineMs)
+    nowMs += Math.min(deadlineMs, 5_000)
+    const error = new CountersignError('UNREACHABLE', 'No answer.')
+    return deadlineMs < 5_000
+      ? { kind: 'failed', error: { kind: 'lost', error, wasSent: true } }
+      : { kind: 'answered', bytes: new Uint8Array() }
+  }
+  const nothing = () => undefined
+  const attempts = {
+    connections: { to: nothing, drop: nothing, callerOn: () => ({ attempt }) },
+    search: {
+      ...{ addresses: ['a:1'], isOneAddress: true, forAny: () => 'a:1', isGiven: () => true },
+      ...{ answered: nothing, failed: nothing },
+    },
+    backoffMs: { min: 1, max: 1 },
+  } as unknown as Attempts
+  const { signal } = new AbortController()
+  const plan = { isWrite: false, deadlineMs: 9_000, signal, traceparent: '' }
+  await callUntilAnswered(attempts, method, null, { ...plan, target: 'any' })
+  t.same(givenMs, [3_000, 6_000])
+})
