@@ -4,18 +4,32 @@ import { atOnce } from '../../src/base/steps.js'
 import { analysesBeside } from '../../src/node/analysis/analyses.js'
 import { assess } from '../../src/risk/index.js'
 import { encodeDetached, type Json } from '../../src/signing/index.js'
+import { AuditedWorld, quorum } from './audited-world.js'
 import { storedCopyOf } from './stored-copy.js'
-import { World, minute } from './world.js'
+import { minute } from './world.js'
 
-const quorum = ['bob', 'carol']
-const world = new World()
+const world = new AuditedWorld(
+  {
+    prod: {
+      bake: { for: '1s' },
+      rollback: { plan: 'inverse', by: [{ count: 1, group: 'operators' }] },
+    },
+  },
+  11,
+)
 world.tick(minute)
 
 const hundredsOf = (folder: string, from: number, value: Json): Record<string, Json> =>
   Object.fromEntries(
     Array.from({ length: 200 }, (_, n) => [`${folder}/key-${String(from + n)}-weight`, value]),
   )
-const carry = (set: Record<string, Json>) => world.carry({ by: 'alice', set }, quorum)
+function carry(set: Record<string, Json>) {
+  const carried = world.carry({ by: 'alice', set }, quorum)
+  // Its bake begins with one Tick and ends with the next.
+  world.tick(minute)
+  world.tick(minute)
+  return carried
+}
 
 // A large change that was rolled back, then an import that is larger than all budgets.
 carry(hundredsOf('/prod/old', 0, 1))
@@ -30,6 +44,8 @@ for (let n = 0; n < 110; n++) {
 const { bytes, ...detached } = encodeDetached('x'.repeat(80_000), '11'.repeat(16))
 const ops = [{ action: 'put', path: '/prod/zone/banner', detached }] as const
 world.carry({ by: 'alice', ops, detached: [bytes] }, quorum)
+world.tick(minute)
+world.tick(minute)
 
 const proposal = (set: Record<string, Json>) => world.proposeCommand({ by: 'alice', set })
 const subjectOf = (set: Record<string, Json>) =>
@@ -85,4 +101,10 @@ await t.test('a snapshot that replaces the state ends the reading', async (t) =>
   const applied = { index: world.index, digest: world.machine.recomputeDigest() }
   machine.replaceState(world.machine.records(), applied)
   t.same(steps.next(), { done: true, value: undefined })
+})
+
+await t.test('a preview and the record of blames do not read the latest changes', async (t) => {
+  const { machine, readsOf } = await storedCopyOf(world)
+  t.ok(readsOf(() => machine.reads.preview(proposal({ '/prod/shop/a': 1 }))) < 10)
+  t.ok(readsOf(() => machine.reads.blameRecord()) < 10)
 })

@@ -22,6 +22,8 @@ export function learnValues(
   const asked = examples.filter(({ name }) => isAsked(name))
   const byName = groupedBy(asked, ({ name }) => name)
   let bySubject: ReadonlyMap<string, readonly Setting[]> | undefined
+  /** An import brings hundreds of keys that are named alike. */
+  const forms = new Map<string, Form | undefined>()
   const accepted = (name: string): readonly string[] =>
     byName.get(name)?.map(({ text }) => text) ?? []
 
@@ -39,18 +41,25 @@ export function learnValues(
       }
       // A value with an inner structure is no slip of the pen, whatever the name makes one expect.
       if (/[=\n]/.test(text) || beginsWithWord(text)) return undefined
-      bySubject ??= groupedBy(examples, (one) => subjectOf(one.name))
-      const alike = bySubject.get(subjectOf(name)) ?? []
-      if (said === undefined) {
-        const names = new Set(alike.map((other) => other.name))
-        return names.size < alikeMin || !sharesKindWithOthers(name)
-          ? undefined
-          : formByValues(alike.map((other) => other.text))
+      if (said === undefined && !sharesKindWithOthers(name)) return undefined
+      const key = `${subjectOf(name)} ${said ?? ''}`
+      if (!forms.has(key)) {
+        bySubject ??= groupedBy(examples, (one) => subjectOf(one.name))
+        forms.set(key, formByAlike(bySubject.get(subjectOf(name)) ?? [], said))
       }
-      const against = alike.filter((other) => !fits(said, other.text)).length
-      return against * 4 > alike.length ? undefined : said
+      return forms.get(key)
     },
   }
+}
+
+/** What the values of keys with the same subject tell. `said`: what the name of the key says. */
+function formByAlike(alike: readonly Setting[], said: Form | undefined): Form | undefined {
+  if (said === undefined) {
+    const names = new Set(alike.map(({ name }) => name))
+    return names.size < alikeMin ? undefined : formByValues(alike.map(({ text }) => text))
+  }
+  const against = alike.filter(({ text }) => !fits(said, text)).length
+  return against * 4 > alike.length ? undefined : said
 }
 
 /** And goes on behind it: `client 1m`, but no list of numbers or with commas. */

@@ -1,3 +1,4 @@
+import { groupedBy } from '../../base/grouped-by.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import { remembered } from '../remembered.js'
 import type { Finding } from '../subject.js'
@@ -7,14 +8,26 @@ import type { Finding } from '../subject.js'
  * slip: `set.size` exists beside `sets.size` on purpose.
  */
 export function checkNames(names: readonly string[], known: Iterable<string>): readonly Finding[] {
-  const knownNames = [...new Set(known)].sort(compareCodeUnits)
-  const vocabulary = new Set(knownNames.flatMap(wordsOf))
+  if (names.length === 0) return []
+  const isKnown = new Set(known)
   const present = new Set(names)
-  const isKnown = new Set(knownNames)
+  const vocabulary = new Set<string>()
+  for (const name of isKnown) for (const word of wordsOf(name)) vocabulary.add(word)
+  const others = [...isKnown].filter((name) => !present.has(name)).sort(compareCodeUnits)
+  /** By the place of a word: the other names, by their words without that one. */
+  const alike = new Map<number, ReadonlyMap<string, readonly string[]>>()
   return names.flatMap((name) => {
-    const odd = wordsOf(name).filter((word) => !vocabulary.has(word))
-    if (isKnown.has(name) || odd.length !== 1) return []
-    const meant = knownNames.find((other) => !present.has(other) && isMeant(name, other))
+    const words = wordsOf(name)
+    const [odd, ...more] = words.filter((word) => !vocabulary.has(word))
+    if (isKnown.has(name) || odd === undefined || more.length > 0) return []
+    if (odd.length < lengthMin) return []
+    const at = words.indexOf(odd)
+    const without = (other: string): string => wordsOf(other).toSpliced(at, 1, '').join(' ')
+    const groups = alike.get(at) ?? groupedBy(others, without)
+    alike.set(at, groups)
+    const meant = groups
+      .get(without(name))
+      ?.find((other) => isSlipOf(odd, wordsOf(other)[at] ?? ''))
     if (meant === undefined) return []
     return {
       ruleId: 'values.name',
@@ -24,16 +37,6 @@ export function checkNames(names: readonly string[], known: Iterable<string>): r
       advice: `Did you mean ${meant}?`,
     }
   })
-}
-
-function isMeant(name: string, other: string): boolean {
-  const words = wordsOf(name)
-  const others = wordsOf(other)
-  if (words.length !== others.length) return false
-  const different = words.flatMap((word, at) =>
-    word === others[at] ? [] : [[word, others[at] ?? '']],
-  )
-  return different.length === 1 && different.every(([a = '', b = '']) => isSlipOf(a, b))
 }
 
 /** The words of a key's name, in lower case: `server.clientPort-max` is server, client, port, max. */
@@ -51,6 +54,7 @@ export const wordsOf = remembered((name): readonly string[] =>
  */
 export function isSlipOf(a: string, b: string): boolean {
   if (a === b || Math.min(a.length, b.length) < lengthMin) return false
+  if (Math.abs(a.length - b.length) > 1 || a.at(-1) !== b.at(-1)) return false
   let start = 0
   while (start < a.length && a[start] === b[start]) start++
   let end = 0

@@ -14,7 +14,7 @@ import type { ReadContext } from '../apply-context.js'
 import { checkSameEpoch } from '../epoch/earlier-changes.js'
 import type { StageMove } from '../reads/views.js'
 import { grantInForce, grantUntil } from '../rollback/roll-back.js'
-import { writeRowId, type WriteRow } from '../state/records.js'
+import { indexOfActivationRowId, writeRowId, type WriteRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 
 export interface LiveChange {
@@ -132,9 +132,12 @@ const countedMax = 1000
 export function blameRecord(context: ReadContext): BlameRecord {
   const { state } = context
   const record = { right: 0, wrong: 0 }
-  for (const id of state.writeIndex.latestActivations(countedMax)) {
-    const change = state.changes.get(state.activations.get(id)?.changeId ?? '')
-    if (change?.activation !== id) continue
+  const [oldest = ''] = state.writeIndex.latestActivations(countedMax)
+  // Only changes with an incident are read. It begins after their activation.
+  for (const { changeId, index } of state.incidentIndex.begun(Number.MAX_SAFE_INTEGER)) {
+    if (index < indexOfActivationRowId(oldest)) break
+    const change = state.changes.get(changeId)
+    if (change?.activation === undefined || change.activation < oldest) continue
     // Without a score it was one of several suspects, and nobody blamed it.
     const words = state.detectionIndex.of(change.changeId).filter(({ scorePpm }) => scorePpm > 0)
     const detectors = new Set(words.map(({ person }) => person))

@@ -4,7 +4,8 @@ import { isMember, possibleApprovers } from '../../approval/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import { isOpen } from '../state/change-index.js'
 import type { Grant } from '../events.js'
-import type { ChangeRow } from '../state/records.js'
+import { indexOfActivationRowId, type ChangeRow } from '../state/records.js'
+import type { State } from '../state/state.js'
 import type { ReadContext } from '../apply-context.js'
 import { checkSameEpoch } from '../epoch/earlier-changes.js'
 import { refuse } from '../refused.js'
@@ -115,16 +116,33 @@ function buildingOn(
 
 /** Nine of ten of the latest rollbacks took no longer, from the first who asked to the effect. */
 function expected({ state }: ReadContext): Ms | undefined {
-  const tookMs = state.writeIndex.latestActivations(laterMax).flatMap((id) => {
-    const activation = state.activations.get(id)
-    if (activation === undefined) return []
-    const { changeId, at, mode } = activation
-    if (mode === 'rollback') {
-      const asked = state.decisionIndex.of(changeId).find(({ word }) => word === 'rollback')
-      return asked === undefined ? [] : [at - asked.at]
-    }
-    const change = state.changes.get(changeId)
-    return change?.kind === 'rollback' ? [at - change.openedAt] : []
-  })
+  const [oldest = ''] = state.writeIndex.latestActivations(laterMax)
+  const tookMs: Ms[] = []
+  // Only the rollbacks among them are read: the row of an import is large.
+  for (const [[index = 0], listed] of state.changeList.inOrder('rolledBack')) {
+    if (index < indexOfActivationRowId(oldest)) break
+    const took = timeOfRollback(state, listed.changeId)
+    if (took !== undefined) tookMs.push(took)
+  }
   return tookMs.sort((a, b) => a - b)[Math.ceil(0.9 * tookMs.length) - 1]
+}
+
+/** A change is rolled back once, and for good. */
+const knownTimes = new WeakMap<State, Map<Hex16, Ms | undefined>>()
+
+function timeOfRollback(state: State, changeId: Hex16): Ms | undefined {
+  const known = knownTimes.get(state) ?? new Map<Hex16, Ms | undefined>()
+  knownTimes.set(state, known)
+  if (known.has(changeId)) return known.get(changeId)
+  const activation = state.activations.get(state.changes.get(changeId)?.takenBack ?? '')
+  if (activation === undefined) return undefined
+  const askedAt =
+    activation.mode === 'rollback'
+      ? state.decisionIndex.of(changeId).find(({ word }) => word === 'rollback')?.at
+      : state.changes.get(activation.changeId)?.openedAt
+  const took = askedAt === undefined ? undefined : activation.at - askedAt
+  if (known.size > 2 * laterMax) known.clear()
+  // A later one belongs to the draft of a preview, which is dropped.
+  if (activation.index <= state.stored.appliedIndex) known.set(changeId, took)
+  return took
 }
