@@ -1,21 +1,27 @@
 /**
  * `npm run incident-demo`: three changes go live side by side, one of them breaks the shop. The nodes notice by
  * themselves, name the change, and roll it back; people get a report. Exit code 0 only when it came out so.
- * `-- --html FILE` says where the page about the incident goes.
+ * Otherwise it prints what the application and each node saw. `-- --html FILE` says where the page about the incident
+ * goes.
  */
 import { readFile, writeFile } from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
+import { CountersignError } from '../src/base/errors.js'
 import type { Json } from '../src/signing/index.js'
 import { Application } from './incident/application.js'
+import { diagnose } from './incident/diagnosis.js'
 import {
   errorsOf,
   freePort,
   hasPrometheus,
   startPrometheus,
   startStandIn,
+  type Address,
+  type MetricsSource,
 } from './incident/metrics.js'
+import { loopbackHosts } from './loopback.js'
 import { Narrator } from './narrator.js'
 import { runProgram } from './program.js'
 import { Stage, type Outcome } from './stage.js'
@@ -90,33 +96,58 @@ async function goLive(stage: Stage, { title, setting }: typeof bad): Promise<str
   return changeId
 }
 
-async function play(stage: Stage, ports: readonly number[], ends: (() => void)[]): Promise<void> {
+/** Only a run that has gone wrong waits so long, however busy the machine is. */
+const patienceMs = 120_000
+
+/** A node that has no answer just now, as during an election, is asked again. */
+async function waitFor(stage: Stage, what: string, holds: () => Promise<boolean>): Promise<void> {
+  const ask = (): Promise<boolean> =>
+    holds().catch((error: unknown) => {
+      if (!(error instanceof CountersignError)) throw error
+      narrator.report(`${error.code} while waiting for ${what}`)
+      return false
+    })
+  await stage.until(what, ask, (isSo) => isSo, patienceMs)
+}
+
+interface Setting {
+  readonly stage: Stage
+  readonly application: Application
+  /** Where each node looks for its metrics. */
+  readonly addresses: readonly Address[]
+  /** Those that have been started. */
+  readonly sources: MetricsSource[]
+}
+
+async function play({ stage, application, addresses, sources }: Setting): Promise<void> {
   const { client } = stage
-  const stateOf = async (changeId: string) => (await client.getChange(changeId)).value.state
-  await stage.carry('First settings', { [waitForPayments]: 1000, '/prod/payments/work_ms': 20 })
+  const stateOf = async (changeId: string) =>
+    (await client.getChange(changeId, { deadlineMs: patienceMs })).value.state
+  const isServing = () => Promise.resolve(application.goodInARow >= 40)
+  await stage.carry('First settings', { [waitForPayments]: 30_000, '/prod/payments/work_ms': 20 })
   await stage.carry('How the application is watched', governedDocuments())
 
   narrator.scene('three services run under load: shop, payments and mail')
-  const application = new Application(stage.directory)
-  ends.push(() => {
-    application.stop()
-  })
   const payments = await application.start('payments')
   const mail = await application.start('mail')
   const shop = await application.start('shop', { payments, mail })
   const urls = [shop, payments, mail]
   const isReal = hasPrometheus()
-  for (const [n, port] of ports.entries()) {
+  for (const [n, address] of addresses.entries()) {
     const directory = path.join(stage.directory, `prometheus-${n + 1}`)
-    ends.push(isReal ? await startPrometheus(port, urls, directory) : startStandIn(port, urls))
+    sources.push(
+      isReal ? await startPrometheus(address, urls, directory) : startStandIn(address, urls),
+    )
   }
   narrator.report(`each node queries its own ${isReal ? 'Prometheus' : 'stand-in for Prometheus'}`)
   application.use(shop, 50)
-  await stage.until(
-    'every node to have samples',
-    () => Promise.all(stage.cluster.file.nodes.map((node) => client.signals(node.client))),
-    (answers) => answers.every(({ signals }) => signals.every(({ state }) => state === 'fresh')),
-  )
+  for (const node of stage.cluster.file.nodes) {
+    await waitFor(stage, `${node.id} to have samples`, async () => {
+      const { signals } = await client.signals(node.client)
+      return signals.filter(({ state }) => state === 'fresh').length === services.length
+    })
+  }
+  await waitFor(stage, 'the shop to serve', isServing)
   narrator.expect(application.failures.length === 0, 'HEALTHY', 'no request fails')
 
   narrator.scene('three changes go live at the same time')
@@ -131,11 +162,7 @@ async function play(stage: Stage, ports: readonly number[], ends: (() => void)[]
   )
 
   narrator.scene('one of them breaks the shop; nobody is at a keyboard')
-  await stage.until(
-    'the nodes to agree',
-    () => stateOf(guilty),
-    (state) => state === 'ROLLED_BACK',
-  )
+  await waitFor(stage, 'the nodes to agree', async () => (await stateOf(guilty)) === 'ROLLED_BACK')
   narrator.expect(true, 'ROLLED_BACK', `"${bad.title}", blamed by two nodes`)
   const states = await Promise.all(others.map(stateOf))
   narrator.expect(
@@ -143,13 +170,9 @@ async function play(stage: Stage, ports: readonly number[], ends: (() => void)[]
     states.join(', '),
     'the other two changes stay active',
   )
-  await stage.until(
-    'the shop to recover',
-    () => Promise.resolve(application.goodInARow),
-    (good) => good >= 40,
-  )
-  const [first = 0] = application.failures
-  const seconds = ((application.failures.at(-1) ?? first) - first) / 1000
+  await waitFor(stage, 'the shop to recover', isServing)
+  const failedAt = application.failures.map(({ askedAt }) => askedAt)
+  const seconds = (Math.max(...failedAt) - Math.min(...failedAt)) / 1000
   narrator.expect(
     application.failures.length > 0,
     'RECOVERED',
@@ -159,40 +182,62 @@ async function play(stage: Stage, ports: readonly number[], ends: (() => void)[]
   narrator.scene('the incident report')
   const show = ['incident', 'show', guilty, '--dir', stage.directory]
   narrator.typed(`countersign incident show ${guilty.slice(0, 8)}`)
-  for (const line of (await runProgram(show)).stdout.trimEnd().split('\n')) narrator.report(line)
+  const text = await runProgram(show)
+  for (const line of (text.stdout + text.stderr).trimEnd().split('\n')) narrator.report(line)
   const page = await runProgram([...show, '--html', path.resolve(options.html)])
-  narrator.expect(page.code === 0, 'REPORT', path.resolve(options.html))
+  if (page.code !== 0) narrator.report(page.stderr.trimEnd())
+  narrator.expect(text.code === 0 && page.code === 0, 'REPORT', path.resolve(options.html))
 }
 
-narrator.scene('a cluster of three nodes starts, each with a detector')
-const ends: (() => void)[] = []
-try {
-  const ports = [await freePort(), await freePort(), await freePort()]
-  const stage = await Stage.open({
+async function openStage(addresses: readonly Address[]): Promise<Stage> {
+  return Stage.open({
     typed: (command) => {
       narrator.typed(command)
     },
     prepare: async (directory) => {
-      for (const [n, port] of ports.entries()) {
+      for (const [n, { host, port }] of addresses.entries()) {
         const file = path.join(directory, 'nodes', `node-${n + 1}`, 'node.json')
         const config = JSON.parse(await readFile(file, 'utf8')) as object
-        const signals = [{ source: 'metrics', url: `http://127.0.0.1:${port}` }]
+        const signals = [{ source: 'metrics', url: `http://${host}:${port}` }]
         await writeFile(file, JSON.stringify({ ...config, signals }))
       }
     },
   })
+}
+
+/** Prometheus writes into the folder of the stage, so it ends before that is removed. */
+async function close({ stage, application, sources }: Setting): Promise<void> {
+  application.stop()
+  await Promise.all(sources.map((source) => source.stop()))
+  await stage.close()
+}
+
+function fail(error: unknown): void {
+  narrator.fail(error instanceof Error ? error.message : String(error))
+}
+
+narrator.scene('a cluster of three nodes starts, each with a detector')
+try {
+  // Addresses of their own: the ports stay free until Prometheus starts.
+  const addresses = await Promise.all(
+    loopbackHosts(3).map(async (host) => ({ host, port: await freePort(host) })),
+  )
+  const stage = await openStage(addresses)
+  const application = new Application(stage.directory)
+  const setting: Setting = { stage, application, addresses, sources: [] }
   process.once('SIGINT', () => {
-    for (const end of ends) end()
-    void stage.close().finally(() => process.exit(130))
+    void close(setting).finally(() => process.exit(130))
   })
   try {
-    await play(stage, ports, ends)
+    await play(setting).catch(fail)
+    if (!narrator.allHeld) {
+      for (const line of await diagnose(stage, application, setting.sources)) narrator.report(line)
+    }
   } finally {
-    for (const end of ends) end()
-    await stage.close()
+    await close(setting)
   }
 } catch (error) {
-  narrator.fail(error instanceof Error ? error.message : String(error))
+  fail(error)
 }
 narrator.sumUp()
 process.exitCode = narrator.allHeld ? 0 : 1

@@ -204,8 +204,13 @@ export class Stage {
     )
   }
 
-  async until<T>(what: string, ask: () => Promise<T>, good: (value: T) => boolean): Promise<T> {
-    const deadline = performance.now() + settleWithinMs
+  async until<T>(
+    what: string,
+    ask: () => Promise<T>,
+    good: (value: T) => boolean,
+    withinMs = settleWithinMs,
+  ): Promise<T> {
+    const deadline = performance.now() + withinMs
     for (;;) {
       const value = await ask()
       if (good(value)) return value

@@ -1,6 +1,5 @@
 /** The sample application: services as processes, and people who use them. */
 import { spawn, type ChildProcess } from 'node:child_process'
-import { once } from 'node:events'
 import path from 'node:path'
 import { createInterface } from 'node:readline'
 import { programPath } from '../program.js'
@@ -12,8 +11,8 @@ export class Application {
   readonly #directory: string
   readonly #children: ChildProcess[] = []
   #load: NodeJS.Timeout | null = null
-  /** When users did not get what they asked for, in milliseconds since 1970. */
-  readonly failures: number[] = []
+  /** Requests that failed. `askedAt`: in milliseconds since 1970. */
+  readonly failures: { readonly askedAt: number; readonly why: string }[] = []
   /** Since the last failure. */
   goodInARow = 0
 
@@ -32,8 +31,8 @@ export class Application {
       stdio: ['ignore', 'pipe', 'inherit'],
     })
     this.#children.push(child)
-    const [port] = (await once(createInterface(child.stdout), 'line')) as [string]
-    return `http://127.0.0.1:${port}`
+    for await (const port of createInterface(child.stdout)) return `http://127.0.0.1:${port}`
+    throw new Error(`The service ${name} ended before it listened.`)
   }
 
   /** People come at their own pace, whether they are served or not. */
@@ -41,19 +40,19 @@ export class Application {
     this.#load = setInterval(() => {
       const askedAt = Date.now()
       void fetch(url).then(
-        ({ ok }) => {
+        ({ ok, status }) => {
           if (ok) this.goodInARow += 1
-          else this.#failed(askedAt)
+          else this.#failed(askedAt, `HTTP ${status}`)
         },
-        () => {
-          this.#failed(askedAt)
+        (error: unknown) => {
+          this.#failed(askedAt, String(error instanceof Error ? (error.cause ?? error) : error))
         },
       )
     }, everyMs)
   }
 
-  #failed(askedAt: number): void {
-    this.failures.push(askedAt)
+  #failed(askedAt: number, why: string): void {
+    this.failures.push({ askedAt, why })
     this.goodInARow = 0
   }
 

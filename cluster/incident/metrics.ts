@@ -10,16 +10,29 @@ import path from 'node:path'
 
 const readEveryMs = 1000
 const windowMs = 5 * readEveryMs
+const outputLengthMax = 2000
 
 export const errorsOf = (service: string): string => `sum(rate(${service}_errors_total[5s]))`
 
 export const hasPrometheus = (): boolean => spawnSync('prometheus', ['--version']).status === 0
 
-/** Nobody listens there yet. */
-export async function freePort(): Promise<number> {
+export interface Address {
+  readonly host: string
+  readonly port: number
+}
+
+export interface MetricsSource {
+  /** The end of what it has printed. */
+  output(): string
+  /** Resolves when it writes nothing any more. */
+  stop(): Promise<void>
+}
+
+/** Nobody listens there yet. On 127.0.0.1 any program may take it at any time, to listen or to connect. */
+export async function freePort(host = '127.0.0.1'): Promise<number> {
   const server = net.createServer()
   await new Promise<void>((resolve) => {
-    server.listen(0, '127.0.0.1', resolve)
+    server.listen(0, host, resolve)
   })
   const address = server.address()
   await new Promise((resolve) => server.close(resolve))
@@ -27,12 +40,12 @@ export async function freePort(): Promise<number> {
   return address.port
 }
 
-/** `urls`: of the services. Returns what ends it. */
+/** `urls`: of the services. */
 export async function startPrometheus(
-  port: number,
+  { host, port }: Address,
   urls: readonly string[],
   directory: string,
-): Promise<() => void> {
+): Promise<MetricsSource> {
   await mkdir(directory, { recursive: true })
   const config = path.join(directory, 'prometheus.json')
   const targets = urls.map((url) => url.replace('http://', ''))
@@ -49,19 +62,31 @@ export async function startPrometheus(
     [
       `--config.file=${config}`,
       `--storage.tsdb.path=${path.join(directory, 'data')}`,
-      `--web.listen-address=127.0.0.1:${port}`,
+      `--web.listen-address=${host}:${port}`,
     ],
-    { stdio: 'ignore' },
+    { stdio: ['ignore', 'ignore', 'pipe'] },
   )
+  let output = ''
+  child.stderr.setEncoding('utf8').on('data', (text: string) => {
+    output = (output + text).slice(-outputLengthMax)
+  })
+  const closed = new Promise((resolve) => child.once('close', resolve))
+  // Its data is thrown away, so it need not save any.
   const end = (): void => {
-    child.kill()
+    child.kill('SIGKILL')
   }
   process.once('exit', end)
-  return end
+  return {
+    output: () => output,
+    stop: async () => {
+      end()
+      await closed
+    },
+  }
 }
 
 /** The same of one that only knows {@link errorsOf}. */
-export function startStandIn(port: number, urls: readonly string[]): () => void {
+export function startStandIn({ host, port }: Address, urls: readonly string[]): MetricsSource {
   const readings: { readonly at: number; readonly counters: ReadonlyMap<string, number> }[] = []
   const timer = setInterval(() => {
     void Promise.all(urls.map(async (url) => (await fetch(`${url}/metrics`)).text())).then(
@@ -90,9 +115,13 @@ export function startStandIn(port: number, urls: readonly string[]): () => void 
     const result = seconds === 0 ? [] : [{ metric: {}, value }]
     response.setHeader('content-type', 'application/json')
     response.end(JSON.stringify({ status: 'success', data: { resultType: 'vector', result } }))
-  }).listen(port, '127.0.0.1')
-  return () => {
-    clearInterval(timer)
-    server.close()
+  }).listen(port, host)
+  return {
+    output: () => '',
+    stop: () => {
+      clearInterval(timer)
+      server.close()
+      return Promise.resolve()
+    },
   }
 }

@@ -22,6 +22,8 @@ type Written = Extract<WatchEvent, { readonly kind: 'batch' }>['written'][number
 const { name, directory, calls } = JSON.parse(process.argv[2] ?? '{}') as ServiceOptions
 const prefix = `/prod/${name}/`
 const settings = new Map<string, unknown>()
+/** Long enough that a busy machine alone fails no request. */
+const usualTimeoutMs = 30_000
 const counts = { requests: 0, errors: 0 }
 
 function take({ path, content }: Pick<Written, 'path' | 'content'>): void {
@@ -50,7 +52,7 @@ async function follow(): Promise<void> {
 async function serve(): Promise<boolean> {
   await delay(milliseconds('work_ms', 20))
   const answers = Object.entries(calls).map(async ([callee, url]) => {
-    const signal = AbortSignal.timeout(milliseconds(`${callee}_timeout_ms`, 1000))
+    const signal = AbortSignal.timeout(milliseconds(`${callee}_timeout_ms`, usualTimeoutMs))
     return (await fetch(url, { signal })).ok
   })
   return (await Promise.all(answers).catch(() => [false])).every((isGood) => isGood)
@@ -71,6 +73,8 @@ const server = createServer((request, response) => {
     response.end()
   })
 })
+// A caller that is late would send its request on a connection that is just being closed.
+server.keepAliveTimeout = 0
 server.listen(0, '127.0.0.1', () => {
   console.log((server.address() as AddressInfo).port)
 })

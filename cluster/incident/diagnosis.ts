@@ -1,0 +1,51 @@
+/** What the application and each node saw, for a run of the demo that did not go as expected. */
+import type { Stage } from '../stage.js'
+import type { Application } from './application.js'
+import type { MetricsSource } from './metrics.js'
+
+/** Few enough that CI, which repeats the end of a failed step, shows all nodes. */
+const logLines = 6
+const sourceLines = 2
+
+export async function diagnose(
+  stage: Stage,
+  application: Application,
+  sources: readonly MetricsSource[],
+): Promise<readonly string[]> {
+  const lines = [...requestsOf(application)]
+  for (const [n, { id, client }] of stage.cluster.file.nodes.entries()) {
+    const printed = sources[n]?.output().trimEnd().split('\n').slice(-sourceLines) ?? []
+    const seen = [
+      ...(await signalsAt(stage, client)),
+      ...printed.filter((line) => line !== '').map((line) => `Prometheus: ${line}`),
+      ...stage.cluster.node(id).logTail(logLines).split('\n'),
+    ]
+    lines.push(`${id}:`, ...seen.map((line) => `  ${line}`))
+  }
+  return lines
+}
+
+function requestsOf({ failures, goodInARow }: Application): readonly string[] {
+  const reasons = [...new Set(failures.map(({ why }) => why))].map((reason) => {
+    const times = failures.filter(({ why }) => why === reason).map(({ askedAt }) => askedAt)
+    const [first, last] = [Math.min(...times), Math.max(...times)].map((ms) =>
+      new Date(ms).toISOString(),
+    )
+    return `  ${times.length} times ${reason}, from ${first} to ${last}`
+  })
+  return [`requests: ${failures.length} failed, the last ${goodInARow} succeeded`, ...reasons]
+}
+
+async function signalsAt({ client }: Stage, address: string): Promise<readonly string[]> {
+  try {
+    const { signals } = await client.signals(address)
+    return signals.flatMap(({ name, sources }) =>
+      sources.map(({ state, samples, problem }) => {
+        const value = samples.at(-1)?.value.toFixed(1) ?? 'none'
+        return `${name}: ${state}, last sample ${value}${problem === null ? '' : `, ${problem}`}`
+      }),
+    )
+  } catch (error) {
+    return [`no answer about its signals: ${String(error)}`]
+  }
+}
