@@ -3,14 +3,7 @@
  * exactly a majority of signed stamps, so that f lying nodes of 2f+1 cannot push it past an honest
  * clock; stamps name the log they were made after, so they cannot be hoarded.
  */
-import {
-  decodeBody,
-  featureLevelPath,
-  later,
-  type GenesisNode,
-  type Ms,
-  type StampBody,
-} from '../approval/index.js'
+import { decodeBody, later, type GenesisNode, type Ms, type StampBody } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import {
   compareCodeUnits,
@@ -20,23 +13,16 @@ import {
   type Verify,
 } from '../signing/index.js'
 import { activateReady } from './activation.js'
-import {
-  notAfterAheadMs,
-  type ApplyContext,
-  type ClusterConstants,
-  type ReadContext,
-} from './apply-context.js'
+import { notAfterAheadMs, type ApplyContext, type ClusterConstants } from './apply-context.js'
 import { isGoingOut, isOpen } from './state/change-index.js'
-import { endReviews, reviewEndOf } from './emergency.js'
-import { bakedUntil, deadlineOf, earliestActivation, frozenUntil } from './guard.js'
-import { replacementsDue } from './healing/autopilot.js'
+import { endReviews } from './emergency.js'
+import { deadlineOf } from './guard.js'
 import { votersOf } from './membership.js'
 import { startUse, transition, withOpenDeadline } from './lifecycle.js'
 import type { ChangeRow } from './state/records.js'
-import { beginDueStages, nextStageAt, startStageTime } from './stages/next-stage.js'
+import { beginDueStages, startStageTime } from './stages/next-stage.js'
 import { refuse, type Refused } from './refused.js'
 import type { State } from './state/state.js'
-import type { TimedPending } from './reads/views.js'
 
 type StampVerdict = { readonly kind: 'ok'; readonly ms: Ms } | Refused
 
@@ -211,72 +197,4 @@ function nameOf(change: ChangeRow): string {
 
 function invalid(message: string, details?: Refusal['details']): Refused {
   return refuse(refusal('BODY_INVALID', message, details))
-}
-
-/** Whether anything waits for log time, and for which moment first. */
-export function timedPendingOf(context: ReadContext): TimedPending {
-  const { changeIndex, stageIndex, governance, logTime, changes } = context.state
-  const startsWait = changeIndex.waiting.size > 0 || governance.waitingKeys.size > 0
-  const reviews = [...changeIndex.underReview].flatMap((id) => reviewEndOf(changes.get(id)) ?? [])
-  const stages = [...stageIndex.goingOut].flatMap((id) => {
-    const change = changes.get(id)
-    return (isGoingOut(change) && nextStageAt(context, change)) || []
-  })
-  const replacements = replacementsDue(context.state)
-  const waits = [reviews, stages, replacements].some(({ length }) => length > 0)
-  const pending = startsWait || changeIndex.open.size > 0 || waits
-  let next: Ms | undefined
-  const consider = (at: Ms | undefined): void => {
-    if (at !== undefined && at > logTime && (next === undefined || at < next)) next = at
-  }
-  for (const changeId of changeIndex.open) {
-    const change = changes.get(changeId)
-    if (change === undefined) continue
-    consider(deadlineOf(change))
-    if (change.state === 'APPROVED') consider(mayActivateAt(context, change))
-  }
-  for (const until of [...reviews, ...stages, ...replacements]) consider(until)
-  const raiseAt = raiseWaitsFor(context)
-  return {
-    pending,
-    startsWait,
-    ...(pending && !waits && waitsForPeopleOnly(context) && { isUnhurried: true }),
-    ...(next === undefined ? {} : { next }),
-    ...(raiseAt === undefined ? {} : { raiseAt }),
-  }
-}
-
-/** Some seconds more make no difference to a deadline so far away. */
-const farDeadlineMs = 60 * 60 * 1000
-
-/** Nothing is approved, and all that the next Tick starts are far deadlines of open changes. */
-function waitsForPeopleOnly({ state, reader, constants }: ReadContext): boolean {
-  const { changeIndex, governance, changes } = state
-  if (changeIndex.approved.size > 0 || governance.waitingKeys.size > 0) return false
-  return [...changeIndex.waiting].every((changeId) => {
-    const change = changes.get(changeId)
-    if (change?.state !== 'OPEN' || change.kind === 'emergency') return false
-    const { openMs, asksRisk } = reader.binding(change).terms
-    const waitsForReport = asksRisk && change.risk === undefined
-    return !waitsForReport && Math.min(openMs, constants.lifeMaxMs) >= farDeadlineMs
-  })
-}
-
-/** Where the moment is not known yet, the next Tick may be it. */
-function raiseWaitsFor(context: ReadContext): Ms | undefined {
-  const { changeIndex, changes, logTime } = context.state
-  const moments = [...changeIndex.openOn([featureLevelPath])].flatMap((changeId) => {
-    const change = changes.get(changeId)
-    return change?.state === 'APPROVED' ? (mayActivateAt(context, change) ?? logTime) : []
-  })
-  return moments.length === 0 ? undefined : Math.min(...moments)
-}
-
-/** When the last obstacle of time is gone, as far as it is known now. */
-export function mayActivateAt(context: ReadContext, change: ChangeRow): Ms | undefined {
-  if (change.useFrom === undefined) return undefined
-  const baked = bakedUntil(context, change)
-  if (baked === 'unknown') return undefined
-  const from = Math.max(frozenUntil(context, change) ?? 0, baked ?? 0, context.state.logTime)
-  return earliestActivation(context, change, change.useFrom, from)
 }

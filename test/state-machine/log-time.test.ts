@@ -107,7 +107,7 @@ await t.test('what waits for log time', async (t) => {
   const { changeId } = world.propose({ by: 'alice', schedule: { notBefore: monday + 3 * hour } })
   t.same(
     world.machine.timedPending(),
-    { pending: true, startsWait: true, isUnhurried: true },
+    { pending: true, startsWait: true, isUnhurried: true, next: monday + 3 * hour },
     'its start is taken from the next Tick',
   )
   world.tick(minute)
@@ -115,7 +115,7 @@ await t.test('what waits for log time', async (t) => {
     pending: true,
     startsWait: false,
     isUnhurried: true,
-    next: monday + minute + 72 * hour,
+    next: monday + 3 * hour,
   })
   world.approve('bob', changeId)
   world.approve('carol', changeId)
@@ -142,7 +142,7 @@ await t.test('a near deadline is in a hurry to start, and so is an approved chan
   world.approve('bob', changeId)
   t.match(world.machine.timedPending(), { isUnhurried: true })
   world.approve('carol', changeId)
-  t.same(world.machine.timedPending(), { pending: true, startsWait: true })
+  t.same(world.machine.timedPending(), { pending: true, startsWait: true, next: monday + 3 * hour })
 })
 
 await t.test('a new key waits for its first Tick', async (t) => {

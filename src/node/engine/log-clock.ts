@@ -1,24 +1,26 @@
 /**
  * Log time, outside of apply. The leader collects signed stamps of exactly a majority (its own
- * among them) and proposes them as a Tick: at the next deadline, within a second when a start waits
- * for it, regularly while something timed is pending, and before the first command after an idle
- * spell. Every node signs stamps on request; followers watch that the leader does not hold time back.
+ * among them) and proposes them as a Tick: at the next deadline, soon after a command that a timer
+ * may follow from, and before the first command after an idle spell. Waiting itself writes nothing.
+ * Every node signs stamps on request; followers watch that the leader does not hold time back.
  */
-import type { Command, TimedPending } from '../../state-machine/index.js'
+import type { Command, MachineEvent, TimedPending } from '../../state-machine/index.js'
 import type { Leadership, NodeId } from '../../raft/index.js'
 import { payloadType, signBody, type Envelope, type Signer } from '../../signing/index.js'
 import type { Clock } from '../ports/index.js'
 import type { FaultPoint } from './rare-sites.js'
 import { StampRound } from './stamps.js'
 
-/** While something timed is pending, a Tick comes at least this often. */
+/** A Tick that is owed comes at most this long after the one before. */
 const tickEveryMs = 10_000
 /**
- * The same while changes only wait for people, whose next command brings its own Tick. These are there so that
- * followers can tell a leader that holds time back, and leave room for a second try within {@link stallMs}.
+ * The same while changes only wait for people, whose next command brings its own Tick. It leaves room for a second
+ * try within {@link stallMs}.
  */
 const unhurriedTickMs = 20_000
 const unhurriedRetryMs = 3000
+/** While something is pending the clock is read this often: it may be set, or the machine suspended. */
+const watchEveryMs = 5000
 /** What is pending is looked up no more often: that takes time for each open change. */
 const lookGapMs = 200
 /** Starts that wait for a Tick (a key's age, a deadline) should not keep people waiting. */
@@ -61,6 +63,8 @@ interface LogClockPorts {
   readonly isCaughtUp: () => boolean
   /** As leader: the entries of earlier terms are applied. One of them may be a Tick that outdates all stamps. */
   readonly hasAppliedInherited: () => boolean
+  /** A member runs a build that deposes a leader after thirty seconds without a Tick while anything is pending. */
+  readonly hasImpatientPeer: () => boolean
   readonly machine: TimedMachine
   /** A majority of the nodes has said that it is so late. */
   readonly attested?: (ms: number) => void
@@ -82,6 +86,8 @@ export class LogClock {
   /** What a follower has against its leader, and the stamps that would prove it. */
   #doubt: { readonly why: string; readonly round: StampRound } | null = null
   #seenTickIndex = 0
+  /** Something has happened with or since the last Tick, so the next one may have an effect. */
+  #hasNews = false
   /** Stamps for the next Tick must be made after this one, so it has to be applied first. */
   #proposed: { readonly afterTickIndex: number; readonly atMs: number } | null = null
   /** When the first of the latest rounds began that brought no Tick. */
@@ -98,6 +104,8 @@ export class LogClock {
 
   leadershipChanged(leadership: Leadership): void {
     this.#leadership = leadership
+    // A process that has just started cannot know what happened since the last Tick.
+    if (this.#leads()) this.#hasNews = true
     this.#proposed = null
     this.#fruitlessSinceMs = null
     this.#doubt = null
@@ -105,6 +113,17 @@ export class LogClock {
     this.#quietSinceMs = this.#ports.clock.monotonicMs()
     this.#behindSinceMs = null
     this.#arm()
+  }
+
+  entryApplied(events: readonly MachineEvent[]): void {
+    for (const { kind } of events) {
+      if (kind !== 'certified') this.#hasNews = kind !== 'timeAdvanced'
+    }
+  }
+
+  /** A snapshot has replaced the state, and may hold the Tick that was owed. */
+  restored(): void {
+    this.#hasNews = false
   }
 
   /** After each portion that was applied. */
@@ -177,12 +196,22 @@ export class LogClock {
     this.#cancelLook = null
     this.#lookedAtMs = this.#ports.clock.monotonicMs()
     const pending = this.#ports.machine.timedPending()
-    if (!pending.pending) this.#quietSinceMs = this.#lookedAtMs
+    if (!this.#isDue(pending)) this.#quietSinceMs = this.#lookedAtMs
     this.#arm(pending)
   }
 
   #leads(): boolean {
     return this.#leadership?.role === 'leader'
+  }
+
+  /** A Tick has to come soon, whatever the deadlines are. */
+  #isOwed({ pending, startsWait, isUnhurried }: TimedPending): boolean {
+    return startsWait || (pending && this.#hasNews && isUnhurried !== true)
+  }
+
+  #isDue(pending: TimedPending): boolean {
+    const { next = Number.POSITIVE_INFINITY } = pending
+    return this.#isOwed(pending) || next <= this.#ports.clock.wallMs()
   }
 
   #needsTick(): boolean {
@@ -270,20 +299,26 @@ export class LogClock {
     this.#cancel()
     this.#cancel = () => undefined
     if (this.#stopped || this.#leadership === null) return
-    const delayMs = this.#leads() ? this.#leaderDelayMs(pending) : followerDelayMs(pending)
-    if (delayMs === null) return
-    this.#cancel = this.#ports.clock.after(delayMs, () => {
-      this.#wake()
+    if (!pending.pending && this.#round === null) return
+    const delayMs = this.#leads() ? this.#leaderDelayMs(pending) : watchEveryMs
+    // Timers may fire a little early, so a round that is due by the timer is not asked about again.
+    const isForRound = delayMs <= watchEveryMs
+    this.#cancel = this.#ports.clock.after(Math.min(delayMs, watchEveryMs), () => {
+      if (isForRound) this.#wake()
+      else this.#arm()
     })
   }
 
-  #leaderDelayMs(pending: TimedPending): number | null {
-    const { clock, machine } = this.#ports
+  #leaderDelayMs(pending: TimedPending): number {
+    const { clock, machine, hasAppliedInherited, hasImpatientPeer } = this.#ports
     const now = clock.monotonicMs()
     if (this.#round !== null) return Math.max(0, this.#lastRoundAtMs + roundTimeoutMs - now)
-    if (!pending.pending || !this.#ports.hasAppliedInherited()) return null
+    if (!hasAppliedInherited()) return Number.POSITIVE_INFINITY
     if (this.#isTickInFlight()) return tickLostAfterMs
-    const untilRegular = this.#lastRoundAtMs + this.#regularMs(pending) - now
+    const untilRegular =
+      this.#isOwed(pending) || hasImpatientPeer()
+        ? this.#lastRoundAtMs + this.#regularMs(pending) - now
+        : Number.POSITIVE_INFINITY
     const untilDeadline =
       pending.next === undefined || pending.next <= machine.logTime
         ? Number.POSITIVE_INFINITY
@@ -316,10 +351,16 @@ export class LogClock {
     const { clock, machine, isCaughtUp } = this.#ports
     this.#doubt = null
     const now = clock.monotonicMs()
-    const { pending, raiseAt } = machine.timedPending()
+    const pending = machine.timedPending()
+    const { raiseAt, next = 0 } = pending
     // A leader may have to hold the Tick back that would raise the feature level (submissions.ts).
     const mayHoldBack = raiseAt !== undefined && raiseAt <= clock.wallMs()
-    if (!pending || mayHoldBack || !isCaughtUp() || this.#leadership?.leader === null) {
+    if (
+      !this.#isDue(pending) ||
+      mayHoldBack ||
+      !isCaughtUp() ||
+      this.#leadership?.leader === null
+    ) {
       this.#quietSinceMs = now
       this.#behindSinceMs = null
       return
@@ -335,7 +376,10 @@ export class LogClock {
       quietMs > stallMs
         ? 'the leader does not advance log time although a deadline is pending'
         : 'the leader keeps log time behind the clocks of a majority'
-    const laterThanMs = machine.logTime + (quietMs > stallMs ? 0 : stallMs)
+    // That a deadline has passed, only the clocks of the others can confirm.
+    const laterThanMs = this.#isOwed(pending)
+      ? machine.logTime + (quietMs > stallMs ? 0 : stallMs)
+      : next + tickEveryMs
     if (clock.wallMs() <= laterThanMs) return
     this.#doubt = { why, round: this.#ask(laterThanMs) }
     this.#checkLeader()
@@ -351,8 +395,4 @@ export class LogClock {
     this.#doubt = null
     this.#ports.distrustLeader(why)
   }
-}
-
-function followerDelayMs({ pending }: TimedPending): number | null {
-  return pending ? tickEveryMs / 2 : null
 }

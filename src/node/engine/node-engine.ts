@@ -2,6 +2,7 @@
  * What happens inside of a node when something happens to it: the loop of the consensus core, and
  * everything that follows from what the core decides. cluster-node.ts is its outside.
  */
+import { levelOfSafeguards } from '../../approval/index.js'
 import {
   InvariantChecker,
   logIndex,
@@ -225,6 +226,7 @@ export class NodeEngine {
       configuration: this.#options.committed,
       entryApplied: (entry, applied, command) => {
         this.audit.entryApplied(applied.events)
+        this.logClock.entryApplied(applied.events)
         this.feed.entryApplied(entry, applied, command)
         if (isAwaitedEverywhere(applied, command)) this.loop.tellCommit()
       },
@@ -283,6 +285,7 @@ export class NodeEngine {
 
   async #restored(snapshot: SnapshotMeta): Promise<void> {
     this.feed.restored(snapshot)
+    this.logClock.restored()
     this.#appliedUpTo(snapshot.index)
     this.feed.notifyRestored(snapshot)
     this.audit.stored()
@@ -323,6 +326,10 @@ function createNodeLogClock(parts: NodeLogClockParts): LogClock {
     lastIndex: () => raft.status().lastIndex,
     isCaughtUp: () => appliedIndex() >= raft.status().commitIndex,
     hasAppliedInherited: () => appliedIndex() >= leadership.termStart,
+    hasImpatientPeer: () =>
+      peers
+        .links()
+        .some(({ hello }) => hello !== null && hello.featureLevelMax < levelOfSafeguards),
     machine,
     attested: (ms) => {
       clockTrust?.attested(ms)

@@ -24,7 +24,7 @@ import { atTopTier, authorSetOf, type BindingRules, type ReadContext } from '../
 import type { Command } from '../commands.js'
 import type { Activation } from '../events.js'
 import { allObstacles, bakesUnder, deadlineOf, freezesOver } from '../guard.js'
-import { mayActivateAt } from '../log-time.js'
+import { mayActivateAt } from '../deadlines.js'
 import { eligible, evaluateApprovals, personWithoutVeto } from '../counted-approvals.js'
 import { checkWithdrawer } from '../ownership.js'
 import { holdsOn, nextStageAt } from '../stages/next-stage.js'

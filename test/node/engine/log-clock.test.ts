@@ -14,6 +14,7 @@ class Fixture {
   readonly clock = new ManualClock()
   /** The clock of the node under test is ahead of the others by so much. */
   aheadMs = 0
+  hasImpatientPeer = false
   hasAppliedInherited = true
   readonly ownClock = {
     monotonicMs: this.clock.monotonicMs,
@@ -81,6 +82,7 @@ class Fixture {
       sendStamp: (_to, stamp) => this.sent.push(stamp.envelope),
       lastIndex: () => 10,
       isCaughtUp: () => true,
+      hasImpatientPeer: () => this.hasImpatientPeer,
       hasAppliedInherited: () => this.hasAppliedInherited,
       machine: this.machine,
       propose: (tick) => this.ticks.push(tick),
@@ -107,7 +109,27 @@ class Fixture {
   applyTick(): void {
     this.machine.lastTickIndex += 1
     this.machine.logTime = this.clock.wallMs()
+    this.logClock.entryApplied([{ kind: 'timeAdvanced', ms: this.machine.logTime }])
     this.logClock.applied()
+  }
+
+  applyCommand(): void {
+    this.logClock.entryApplied([{ kind: 'resumed', changeId: 'ab'.repeat(16), by: ['bob'] }])
+    this.logClock.applied()
+  }
+
+  /** Lets time pass and answers every round. Gives the times of the Ticks. */
+  ticksWithin(ms: number, stepMs = 100): readonly number[] {
+    const times: number[] = []
+    for (let passed = 0; passed < ms; passed += stepMs) {
+      this.clock.pass(stepMs)
+      const request = this.requests.splice(0).pop()
+      if (request === undefined) continue
+      times.push(this.clock.nowMs)
+      this.logClock.stampReceived('b', { id: request.id, envelope: this.stampOf('b') })
+      this.applyTick()
+    }
+    return times
   }
 }
 
@@ -209,26 +231,75 @@ await t.test('fresh log time, or no leadership: a command goes at once', async (
   t.same(at.requests, [])
 })
 
-await t.test('while something is pending: every ten seconds, and at the deadline', (t) => {
+await t.test('waiting brings one Tick for a new leader and one at the deadline', (t) => {
   const at = new Fixture()
-  at.machine.pending = true
+  Object.assign(at.machine, { pending: true, next: startMs + 3_000_300 })
   at.lead()
-  const rounds: number[] = []
-  for (let ms = 0; ms < 30_000; ms += 100) {
-    at.clock.pass(100)
-    const request = at.requests.pop()
-    if (request === undefined) continue
-    at.requests.length = 0
-    rounds.push(at.clock.nowMs)
-    at.logClock.stampReceived('b', { id: request.id, envelope: at.stampOf('b') })
-    at.applyTick()
-    at.machine.next = startMs + 13_000
-  }
-  t.same(rounds, [100, 10_000, 13_000, 23_000])
+  t.same(at.ticksWithin(3_600_000), [100, 3_000_300])
   t.end()
 })
 
-await t.test('changes that only wait for people bring a Tick every twenty seconds', (t) => {
+await t.test('one Tick follows a command that may have cleared the way for something', (t) => {
+  const at = new Fixture()
+  at.machine.pending = true
+  at.lead()
+  at.ticksWithin(1000)
+  at.applyCommand()
+  t.same(at.ticksWithin(600_000), [10_000])
+  at.logClock.entryApplied([{ kind: 'certified', size: 1, root: '', note: '' }])
+  at.logClock.applied()
+  t.same(at.ticksWithin(600_000), [], 'a checkpoint is no such command')
+  at.machine.isUnhurried = true
+  at.applyCommand()
+  t.same(at.ticksWithin(600_000), [], 'and what only waits for people needs none')
+  t.end()
+})
+
+await t.test('a far deadline is met when the clock is set forward', (t) => {
+  const at = new Fixture()
+  const dayMs = 24 * 3_600_000
+  Object.assign(at.machine, { pending: true, next: startMs + 40 * dayMs })
+  at.lead()
+  at.ticksWithin(60_000)
+  at.clock.skewMs = 40 * dayMs
+  t.equal(at.ticksWithin(6000).length, 1)
+  t.end()
+})
+
+await t.test('a member of an older build gets the regular Ticks that it expects', (t) => {
+  const at = new Fixture()
+  at.machine.pending = true
+  at.hasImpatientPeer = true
+  at.lead()
+  t.same(at.ticksWithin(30_000), [100, 10_000, 20_000, 30_000])
+  t.end()
+})
+
+await t.test('a follower expects a Tick at the deadline, and none before', (t) => {
+  const at = new Fixture()
+  at.answering = ['c']
+  Object.assign(at.machine, { pending: true, next: startMs + 3_600_000 })
+  at.follow()
+  at.clock.pass(3_620_000)
+  t.same([at.requests, at.distrusted], [[], []])
+  at.clock.pass(20_000)
+  t.equal(at.distrusted.length, 1)
+  t.end()
+})
+
+await t.test('a deadline that has passed only by its own clock is no reason for it', (t) => {
+  const at = new Fixture()
+  at.answering = ['b', 'c']
+  Object.assign(at.machine, { pending: true, next: startMs + 3_600_000 })
+  at.aheadMs = 24 * 3_600_000
+  at.follow()
+  at.clock.pass(600_000)
+  t.ok(at.requests.length > 0, 'it asked the others')
+  t.same(at.distrusted, [])
+  t.end()
+})
+
+await t.test('changes that only wait for people get their start within twenty seconds', (t) => {
   const at = new Fixture()
   Object.assign(at.machine, { pending: true, startsWait: true, isUnhurried: true })
   at.lead()
@@ -298,7 +369,7 @@ await t.test('a follower distrusts a leader that sends no Tick for 30 s while on
   at.follow()
   at.clock.pass(120_000)
   t.same(at.distrusted, [], 'idle log time is no fault')
-  at.machine.pending = true
+  Object.assign(at.machine, { pending: true, startsWait: true })
   at.logClock.applied()
   at.follow()
   at.clock.pass(25_000)
@@ -311,7 +382,7 @@ await t.test('a follower distrusts a leader that sends no Tick for 30 s while on
 await t.test('nor while the leader may have to hold back a raise of the feature level', (t) => {
   const at = new Fixture()
   at.answering = ['c']
-  at.machine.pending = true
+  Object.assign(at.machine, { pending: true, startsWait: true })
   at.machine.raiseAt = startMs + 60_000
   at.follow()
   at.clock.pass(50_000)
@@ -326,7 +397,7 @@ await t.test('Ticks that hold time back do not help, honest ones do', (t) => {
   const honest = new Fixture()
   for (const at of [stalling, honest]) {
     at.answering = ['c']
-    at.machine.pending = true
+    Object.assign(at.machine, { pending: true, startsWait: true })
     at.follow()
     for (let round = 0; round < 12; round += 1) {
       at.clock.pass(10_000)
@@ -345,7 +416,7 @@ await t.test('Ticks that hold time back do not help, honest ones do', (t) => {
 
 await t.test('a follower whose own clock is wrong trusts its leader', (t) => {
   const at = new Fixture()
-  at.machine.pending = true
+  Object.assign(at.machine, { pending: true, startsWait: true })
   at.answering = ['b', 'c']
   at.follow()
   for (let round = 0; round < 12; round += 1) {
@@ -363,7 +434,7 @@ await t.test(
   'nobody is distrusted while log time is ahead of the clocks: none could do better',
   (t) => {
     const at = new Fixture()
-    at.machine.pending = true
+    Object.assign(at.machine, { pending: true, startsWait: true })
     at.machine.logTime = startMs + 24 * 3_600_000
     at.answering = ['b', 'c']
     at.follow()

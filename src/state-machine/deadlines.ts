@@ -1,0 +1,142 @@
+/** The moments for which a Tick is needed. The leader writes none in between, and followers hold it to them. */
+import {
+  featureLevelPath,
+  kindWritten,
+  later,
+  nextOpening,
+  windowEnd,
+  type Ms,
+} from '../approval/index.js'
+import type { ReadContext } from './apply-context.js'
+import { riskTimeoutOf } from './counted-approvals.js'
+import { reviewEndOf } from './emergency.js'
+import { bakedUntil, deadlineOf, earliestActivation, frozenUntil } from './guard.js'
+import { replacementsDue } from './healing/autopilot.js'
+import { blamedUntil } from './incidents/detect.js'
+import type { TimedPending } from './reads/views.js'
+import { nextStageAt } from './stages/next-stage.js'
+import { bakeOf } from './stages/rollout.js'
+import { isGoingOut } from './state/change-index.js'
+import type { ChangeRow } from './state/records.js'
+
+/** Whether anything waits for log time, and for which moment first. */
+export function timedPendingOf(context: ReadContext): TimedPending {
+  const { changeIndex, stageIndex, governance, logTime, changes } = context.state
+  const startsWait = changeIndex.waiting.size > 0 || governance.waitingKeys.size > 0
+  const reviews = [...changeIndex.underReview].flatMap((id) => reviewEndOf(changes.get(id)) ?? [])
+  // A paused rollout waits for people alone.
+  const goingOut = [...stageIndex.goingOut]
+    .map((id) => changes.get(id))
+    .filter(isGoingOut)
+    .filter((change) => nextStageAt(context, change) !== undefined)
+  const stages = goingOut.flatMap((change) => nextStageAt(context, change) ?? [])
+  const replacements = replacementsDue(context.state)
+  const waits = [reviews, goingOut, replacements].some(({ length }) => length > 0)
+  const pending = startsWait || changeIndex.open.size > 0 || waits
+  let next: Ms | undefined
+  const consider = (at: Ms | undefined): void => {
+    if (at !== undefined && at > logTime && (next === undefined || at < next)) next = at
+  }
+  for (const changeId of changeIndex.open) {
+    const change = changes.get(changeId)
+    if (change === undefined) continue
+    consider(deadlineOf(change))
+    if (change.state === 'APPROVED') consider(mayActivateAt(context, change))
+    for (const at of turningPointsOf(context, change)) consider(at)
+  }
+  for (const change of goingOut) {
+    for (const at of turningPointsOf(context, change)) consider(at)
+  }
+  if (changeIndex.open.size + goingOut.length > 0) {
+    for (const [, { from, until }] of governance.freezes) [from, until].forEach(consider)
+  }
+  for (const until of [...reviews, ...stages, ...replacements]) consider(until)
+  const raiseAt = raiseWaitsFor(context)
+  return {
+    pending,
+    startsWait,
+    ...(pending && !waits && waitsForPeopleOnly(context) && { isUnhurried: true }),
+    ...(next === undefined ? {} : { next }),
+    ...(raiseAt === undefined ? {} : { raiseAt }),
+  }
+}
+
+/**
+ * When time alone alters what people are shown of a change, or what a command about it would do. A Tick at each
+ * keeps a lying leader from applying a late command by the rules of an earlier time.
+ */
+function turningPointsOf(context: ReadContext, change: ChangeRow): readonly (Ms | undefined)[] {
+  const { logTime } = context.state
+  const { rules, terms } = context.reader.binding(change)
+  const window = windowEnd(rules, logTime) ?? nextOpening(rules, logTime) ?? undefined
+  const waitMs = shortestComingWaitMs(context, change)
+  const refresh =
+    waitMs === undefined ? undefined : later(logTime, Math.max(lagMsMin, Math.ceil(waitMs / 10)))
+  if (isGoingOut(change)) {
+    return [window, refresh, change.rollout.until, blamedUntil(context, change.changeId)]
+  }
+  const waitsForReport = terms.asksRisk && change.risk === undefined
+  const baked = bakedUntil(context, change)
+  return [
+    ...[window, refresh, context.reader.body(change).schedule?.notBefore],
+    waitsForReport ? riskTimeoutOf(context, change) : undefined,
+    baked === 'unknown' ? undefined : baked,
+  ]
+}
+
+const lagMsMin = 5 * 60 * 1000
+
+/**
+ * The shortest wait that a command about this change could begin and that gives people time to object: a weakening
+ * delay, the cool-off of a key, a stage. A lying leader could begin it at old log time, and so shorten it by the lag.
+ * The lag is therefore kept to a tenth of the wait, or {@link lagMsMin}.
+ */
+function shortestComingWaitMs(context: ReadContext, change: ChangeRow): number | undefined {
+  const { reader, constants } = context
+  // The next stage of a rollout that nothing holds begins at a deadline, not at a command.
+  if (isGoingOut(change) && nextStageAt(context, change) === change.rollout.until) return undefined
+  const kind = kindWritten(change)
+  const { stages = [] } = reader.body(change)
+  const mayBeDelayed = kind !== 'config' && change.useFrom === undefined
+  const waits = [
+    mayBeDelayed ? reader.binding(change).terms.weakeningDelayMs : 0,
+    kind === 'identity' ? constants.coolOffMs : 0,
+    ...stages.map((_stage, at) => bakeOf(stages, at)),
+  ].filter((ms) => ms > 0)
+  return waits.length === 0 ? undefined : Math.min(...waits)
+}
+
+/** Some seconds more make no difference to a deadline so far away. */
+const farDeadlineMs = 60 * 60 * 1000
+
+/** Nothing is approved, and all that the next Tick starts are far deadlines of open changes. */
+function waitsForPeopleOnly({ state, reader, constants }: ReadContext): boolean {
+  const { changeIndex, governance, changes } = state
+  if (changeIndex.approved.size > 0 || governance.waitingKeys.size > 0) return false
+  return [...changeIndex.waiting].every((changeId) => {
+    const change = changes.get(changeId)
+    if (change?.state !== 'OPEN' || change.kind === 'emergency') return false
+    const { openMs, asksRisk } = reader.binding(change).terms
+    const waitsForReport = asksRisk && change.risk === undefined
+    return !waitsForReport && Math.min(openMs, constants.lifeMaxMs) >= farDeadlineMs
+  })
+}
+
+/** Where the moment is not known yet, the next Tick may be it. */
+function raiseWaitsFor(context: ReadContext): Ms | undefined {
+  const { changeIndex, changes, logTime } = context.state
+  const moments = [...changeIndex.openOn([featureLevelPath])].flatMap((changeId) => {
+    const change = changes.get(changeId)
+    return change?.state === 'APPROVED' ? (mayActivateAt(context, change) ?? logTime) : []
+  })
+  return moments.length === 0 ? undefined : Math.min(...moments)
+}
+
+/** When the last obstacle of time is gone, as far as it is known now. */
+export function mayActivateAt(context: ReadContext, change: ChangeRow): Ms | undefined {
+  if (change.useFrom === undefined) return undefined
+  const baked = bakedUntil(context, change)
+  if (baked === 'unknown') return undefined
+  const from = Math.max(frozenUntil(context, change) ?? 0, baked ?? 0, context.state.logTime)
+  return earliestActivation(context, change, change.useFrom, from)
+}
