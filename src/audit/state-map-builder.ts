@@ -3,6 +3,7 @@
  * map is lost. Leaves wait outside of the heap, sorted by the first byte of their key hash; the tree is then built one
  * such part at a time, and no page is needed twice.
  */
+import type { Steps } from '../base/steps.js'
 import { sha256Latin1 } from '../signing/index.js'
 import { hashBytes } from './merkle/hash.js'
 import { copyOf, headOf } from './state-map.js'
@@ -10,7 +11,7 @@ import { mapLeafBytes, MapTree, type MapWrite } from './state-map-tree.js'
 
 const chunkBytes = 64 * mapLeafBytes
 /** Leaves after which the pages are handed out, at the end of a part. */
-const batchLeavesMin = 8192
+const batchLeavesMin = 512
 
 interface Part {
   readonly chunks: Buffer[]
@@ -39,8 +40,8 @@ export class MapBuilder {
     part.used += mapLeafBytes
   }
 
-  root(): Uint8Array {
-    for (const _pages of this.#build()) continue
+  *root(): Steps<Uint8Array> {
+    for (const _pages of this.#build()) yield 0
     return copyOf(this.#tree.root())
   }
 
@@ -50,6 +51,7 @@ export class MapBuilder {
     yield [...this.#tree.takePages(), headOf(this.#tree, mark)]
   }
 
+  /** An empty batch is a chance to pause. */
   *#build(): Generator<readonly MapWrite[]> {
     let leaves = 0
     for (const [byte, { chunks, used }] of this.#parts) {
@@ -60,6 +62,7 @@ export class MapBuilder {
           this.#tree.put(chunk.toString('latin1', at, at + mapLeafBytes))
           leaves += 1
         }
+        yield []
       }
       if (leaves < batchLeavesMin) continue
       yield this.#tree.takePages()

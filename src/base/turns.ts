@@ -74,3 +74,10 @@ export const turns: Turns = new Turns(
   (callback) => setImmediate(callback),
   () => performance.now(),
 )
+
+/** For work that holds nobody up: of a node that does not serve yet. */
+export const noPauses: Turns = new (class extends Turns {
+  override isSpent(): boolean {
+    return false
+  }
+})(queueMicrotask, () => 0)

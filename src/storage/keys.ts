@@ -86,7 +86,7 @@ export function entryIndexOf(key: Uint8Array): number | null {
 }
 
 /** UTF-16 big-endian. */
-export function recordKeyBytes(key: string): Buffer {
+function recordKeyBytes(key: string): Buffer {
   return Buffer.from(key, 'utf16le').swap16()
 }
 

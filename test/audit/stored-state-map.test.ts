@@ -1,5 +1,6 @@
 /** The state map in pages against the one in memory: through restarts, late writes and damage. */
 import t from 'tap'
+import { atOnce } from '../../src/base/steps.js'
 import {
   MapBuilder,
   mapHeadName,
@@ -136,7 +137,7 @@ await t.test('the builder gives the root of the map', (t) => {
     const records = recordsOf(keysOf(count))
     const builder = new MapBuilder()
     for (const [key, recordHash] of records) builder.add(key, recordHash)
-    t.same(builder.root(), inMemory(records).root(), `${count} records`)
+    t.same(atOnce(builder.root()), inMemory(records).root(), `${count} records`)
   }
   t.end()
 })

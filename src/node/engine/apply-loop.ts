@@ -27,12 +27,15 @@ import type {
   StateWrite,
   TreePoint,
 } from '../../storage/index.js'
-import type { Defer } from '../ports/index.js'
+import type { Clock, Defer } from '../ports/index.js'
 import { replaceStore, sourceIn } from '../recovery/fill-store.js'
 import { StateWriter, type StateWriterPorts } from './state-writer.js'
 
 /** Of one batch: enough to share a write, few enough not to hold up heartbeats. */
 const batchEntriesMax = 64
+/** A batch also ends at one of these. It does not draw on the budget of `turns`: readers would starve it, or it them. */
+const batchBytesMax = 512 * 1024
+const batchMs = 10
 
 /** What the loop needs of the state machine. */
 type ApplyingMachine = Pick<Machine, 'apply' | 'skip' | 'replaceState' | 'audit' | 'unsaved'>
@@ -57,6 +60,7 @@ interface ApplyPorts extends StateWriterPorts {
   readonly restoring: () => Promise<void>
   /** The whole state is now that of this snapshot. */
   readonly restored: (snapshot: SnapshotMeta) => Promise<void>
+  readonly clock: Pick<Clock, 'after' | 'monotonicMs'>
   readonly defer: Defer
 }
 
@@ -129,7 +133,7 @@ export class ApplyLoop {
           await this.#writer.release()
           if (!this.#stopped) await this.#restore(next.snapshot)
         } else {
-          await this.#applyBatch(this.#takeBatch())
+          await this.#applyBatch(this.#nextBatch())
         }
       }
     } catch (thrown) {
@@ -145,24 +149,31 @@ export class ApplyLoop {
     })
   }
 
-  #takeBatch(): readonly Entry[] {
-    const batch: Entry[] = []
-    const isSingle = this.#ports.rare?.('apply-loop: a portion is one entry') === true
-    const entriesMax = isSingle ? 1 : batchEntriesMax
-    for (const item of this.#queue) {
-      if (item.kind !== 'entry' || batch.length === entriesMax) break
-      batch.push(item.entry)
+  /** Gives each entry after the one before was applied, so that the time which they take can end the batch. */
+  *#nextBatch(): Generator<Entry, void, undefined> {
+    const { clock, rare } = this.#ports
+    const entriesMax = rare?.('apply-loop: a portion is one entry') === true ? 1 : batchEntriesMax
+    const untilMs = clock.monotonicMs() + batchMs
+    const queue = this.#queue
+    let taken = 0
+    let bytes = 0
+    for (const item of queue) {
+      if (item.kind !== 'entry') break
+      yield item.entry
+      taken += 1
+      bytes += item.entry.payload.byteLength
+      if (taken === entriesMax || bytes >= batchBytesMax || clock.monotonicMs() >= untilMs) break
     }
-    this.#queue.splice(0, batch.length)
-    return batch
+    queue.splice(0, taken)
   }
 
-  async #applyBatch(batch: readonly Entry[]): Promise<void> {
+  async #applyBatch(batch: Iterable<Entry>): Promise<void> {
     const { entryApplied, batchApplied } = this.#ports
     const { machine, verify, commandIn } = this.#ports
     const writes: StateWrite[] = []
     const leaves: AuditLeaf[] = []
     let last: AppliedPoint | null = null
+    let entries = 0
     let bytes = 0
     for (const entry of batch) {
       const { index, term, payload } = entry
@@ -172,6 +183,7 @@ export class ApplyLoop {
       for (const write of applied.writes) writes.push(write)
       leaves.push(...applied.leaves)
       last = { index, term, digest: applied.digest }
+      entries += 1
       bytes += payload.byteLength
       entryApplied(entry, applied, command)
     }
@@ -181,7 +193,7 @@ export class ApplyLoop {
     const hasRoom = this.#writer.add({
       point: last,
       writes,
-      entries: batch.length,
+      entries,
       bytes,
       leaves: written,
       configuration: this.#configuration,
@@ -210,7 +222,7 @@ export class ApplyLoop {
   }
 
   async #restore(snapshot: SnapshotMeta): Promise<void> {
-    const { machine, stateStore, auditLog, snapshotStore, restoring, restored } = this.#ports
+    const { machine, stateStore, auditLog, snapshotStore, turns, restoring, restored } = this.#ports
     const { index, term } = snapshot
     await restoring()
     const info = snapshotStore.info(index)
@@ -223,7 +235,7 @@ export class ApplyLoop {
     }
     const digest = info.stateDigest
     // Meanwhile the machine answers from what the store held before.
-    await replaceStore(stateStore, snapshotStore.records(index), { index, term, digest })
+    await replaceStore(stateStore, snapshotStore.records(index), { index, term, digest }, turns)
     machine.replaceState(sourceIn(stateStore), { index, digest })
     await auditLog.startAt(treeOf(machine))
     this.#configuration = {

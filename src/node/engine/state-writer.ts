@@ -2,16 +2,19 @@
  * Writes what was applied to the state store, behind the apply loop. The store is not synced and replay makes it
  * again, so nothing waits for it: many batches become one write, and a record that each entry changes is written once.
  */
+import type { Turns } from '../../base/turns.js'
 import type { ConfigurationInForce } from '../../raft/index.js'
 import type { Machine } from '../../state-machine/index.js'
 import type { AppliedPoint, StateStore, StateWrite } from '../../storage/index.js'
 import type { Clock } from '../ports/index.js'
 import type { FaultPoint } from './rare-sites.js'
 
-/** So long, and so much, is gathered at most: it is what a start after a kill applies again. */
+/** So long, and so much, is gathered at most: one turn encodes its pages, and a start after a kill applies it again. */
 export const gatherMs = 250
-const gatheredEntriesMax = 512
-const gatheredBytesMax = 4 * 1024 * 1024
+const gatheredEntriesMax = 256
+const gatheredBytesMax = 1024 * 1024
+/** About, with the pages. */
+const bytesOfWrite = 1024
 
 export interface StoredBatch {
   readonly entries: number
@@ -39,6 +42,7 @@ export interface StateWriterPorts {
   /** A snapshot is begun behind a write, so no more is gathered than lies between two. */
   readonly snapshots: { readonly snapshotEntries: number; readonly snapshotBytes: number }
   readonly clock: Pick<Clock, 'after'>
+  readonly turns: Turns
   readonly rare?: FaultPoint
   readonly failed: (thrown: unknown) => void
 }
@@ -124,7 +128,8 @@ export class StateWriter {
   async #storeGathered(): Promise<void> {
     if (this.#latest === null) return
     const { point, leaves: leavesWritten, configuration } = this.#latest
-    const derived = this.#ports.machine.unsaved()
+    const { machine, turns } = this.#ports
+    const derived = machine.unsaved()
     const writes = [...this.#writes.values(), ...derived.writes]
     const [entries, bytes] = [this.#entries, this.#bytes]
     this.#writes = new Map()
@@ -132,6 +137,7 @@ export class StateWriter {
     this.#bytes = 0
     this.#latest = null
     const leaves = await leavesWritten
+    if (turns.isSpent(writes.length * bytesOfWrite)) await turns.next()
     await this.#ports.stateStore.write(writes, point)
     derived.saved()
     this.#lastStored = { entries, bytes, leaves, configuration }

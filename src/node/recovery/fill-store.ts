@@ -3,6 +3,7 @@
  * records pass through in portions, so memory does not have to hold the state.
  */
 import { CountersignError } from '../../base/errors.js'
+import { noPauses, type Turns } from '../../base/turns.js'
 import { StateIndexer, type RecordSource } from '../../state-machine/index.js'
 import type { AppliedPoint, StateStore, StateWrite } from '../../storage/index.js'
 
@@ -12,6 +13,8 @@ type Portions = AsyncIterable<readonly StateRecord[]> | Iterable<readonly StateR
 /** Records after which derived data is written: they come in another order than its pages, and share more the more wait. */
 const indexedAtOnce = 32_768
 const recordsAtOnce = 1024
+/** About. */
+const pageBytes = 1024
 
 /** Fits no state: a store with this digest is seen as broken and built again. */
 const digestOfNothing = 'ff'.repeat(32)
@@ -29,12 +32,13 @@ export function sourceIn(store: StateStore): RecordSource {
 /**
  * Puts these records in the place of everything that the store holds. The true applied point comes after the last, so
  * that a crash in between leaves a store that the next start throws away. Throws STORE_DAMAGED when they do not have
- * its digest.
+ * its digest. `turns`: of a node that serves meanwhile.
  */
 export async function replaceStore(
   store: StateStore,
   portions: Portions,
   applied: AppliedPoint,
+  turns: Turns = noPauses,
 ): Promise<void> {
   await store.clear()
   const unfinished = { ...applied, digest: digestOfNothing }
@@ -45,7 +49,7 @@ export async function replaceStore(
       yield portion
     }
   }
-  if (await derive(store, written(), { applied, meanwhile: unfinished })) return
+  if (await derive(store, written(), { applied, meanwhile: unfinished, turns })) return
   throw new CountersignError(
     'STORE_DAMAGED',
     `The records of the snapshot at ${String(applied.index)} do not match its state digest.`,
@@ -55,30 +59,53 @@ export async function replaceStore(
 
 /** Reads all records of the store and derives the rest again. False when they do not have the digest of `applied`. */
 export function indexStore(store: StateStore, applied: AppliedPoint): Promise<boolean> {
-  return derive(store, inPortions(store.readAll()), { applied, meanwhile: applied })
+  return derive(store, inPortions(store.readAll()), {
+    applied,
+    meanwhile: applied,
+    turns: noPauses,
+  })
+}
+
+interface Derivation {
+  readonly applied: AppliedPoint
+  /** The applied point of the writes before the last. */
+  readonly meanwhile: AppliedPoint
+  readonly turns: Turns
 }
 
 async function derive(
   store: StateStore,
   portions: Portions,
-  { applied, meanwhile }: { readonly applied: AppliedPoint; readonly meanwhile: AppliedPoint },
+  { applied, meanwhile, turns }: Derivation,
 ): Promise<boolean> {
-  const write = (writes: readonly StateWrite[]): Promise<void> => store.write(writes, meanwhile)
+  const write = async (writes: readonly StateWrite[]): Promise<void> => {
+    for (let at = 0; at < writes.length; at += recordsAtOnce) {
+      await store.write(writes.slice(at, at + recordsAtOnce), meanwhile)
+    }
+    if (turns.isSpent(writes.length * pageBytes)) await turns.next()
+  }
   const source = sourceIn(store)
   try {
     const indexer = new StateIndexer(source)
+    const writePages = async (): Promise<void> => {
+      const { writes, saved } = await turns.run(indexer.unsaved())
+      await write(writes)
+      saved()
+    }
     await write([StateIndexer.begin])
     let waiting = 0
     for await (const portion of portions) {
-      for (const [key, value] of portion) indexer.add(key, value)
+      for (const [key, value] of portion) {
+        indexer.add(key, value)
+        if (turns.isSpent(value.length)) await turns.next()
+      }
       waiting += portion.length
       if (waiting < indexedAtOnce) continue
-      const { writes, saved } = indexer.unsaved()
-      await write(writes)
-      saved()
+      await writePages()
       waiting = 0
     }
     if (indexer.digest !== applied.digest) return false
+    await writePages()
     for (const writes of indexer.rest()) await write(writes)
     await store.settle(applied.index)
     await store.write([indexer.end()], applied)

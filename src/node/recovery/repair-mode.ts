@@ -5,6 +5,7 @@
  */
 import type { Logger } from 'pino'
 import { CountersignError } from '../../base/errors.js'
+import { noPauses } from '../../base/turns.js'
 import {
   decodeConfiguration,
   type Configuration,
@@ -64,7 +65,7 @@ export class RepairMode {
 
   constructor(options: RepairModeOptions) {
     this.#options = options
-    this.#trust = new SnapshotTrust(options)
+    this.#trust = new SnapshotTrust({ ...options, turns: noPauses })
     this.#pause = new Pause(options.clock)
   }
 

@@ -4,6 +4,7 @@
  * are written: what the log is cut for must be what was applied. One at a time, beside the loop.
  */
 import { CountersignError } from '../../base/errors.js'
+import type { Turns } from '../../base/turns.js'
 import { MultisetDigest, recordHash } from '../../state-machine/index.js'
 import { logIndex, term, type SnapshotMeta } from '../../raft/index.js'
 import type {
@@ -15,11 +16,7 @@ import type {
   StateStore,
 } from '../../storage/index.js'
 import type { StoredBatch } from '../engine/state-writer.js'
-import type { Defer } from '../ports/index.js'
 import type { FaultPoint } from '../engine/rare-sites.js'
-
-/** Records between which other work gets a turn. */
-const recordsAtOnce = 256
 
 /** What a snapshot of this size costs is not worth a thought, and a short log is worth more. */
 const cheapBytes = 16 * 1024 * 1024
@@ -29,7 +26,7 @@ const cheapBytes = 16 * 1024 * 1024
  * distance in proportion to the state its part of a snapshot stays the same.
  */
 const appliedShare = 0.1
-/** It waits for no more than this: the log since the last one is held in memory, and read at a start. */
+/** It waits for no more than this: a start reads and checks the log since the last one. */
 const awaitedBytesMax = 64 * 1024 * 1024
 
 export interface SnapshotThresholds {
@@ -54,7 +51,7 @@ export interface SnapshotMakerPorts extends SnapshotThresholds {
   readonly logStore: LogStore
   readonly auditLog: AuditLogStore
   readonly snapshotStore: SnapshotStore
-  readonly defer: Defer
+  readonly turns: Turns
   readonly rare?: FaultPoint
   readonly saved: (snapshot: SnapshotMeta) => void
   /** Only this snapshot is handed out from now on; the audit log had so many leaves then. */
@@ -182,13 +179,11 @@ export class SnapshotMaker {
     view: AsyncIterator<StateRecord>,
   ): AsyncGenerator<StateRecord> {
     const digest = new MultisetDigest()
-    let given = 0
     for (let next = first; next.done !== true; next = await view.next()) {
       const [key, value] = next.value
       digest.add(recordHash(key, value))
       yield next.value
-      given += 1
-      if (given % recordsAtOnce === 0) await this.#breathe()
+      if (this.#interrupted || this.#ports.turns.isSpent(value.length)) await this.#breathe()
     }
     if (digest.hex() === applied.digest) return
     const error = new CountersignError(
@@ -203,9 +198,7 @@ export class SnapshotMaker {
   }
 
   async #breathe(): Promise<void> {
-    await new Promise<void>((resolve) => {
-      this.#ports.defer(resolve)
-    })
+    await this.#ports.turns.next()
     if (this.#interrupted) throw new Interrupted()
   }
 }

@@ -14,6 +14,7 @@ import {
   type TreeVerdict,
 } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
+import type { Turns } from '../../base/turns.js'
 import type { NodeId } from '../../raft/index.js'
 import { ed25519NoteVerifier, noteKeyTypes, verifierKey, type Json } from '../../signing/index.js'
 import { StateSum, type Machine } from '../../state-machine/index.js'
@@ -33,6 +34,7 @@ export interface SnapshotTrustPorts {
   readonly machine: Pick<Machine, 'audit' | 'logSigners' | 'membership'>
   readonly peers: Pick<Peers, 'fetch' | 'links'>
   readonly clock: Clock
+  readonly turns: Turns
   readonly log: Pick<Logger, 'info' | 'warn'>
   /** The state is taken on the word of one node, and others may tell another day. */
   readonly relied: (on: Reliance) => Promise<void>
@@ -66,12 +68,17 @@ export class SnapshotTrust {
   /** For a snapshot of this peer. The check throws SNAPSHOT_REFUSED, SNAPSHOT_UNCERTIFIED. */
   checkOf(from: NodeId, isWanted: () => boolean): StateCheck {
     return async ({ stateDigest }, records) => {
+      const { turns } = this.#ports
       const sum = new StateSum()
       for await (const portion of records) {
-        for (const [key, value] of portion) sum.add(key, value)
+        for (const [key, value] of portion) {
+          sum.add(key, value)
+          if (turns.isSpent(value.length)) await turns.next()
+        }
       }
       if (sum.digest !== stateDigest) return false
-      const { tree, epoch } = sum
+      const { epoch } = sum
+      const tree = await turns.run(sum.tree())
       if (tree !== null) await this.#requireKnown({ tree, epoch }, from, isWanted)
       else if (this.#ports.machine.audit() !== null)
         throw refused(from, from, 'it has no audit log')

@@ -1,6 +1,7 @@
 /** The snapshots of one node: made of its own state, fetched from a peer, handed to the core. */
 import type { Logger } from 'pino'
 import { CountersignError } from '../../base/errors.js'
+import type { Turns } from '../../base/turns.js'
 import { logIndex, type Event, type NodeId, type SnapshotMeta } from '../../raft/index.js'
 import type { Machine } from '../../state-machine/index.js'
 import type {
@@ -15,7 +16,7 @@ import type { FetchAnswer, Wanted } from '../../wire/index.js'
 import { firstCovering } from '../certification/receipts.js'
 import type { StoredBatch } from '../engine/state-writer.js'
 import type { FaultPoint } from '../engine/rare-sites.js'
-import type { Clock, Defer, Peers, SnapshotFacts } from '../ports/index.js'
+import type { Clock, Peers, SnapshotFacts } from '../ports/index.js'
 import { SnapshotFetcher, type SnapshotWish } from './snapshot-fetcher.js'
 import {
   metaOf,
@@ -36,7 +37,7 @@ interface SnapshotsOptions {
   readonly machine: Pick<Machine, 'audit' | 'logSigners' | 'membership' | 'retention'>
   readonly peers: Pick<Peers, 'fetch' | 'links'>
   readonly clock: Clock
-  readonly defer: Defer
+  readonly turns: Turns
   readonly thresholds: SnapshotThresholds
   readonly appliedBefore: AppliedSince
   readonly rare?: FaultPoint

@@ -6,6 +6,7 @@
  * Pages are split when they are full and removed when they are empty. They are not merged: little is ever deleted,
  * and that in runs.
  */
+import { atOnce, type Steps } from '../../base/steps.js'
 import { sha256Hex } from '../../signing/index.js'
 import { Cache } from './cache.js'
 import { checksumDigits, derivedKeys, type Shelf, type StateWrite, type Unsaved } from './shelf.js'
@@ -136,24 +137,30 @@ export class Catalogue {
 
   /** The pages that have changed. */
   unsaved(): Unsaved {
+    return atOnce(this.unsavedInSteps())
+  }
+
+  /** The same, a page a step. The catalogue must not change meanwhile. */
+  *unsavedInSteps(): Steps<Unsaved> {
     const changed = this.#cache.takeChanged()
     const writes: StateWrite[] = this.#removed.map((number) => ({
       key: derivedKeys.page(number),
       value: null,
     }))
     this.#removed = []
-    const save = (page: Page): string => {
+    function* save(page: Page): Steps<string> {
       const { number, keys, values, children } = page
-      children?.forEach((child, at) => {
-        const below = changed.values.get(child)
-        if (below !== undefined) values[at] = save(below)
-      })
+      for (let at = 0; children !== null && at < children.length; at++) {
+        const below = changed.values.get(children[at] as number)
+        if (below !== undefined) values[at] = yield* save(below)
+      }
       const value = Buffer.from(JSON.stringify([keys, values, children]))
       writes.push({ key: derivedKeys.page(number), value })
       page.bytes = value.length
+      yield value.length
       return checksumOf(value)
     }
-    if (changed.values.size > 0) this.#checksum = save(this.#root)
+    if (changed.values.size > 0) this.#checksum = yield* save(this.#root)
     return { writes, saved: changed.saved }
   }
 

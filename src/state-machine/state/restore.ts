@@ -8,6 +8,7 @@ import {
   type StatedTree,
 } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
+import type { Steps } from '../../base/steps.js'
 import { decodeCanonical, fromHex, type Json } from '../../signing/index.js'
 import { MultisetDigest, numberOf } from './digest.js'
 import { bytesOf, writeOfMap } from './guarded-map.js'
@@ -63,14 +64,13 @@ export class StateIndexer {
   }
 
   /** To be written from time to time, so that it need not be held. */
-  unsaved(): Unsaved {
-    return this.#state.catalogue.unsaved()
+  unsaved(): Steps<Unsaved> {
+    return this.#state.catalogue.unsavedInSteps()
   }
 
-  /** After the last record: the remaining batches. Throws STORE_DAMAGED. */
+  /** After the last record and {@link unsaved}: the remaining batches, of which some are empty. Throws STORE_DAMAGED. */
   *rest(): Generator<readonly StateWrite[]> {
     requireMeta(this.#state)
-    yield this.unsaved().writes
     if (!this.#state.isAudited) return
     for (const batch of this.#map.batches(this.digest)) yield batch.map(writeOfMap)
   }
@@ -150,9 +150,9 @@ export class StateSum {
   }
 
   /** To be asked once. Null when the state names no tree: below the feature level of the audit log, or in a forged one. */
-  get tree(): StatedTree | null {
+  *tree(): Steps<StatedTree | null> {
     const named = this.#treeRow && readTree(this.#treeRow)
-    return named && { ...named, post: this.#map.root() }
+    return named && { ...named, post: yield* this.#map.root() }
   }
 }
 

@@ -21,7 +21,7 @@
 import type { Configuration, LogIndex, Term } from '../../raft/index.js'
 import { sha256 } from '../../signing/index.js'
 import { FieldReader, FieldWriter } from '../fields.js'
-import { recordKeyBytes, textOfRecordKey } from '../keys.js'
+import { textOfRecordKey } from '../keys.js'
 import type { SnapshotHead, SnapshotInfo } from './snapshot-store.js'
 
 const partBytesMax = 256 * 1024
@@ -154,22 +154,23 @@ export type SnapshotRecord = readonly [key: string, value: Uint8Array]
 
 /** Parts of exactly {@link partBytesMax} bytes; the last may be shorter. None without records. */
 export async function* partsOf(records: AsyncIterable<SnapshotRecord>): AsyncIterable<Buffer> {
-  let waiting: Buffer[] = []
-  let waitingBytes = 0
+  let buffer = Buffer.allocUnsafeSlow(2 * partBytesMax)
+  let used = 0
   for await (const [key, value] of records) {
-    const keyBytes = recordKeyBytes(key)
-    for (const piece of [lengthOf(keyBytes), keyBytes, lengthOf(value), Buffer.from(value)]) {
-      waiting.push(piece)
-      waitingBytes += piece.length
-    }
-    if (waitingBytes < partBytesMax) continue
-    const bytes = Buffer.concat(waiting)
-    const whole = waitingBytes - (waitingBytes % partBytesMax)
-    for (let at = 0; at < whole; at += partBytesMax) yield bytes.subarray(at, at + partBytesMax)
-    waiting = [Buffer.from(bytes.subarray(whole))]
-    waitingBytes -= whole
+    const end = used + 4 + 2 * key.length + 4 + value.length
+    if (end > buffer.length) buffer = Buffer.concat([buffer.subarray(0, used)], end)
+    used = buffer.writeUInt32BE(2 * key.length, used)
+    for (let at = 0; at < key.length; at += 1) used = buffer.writeUInt16BE(key.charCodeAt(at), used)
+    buffer.set(value, buffer.writeUInt32BE(value.length, used))
+    used = end
+    if (used < partBytesMax) continue
+    const whole = used - (used % partBytesMax)
+    for (let at = 0; at < whole; at += partBytesMax) yield buffer.subarray(at, at + partBytesMax)
+    const next = Buffer.allocUnsafeSlow(2 * partBytesMax)
+    used = buffer.copy(next, 0, whole, used)
+    buffer = next
   }
-  if (waitingBytes > 0) yield Buffer.concat(waiting)
+  if (used > 0) yield buffer.subarray(0, used)
 }
 
 /** As many at once as the parts hold. Null stands for a stream that ends in the middle of a record. */
@@ -219,12 +220,6 @@ function takeRecords(bytes: Buffer): {
     ])
     at = end
   }
-}
-
-function lengthOf(value: Uint8Array): Buffer {
-  const bytes = Buffer.alloc(4)
-  bytes.writeUInt32BE(value.length)
-  return bytes
 }
 
 /** Reads the blocks of one snapshot in order and tells when they are a whole, sound file. */

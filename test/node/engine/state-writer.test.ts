@@ -1,5 +1,6 @@
 import { setImmediate as turn } from 'node:timers/promises'
 import t from 'tap'
+import { Turns } from '../../../src/base/turns.js'
 import { gatherMs, StateWriter, type StoredBatch } from '../../../src/node/engine/state-writer.js'
 import { foundingSnapshot, logIndex } from '../../../src/raft/index.js'
 import { ManualClock } from '../manual-clock.js'
@@ -16,6 +17,7 @@ function scene(snapshotEntries = 1000) {
   const writer = new StateWriter({
     machine: { unsaved: () => ({ writes: [], saved: () => undefined }) },
     clock,
+    turns: new Turns(setImmediate, () => 0),
     snapshots: { snapshotEntries, snapshotBytes: 1_000_000 },
     stateStore: {
       write(writes, { index }) {

@@ -1,6 +1,7 @@
 /** What peers say to a repair: who has to say `never`, and what of their answers is not believed. */
 import { pino } from 'pino'
 import t from 'tap'
+import { turns } from '../../../src/base/turns.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import { MultisetDigest, recordHash } from '../../../src/state-machine/index.js'
 import { systemClock } from '../../../src/node/clock.js'
@@ -22,7 +23,7 @@ function sourcesOf(answers: Answering, configuration: Partial<Configuration>): R
   const peers = { fetch: answers, links: () => [] }
   const log = pino({ level: 'silent' })
   const trust = new SnapshotTrust({
-    ...{ nodeId: 'n1', machine: new World().machine, peers, clock: systemClock, log },
+    ...{ nodeId: 'n1', machine: new World().machine, peers, clock: systemClock, turns, log },
     relied: () => Promise.resolve(),
   })
   return createRepairSources({

@@ -1,5 +1,6 @@
 /** Which snapshots stay when a newer one is saved, and what an interruption leaves. */
 import t from 'tap'
+import { turns } from '../../../src/base/turns.js'
 import { MultisetDigest, recordHash } from '../../../src/state-machine/index.js'
 import {
   SnapshotMaker,
@@ -41,7 +42,7 @@ async function scene(
   const maker = new SnapshotMaker({
     appliedBefore: { entries: 0, bytes: 0 },
     ...{ clusterId, stateStore, logStore, auditLog, snapshotStore },
-    defer: (task) => setImmediate(task),
+    turns,
     saved: () => undefined,
     olderRemoved: () => Promise.resolve(),
     fed: () => [],
@@ -192,7 +193,6 @@ await t.test('an interrupted snapshot leaves nothing and is no failure of the no
     saved: () => t.fail('it was interrupted'),
     failed: (thrown) => failures.push(thrown),
   })
-  // More than are written between two turns.
   const writes = Array.from({ length: 1000 }, (_, at) => ({
     key: `row/${String(at)}`,
     value: new Uint8Array([at % 256]),

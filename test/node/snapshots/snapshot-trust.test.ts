@@ -1,6 +1,7 @@
 /** A snapshot is taken when the cluster has certified it, or when everybody else knows it too. */
 import { pino } from 'pino'
 import t from 'tap'
+import { turns } from '../../../src/base/turns.js'
 import { checkTree, type TreeEvidence } from '../../../src/audit/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import { MultisetDigest, recordHash, type Machine } from '../../../src/state-machine/index.js'
@@ -55,7 +56,7 @@ async function judged({ records, shown, machine }: Offered): Promise<string> {
   }
   let word = 'taken'
   const trust = new SnapshotTrust({
-    ...{ nodeId: 'node-3', machine, peers, clock: hurried, log },
+    ...{ nodeId: 'node-3', machine, peers, clock: hurried, turns, log },
     relied: ({ on }) => {
       word = `taken on the word of ${on}`
       return Promise.resolve()

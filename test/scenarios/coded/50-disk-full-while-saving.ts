@@ -1,5 +1,6 @@
 /** The snapshot maker on a disk that has no room: the core must not hear of a snapshot. */
 import assert from 'node:assert/strict'
+import { turns } from '../../../src/base/turns.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import { MultisetDigest, recordHash } from '../../../src/state-machine/index.js'
 import { SnapshotMaker } from '../../../src/node/snapshots/snapshot-maker.js'
@@ -49,7 +50,7 @@ async function save(full: boolean): Promise<Told> {
     logStore,
     auditLog,
     snapshotStore: full ? withSave(snapshots, noRoom) : snapshots,
-    defer: (task) => setImmediate(task),
+    turns,
     saved: (snapshot) => told.saved.push(snapshot),
     olderRemoved: () => Promise.resolve(),
     fed: () => [],

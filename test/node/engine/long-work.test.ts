@@ -1,0 +1,90 @@
+/** Applying a backlog and installing a snapshot give up their turn. Time is made up, and work is counted. */
+import t from 'tap'
+import { Turns } from '../../../src/base/turns.js'
+import { ApplyLoop } from '../../../src/node/engine/apply-loop.js'
+import { replaceStore } from '../../../src/node/recovery/fill-store.js'
+import { foundingSnapshot, logIndex, term, type Entry } from '../../../src/raft/index.js'
+import { createMachine, MultisetDigest, recordHash } from '../../../src/state-machine/index.js'
+import {
+  MemoryAuditLogDisk,
+  MemorySnapshotDisk,
+  MemoryStateDisk,
+} from '../../../src/storage/index.js'
+import { recorded } from '../recovery/histories.js'
+
+const { genesis, clusterId } = recorded('level-9.ndjson')
+
+/** The sizes of the batches in which a backlog of 100 entries is applied. */
+async function batchesOf(each: { readonly ms: number; readonly bytes: number }): Promise<number[]> {
+  const machine = createMachine(genesis, clusterId)
+  const auditLog = new MemoryAuditLogDisk().open()
+  await auditLog.startAt({ size: 0, frontier: [] })
+  const snapshotStore = await new MemorySnapshotDisk(clusterId).open()
+  const entries = Array.from({ length: 100 }, (_, at): Entry => ({
+    ...{ index: logIndex(at + 1), term: term(1), kind: 'noop' },
+    payload: new Uint8Array(each.bytes),
+  }))
+  const nothing = () => Promise.resolve()
+  const ends = [0]
+  let nowMs = 0
+  await new Promise<void>((resolve, failed) => {
+    new ApplyLoop({
+      ...{ machine, auditLog, snapshotStore, stateStore: new MemoryStateDisk().open(), failed },
+      ...{ batchStored: nothing, restoring: nothing, restored: nothing },
+      ...{ defer: setImmediate, turns: new Turns(setImmediate, () => nowMs) },
+      clock: { monotonicMs: () => nowMs, after: () => () => undefined },
+      snapshots: { snapshotEntries: Infinity, snapshotBytes: Infinity },
+      configuration: { configuration: foundingSnapshot(['a']).configuration, index: logIndex(0) },
+      verify: () => false,
+      commandIn: () => ({ kind: 'undecodable', reason: 'there is none' }),
+      entryApplied: () => (nowMs += each.ms),
+      leavesWritten: () => undefined,
+      batchApplied: (index) => {
+        ends.push(index)
+        if (index === entries.length) resolve()
+      },
+    }).add(entries)
+  })
+  return ends.slice(1).map((end, at) => end - (ends[at] ?? 0))
+}
+
+await t.test('a batch of a backlog ends by count, by time or by bytes', async (t) => {
+  t.same(await batchesOf({ ms: 0, bytes: 100 }), [64, 36])
+  t.same(new Set(await batchesOf({ ms: 2, bytes: 100 })), new Set([5]))
+  t.same(new Set(await batchesOf({ ms: 500, bytes: 100 })), new Set([1]))
+  t.same(new Set(await batchesOf({ ms: 0, bytes: 128 * 1024 })), new Set([4]))
+})
+
+await t.test('a large state is installed in many turns and small writes', async (t) => {
+  const records = [...createMachine(genesis, clusterId).records()]
+  for (let n = 0; n < 20_000; n += 1) {
+    records.push([`subject/person/p${String(n)}`, Buffer.from('{"last":1,"leaves":1}')])
+  }
+  const digest = new MultisetDigest()
+  for (const [key, value] of records) digest.add(recordHash(key, value))
+  const portions = Array.from({ length: Math.ceil(records.length / 500) }, (_, at) =>
+    records.slice(at * 500, (at + 1) * 500),
+  )
+
+  const store = new MemoryStateDisk().open()
+  const write = store.write.bind(store)
+  const most = { inWrite: 0, inTurn: 0 }
+  let inTurn = 0
+  store.write = (writes, applied) => {
+    most.inWrite = Math.max(most.inWrite, writes.length)
+    most.inTurn = Math.max(most.inTurn, (inTurn += writes.length))
+    return write(writes, applied)
+  }
+  // Each step takes a fiftieth of a millisecond.
+  let steps = 0
+  const defer = (callback: () => void) =>
+    setImmediate(() => {
+      inTurn = 0
+      callback()
+    })
+  const turns = new Turns(defer, () => (steps += 1) / 50)
+  await replaceStore(store, portions, { index: 0, term: 0, digest: digest.hex() }, turns)
+  t.ok(await store.isWhole())
+  t.ok(most.inWrite <= 1024, `${String(most.inWrite)} in one write`)
+  t.ok(most.inTurn <= 2500, `${String(most.inTurn)} in one turn`)
+})
