@@ -6,7 +6,7 @@
  * A write is durable after `sync` of its file; a name made, changed or removed is durable after
  * `syncDirectory` of its folder. Failures are those of node:fs, with their `code`.
  */
-import { writeSync } from 'node:fs'
+import { readSync, writeSync } from 'node:fs'
 import { mkdir, open, readdir, rename, rm, unlink, type FileHandle } from 'node:fs/promises'
 import { CountersignError } from '../base/errors.js'
 
@@ -16,6 +16,8 @@ export interface OpenFile {
   writeSmall(bytes: Uint8Array, position: number): void
   /** Fewer bytes than asked for at the end of the file. */
   read(position: number, length: number): Promise<Buffer>
+  /** The same for some thousand bytes that are needed at once. It blocks. */
+  readSmall(position: number, length: number): Buffer
   size(): Promise<number>
   sync(): Promise<void>
   close(): Promise<void>
@@ -33,7 +35,7 @@ export interface Files {
   syncDirectory(path: string): Promise<void>
 }
 
-const flags = { read: 'r', update: 'r+', create: 'wx' } as const
+const flags = { read: 'r', update: 'r+', create: 'wx+' } as const
 
 /** Made for nobody else to read. */
 export const systemFiles: Files = {
@@ -111,6 +113,11 @@ class SystemFile implements OpenFile {
       filled += bytesRead
     }
     return bytes.subarray(0, filled)
+  }
+
+  readSmall(position: number, length: number): Buffer {
+    const bytes = Buffer.allocUnsafe(length)
+    return bytes.subarray(0, readSync(this.#handle.fd, bytes, 0, length, position))
   }
 
   async size(): Promise<number> {

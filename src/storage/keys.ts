@@ -10,10 +10,12 @@
  * | `raft/`    | `i`                                    | identity                    |
  * | `state/`   | `d` + key, ASCII                       | derived from the records    |
  * | `state/`   | `m`                                    | applied point               |
+ * | `state/`   | `p` + position, 8 bytes big-endian     | listing: page-files.ts      |
  * | `state/`   | `s`                                    | settled point               |
  * | `state/`   | `r` + key, UTF-16 big-endian           | one record of the state     |
  * | `state/`   | `w` + index, 8 bytes big-endian        | the write up to there       |
  * | `state/DOUBTS` | -                                  | doubts-file.ts              |
+ * | `state/`   | number, 6 digits or more, `.pages`     | page-files.ts               |
  * | `snapshots/` | index, 16 digits, `.snapshot`        | snapshot-file.ts            |
  * | `tlog/`    | stored-audit-log.ts                    | leaves, tiles, parts        |
  * | `identity` | -                                      | identity                    |
@@ -43,6 +45,7 @@ export const dataFiles = {
 } as const
 
 const entryPrefix = 0x65 // e
+const listingPrefix = 0x70 // p
 const recordPrefix = 0x72 // r
 const stepPrefix = 0x77 // w
 
@@ -79,15 +82,29 @@ function indexKey(prefix: number, index: number): Buffer {
 
 /** The index of an entry's key; null for any other key. */
 export function entryIndexOf(key: Uint8Array): number | null {
-  if (key.length !== 9 || key[0] !== entryPrefix) return null
+  return indexIn(entryPrefix, key)
+}
+
+/** Of the listing of the frame at this position of the page files. */
+export function listingKey(position: number): Buffer {
+  return indexKey(listingPrefix, position)
+}
+
+/** Null for any other key. */
+export function positionOfListing(key: Uint8Array): number | null {
+  return indexIn(listingPrefix, key)
+}
+
+export const listingKeyRange = {
+  gte: Buffer.of(listingPrefix),
+  lt: Buffer.of(listingPrefix + 1),
+} as const
+
+function indexIn(prefix: number, key: Uint8Array): number | null {
+  if (key.length !== 9 || key[0] !== prefix) return null
   const { buffer, byteOffset, byteLength } = key
   const index = Number(Buffer.from(buffer, byteOffset, byteLength).readBigUInt64BE(1))
   return Number.isSafeInteger(index) ? index : null
-}
-
-/** UTF-16 big-endian. */
-function recordKeyBytes(key: string): Buffer {
-  return Buffer.from(key, 'utf16le').swap16()
 }
 
 /** An odd last byte belongs to no key that was written. */
@@ -97,11 +114,26 @@ export function textOfRecordKey(bytes: Uint8Array): string {
 }
 
 export function recordKey(key: string): Buffer {
-  return Buffer.concat([Buffer.of(recordPrefix), recordKeyBytes(key)])
+  const bytes = Buffer.allocUnsafe(1 + 2 * key.length)
+  bytes[0] = recordPrefix
+  for (let at = 0; at < key.length; at += 1) bytes.writeUInt16BE(key.charCodeAt(at), 1 + 2 * at)
+  return bytes
 }
 
 export function derivedKey(key: string): Buffer {
   return Buffer.from(`d${key}`, 'latin1')
+}
+
+/** The derived key from which all others are found. */
+export const headKey = '~head'
+const pageKey = /^~(map\/)?page\/([0-9a-f]{0,11})$/
+
+/** The number of a derived key in the page files. Null: it has none, and stays in LevelDB. */
+export function pageIdOf(key: string): number | null {
+  if (key === headKey) return 1
+  const match = pageKey.exec(key)
+  if (match === null) return null
+  return 2 * Number.parseInt(`1${match[2] ?? ''}`, 16) + (match[1] === undefined ? 0 : 1)
 }
 
 export function recordKeyText(key: Uint8Array): string {

@@ -5,6 +5,9 @@
  *
  * Each write also records from which applied point it went on. A start finds a hole by these steps, without reading the
  * records. They begin at the settled point: up to there this store has been compacted into synced tables.
+ *
+ * Once the store is large, derived pages go to page files. LevelDB compacts a table after about a hundred reads that
+ * missed it, so with pages that are read and rewritten at random it would never stop compacting.
  */
 import { CountersignError } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
@@ -19,6 +22,8 @@ import { DoubtsFile } from './doubts-file.js'
 import { damaged, openFailure, writeFailure } from './failure.js'
 import {
   derivedKey,
+  headKey,
+  pageIdOf,
   recordKey,
   recordKeyRange,
   recordKeyText,
@@ -29,6 +34,7 @@ import {
 } from './keys.js'
 import { damagedTables, tablesExceed } from './leveldb-tables.js'
 import { OutgoingState } from './outgoing-state.js'
+import { PageFiles, type PageWrite } from './pages/page-files.js'
 import {
   decodeApplied,
   decodeSettled,
@@ -50,40 +56,59 @@ import {
 /** What a start checks itself of a store or a snapshot that grows with history; more is left to the scrub. */
 export const checkedAtStartBytes = 4 * 1024 * 1024
 
+export interface StateStoreSizes {
+  /** Larger tables are left to the scrub. */
+  readonly checkedBytesMax: number
+  /** The store is large when its tables were larger than that at the start, or it has got so many bytes of records since. */
+  readonly smallBytesMax: number
+  readonly pageFileBytes: number
+}
+
+const usualSizes: StateStoreSizes = {
+  checkedBytesMax: checkedAtStartBytes,
+  smallBytesMax: 8 * 1024 * 1024,
+  pageFileBytes: 8 * 1024 * 1024,
+}
+
+/** Where a store lies. */
+interface Site {
+  readonly file: string
+  readonly disk: Disk
+  readonly sizes: StateStoreSizes
+}
+
 interface Opened {
   readonly db: BinaryLevel
+  readonly pages: PageFiles
   readonly doubts: DoubtsFile
 }
 
 export async function openLevelStateStore(
   file: string,
   disk = systemDisk,
-  checkedBytesMax = checkedAtStartBytes,
+  sizes: Partial<StateStoreSizes> = {},
 ): Promise<StateStore & VerifiableState> {
-  const store = await openOrRecreate(file, disk, checkedBytesMax)
+  const store = await openOrRecreate({ file, disk, sizes: { ...usualSizes, ...sizes } })
   // Only now is it certain that no other process reads them.
   await OutgoingState.removeLeftovers(disk, file)
   return store
 }
 
-async function openOrRecreate(
-  file: string,
-  disk: Disk,
-  checkedBytesMax: number,
-): Promise<LevelStateStore> {
+async function openOrRecreate(site: Site): Promise<LevelStateStore> {
+  const { file, disk, sizes } = site
   try {
     const { ofTables } = await DoubtsFile.read(file, disk.files)
-    const isUnchecked = !ofTables && (await tablesExceed(file, disk.files, checkedBytesMax))
+    const isUnchecked = !ofTables && (await tablesExceed(file, disk.files, sizes.checkedBytesMax))
     if (!isUnchecked) await checkTables(file, disk)
-    const opened = await open(file, disk)
+    const opened = await open(site)
     if (isUnchecked) opened.doubts.tablesLeftUnchecked()
     else opened.doubts.tablesCleared()
-    return new LevelStateStore(file, opened, disk, { isUnchecked })
+    return new LevelStateStore(site, opened, { isUnchecked: isUnchecked || !opened.pages.isEmpty })
   } catch (thrown) {
     const failure = openFailure(file, thrown)
     if (failure.code !== 'STORE_DAMAGED') throw failure
     const found = { isUnchecked: false, thrownAway: failure.message }
-    return new LevelStateStore(file, await recreate(file, disk), disk, found)
+    return new LevelStateStore(site, await recreate(site), found)
   }
 }
 
@@ -92,20 +117,30 @@ async function checkTables(file: string, disk: Disk, rest?: () => Promise<void>)
   if (table !== undefined) throw damaged(table.file, 'the table', table.problem)
 }
 
-async function open(file: string, disk: Disk): Promise<Opened> {
+async function open({ file, disk, sizes }: Site): Promise<Opened> {
   const db = await disk.openLevel(file, { createIfMissing: true, maxOpenFiles })
+  let pages: PageFiles | undefined
   try {
-    return { db, doubts: await DoubtsFile.open(file, disk.files) }
+    const { files } = disk
+    const { ofRecords } = await DoubtsFile.read(file, files)
+    // With page files the head is among them. One in LevelDB is of a build that does not know them, and newer.
+    const head = (await db.get(derivedKey(headKey))) as Buffer | undefined
+    const isKept = !ofRecords && head === undefined
+    const folder = { files, directory: file, fileBytes: sizes.pageFileBytes }
+    pages = await PageFiles.open(db, folder, isKept)
+    return { db, pages, doubts: await DoubtsFile.open(file, files) }
   } catch (thrown) {
+    await pages?.close()
     await db.close()
     throw thrown
   }
 }
 
-async function recreate(file: string, disk: Disk): Promise<Opened> {
+async function recreate(site: Site): Promise<Opened> {
+  const { file, disk } = site
   try {
     await disk.files.remove(file)
-    return await open(file, disk)
+    return await open(site)
   } catch (thrown) {
     throw openFailure(file, thrown)
   }
@@ -127,7 +162,11 @@ class LevelStateStore implements StateStore, VerifiableState {
   readonly isUnchecked: boolean
   readonly #file: string
   readonly #disk: Disk
+  readonly #sizes: StateStoreSizes
   #db: BinaryLevel
+  #pages: PageFiles
+  /** Bytes of records that it takes before it is large. */
+  #smallBytesLeft: number
   #doubts: DoubtsFile
   #failure: Error | null = null
   /** Undefined until it was read, null for none. */
@@ -141,15 +180,17 @@ class LevelStateStore implements StateStore, VerifiableState {
   #onDistrusted: (error: CountersignError) => void = () => undefined
 
   constructor(
-    file: string,
-    { db, doubts }: Opened,
-    disk: Disk,
+    { file, disk, sizes }: Site,
+    { db, pages, doubts }: Opened,
     found: { readonly isUnchecked: boolean; readonly thrownAway?: string },
   ) {
     if (found.thrownAway !== undefined) this.thrownAway = found.thrownAway
     this.isUnchecked = found.isUnchecked
     this.#file = file
+    this.#sizes = sizes
     this.#db = db
+    this.#pages = pages
+    this.#smallBytesLeft = found.isUnchecked ? 0 : sizes.smallBytesMax
     this.#doubts = doubts
     this.#disk = disk
   }
@@ -186,8 +227,10 @@ class LevelStateStore implements StateStore, VerifiableState {
         if (db.status !== 'open' || !this.#views.has(view)) {
           throw new CountersignError('NODE_STOPPING', 'The state store is closed.')
         }
+        const id = pageIdOf(key)
         try {
-          return db.getSync(keyOf(key), uncached)
+          const page = id === null ? undefined : (view.copy?.pages ?? this.#pages).get(id)
+          return page ?? db.getSync(keyOf(key), uncached)
         } catch (thrown) {
           throw openFailure(this.#file, thrown)
         }
@@ -255,6 +298,7 @@ class LevelStateStore implements StateStore, VerifiableState {
     const clearings = this.#clearings
     try {
       await checkTables(this.#file, this.#disk, rest)
+      await this.#pages.verify(rest)
     } catch (thrown) {
       // The files were those of two stores.
       if (clearings % 2 === 1 || clearings !== this.#clearings) return
@@ -274,17 +318,42 @@ class LevelStateStore implements StateStore, VerifiableState {
     const isStep = from !== null && applied.index > from
     const step = isStep ? encodeStep({ from, to: applied.index }) : null
     try {
+      const { operations, pages } = this.#divide(writes)
+      const frame = pages.length === 0 ? null : await this.#pages.append(pages)
       await this.#db.batch([
         ...(step === null
           ? []
           : [{ type: 'put', key: stepKey(applied.index), value: step } as const]),
-        ...writes.map(operationOf),
+        ...operations,
+        ...(frame?.operations ?? []),
         { type: 'put', key: stateKeys.applied, value: encodeApplied(applied) },
       ])
+      await frame?.listed()
     } catch (thrown) {
       this.#failure = writeFailure(this.#file, thrown)
       throw this.#failure
     }
+  }
+
+  /** Into what goes to LevelDB, and what to the page files. A page in those hides an older one in LevelDB. */
+  #divide(writes: readonly StateWrite[]): {
+    readonly operations: readonly BatchOperation[]
+    readonly pages: readonly PageWrite[]
+  } {
+    const isLarge = this.#smallBytesLeft <= 0
+    const operations: BatchOperation[] = []
+    const pages: PageWrite[] = []
+    for (const write of writes) {
+      const { key, value } = write
+      if (!isDerivedKey(key)) this.#smallBytesLeft -= value?.length ?? 0
+      const id = isLarge ? pageIdOf(key) : null
+      if (id === null) operations.push(operationOf(write))
+      else {
+        pages.push({ id, value })
+        if (value === null || key === headKey) operations.push(operationOf({ key, value: null }))
+      }
+    }
+    return { operations, pages }
   }
 
   async clear(): Promise<void> {
@@ -293,7 +362,8 @@ class LevelStateStore implements StateStore, VerifiableState {
     try {
       await this.#moveReadersToCopy()
       await this.#closeCurrent()
-      ;({ db: this.#db, doubts: this.#doubts } = await recreate(this.#file, this.#disk))
+      const site = { file: this.#file, disk: this.#disk, sizes: this.#sizes }
+      ;({ db: this.#db, pages: this.#pages, doubts: this.#doubts } = await recreate(site))
     } catch (thrown) {
       this.#failure = writeFailure(this.#file, thrown)
       throw this.#failure
@@ -307,6 +377,7 @@ class LevelStateStore implements StateStore, VerifiableState {
     const staying = (): View[] => [...this.#views].filter((view) => view.copy === undefined)
     if (staying().length === 0) return
     const copy = await OutgoingState.copyOf(this.#db, this.#disk, this.#file, this.#copies.length)
+    copy.pages = this.#pages
     this.#copies.push(copy)
     const readers = staying()
     for (const view of readers) view.copy = copy
@@ -321,6 +392,7 @@ class LevelStateStore implements StateStore, VerifiableState {
   async #closeCurrent(): Promise<void> {
     if (this.#db.status !== 'open') return
     await this.#db.close()
+    if (this.#copies.at(-1)?.pages !== this.#pages) await this.#pages.close()
     this.#doubts.tablesCleared()
     await this.#doubts.close()
   }

@@ -4,12 +4,15 @@
  */
 import { basename, dirname, join } from 'node:path'
 import { maxOpenFiles, type BatchOperation, type BinaryLevel, type Disk } from './disk.js'
+import type { PageFiles } from './pages/page-files.js'
 
 const portionBytes = 1024 * 1024
 const infix = '.outgoing-'
 
 export class OutgoingState {
   readonly db: BinaryLevel
+  /** Those of the store, which are not copied: an open file stays readable when it is removed. Closed with the copy. */
+  pages: PageFiles | null = null
   readonly #remove: () => Promise<void>
   #removal: Promise<void> | undefined
 
@@ -50,6 +53,7 @@ export class OutgoingState {
   remove(): Promise<void> {
     return (this.#removal ??= this.db
       .close()
+      .then(() => this.pages?.close())
       .then(this.#remove)
       .catch(() => undefined))
   }

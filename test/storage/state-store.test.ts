@@ -88,14 +88,14 @@ await t.test(
   async (t) => {
     const file = join(t.testdir(), 'state')
     await withRottenTable(file)
-    const store = await openLevelStateStore(file, undefined, 0)
+    const store = await openLevelStateStore(file, undefined, { checkedBytesMax: 0 })
     t.match(store, { isUnchecked: true, thrownAway: undefined })
     await t.rejects(
       store.verify(() => Promise.resolve()),
       { code: 'STORE_DAMAGED' },
     )
     await store.close()
-    const again = await openLevelStateStore(file, undefined, 0)
+    const again = await openLevelStateStore(file, undefined, { checkedBytesMax: 0 })
     t.match(again.thrownAway, /\.ldb: the table/)
     await again.close()
   },
@@ -109,7 +109,7 @@ await t.test(
     const unchecked = []
     for (let life = 0; life < 4; life += 1) {
       const file = join(folder, String(life))
-      const store = await openLevelStateStore(file, undefined, 0)
+      const store = await openLevelStateStore(file, undefined, { checkedBytesMax: 0 })
       unchecked.push(store.thrownAway === undefined)
       // What a kill would leave.
       await cp(file, join(folder, String(life + 1)), { recursive: true })

@@ -63,6 +63,7 @@ export class StoppingDisk implements Disk {
         file.writeSmall(bytes, position)
       },
       read: (position, length) => file.read(position, length),
+      readSmall: (position, length) => file.readSmall(position, length),
       size: () => file.size(),
       sync: () => this.#then(() => file.sync()),
       close: () => file.close(),

@@ -93,6 +93,7 @@ class FailingFiles implements Files {
         open.writeSmall(bytes, position)
       },
       read: (position, length) => open.read(position, length),
+      readSmall: (position, length) => open.readSmall(position, length),
       size: () => open.size(),
       sync: async () => {
         this.#count()

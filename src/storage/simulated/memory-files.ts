@@ -71,7 +71,11 @@ class MemoryFile implements OpenFile {
   }
 
   read(position: number, length: number): Promise<Buffer> {
-    return Promise.resolve(Buffer.from(this.#content().subarray(position, position + length)))
+    return Promise.resolve(this.readSmall(position, length))
+  }
+
+  readSmall(position: number, length: number): Buffer {
+    return Buffer.from(this.#content().subarray(position, position + length))
   }
 
   size(): Promise<number> {

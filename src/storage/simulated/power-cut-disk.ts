@@ -73,6 +73,14 @@ export class PowerCutFiles implements Files {
         for (const write of this.#writesTo(actual)) overlay(bytes, position, write)
         return bytes
       },
+      readSmall: (position, length) => {
+        const [below, writes] = [file.readSmall(position, length), this.#writesTo(actual)]
+        const ends = writes.map((write) => write.position + write.bytes.length - position)
+        const bytes = Buffer.alloc(Math.min(length, Math.max(below.length, ...ends)))
+        bytes.set(below)
+        for (const write of writes) overlay(bytes, position, write)
+        return bytes
+      },
       size: () => this.#sizeOf(actual, file),
       sync: async () => {
         const writes = this.#writesTo(actual)

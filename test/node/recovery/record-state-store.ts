@@ -1,10 +1,10 @@
 /**
- * Records every key and value of a state store in LevelDB, with its derived data, in the middle of a recorded log.
+ * Records every key and value of a state store in LevelDB, and its page files, in the middle of a recorded log.
  * A released recording stays as it is; a new format of the store gets a file of its own:
  *
  *   npm run build && node dist/test/node/recovery/record-state-store.js test/fixtures/state-stores/NAME.ndjson
  */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { recoverState } from '../../../src/node/recovery/recover-state.js'
@@ -18,7 +18,9 @@ if (file === undefined) throw new Error('Name the file to write.')
 const head = { log: 'level-9.ndjson', index: 20 }
 const { genesis, clusterId, log } = recorded(head.log)
 const folder = await mkdtemp(path.join(tmpdir(), 'countersign-record-'))
-const stateStore = await openLevelStateStore(folder)
+// The store turns to page files on the way, so that pages lie in both places.
+const sizes = { smallBytesMax: 32 * 1024, pageFileBytes: 16 * 1024 }
+const stateStore = await openLevelStateStore(folder, systemDisk, sizes)
 const { machine } = await recoverState({
   ...{ genesis, clusterId, stateStore, firstIndex: 1, lastIndex: 0 },
   auditLog: new MemoryAuditLogDisk().open(),
@@ -33,7 +35,11 @@ for (let index = 1; index <= head.index; index += 1) {
 await stateStore.close()
 
 const db = await systemDisk.openLevel(folder, { createIfMissing: false })
-const lines: unknown[] = [head]
+const files: Record<string, string> = {}
+for (const name of (await readdir(folder)).filter((each) => each.endsWith('.pages'))) {
+  files[name] = await readFile(path.join(folder, name), 'base64')
+}
+const lines: unknown[] = [{ ...head, files }]
 for await (const pair of db.iterator()) lines.push(pair.map((bytes) => bytes.toString('base64')))
 await db.close()
 await rm(folder, { recursive: true })

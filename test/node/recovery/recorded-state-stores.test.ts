@@ -1,5 +1,6 @@
 /** A state store that an earlier build has left opens whole, and goes on. Recorded by record-state-store.ts. */
-import { readdirSync } from 'node:fs'
+import { readdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import t from 'tap'
 import { recoverState } from '../../../src/node/recovery/recover-state.js'
 import { createMachine } from '../../../src/state-machine/index.js'
@@ -19,7 +20,11 @@ const kept: Readonly<Record<string, (key: Buffer) => boolean>> = {
 
 for (const name of readdirSync(folder)) {
   const [first = '', ...lines] = readRepositoryFile(`${folder}/${name}`).trimEnd().split('\n')
-  const head = JSON.parse(first) as { readonly log: string; readonly index: number }
+  const head = JSON.parse(first) as {
+    readonly log: string
+    readonly index: number
+    readonly files?: Readonly<Record<string, string>>
+  }
   const puts = lines.map((line) => {
     const [key, value] = JSON.parse(line) as [string, string]
     const bytes = (text: string) => Buffer.from(text, 'base64')
@@ -33,6 +38,9 @@ for (const name of readdirSync(folder)) {
       const db = await systemDisk.openLevel(directory, { createIfMissing: true })
       await db.batch(puts.filter(({ key }) => isKept(key)))
       await db.close()
+      for (const [file, bytes] of Object.entries(head.files ?? {})) {
+        writeFileSync(join(directory, file), bytes, 'base64')
+      }
 
       const whole = createMachine(genesis, clusterId)
       const auditLog = new MemoryAuditLogDisk().open()
@@ -43,6 +51,8 @@ for (const name of readdirSync(folder)) {
       }
 
       const stateStore = await openLevelStateStore(directory)
+      const hasPageFiles = head.files !== undefined && how === 'as it is'
+      t.equal(stateStore.isUnchecked, hasPageFiles, 'page files are taken as they are')
       const { machine, appliedIndex, rebuilt } = await recoverState({
         ...{ genesis, clusterId, stateStore, auditLog, firstIndex: 1, lastIndex: log.length },
         snapshotStore: await new MemorySnapshotDisk(clusterId).open(),

@@ -1,0 +1,254 @@
+/**
+ * The derived pages of a large state, in append-only files beside its LevelDB store
+ * (docs/decisions/075-history-lies-on-the-disk.md). Each write appends one frame to the newest file and syncs it:
+ *
+ *   length u32, SHA-256 of the content, content (the pages, one after the other)
+ *
+ * Then its listing (id f64 and length u32 of each page; length 0 deletes) goes into the LevelDB batch of that write,
+ * under the frame's position. So pages and records change together, and a frame without a listing does not count. A
+ * start reads the listings into the index.
+ *
+ * While more than half of the bytes are outdated, a write also carries what is current in the oldest file.
+ */
+import { join } from 'node:path'
+import { sha256 } from '../../signing/index.js'
+import type { BatchOperation, BinaryLevel } from '../disk.js'
+import { damaged } from '../failure.js'
+import type { Files, OpenFile } from '../files.js'
+import { listingKey, listingKeyRange, positionOfListing } from '../keys.js'
+import { PageIndex, type Place } from './page-index.js'
+
+export interface PageWrite {
+  readonly id: number
+  /** Not empty. Null deletes. */
+  readonly value: Uint8Array | null
+}
+
+export interface AppendedFrame {
+  /** For the LevelDB batch. */
+  readonly operations: readonly BatchOperation[]
+  /** To be called when that batch is written, and before the next frame: readers get its pages from then on. */
+  readonly listed: () => Promise<void>
+}
+
+export interface PageFolder {
+  readonly files: Files
+  readonly directory: string
+  /** A file takes no further frame once it has this size. */
+  readonly fileBytes: number
+}
+
+interface PageFile {
+  readonly number: number
+  readonly file: OpenFile
+  /** Positions of its listed frames. */
+  readonly frames: number[]
+  /** Of those frames. */
+  size: number
+}
+
+/** A position is the number of a file times this, plus the offset in it. */
+const fileSpan = 2 ** 32
+const frameHeadBytes = 4 + 32
+const listedBytes = 8 + 4
+const fileName = /^\d+\.pages$/
+/**
+ * The batch that retires a file is not synced. If a power cut takes that batch and the file is gone, the next start
+ * has to derive all pages again, so the last few retired files stay.
+ */
+const retiredKept = 3
+
+export class PageFiles {
+  readonly #folder: PageFolder
+  readonly #index = new PageIndex()
+  /** By number, the oldest first. */
+  readonly #inUse = new Map<number, PageFile>()
+  readonly #retired: number[] = []
+  #newest: PageFile | null = null
+  #bytes = 0
+
+  private constructor(folder: PageFolder) {
+    this.#folder = folder
+  }
+
+  /** The pages that `db` lists. All are dropped when they do not fit their listings, or `isKept` is false. */
+  static async open(db: BinaryLevel, folder: PageFolder, isKept: boolean): Promise<PageFiles> {
+    const names = (await folder.files.list(folder.directory)).filter((name) => fileName.test(name))
+    let pages = new PageFiles(folder)
+    try {
+      if (!isKept || !(await pages.#load(db, names))) {
+        await pages.close()
+        pages = new PageFiles(folder)
+        await removeListings(db)
+      }
+      for (const name of names) {
+        if (pages.#inUse.has(Number.parseInt(name))) continue
+        await folder.files.remove(join(folder.directory, name))
+      }
+      return pages
+    } catch (thrown) {
+      await pages.close()
+      throw thrown
+    }
+  }
+
+  get isEmpty(): boolean {
+    return this.#newest === null
+  }
+
+  /** Not checked: whoever names a page knows its checksum. */
+  get(id: number): Uint8Array | undefined {
+    const place = this.#index.get(id)
+    if (place === undefined) return undefined
+    const { file } = this.#inUse.get(Math.floor(place.position / fileSpan)) as PageFile
+    return file.readSmall(place.position % fileSpan, place.length)
+  }
+
+  /** The frame is durable when this resolves. */
+  async append(changed: readonly PageWrite[]): Promise<AppendedFrame> {
+    const retiring = this.#oldestIfWasteful()
+    const pages = retiring === null ? changed : [...(await this.#currentIn(retiring)), ...changed]
+    const { frame, listing } = encode(pages)
+    const target = await this.#fileWithRoom()
+    await target.file.write(frame, target.size)
+    await target.file.sync()
+    const key = listingKey(target.number * fileSpan + target.size)
+    return {
+      operations: [{ type: 'put', key, value: listing }, ...(retiring?.frames.map(removal) ?? [])],
+      listed: async () => {
+        this.#list(target, listing)
+        if (retiring !== null) await this.#retire(retiring)
+      },
+    }
+  }
+
+  /** Checks every frame, beside the writer, with a `rest` after each file. Rejects with STORE_DAMAGED. */
+  async verify(rest: () => Promise<void>): Promise<void> {
+    for (const { number, file, size } of [...this.#inUse.values()]) {
+      if (!this.#inUse.has(number)) continue
+      const bytes = await file.read(0, size).catch(() => null)
+      if (this.#inUse.has(number) && (bytes?.length !== size || !areSoundFrames(bytes))) {
+        throw damaged(this.#pathOf(number), 'the pages', 'do not match their checksum')
+      }
+      await rest()
+    }
+  }
+
+  async close(): Promise<void> {
+    const open = [...this.#inUse.values()]
+    this.#inUse.clear()
+    for (const { file } of open) await file.close()
+  }
+
+  /** False when a listing or a file is missing, or a file is too short. */
+  async #load(db: BinaryLevel, names: readonly string[]): Promise<boolean> {
+    const range = { ...listingKeyRange, fillCache: false, highWaterMarkBytes: 1024 * 1024 }
+    for await (const [key, listing] of db.iterator(range)) {
+      const position = positionOfListing(key)
+      if (position === null || listing.length % listedBytes !== 0) return false
+      const number = Math.floor(position / fileSpan)
+      if (number !== this.#newest?.number) {
+        const follows = this.#newest === null || number === this.#newest.number + 1
+        if (!follows || !names.includes(nameOf(number))) return false
+        await this.#openFile(number, 'update')
+      }
+      const newest = this.#newest as PageFile
+      if (position % fileSpan !== newest.size) return false
+      this.#list(newest, listing)
+    }
+    for (const { file, size } of this.#inUse.values()) if ((await file.size()) < size) return false
+    return true
+  }
+
+  /** Takes the frame at the end of this file into the index. */
+  #list(target: PageFile, listing: Buffer): void {
+    const start = target.number * fileSpan + target.size
+    let position = start + frameHeadBytes
+    for (let at = 0; at < listing.length; at += listedBytes) {
+      const length = listing.readUInt32BE(at + 8)
+      this.#index.set(listing.readDoubleBE(at), position, length)
+      position += length
+    }
+    target.frames.push(start)
+    target.size += position - start
+    this.#bytes += position - start
+  }
+
+  async #fileWithRoom(): Promise<PageFile> {
+    const { files, directory, fileBytes } = this.#folder
+    if (this.#newest !== null && this.#newest.size < fileBytes) return this.#newest
+    const made = await this.#openFile((this.#newest?.number ?? 0) + 1, 'create')
+    await files.syncDirectory(directory)
+    return made
+  }
+
+  async #openFile(number: number, mode: 'update' | 'create'): Promise<PageFile> {
+    const file = await this.#folder.files.open(this.#pathOf(number), mode)
+    this.#newest = { number, file, frames: [], size: 0 }
+    this.#inUse.set(number, this.#newest)
+    return this.#newest
+  }
+
+  #oldestIfWasteful(): PageFile | null {
+    const [oldest] = this.#inUse.values()
+    const isWasteful = this.#bytes > 2 * (this.#index.bytes + this.#folder.fileBytes)
+    return isWasteful && oldest !== undefined && oldest !== this.#newest ? oldest : null
+  }
+
+  async #currentIn({ number, file, size }: PageFile): Promise<readonly PageWrite[]> {
+    const bytes = await file.read(0, size)
+    const start = number * fileSpan
+    return this.#index.within(start, start + fileSpan).map((id) => {
+      const { position, length } = this.#index.get(id) as Place
+      return { id, value: bytes.subarray(position - start, position - start + length) }
+    })
+  }
+
+  async #retire({ number, file, size }: PageFile): Promise<void> {
+    this.#inUse.delete(number)
+    this.#bytes -= size
+    await file.close()
+    if (this.#retired.push(number) <= retiredKept) return
+    await this.#folder.files.remove(this.#pathOf(this.#retired.shift() as number))
+  }
+
+  #pathOf(number: number): string {
+    return join(this.#folder.directory, nameOf(number))
+  }
+}
+
+const nameOf = (number: number): string => `${String(number).padStart(6, '0')}.pages`
+
+const removal = (position: number): BatchOperation => ({ type: 'del', key: listingKey(position) })
+
+async function removeListings(db: BinaryLevel): Promise<void> {
+  const removals: BatchOperation[] = []
+  for await (const [key] of db.iterator(listingKeyRange)) removals.push({ type: 'del', key })
+  if (removals.length > 0) await db.batch(removals, { sync: true })
+}
+
+function encode(pages: readonly PageWrite[]): { readonly frame: Buffer; readonly listing: Buffer } {
+  const contentBytes = pages.reduce((sum, { value }) => sum + (value?.length ?? 0), 0)
+  const frame = Buffer.allocUnsafeSlow(frameHeadBytes + contentBytes)
+  const listing = Buffer.alloc(pages.length * listedBytes)
+  let end = frameHeadBytes
+  pages.forEach(({ id, value }, at) => {
+    listing.writeUInt32BE(value?.length ?? 0, listing.writeDoubleBE(id, at * listedBytes))
+    if (value === null) return
+    frame.set(value, end)
+    end += value.length
+  })
+  frame.set(sha256(frame.subarray(frameHeadBytes)), frame.writeUInt32BE(contentBytes))
+  return { frame, listing }
+}
+
+function areSoundFrames(bytes: Buffer): boolean {
+  let at = 0
+  while (at + frameHeadBytes <= bytes.length) {
+    const start = at + frameHeadBytes
+    const digest = bytes.subarray(at + 4, start)
+    at = start + bytes.readUInt32BE(at)
+    if (!digest.equals(sha256(bytes.subarray(start, at)))) return false
+  }
+  return at === bytes.length
+}
