@@ -1,7 +1,7 @@
 /**
  * Cost of a command by the number of entries that were applied before it. One node process is the
  * whole cluster: its raft, log, state machine and stores do for each entry what they do on each node
- * of a larger one, and a million entries are there in about an hour.
+ * of a larger one.
  */
 import path from 'node:path'
 import { startBenchCluster } from '../bench-cluster.js'
@@ -21,13 +21,11 @@ export interface EntriesPoint {
   readonly snapshotsMiB: number
 }
 
-const points = [1_000, 10_000, 100_000, 1_000_000]
-
 export async function curveByEntries(options: {
-  /** The last point is the largest one up to here. */
-  readonly entriesMax: number
-  /** Commands that are measured at each point, after it. */
-  readonly window: number
+  /** Numbers of entries, ascending. */
+  readonly points: readonly number[]
+  /** Commands that are measured at a point, after it. */
+  readonly windowAt: (point: number) => number
   readonly progress: (line: string) => void
 }): Promise<readonly EntriesPoint[]> {
   const cluster = await startBenchCluster(1)
@@ -40,7 +38,7 @@ export async function curveByEntries(options: {
   /** Where the way to the next point begins. */
   let left = { written, cpuSeconds: cpuSeconds(node.pid ?? 0) }
   try {
-    for (const entries of points.filter((point) => point <= options.entriesMax)) {
+    for (const entries of options.points) {
       while (written < entries) {
         options.progress(`${String(written)} of ${String(entries)} entries`)
         const count = Math.min(10_000, entries - written)
@@ -49,8 +47,9 @@ export async function curveByEntries(options: {
       }
       const onTheWay = cpuSeconds(node.pid ?? 0) - left.cpuSeconds
       const cpuMsEachOnTheWay = (onTheWay * 1000) / (written - left.written)
-      const { perSecond, costs } = await measuredWindow(cluster, client, options.window)
-      written += options.window
+      const window = options.windowAt(entries)
+      const { perSecond, costs } = await measuredWindow(cluster, client, window)
+      written += window
       found.push({
         ...{ entries, perSecond, cpuMsEach: costs[0]?.cpuMsEach ?? Number.NaN },
         cpuMsEachOnTheWay,

@@ -6,6 +6,7 @@ import { curveByNodes, type NodesPoint } from './by-nodes.js'
 
 const full = { entriesMax: 100_000, window: 4000, warmUp: 4000 }
 const quick = { entriesMax: 10_000, window: 1000, warmUp: 1000 }
+const marks = [1000, 10_000, 100_000, 1_000_000]
 const sizes = [3, 5, 7]
 
 /** Resolves to the exit status: 2 for a wrong use, else 0. */
@@ -21,7 +22,8 @@ export async function runCurve(flags: {
     return 2
   }
   const begin = performance.now()
-  const byEntries = await curveByEntries({ ...usual, entriesMax, progress })
+  const points = [...marks.filter((mark) => mark + usual.window < entriesMax), entriesMax]
+  const byEntries = await curveByEntries({ points, windowAt: () => usual.window, progress })
   const byNodes = await curveByNodes({ ...usual, sizes, progress })
   progress('')
   const minutes = (performance.now() - begin) / 60_000

@@ -5,10 +5,14 @@ import { startBenchCluster, type BenchCluster } from '../bench-cluster.js'
 import { progress } from '../command-line.js'
 import { cpuSeconds, median } from '../cost.js'
 import { failoverTimes, type Loss } from '../failover.js'
+import { verificationsPerSecond } from '../floors.js'
 import { changeLoad, rulesInForce } from '../load.js'
 import { approval, freshPath, proposal } from '../messages.js'
-import type { Measurements } from './goals.js'
+import { startEtcd } from '../peer/etcd-process.js'
+import type { Measured, Measurements } from './goals.js'
 
+/** A proposal and two approvals. */
+const commandsOfChange = 3
 /** Between the steps of a change that people make. */
 const stepMs = 1000
 /** For the checkpoint that follows a change. */
@@ -16,12 +20,15 @@ const settleMs = 3000
 /** More leaders that come back within a minute are taken for pauses of the machines, and waited for. */
 const frozenTrials = 3
 
-export async function measureChanges(sizes: {
-  readonly changes: number
-  /** So long the nodes come to rest after the load, and so long they are then watched. */
-  readonly idleSeconds: number
-  readonly failovers: number
-}): Promise<Measurements> {
+export async function measureChanges(
+  sizes: {
+    readonly changes: number
+    /** So long the nodes come to rest after the load, and so long they are then watched. */
+    readonly idleSeconds: number
+    readonly failovers: number
+  },
+  withEtcd: boolean,
+): Promise<Measurements> {
   const { changes, idleSeconds, failovers } = sizes
   const cluster = await startBenchCluster()
   const client = cluster.connect()
@@ -41,13 +48,13 @@ export async function measureChanges(sizes: {
     const many = await changeLoad(cluster, client, { clients: 32, changes: 5 * changes })
     const single = await changeLoad(cluster, client, { clients: 1, changes })
     progress('at rest')
-    await delay(idleSeconds * 1000)
+    const idle = await measureIdle(cluster, idleSeconds, withEtcd)
     return {
       changes: { value: many.perSecond },
       change: { value: single.p50Ms },
-      changeCpu: { value: single.cpuMsEach },
-      changeEntries: { value: entries },
-      idle: { value: await idlePercent(cluster, idleSeconds) },
+      changeCpu: { value: single.cpuMsEach, beside: 1000 / verificationsPerSecond() },
+      changeEntries: { value: entries, beside: commandsOfChange },
+      idle,
       killed: await failover('killed', failovers),
       frozen,
     }
@@ -73,9 +80,31 @@ async function entriesOfChange(cluster: BenchCluster, client: CountersignClient)
   return (await committed()) - before
 }
 
-/** Of the busiest node, which is the leader. */
-async function idlePercent({ running }: BenchCluster, seconds: number): Promise<number> {
-  const spent = () => running.nodes.map(({ pid }) => cpuSeconds(pid ?? 0))
+/** Both clusters rest at the same time. */
+async function measureIdle(
+  { running }: BenchCluster,
+  seconds: number,
+  withEtcd: boolean,
+): Promise<Measured> {
+  const etcd = withEtcd ? await startEtcd() : null
+  try {
+    await delay(seconds * 1000)
+    const [value, beside] = await Promise.all([
+      idlePercent(running.nodes, seconds),
+      etcd === null ? undefined : idlePercent(etcd.members, seconds),
+    ])
+    return { value, beside }
+  } finally {
+    await etcd?.remove()
+  }
+}
+
+/** Of the busiest process, which is the leader. */
+async function idlePercent(
+  processes: readonly { readonly pid: number | undefined }[],
+  seconds: number,
+): Promise<number> {
+  const spent = () => processes.map(({ pid }) => cpuSeconds(pid ?? 0))
   const before = spent()
   await delay(seconds * 1000)
   const shares = spent().map((after, at) => (after - (before[at] ?? 0)) / seconds)

@@ -4,19 +4,18 @@ import { goals, judge, tableOf, type GoalName, type Measured } from './goals.js'
 
 await t.test('a time stays within its bound, a rate reaches it, a ratio needs both sides', (t) => {
   const cases: readonly [GoalName, Measured | undefined, boolean | null][] = [
-    ['change', { value: 10 }, true],
-    ['change', { value: 10.1 }, false],
-    ['change', { value: Number.NaN }, null],
+    ['change', { value: 12, beside: 2 }, true],
+    ['change', { value: 12.1, beside: 2 }, false],
+    ['change', { value: Number.NaN, beside: 2 }, null],
     ['change', undefined, null],
-    ['changes', { value: 500 }, true],
-    ['changes', { value: 499 }, false],
     ['commands', { value: 1000, beside: 2000 }, true],
     ['commands', { value: 999, beside: 2000 }, false],
     ['commands', { value: 1e6 }, null],
     ['approve', { value: 120, beside: 40 }, true],
     ['approve', { value: 121, beside: 40 }, false],
-    ['killed', { value: 60, beside: 1400 }, false],
-    ['killed', { value: 40 }, true],
+    ['killed', { value: 80, beside: 1400 }, false],
+    ['killed', { value: 40 }, null],
+    ['memoryOfHistory', { value: 241, beside: 200 }, false],
   ]
   for (const [name, measured, isMet] of cases) {
     const row = judge({ [name]: measured }).find((each) => each.name === name)
@@ -26,10 +25,16 @@ await t.test('a time stays within its bound, a rate reaches it, a ratio needs bo
 })
 
 await t.test('the table has a line for every goal, measured or not', (t) => {
-  const lines = tableOf(judge({ commands: { value: 900, beside: 2000 } }))
-  t.equal(lines.length, Object.keys(goals).length + 1)
-  const lineOf = (name: GoalName) => lines.find((line) => line.startsWith(goals[name].what))
-  t.match(lineOf('commands'), /900\/s +etcd 2,000\/s +0\.45 +>= 0\.5 x {2}MISSED$/)
-  t.match(lineOf('up'), /<= 2,000 ms {2}not measured$/)
+  const memoryOfHistory = { value: 220, beside: 200, entries: 50_000 }
+  const lines = tableOf(judge({ commands: { value: 900, beside: 2000 }, memoryOfHistory }))
+  t.equal(lines.length, Object.keys(goals).length + 2)
+  const rows = lines.map((line) => line.replace(/ +/g, ' '))
+  for (const row of [
+    '| commands, 64 clients | 900/s | etcd puts: 2,000/s | 0.45 | at least 0.5 | no |',
+    '| restart of a follower | | etcd | | at most 2 | not measured |',
+    '| memory of a node at 50,000 entries | 220 MiB | at 10,000: 200 MiB | 1.10 | at most 1.2 | yes |',
+  ]) {
+    t.ok(rows.includes(row), row)
+  }
   t.end()
 })

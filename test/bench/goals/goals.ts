@@ -1,46 +1,54 @@
-/** What a person or a service waits for, the goal for each, and whether a measurement meets it. */
+/**
+ * What a person or a service waits for, the goal for each, and whether a measurement meets it. Every goal is a ratio
+ * to something that is measured in the same run: absolute times differ by a factor of two between similar machines.
+ */
 
 type Unit = 'ms' | '/s' | 'MiB' | '%' | 'entries'
 
 export interface Goal {
   readonly what: string
   readonly unit: Unit
-  /** What is measured beside it in the same run. */
-  readonly beside?: 'etcd' | 'etcdctl' | 'Node'
-  /** In the unit; with `isRatio`, as a multiple of what is beside it. Rates must reach it, all else stay within it. */
+  /** What is measured beside it, in the same unit. */
+  readonly beside: string
+  /** A multiple of what is beside it. Rates must reach it, all else stay within it. */
   readonly bound: number
-  readonly isRatio?: true
 }
 
-const timesEtcd = (bound: number) => ({ beside: 'etcd', bound, isRatio: true }) as const
+const goal = (what: string, unit: Unit, bound: number, beside = 'etcd'): Goal => ({
+  what,
+  unit,
+  bound,
+  beside,
+})
+
+const singleCalls = goal("the same as single calls, like etcd's", '/s', 1)
 
 export const goals = {
-  approve: {
-    what: '`approve`, start to exit',
-    unit: 'ms',
-    beside: 'Node',
-    bound: 3,
-    isRatio: true,
-  },
-  up: { what: '`up`, until a leader serves', unit: 'ms', bound: 2000 },
-  change: { what: 'a whole change', unit: 'ms', bound: 10 },
-  changeCpu: { what: '  its processor time, all processes', unit: 'ms', bound: 10 },
-  changeEntries: { what: '  its log entries, steps 1 s apart', unit: 'entries', bound: 3 },
-  agent: { what: "approval to a service's file", unit: 'ms', beside: 'etcdctl', bound: 40 },
-  verifiedWatch: { what: 'approval to a verified watch', unit: 'ms', bound: 15 },
-  command: { what: 'one command, one client', unit: 'ms', beside: 'etcd', bound: 3 },
-  commands: { what: 'commands, 64 clients', unit: '/s', ...timesEtcd(0.5) },
-  changes: { what: 'whole changes, 32 at once', unit: '/s', bound: 500 },
-  reads16: { what: 'linearizable reads, 16 clients', unit: '/s', ...timesEtcd(1.2) },
-  reads64: { what: 'linearizable reads, 64 clients', unit: '/s', ...timesEtcd(1.2) },
-  reads256: { what: 'linearizable reads, 256 clients', unit: '/s', ...timesEtcd(1.2) },
-  restartFollower: { what: 'restart of a follower', unit: 'ms', ...timesEtcd(1) },
-  restartAll: { what: 'restart of all, until a write', unit: 'ms', ...timesEtcd(1) },
-  killed: { what: 'killed leader, until a commit', unit: 'ms', beside: 'etcd', bound: 50 },
-  frozen: { what: 'frozen leader, until a commit', unit: 'ms', beside: 'etcd', bound: 500 },
-  memory: { what: 'memory of a node after the load', unit: 'MiB', ...timesEtcd(1) },
-  memoryOfMillion: { what: '  with 1,000,000 entries', unit: 'MiB', bound: 500 },
-  idle: { what: 'idle node, share of a core', unit: '%', bound: 1 },
+  approve: goal('`approve`, start to exit', 'ms', 3, 'bare Node'),
+  up: goal('`up`, until a leader serves', 'ms', 2, 'restart of etcd'),
+  // A change is three commands, so its goals follow from those of a command.
+  change: goal('a whole change, until a watcher has it', 'ms', 6, 'etcd put'),
+  changeCpu: goal('its processor time, in all processes', 'ms', 100, 'signature check'),
+  changeEntries: goal('its log entries, with steps 1 s apart', 'entries', 1, 'commands'),
+  agent: goal("approval to a service's file", 'ms', 8, '`etcdctl watch`'),
+  verifiedWatch: goal('approval to a verified watch', 'ms', 3, '`etcdctl watch`'),
+  command: goal('one command, one client', 'ms', 2, 'etcd put'),
+  commands: goal('commands, 64 clients', '/s', 0.5, 'etcd puts'),
+  changes: goal('whole changes, 32 at once', '/s', 0.17, 'etcd puts'),
+  reads16: goal('linearizable reads, 16 clients, shared stream', '/s', 1.2),
+  singleReads16: singleCalls,
+  reads64: goal('linearizable reads, 64 clients, shared stream', '/s', 1.2),
+  singleReads64: singleCalls,
+  reads256: goal('linearizable reads, 256 clients, shared stream', '/s', 1.2),
+  singleReads256: singleCalls,
+  restartFollower: goal('restart of a follower', 'ms', 2),
+  restartAll: goal('restart of all, until a write', 'ms', 2),
+  killed: goal('killed leader, until a commit', 'ms', 0.05),
+  frozen: goal('frozen leader, until a commit', 'ms', 0.45),
+  memory: goal('memory of a node after the load', 'MiB', 2),
+  idle: goal('idle node, share of a core', '%', 1),
+  commandOfHistory: goal('processor time of a command', 'ms', 1.2, 'at 10,000'),
+  memoryOfHistory: goal('memory of a node', 'MiB', 1.2, 'at 10,000'),
 } as const satisfies Readonly<Record<string, Goal>>
 
 export type GoalName = keyof typeof goals
@@ -48,6 +56,8 @@ export type GoalName = keyof typeof goals
 export interface Measured {
   readonly value: number
   readonly beside?: number | undefined
+  /** Of the log, where the goal is about its length. */
+  readonly entries?: number
 }
 
 export type Measurements = Partial<Readonly<Record<GoalName, Measured>>>
@@ -63,42 +73,43 @@ export interface Row {
 
 export function judge(measurements: Measurements): readonly Row[] {
   return (Object.keys(goals) as GoalName[]).map((name) => {
-    const goal: Goal = goals[name]
+    const entries = measurements[name]?.entries
+    const at = entries === undefined ? '' : ` at ${entries.toLocaleString('en-US')} entries`
+    const goal = { ...goals[name], what: goals[name].what + at }
     const value = finite(measurements[name]?.value)
     const beside = finite(measurements[name]?.beside)
-    const scale = goal.isRatio ? beside : 1
-    if (value === null || scale === null) return { name, goal, value, beside, isMet: null }
-    const bound = goal.bound * scale
+    if (value === null || beside === null) return { name, goal, value, beside, isMet: null }
+    const bound = goal.bound * beside
     return { name, goal, value, beside, isMet: isRate(goal) ? value >= bound : value <= bound }
   })
 }
 
+/** In Markdown, as docs/performance.md has it. */
 export function tableOf(rows: readonly Row[]): readonly string[] {
-  const lines = [['', 'measured', 'beside it', 'ratio', 'goal', ''], ...rows.map(cellsOf)]
-  const widthOf = (column: number) => Math.max(...lines.map((cells) => cells[column]?.length ?? 0))
-  const isText = (column: number) => column === 0 || column === 5
-  return lines.map((cells) =>
-    cells
-      .map((cell, at) => (isText(at) ? cell.padEnd(widthOf(at)) : cell.padStart(widthOf(at))))
-      .join('  ')
-      .trimEnd(),
+  const head = ['measure', 'Countersign', 'beside it', 'ratio', 'goal', 'met']
+  const body = rows.map(cellsOf)
+  const widths = head.map((_, at) =>
+    Math.max(...[head, ...body].map((cells) => cells[at]?.length ?? 0)),
+  )
+  return [head, widths.map((width) => '-'.repeat(width)), ...body].map(
+    (cells) => `| ${cells.map((cell, at) => cell.padEnd(widths[at] ?? 0)).join(' | ')} |`,
   )
 }
 
 function cellsOf({ goal, value, beside, isMet }: Row): readonly string[] {
-  const bound = goal.isRatio ? `${goal.bound} x` : amount(goal.bound, goal.unit)
   return [
     goal.what,
     value === null ? '' : amount(value, goal.unit),
-    beside === null ? '' : `${goal.beside ?? ''} ${amount(beside, goal.unit)}`,
+    beside === null ? goal.beside : `${goal.beside}: ${amount(beside, goal.unit)}`,
     value === null || beside === null ? '' : (value / beside).toFixed(2),
-    `${isRate(goal) ? '>=' : '<='} ${bound}`,
-    isMet === null ? 'not measured' : isMet ? 'met' : 'MISSED',
+    `${isRate(goal) ? 'at least' : 'at most'} ${String(goal.bound)}`,
+    isMet === null ? 'not measured' : isMet ? 'yes' : 'no',
   ]
 }
 
 function amount(value: number, unit: Unit): string {
-  const digits = value.toLocaleString('en-US', { maximumFractionDigits: value < 100 ? 1 : 0 })
+  const maximumFractionDigits = value < 2 ? 2 : value < 100 ? 1 : 0
+  const digits = value.toLocaleString('en-US', { maximumFractionDigits })
   if (unit === 'entries') return digits
   return unit === '/s' ? `${digits}/s` : `${digits} ${unit}`
 }

@@ -8,27 +8,31 @@ import { etcdVersion } from '../peer/etcd-process.js'
 import { figureKinds, type FigureKind } from '../peer/figures.js'
 import { meanCommandBytes } from '../peer/payload.js'
 import { measureChanges } from './changes.js'
-import { judge, tableOf, type Measured, type Measurements } from './goals.js'
+import { judge, tableOf, type GoalName, type Measured, type Measurements } from './goals.js'
 import { measureTerminal } from './terminal.js'
 
 const full = {
-  ...{ approvals: 20, restarts: 3, changes: 400, idleSeconds: 20, failovers: 7, watched: 100 },
-  ...{ scale: 0.5, pointSecondsMax: 4, entries: 20_000, fillSecondsMax: 120 },
+  ...{ approvals: 20, restarts: 3, changes: 400, idleSeconds: 15, failovers: 7, watched: 100 },
+  ...{ scale: 0.5, pointSecondsMax: 3, entries: 20_000, fillSecondsMax: 120, history: 50_000 },
 }
 const quick: typeof full = {
   ...{ approvals: 6, restarts: 1, changes: 100, idleSeconds: 5, failovers: 3, watched: 20 },
-  ...{ scale: 0.1, pointSecondsMax: 2, entries: 5000, fillSecondsMax: 60 },
+  ...{ scale: 0.1, pointSecondsMax: 2, entries: 5000, fillSecondsMax: 60, history: 20_000 },
 }
-const million = 1_000_000
+/** The cost of a longer log is set against that of this one. */
+const shortLog = 10_000
 const slowBareNode = 'NODE_EXTRA_CA_CERTS is set. That slows bare Node, and flatters `approve`.'
 
 /** Resolves to the exit status: 1 when a measurement failed, 2 for a wrong use. A missed goal is only printed. */
 export async function runGoals(flags: BenchFlags): Promise<number> {
-  if (flags.entries !== undefined && Number(flags.entries) !== million) {
-    console.error(`Usage: npm run bench -- [--entries ${million}] [--quick] [--json]`)
+  const sizes = flags.quick === true ? quick : full
+  const longLog = Number(flags.entries ?? sizes.history)
+  if (!Number.isSafeInteger(longLog) || longLog < 2 * shortLog) {
+    console.error(
+      `Usage: npm run bench -- [--entries N, ${2 * shortLog} or more] [--quick] [--json]`,
+    )
     return 2
   }
-  const sizes = flags.quick === true ? quick : full
   const etcd = installedEtcd()
   const failures: string[] = []
   const part = async (name: string, measure: () => Promise<Measurements>) => {
@@ -39,10 +43,12 @@ export async function runGoals(flags: BenchFlags): Promise<number> {
     })
   }
   const terminal = await part('command line', () => measureTerminal(sizes))
-  const own = await part('changes', () => measureChanges(sizes))
+  const own = await part('changes', () => measureChanges(sizes, etcd !== null))
   const readers = await part('verified watch and agent', () => measureReaders(sizes, etcd !== null))
-  const compared = await part('load', () => measureBesideEtcd(sizes, etcd !== null, own, failures))
-  const history = flags.entries === undefined ? {} : await part('history', measureHistory)
+  const compared = await part('load', () =>
+    measureBesideEtcd(sizes, etcd !== null, { ...terminal, ...own }, failures),
+  )
+  const history = await part('history', () => measureHistory(longLog))
   progress('')
 
   const rows = judge({ ...terminal, ...own, ...readers, ...compared, ...history })
@@ -55,7 +61,9 @@ export async function runGoals(flags: BenchFlags): Promise<number> {
       ...tableOf(rows),
       `\n${met} of ${rows.length} goals met.`,
       '`npm test` (goal: 3 minutes) and `.ci/run` (15) print their own times.',
-      ...(flags.entries === undefined ? [`For a million entries, add --entries ${million}.`] : []),
+      ...(flags.entries === undefined
+        ? ['The last two goals are for a million entries: add --entries 1000000.']
+        : []),
       ...(process.env['NODE_EXTRA_CA_CERTS'] ? [slowBareNode] : []),
       ...(etcd === null ? ['For the ratios, install etcd-server and etcd-client.'] : []),
       ...failures.map((failure) => `Failed: ${failure}`),
@@ -76,12 +84,12 @@ function installedEtcd(): string | null {
 async function measureReaders(sizes: typeof full, withEtcd: boolean): Promise<Measurements> {
   const { watch, agent, etcdctl } = await agentTimes(sizes.watched, withEtcd)
   return {
-    verifiedWatch: { value: median(watch) },
+    verifiedWatch: { value: median(watch), beside: median(etcdctl) },
     agent: { value: median(agent), beside: median(etcdctl) },
   }
 }
 
-/** `own`: our failovers are those that a user of our client library sees; etcd's stand beside them. */
+/** `own`: measured through our command line and client library. etcd's figures are put beside them. */
 async function measureBesideEtcd(
   sizes: typeof full,
   withEtcd: boolean,
@@ -97,21 +105,37 @@ async function measureBesideEtcd(
     const figure = comparison.figures.find((each) => each.name === name)
     return { value: figure?.countersign[0] ?? Number.NaN, beside: figure?.etcd[0] }
   }
+  const ownBeside = (name: GoalName, kind: FigureKind): Measured => ({
+    value: own[name]?.value ?? Number.NaN,
+    beside: of(kind).beside,
+  })
   return {
+    up: ownBeside('up', figureKinds.restartAll),
+    change: ownBeside('change', figureKinds.writeLatency(1)),
+    changes: ownBeside('changes', figureKinds.writes(64)),
     command: of(figureKinds.writeLatency(1)),
     commands: of(figureKinds.writes(64)),
     reads16: of(figureKinds.reads(16)),
     reads64: of(figureKinds.reads(64)),
     reads256: of(figureKinds.reads(256)),
+    singleReads16: of(figureKinds.singleReads(16)),
+    singleReads64: of(figureKinds.singleReads(64)),
+    singleReads256: of(figureKinds.singleReads(256)),
     restartFollower: of(figureKinds.restartFollower),
     restartAll: of(figureKinds.restartAll),
     memory: of(figureKinds.memory),
-    killed: { ...of(figureKinds.failover('killed')), value: own.killed?.value ?? Number.NaN },
-    frozen: { ...of(figureKinds.failover('frozen')), value: own.frozen?.value ?? Number.NaN },
+    killed: ownBeside('killed', figureKinds.failover('killed')),
+    frozen: ownBeside('frozen', figureKinds.failover('frozen')),
   }
 }
 
-async function measureHistory(): Promise<Measurements> {
-  const points = await curveByEntries({ entriesMax: million, window: 1000, progress })
-  return { memoryOfMillion: { value: points.at(-1)?.memoryMiB ?? Number.NaN } }
+/** A window is long enough to hold its share of the snapshots. */
+async function measureHistory(entries: number): Promise<Measurements> {
+  const windowAt = (point: number) => Math.max(shortLog, Math.round(point / 5))
+  const [short, long] = await curveByEntries({ points: [shortLog, entries], windowAt, progress })
+  if (short === undefined || long === undefined) return {}
+  return {
+    commandOfHistory: { value: long.cpuMsEach, beside: short.cpuMsEach, entries },
+    memoryOfHistory: { value: long.memoryMiB, beside: short.memoryMiB, entries },
+  }
 }

@@ -1,12 +1,12 @@
 /** Three real nodes of this build as a {@link System}: TLS, signatures and approvals as always. */
 import path from 'node:path'
 import type { CountersignClient } from '../../../src/client/index.js'
-import { changesMethods } from '../../../src/wire/index.js'
+import { changesMethods, configMethods } from '../../../src/wire/index.js'
 import type { NodeProcess } from '../../../cluster/node-process.js'
 import { startBenchCluster, type BenchCluster } from '../bench-cluster.js'
 import { approval, freshPath, proposal, rulesDigestOf, withdrawal } from '../messages.js'
 import { MemberCalls } from './member-calls.js'
-import type { Attempt, Lane, Member, System } from './system.js'
+import type { Attempt, Call, Lane, Member, System } from './system.js'
 
 const readPath = '/prod/bench/read'
 /** Longer than any failover takes, so that an attempt that hangs is no failed one. */
@@ -76,6 +76,15 @@ class CountersignSystem implements System {
 
   read(): Promise<unknown> {
     return this.#client.get(readPath)
+  }
+
+  async singleRead(): Promise<Call> {
+    const { id } = await this.leader()
+    const request = { path: readPath, local: false, reader: undefined }
+    return async () =>
+      configMethods.get.response.decode(
+        await this.#calls.call(id, configMethods.get, request, attemptMs),
+      )
   }
 
   async watched(count: number): Promise<readonly number[]> {

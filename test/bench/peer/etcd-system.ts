@@ -124,6 +124,10 @@ class EtcdSystem implements System {
     return call(this.#stub(this.#leaderId), 'Range', { key: readKey })
   }
 
+  singleRead(): Promise<null> {
+    return Promise.resolve(null)
+  }
+
   async watched(count: number): Promise<readonly number[]> {
     const times: number[] = []
     const { address } = await this.#leaderProcess()

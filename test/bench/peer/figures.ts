@@ -22,6 +22,8 @@ export const figureKinds = {
   stream: kind('writes/s, one stream (etcd: its best put rate)', '/s', 'rate', null),
   reads: (clients: number) =>
     kind(`linearizable reads/s, ${String(clients)} client(s)`, '/s', 'rate', 1),
+  singleReads: (clients: number) =>
+    kind(`single-call reads/s, ${String(clients)} client(s)`, '/s', 'rate', null),
   watch: kind('write to watcher, p50', 'ms', 'cost', 1),
   memory: kind('memory of a member', 'MiB', 'cost', 1),
   disk: kind('disk of a member', 'MiB', 'cost', null),

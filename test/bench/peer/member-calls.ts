@@ -25,7 +25,7 @@ export class MemberCalls {
     method: Pick<Method<Request, unknown>, 'path' | 'request'>,
     request: Request,
     deadlineMs: number,
-  ): Promise<void> {
+  ): Promise<Uint8Array> {
     const address = this.#addresses.get(memberId)
     if (address === undefined) throw new Error(`there is no node ${memberId}`)
     const client = this.#connections.to(address)
@@ -35,7 +35,7 @@ export class MemberCalls {
       deadlineMs,
       signal: this.#closing.signal,
     })
-    if (outcome.kind === 'answered') return
+    if (outcome.kind === 'answered') return outcome.bytes
     if (outcome.error.kind === 'lost') this.#connections.drop(address, client)
     throw outcome.error.error
   }

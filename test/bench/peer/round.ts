@@ -4,7 +4,7 @@ import { diskMiB } from '../disk-use.js'
 import { clientCounts, figureKinds, losses, type FigureKind } from './figures.js'
 import { fill, rateOf } from './load.js'
 import { failoverMs, restartAllMs, restartFollowerMs } from './outages.js'
-import type { Lane, System } from './system.js'
+import type { Call, Lane, System } from './system.js'
 
 export interface RoundOptions {
   /** 1 is the full work, 0.1 a tenth. */
@@ -67,12 +67,20 @@ export async function measureRound(
     return perSecond
   })
   await system.prepareRead()
+  const singleRead = await system.singleRead()
   for (const clients of clientCounts) {
     const each = Math.ceil((20_000 * scale) / clients)
-    const lanes = Array.from({ length: clients }, () =>
-      Array.from({ length: each }, () => [() => system.read()]),
-    )
-    await point(figureKinds.reads(clients), async () => (await rate(lanes)).perSecond)
+    const readsPerSecond = async (read: Call) => {
+      const lanes = Array.from({ length: clients }, () =>
+        Array.from({ length: each }, () => [read]),
+      )
+      return (await rate(lanes)).perSecond
+    }
+    const usual = await point(figureKinds.reads(clients), () => readsPerSecond(() => system.read()))
+    // One client shares no stream.
+    if (clients === 1) continue
+    if (singleRead === null) report.note(figureKinds.singleReads(clients), usual)
+    else await point(figureKinds.singleReads(clients), () => readsPerSecond(singleRead))
   }
   await point(figureKinds.watch, async () => median(await system.watched(300 * scale)))
 

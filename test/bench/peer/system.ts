@@ -43,6 +43,8 @@ export interface System {
   prepareRead(): Promise<void>
   /** One linearizable read of that value, answered by the leader. */
   read(): Promise<unknown>
+  /** The same read, never over a shared stream. Null: `read` is such a call already. */
+  singleRead(): Promise<Call | null>
   /**
    * Milliseconds from the sending of a write to its arrival at a watcher, one after the other. What
    * is written is one put there, and the last approval of a change here.
