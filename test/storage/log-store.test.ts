@@ -67,6 +67,7 @@ const faults: Readonly<Record<string, (store: LogStore) => LogStore>> = {
   'writes nothing': (store) => ({
     write: () => Promise.resolve(),
     chainAt: (index) => store.chainAt(index),
+    entryAt: (index, term) => store.entryAt(index, term),
     close: () => store.close(),
   }),
   'installs nothing': changed((batch) =>
@@ -79,6 +80,7 @@ const faults: Readonly<Record<string, (store: LogStore) => LogStore>> = {
   'has the chain value of a neighbour': (store) => ({
     write: (batch) => store.write(batch),
     chainAt: (index) => store.chainAt((index + 1) as LogIndex),
+    entryAt: (index, term) => store.entryAt(index, term),
     close: () => store.close(),
   }),
   'cuts payloads': changed((batch) => ({
@@ -91,6 +93,7 @@ function changed(change: (batch: LogBatch) => LogBatch): (store: LogStore) => Lo
   return (store) => ({
     write: (batch) => store.write(change(batch)),
     chainAt: (index) => store.chainAt(index),
+    entryAt: (index, term) => store.entryAt(index, term),
     close: () => store.close(),
   })
 }

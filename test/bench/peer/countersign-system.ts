@@ -80,7 +80,7 @@ class CountersignSystem implements System {
 
   async singleRead(): Promise<Call> {
     const { id } = await this.leader()
-    const request = { path: readPath, local: false, reader: undefined }
+    const request = { path: readPath, local: false }
     return async () =>
       configMethods.get.response.decode(
         await this.#calls.call(id, configMethods.get, request, attemptMs),
