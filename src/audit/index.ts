@@ -154,6 +154,7 @@ export {
   encodeLeaf,
   leafTypes,
   partsIn,
+  isInReceipts,
   partsInLeaf,
   type LeafDraft,
   type LeafFields,

@@ -193,6 +193,16 @@ export function decodeLeaf(bytes: Uint8Array, forms?: SignatureForms): Parsed<Le
   return leaf.k < leaf.n ? parsed(leaf) : malformed('its number is not below that of its entry')
 }
 
+const typesInReceipts: readonly string[] = ['activated', 'rolled_back', 'epoch_start', 'stood']
+
+/** Whether a receipt may show this leaf, so that it must outlive its bundle. */
+export function isInReceipts(bytes: Uint8Array): boolean {
+  const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+  if (!typesInReceipts.some((type) => text.includes(`"type":"${type}"`))) return false
+  const decoded = decodeLeaf(bytes)
+  return decoded.kind === 'ok' && typesInReceipts.includes(decoded.value.type)
+}
+
 const mark = Buffer.from('"parts":["')
 
 /**

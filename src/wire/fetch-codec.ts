@@ -41,7 +41,13 @@ export type Wanted =
   /** Was an entry of this index and term ever held? Null: an entry of this index, of any term. */
   | { readonly kind: 'holding'; readonly index: LogIndex; readonly term: Term | null }
   /** Leaves of the audit log from `from` on, as the tree of `size` leaves has them. */
-  | { readonly kind: 'leaves'; readonly from: number; readonly size: number }
+  | {
+      readonly kind: 'leaves'
+      readonly from: number
+      readonly size: number
+      /** Also the kept leaves of removed bundles, each after the hashes of its bundle. */
+      readonly withKept?: true
+    }
   /** What is known of the tree of so many leaves? */
   | { readonly kind: 'tree'; readonly size: number }
 
@@ -82,7 +88,10 @@ export function encodeFetchRequest(request: {
         holding: { index: wanted.index, term: wanted.term ?? 0 },
       })
     case 'leaves':
-      return encodeView(FetchRequest, { hello, leaves: { from: wanted.from, size: wanted.size } })
+      return encodeView(FetchRequest, {
+        hello,
+        leaves: { from: wanted.from, size: wanted.size, withKept: wanted.withKept === true },
+      })
     case 'tree':
       return encodeView(FetchRequest, { hello, tree: { size: wanted.size } })
   }
@@ -125,7 +134,12 @@ function wantedFromWire(wire: WireRequest): Wanted {
       const from = safeInteger(wire.leaves.from, 'leaves.from')
       const size = safeInteger(wire.leaves.size, 'leaves.size')
       if (from >= size) throw malformed('The range of leaves is not valid')
-      return { kind: 'leaves', from, size }
+      return {
+        kind: 'leaves',
+        from,
+        size,
+        ...(wire.leaves.withKept === true && { withKept: true }),
+      }
     }
     case 'tree':
       return { kind: 'tree', size: safeInteger(wire.tree.size, 'tree.size') }

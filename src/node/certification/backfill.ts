@@ -2,7 +2,8 @@
  * Fetches the leaves of the audit log that this node lacks since it took over a snapshot. They come from
  * any peer that holds them, in order, each portion with the proof that the log up to there begins the
  * tree behind the gap; only then is it kept. So no peer has to be believed, and a restart goes on where
- * this one ended. Of leaves that the cluster has removed the hashes come, and only of those.
+ * this one ended. Of leaves that the cluster has removed the hashes come, and only of those, with
+ * the few leaves that receipts show.
  *
  * Nobody waits for it: it pauses between portions, and the disk belongs to the others.
  */
@@ -13,6 +14,7 @@ import {
   hashBytes,
   hashIn,
   isConsistent,
+  isSameHash,
   leafHash,
   partsInLeaf,
   rootOf,
@@ -123,7 +125,12 @@ export class Backfill {
     const portion = new Portion(await treeBefore(auditLog, gap.from), gap.to)
     let portions = 0
     const { from } = gap
-    for await (const answer of peers.fetch(peer, { kind: 'leaves', from, size: gap.to.size })) {
+    for await (const answer of peers.fetch(peer, {
+      kind: 'leaves',
+      from,
+      size: gap.to.size,
+      withKept: true,
+    })) {
       if (answer.kind === 'leaf') {
         portion.add(answer.leaf)
         continue
@@ -150,7 +157,7 @@ export class Backfill {
   async #keep(from: number, { leaves, hashes }: Proved): Promise<boolean> {
     const { auditLog } = this.#ports
     try {
-      if (hashes.length > 0) await auditLog.fillHashes(from, hashes)
+      if (hashes.length > 0) await auditLog.fillHashes(from, hashes, leaves)
       else await auditLog.fill(from, leaves)
       return true
     } catch {
@@ -167,7 +174,7 @@ async function treeBefore(auditLog: AuditLogStore, size: number): Promise<Fronti
   return frontier
 }
 
-/** One of the two is empty. */
+/** With `hashes`, the leaves are those among them that are kept. */
 interface Proved {
   readonly leaves: readonly FetchedLeaf[]
   readonly hashes: readonly Uint8Array[]
@@ -192,7 +199,7 @@ class Portion {
 
   /** Index of the first leaf that waits. */
   get start(): number {
-    return Number(this.#tree.size) - this.#leaves.length - this.#hashes.length
+    return Number(this.#tree.size) - (this.#hashes.length || this.#leaves.length)
   }
 
   /** Where the bundle of the last leaf that waits will end. */
@@ -201,11 +208,15 @@ class Portion {
   }
 
   add(leaf: FetchedLeaf): void {
+    const hash = leafHash(leaf.bytes)
+    const isKept = this.#hashes.length > 0
+    if (isKept && !this.#hashes.some((each) => isSameHash(each, hash))) {
+      throw wrong('it sent a leaf that is not of its bundle')
+    }
     const isTooMuch =
-      this.#tree.size >= this.#goal.size ||
       this.#leaves.length === tileWidthMax ||
-      this.#hashes.length > 0 ||
-      this.#bytes > unprovenBytesMax + messageBytesMax
+      (!isKept &&
+        (this.#tree.size >= this.#goal.size || this.#bytes > unprovenBytesMax + messageBytesMax))
     if (isTooMuch) throw wrong('it sent too many leaves without a proof')
     const named = partsInLeaf(leaf.bytes)
     const parts = leaf.parts.map(detachedDigest)
@@ -214,7 +225,7 @@ class Portion {
     }
     this.#leaves.push(leaf)
     this.#bytes += bytesOf(leaf)
-    this.#tree = appendLeaf(this.#tree, leafHash(leaf.bytes))
+    if (!isKept) this.#tree = appendLeaf(this.#tree, hash)
   }
 
   /** To the end of a bundle at most. */

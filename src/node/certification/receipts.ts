@@ -272,9 +272,9 @@ export class PreviousValues {
 
   async #read(): Promise<StoodState> {
     const parts: Uint8Array[] = []
-    for (let index = 1; index < this.#auditLog.size; index += 1) {
-      const { type, body } = await readLeaf(this.#auditLog, index)
-      if (type !== 'stood') break
+    const { n: leaves } = (await readLeaf(this.#auditLog, 0)) as { readonly n: number }
+    for (let index = 1; index < leaves; index += 1) {
+      const { body } = await readLeaf(this.#auditLog, index)
       const [digest] = (body as { readonly parts: readonly string[] }).parts
       const part = await this.#auditLog.resource(`parts/${String(digest)}`)
       if (part === null) {
@@ -317,7 +317,7 @@ function lackingLeaf(
 ): CountersignError {
   const why =
     index < entriesFrom
-      ? `any more. The cluster keeps leaves from ${String(entriesFrom)} on`
+      ? `any more. The cluster keeps leaves from ${String(entriesFrom)} on. If no node has it, propose the values again`
       : 'yet. It is fetching it from the other nodes'
   const message = `This node does not have leaf ${String(index)} of the audit log ${why}.`
   return new CountersignError('UNKNOWN_TILE', message, { details: { index, entriesFrom } })

@@ -151,7 +151,7 @@ export interface HeldAuditLog {
 /** Leaves, and a proof behind each bundle and behind what is much for one. Throws FETCH_GONE. */
 export async function* leafAnswers(
   { store }: HeldAuditLog,
-  { from, size }: { readonly from: number; readonly size: number },
+  { from, size, withKept }: Omit<Extract<Wanted, { kind: 'leaves' }>, 'kind'>,
 ): AsyncGenerator<FetchAnswer> {
   let unproven = 0
   for (let next = from; next < size;) {
@@ -159,7 +159,12 @@ export async function* leafAnswers(
     if (entries === null) {
       const hashes = await hashesFrom(store, next, size)
       yield { kind: 'leafHashes', hashes }
-      next += hashes.length / hashBytes
+      const end = next + hashes.length / hashBytes
+      for (; next < end; next += 1) {
+        const bytes = withKept ? await store.entry(next) : null
+        if (bytes !== null)
+          yield { kind: 'leaf', leaf: { bytes, parts: await partsOf(store, bytes) } }
+      }
       yield { kind: 'leavesProof', path: held(await store.consistency(next, size)) }
       continue
     }

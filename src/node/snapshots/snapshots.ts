@@ -160,6 +160,7 @@ interface RetentionPorts {
  * Removes what old leaves of the audit log say, once people have decided that nobody has to keep it
  * (`/sys/cluster/auditFrom`). It happens behind a snapshot. Some leaves stay:
  *
+ * - those that receipts show, which the store keeps by itself;
  * - the last one of the snapshot: by it a peer that takes it over checks the state;
  * - changes of members, up to the first checkpoint that covers them: a verifier that knows only genesis follows
  *   the nodes by them, so each new receipt shows them.

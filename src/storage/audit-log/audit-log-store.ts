@@ -78,12 +78,19 @@ export interface AuditLogStore {
    * was held before the gap does not lead to that frontier.
    */
   fill(from: number, leaves: readonly AuditLeaf[]): Promise<void>
-  /** The same of leaves that nobody keeps: their hashes. From then on their bundles may lack here. */
-  fillHashes(from: number, hashes: readonly Uint8Array[]): Promise<void>
+  /**
+   * The same for a bundle that was removed: its hashes, and those of its leaves that receipts show. From then on
+   * the bundle may lack here.
+   */
+  fillHashes(
+    from: number,
+    hashes: readonly Uint8Array[],
+    kept?: readonly AuditLeaf[],
+  ): Promise<void>
 
   /**
    * Removes the entry bundles that lie wholly below `size` and are durable, but for those that `kept`
-   * touches. What a crash has left of it goes with the next call.
+   * touches. `entry` still gives the leaves that receipts show. What a crash has left of it goes with the next call.
    */
   removeEntries(size: number, kept: readonly LeafRange[]): Promise<void>
 

@@ -233,10 +233,17 @@ export class BundleRemoval {
   readonly #directory: string
   readonly #files: Files
   readonly #writer: OneWriter
+  readonly #keepLeaves: (bundle: number) => Promise<void>
   /** Bundles below are removed, or stay. */
   #next = 0
 
-  constructor(directory: string, files: Files, writer: OneWriter) {
+  constructor(
+    directory: string,
+    files: Files,
+    writer: OneWriter,
+    keepLeaves: (bundle: number) => Promise<void>,
+  ) {
+    this.#keepLeaves = keepLeaves
     this.#directory = directory
     this.#files = files
     this.#writer = writer
@@ -248,7 +255,10 @@ export class BundleRemoval {
       if (kept.some((range) => touches(range, this.#next))) continue
       const tile = { level: 0, index: BigInt(this.#next), width: tileWidthMax }
       const file = join(this.#directory, pathOf({ kind: 'entries', tile }))
-      await this.#writer.write(() => this.#remove(file))
+      await this.#writer.write(async () => {
+        await this.#keepLeaves(Number(tile.index))
+        await this.#remove(file)
+      })
     }
   }
 

@@ -1,20 +1,24 @@
 /**
  * Detached parts of the commands in the audit log, found by their digest: a LevelDB store of its own, in
  * which they survive the leaf that named them or are deleted before it. It is made with the first part.
+ * Leaves that outlive their bundle lie in it too, under their leaf hash.
  */
 import { detachedDigest, fromHex } from '../../signing/index.js'
 import type { BinaryLevel, Disk } from '../disk.js'
 import { openFailure, writeFailure } from '../failure.js'
 import { tilesDamaged } from './stored-tiles.js'
 
+/** Hex. */
+export type DigestOf = (bytes: Uint8Array) => string
+
 /** Port: the detached parts of the commands in the audit log, found by the digest of their bytes. */
 export interface PartStore {
   /** Opens what an earlier life has left, if there is any. Throws TILES_DAMAGED, STORE_FAILED. */
   open(): Promise<void>
   /** Durable when it resolves. */
-  put(parts: readonly Uint8Array[]): Promise<void>
+  put(parts: readonly Uint8Array[], digestOf?: DigestOf): Promise<void>
   /** Null when it is not held. Throws TILES_DAMAGED when it is not what it was. */
-  get(digest: string): Promise<Uint8Array | null>
+  get(digest: string, digestOf?: DigestOf): Promise<Uint8Array | null>
   close(): Promise<void>
 }
 
@@ -42,13 +46,13 @@ export class DetachedParts implements PartStore {
   }
 
   /** Durable when it resolves. */
-  async put(parts: readonly Uint8Array[]): Promise<void> {
+  async put(parts: readonly Uint8Array[], digestOf: DigestOf = detachedDigest): Promise<void> {
     if (parts.length === 0) return
     try {
       const db = await this.#opened()
       const batch = parts.map((part) => ({
         type: 'put' as const,
-        key: keyOf(detachedDigest(part)),
+        key: keyOf(digestOf(part)),
         value: Buffer.from(part),
       }))
       await db.batch(batch, { sync: true })
@@ -58,13 +62,13 @@ export class DetachedParts implements PartStore {
   }
 
   /** Null when it is not held. Throws TILES_DAMAGED when it is not what it was. */
-  async get(digest: string): Promise<Uint8Array | null> {
+  async get(digest: string, digestOf: DigestOf = detachedDigest): Promise<Uint8Array | null> {
     if (this.#db === null) return null
     const db = await this.#db
     // The declared type leaves out what a missing key gives.
     const bytes = (await db.get(keyOf(digest))) as Buffer | undefined
     if (bytes === undefined) return null
-    if (detachedDigest(bytes) !== digest) {
+    if (digestOf(bytes) !== digest) {
       throw tilesDamaged(this.#file, `has a part ${digest} that does not match its digest`)
     }
     return new Uint8Array(bytes)

@@ -9,7 +9,7 @@
  * Nothing is made on the disk before there is a leaf.
  */
 import { dirname, join } from 'node:path'
-import { appendLeaf, leafHash, rootOf, type Frontier } from '../../audit/index.js'
+import { appendLeaf, leafHash, rootOf, tileWidthMax, type Frontier } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
 import { BundleRemoval, CoveredTiles } from './covered-tiles.js'
@@ -18,6 +18,7 @@ import { DetachedParts, type PartStore } from './detached-parts.js'
 import { systemDisk, type Disk } from '../disk.js'
 import { guarded } from '../failure.js'
 import { OneWriter, type Files } from '../files.js'
+import { keepLeaves, keptLeaf } from './kept-leaves.js'
 import { LeafTail, LeafTree, leavesBetween, ProvenTrees } from './leaf-tree.js'
 import { isSameFrontier, partsOf, PendingLeaves, type PendingLeaf } from './pending-leaves.js'
 import {
@@ -73,7 +74,9 @@ export class StoredAuditLog implements AuditLogStore {
     this.#options = options
     this.#tiles = new CoveredTiles(options.directory, options.files)
     this.#pendingFiles = new PendingLeaves(join(options.directory, 'pending'), options.files)
-    this.#removal = new BundleRemoval(options.directory, options.files, this.#writer)
+    this.#removal = new BundleRemoval(options.directory, options.files, this.#writer, (index) =>
+      this.#keepLeavesOf(index),
+    )
     this.#trees = new ProvenTrees(options.directory)
   }
 
@@ -150,8 +153,20 @@ export class StoredAuditLog implements AuditLogStore {
     await this.#fill(from, (most) => this.#write(leaves.slice(0, most)))
   }
 
-  async fillHashes(from: number, hashes: readonly Uint8Array[]): Promise<void> {
+  async fillHashes(
+    from: number,
+    hashes: readonly Uint8Array[],
+    kept: readonly AuditLeaf[] = [],
+  ): Promise<void> {
     await this.#fill(from, async (most) => {
+      const { parts } = this.#options
+      // The beginning of the bundle goes with its end.
+      if (from % tileWidthMax > 0) await this.#keepLeavesOf(Math.floor(from / tileWidthMax))
+      await parts.put(partsOf(kept))
+      await keepLeaves(
+        parts,
+        kept.map(({ bytes }) => bytes),
+      )
       await this.#tiles.appendHashes(hashes.slice(0, most), this.#tail.base)
     })
   }
@@ -181,8 +196,10 @@ export class StoredAuditLog implements AuditLogStore {
     return hashes && rootOf({ size: BigInt(size), hashes })
   }
 
-  entry(index: number): Promise<Uint8Array | null> {
-    return this.#read(index, (tree) => tree.entry(BigInt(index)))
+  async entry(index: number): Promise<Uint8Array | null> {
+    const entry = await this.#read(index, (tree) => tree.entry(BigInt(index)))
+    const mayBeKept = entry === null && index >= 0 && index < this.entriesFrom
+    return mayBeKept ? keptLeaf(this.#options.parts, this, index) : entry
   }
 
   inclusion(index: number, size: number): Promise<readonly Uint8Array[] | null> {
@@ -342,7 +359,20 @@ export class StoredAuditLog implements AuditLogStore {
   async #write(leaves: readonly AuditLeaf[]): Promise<void> {
     await this.#options.parts.put(partsOf(leaves))
     const entries = leaves.map(({ bytes }) => bytes)
+    // A bundle whose beginning came as hashes is never written.
+    const withoutBundle = entries.slice(0, Math.max(0, this.entriesFrom - this.flushedTo))
+    await keepLeaves(this.#options.parts, withoutBundle)
     await this.#tiles.append(entries, this.#tail.base)
+  }
+
+  /** Before a bundle goes. A damaged one has nothing to give: other nodes serve its receipts. */
+  async #keepLeavesOf(bundle: number): Promise<void> {
+    if (bundle * tileWidthMax >= this.flushedTo) return
+    const entries = await this.#tiles.stored.keptBundle(BigInt(bundle)).catch((thrown: unknown) => {
+      if (CountersignError.from(thrown).code === 'TILES_DAMAGED') return null
+      throw thrown
+    })
+    await keepLeaves(this.#options.parts, entries ?? [])
   }
 
   /** The name of the folder is durable before anything in it has to be. */

@@ -339,8 +339,8 @@ class MemoryParts implements PartStore {
     return Promise.resolve()
   }
 
-  put(parts: readonly Uint8Array[]): Promise<void> {
-    for (const part of parts) this.#parts.set(detachedDigest(part), part)
+  put(parts: readonly Uint8Array[], digestOf = detachedDigest): Promise<void> {
+    for (const part of parts) this.#parts.set(digestOf(part), part)
     return Promise.resolve()
   }
 

@@ -1,11 +1,11 @@
 /** What old leaves say is removed by decision, and everything that is proven goes on. */
 import { pino } from 'pino'
 import t from 'tap'
-import { checkTree } from '../../../src/audit/index.js'
+import { checkTree, decodeLeaf } from '../../../src/audit/index.js'
 import { treeAnswer } from '../../../src/node/recovery/peer-answers.js'
 import { firstCovering } from '../../../src/node/certification/receipts.js'
 import { removeOldEntries } from '../../../src/node/snapshots/snapshots.js'
-import { json, nodeAt } from '../../state-machine/world.js'
+import { group, json, nodeAt } from '../../state-machine/world.js'
 import { auditedWorld, holderOf, tell } from './audited-log.js'
 import { InProcessCluster, until } from '../in-process-cluster.js'
 import { allAgree, write } from '../engine/work.js'
@@ -61,6 +61,30 @@ await t.test('what a receipt or a snapshot still needs stays', async (t) => {
   t.same(checkTree(stated, evidence, null), refused, 'nobody vouches for so old a snapshot')
 })
 
+await t.test('the leaves of an activation and of its rollback outlive their bundle', async (t) => {
+  const rollback = { plan: 'inverse', by: [{ count: 1, group: 'leads' }] } as const
+  const prod = { bake: { for: '15m' }, rollback }
+  const world = auditedWorld({
+    genesis: { featureLevel: 5 },
+    groups: [group('leads', ['bob'])],
+    prod,
+  })
+  world.tick(60_000)
+  const { changeId } = world.carry({ by: 'alice', set: { '/prod/b': 1 } }, quorum)
+  world.askBack('bob', changeId)
+  for (let at = 0; at < 300; at += 1) world.propose({ by: 'bob', set: { '/prod/a': at } })
+  const told = tell(world)
+  const { store } = await holderOf(told)
+  await store.flush()
+  await store.removeEntries(256, [])
+  const kept = await Promise.all(Array.from({ length: 256 }, (_, index) => store.entry(index)))
+  const types = kept.flatMap((bytes) => {
+    const leaf = bytes && decodeLeaf(bytes)
+    return leaf?.kind === 'ok' ? [leaf.value.type] : []
+  })
+  t.strictSame(types, ['activated', 'rolled_back'])
+})
+
 await t.test('a cluster removes them, and takes in a node that never had them', async (t) => {
   const cluster = new InProcessCluster({ certifies: true, snapshotEntries: 40, keptEntries: 4 })
   await cluster.startAll()
@@ -87,16 +111,19 @@ await t.test('a cluster removes them, and takes in a node that never had them', 
   const others = cluster.ids.filter((id) => id !== behind).map((id) => cluster.node(id))
   while (others.some(({ audit }) => audit.entriesFrom() === 0)) await more(5)
   t.equal(leader.audit.entriesFrom(), 256)
-  await t.rejects((await cluster.leader()).receipt(old.changeId, certified), {
-    code: 'UNKNOWN_TILE',
-    details: { entriesFrom: 256 },
-  })
+  const provesOld = async (id: string): Promise<boolean> => {
+    const how = { level: 'certified', consistency: 'local' } as const
+    return (await cluster.node(id).receipt(old.changeId, how)).length > 0
+  }
+  while ((await leader.audit.resource('tile/entries/000')) !== null) await more(1)
+  t.ok(await provesOld(nodeId), 'the leaf of an activation outlives its bundle')
 
   cluster.network.heal()
   cluster.network.reconnect(behind)
   await until(() => allAgree(cluster))
   await until(() => cluster.node(behind).status().audit?.missing === null)
   t.equal(cluster.node(behind).audit.entriesFrom(), 256)
+  t.ok(await provesOld(behind), 'and reaches a node that never had the bundle')
   const tiles = cluster.ids.map((id) => cluster.node(id).audit.resource('tile/0/000'))
   const [first, ...rest] = await Promise.all(tiles)
   t.equal(first?.length, 256 * 32)
@@ -109,5 +136,6 @@ await t.test('a cluster removes them, and takes in a node that never had them', 
     await more(1)
   }
   t.equal(cluster.node(nodeId).audit.entriesFrom(), 256)
+  t.ok(await provesOld(behind))
   t.same([...cluster.failures], [])
 })
