@@ -175,3 +175,4 @@ export {
   type OldCluster,
   type RecoverBody,
 } from './recovery.js'
+export { auditFromPath } from './documents/cluster-settings.js'

@@ -43,6 +43,8 @@ export interface Session {
   readonly readAs: () => Promise<{ readonly readAs?: ReadAs<AsyncSigner> }>
   /** For one node of several that are asked at once: a silent one must not hold the others' answers up. */
   readonly eachNodeMs: number
+  /** `--timeout` was typed. */
+  readonly isTimeoutGiven: boolean
   /** Waits for a yes at the terminal; `--yes` is one. Without a terminal `--yes` is needed. */
   readonly confirm: (question: string) => Promise<void>
   /** A path as typed, relative to the working directory. */
@@ -86,6 +88,7 @@ export function createSession(
   const directory = resolve(
     options.dir ?? environment.variables['COUNTERSIGN_DIR'] ?? '.countersign',
   )
+  const isTimeoutGiven = command.getOptionValueSourceWithGlobals('timeout') === 'cli'
   let cluster: Promise<ClusterDirectory> | undefined
   let client: Promise<CountersignClient> | undefined
   let key: Promise<OwnKey> | undefined
@@ -117,10 +120,8 @@ export function createSession(
       const { clusterId } = await session.cluster()
       return { clusterId, person, keyId: signer.keyId }
     },
-    eachNodeMs:
-      command.getOptionValueSourceWithGlobals('timeout') === 'cli'
-        ? parseTime(options.timeout ?? '')
-        : silentNodeMs,
+    isTimeoutGiven,
+    eachNodeMs: isTimeoutGiven ? parseTime(options.timeout ?? '') : silentNodeMs,
     readAs: async () =>
       session.person() === undefined
         ? {}

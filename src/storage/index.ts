@@ -94,3 +94,4 @@ export {
   MemoryStateDisk,
 } from './simulated/memory-stores.js'
 export { notedFeatureLevel, noteFeatureLevel } from './feature-level-file.js'
+export { openSnapshotStore } from './snapshots/file-snapshot-store.js'

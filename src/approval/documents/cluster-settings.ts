@@ -5,6 +5,8 @@ import { limits } from '../limits.js'
 import type { Ms } from '../types.js'
 import { followsAny, neverWeakens, type DocumentKind } from './document-kind.js'
 
+export const auditFromPath = '/sys/cluster/auditFrom'
+
 /** What each may follow, the state machine says: it knows the log. */
 const setting = {
   change: 'node',
@@ -24,7 +26,7 @@ export const featureLevelRow: DocumentKind<number> = {
 /** The first leaf of the audit log that is kept. */
 export const auditFromRow: DocumentKind<number> = {
   ...setting,
-  path: '/sys/cluster/auditFrom',
+  path: auditFromPath,
   level: 3,
   check: () => integer({ min: 1, max: Number.MAX_SAFE_INTEGER }),
 }

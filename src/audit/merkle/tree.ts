@@ -69,9 +69,14 @@ function foldRight(hashes: readonly Uint8Array[]): Uint8Array {
  */
 export class GrowingTree {
   /** Up to the last root that was asked for. */
-  #frontier: Frontier = emptyFrontier
+  #frontier: Frontier
   /** Hashes of the leaves behind it. */
-  #ahead: Uint8Array[] = []
+  #ahead: Uint8Array[]
+
+  constructor(frontier = emptyFrontier, ahead: readonly Uint8Array[] = []) {
+    this.#frontier = frontier
+    this.#ahead = [...ahead]
+  }
 
   get size(): bigint {
     return this.#frontier.size + BigInt(this.#ahead.length)

@@ -7,6 +7,7 @@
  * log is not an alarm, nor is a checkpoint that the policy does not accept.
  */
 import {
+  hashIn,
   isSameHash,
   shortOrigin,
   tileAt,
@@ -31,6 +32,11 @@ interface FollowOptions {
   readonly signal: AbortSignal
   readonly wait: (ms: number, signal: AbortSignal) => Promise<void>
   readonly wallMs: () => number
+  /**
+   * The size that the log is known to have reached. A server that shows less is behind, and that is no alarm unless
+   * the mirror holds more than this. Absent: a log that shrinks is always an alarm.
+   */
+  readonly reached?: bigint
   /** Entries that are there so far, and how many there are to be. */
   readonly onFetched: (entries: bigint, size: bigint) => void
 }
@@ -63,7 +69,7 @@ export async function followOnce(options: FollowOptions): Promise<Round> {
 
 /** Accepted, and not smaller than what was shown before: an older one may come out of a cache. */
 async function currentCheckpoint(options: FollowOptions): Promise<SignedCheckpoint> {
-  const { client, mirror, policy, url, wait, signal } = options
+  const { client, mirror, policy, url, wait, signal, reached } = options
   for (let attempt = 1; ; attempt++) {
     const place = `${url}/checkpoint`
     const seen = checkpointIn(await client.checkpoint(attempt > 1), place)
@@ -71,8 +77,12 @@ async function currentCheckpoint(options: FollowOptions): Promise<SignedCheckpoi
     refuseOtherLog(mirror, seen, place)
     const newest = mirror.pending ?? mirror.held
     await compare(options, seen)
-    if (newest === null || seen.checkpoint.size >= newest.checkpoint.size) return seen
+    const { size } = seen.checkpoint
+    const known = newest?.checkpoint.size ?? 0n
+    if (size >= known && size >= (reached ?? 0n)) return seen
     if (attempt === attemptsMax) {
+      const hasShrunk = reached === undefined || reached < (mirror.held?.checkpoint.size ?? 0n)
+      if (newest === null || !hasShrunk) throw behind(url, seen)
       throw await alarm(options, {
         kind: 'roll-back',
         before: newest,
@@ -82,6 +92,11 @@ async function currentCheckpoint(options: FollowOptions): Promise<SignedCheckpoi
     }
     await wait(backoffMs * 2 ** (attempt - 1), signal)
   }
+}
+
+function behind(url: string, seen: SignedCheckpoint): CountersignError {
+  const message = `${url} is behind: it has only ${sizeOf(seen)} entries of the log.`
+  return new CountersignError('LOG_UNAVAILABLE', message, { details: { url } })
 }
 
 /** A log is its origin: another one in its place proves nothing against the first. */
@@ -156,6 +171,10 @@ async function fill(
   const { seen, pending, isFresh } = target
   const { size, root } = seen.checkpoint
   let doesPendingFit = true
+  while (store.head.size < options.mirror.entriesFrom) {
+    const tile = await options.client.hashes(store.head.size / BigInt(tileWidthMax))
+    await store.appendHashes(Array.from({ length: tileWidthMax }, (_, at) => hashIn(tile, at)))
+  }
   for await (const { tile, bundle } of bundlesAhead(options, store.head.size, size, isFresh)) {
     if (bundle.kind === 'refused') return entriesOf(`bundle ${String(tile.index)}: ${bundle.why}`)
     const known = store.lastEntries

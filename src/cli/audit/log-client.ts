@@ -33,6 +33,8 @@ interface LogClientOptions {
   /** Resolves after so many milliseconds, or rejects when the signal fires. */
   readonly wait: (ms: number, signal: AbortSignal) => Promise<void>
   readonly timeoutMs?: number
+  /** A request that has used up its time is not repeated: there are other servers to ask. */
+  readonly isImpatient?: boolean
 }
 
 type Answer =
@@ -89,6 +91,13 @@ export class LogClient {
     return answer.kind === 'bytes' ? answer.bytes : null
   }
 
+  /** `name`: `latest` for the description of the newest snapshot, else `<index>/<piece>`. Throws LOG_UNAVAILABLE. */
+  async snapshot(name: string): Promise<Uint8Array> {
+    const answer = await this.#get(`snapshot/${name}`, bundleBytesMax, true)
+    if (answer.kind === 'bytes' && answer.bytes.length > 0) return answer.bytes
+    throw unavailable(`${this.#options.url}/snapshot/${name}`, 'there is no such snapshot')
+  }
+
   async #bundle(
     tile: Tile,
     isFresh: boolean,
@@ -111,7 +120,7 @@ export class LogClient {
   }
 
   async #get(path: string, bytesMax: number, isFresh: boolean): Promise<Answer> {
-    const { url, wait, signal } = this.#options
+    const { url, wait, signal, isImpatient = false } = this.#options
     const where = `${url}/${path}`
     for (let attempt = 1; ; attempt++) {
       try {
@@ -119,7 +128,8 @@ export class LogClient {
       } catch (thrown) {
         signal.throwIfAborted()
         const failure = failureOf(where, thrown)
-        if (attempt === attemptsMax || !isWorthTrying(thrown)) throw failure
+        const isOverdue = isImpatient && isTimeout(thrown)
+        if (attempt === attemptsMax || isOverdue || !isWorthTrying(thrown)) throw failure
         await wait(backoffMs * 2 ** (attempt - 1), signal)
       }
     }
@@ -191,8 +201,12 @@ function isWorthTrying(thrown: unknown): boolean {
   return thrown.status >= 500 || thrown.status === 429 || thrown.status === 408
 }
 
+function isTimeout(thrown: unknown): boolean {
+  return thrown instanceof DOMException && thrown.name === 'TimeoutError'
+}
+
 function failureOf(where: string, thrown: unknown): CountersignError {
-  if (thrown instanceof DOMException && thrown.name === 'TimeoutError') {
+  if (isTimeout(thrown)) {
     return unavailable(where, 'the request timed out', thrown)
   }
   // fetch says "fetch failed", and what failed in the cause.

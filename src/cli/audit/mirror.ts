@@ -27,8 +27,8 @@ export interface Mirror extends SignedCheckpoint {
 }
 
 /** To read; another process may go on writing it. Throws INPUT_INVALID when the folder is no mirror. */
-export async function openMirror(directory: string): Promise<Mirror> {
-  const held = await readMirror(directory)
+export async function openMirror(directory: string, entriesFrom = 0n): Promise<Mirror> {
+  const held = await readMirror(directory, undefined, entriesFrom)
   if (held !== null) return { directory, ...held }
   throw badInput(
     `${directory} is not a mirror of a log: it has no checkpoint.`,

@@ -1,6 +1,6 @@
 /** Feeds a log to {@link LogReplay}, a bundle at a time, with the detached parts that it needs. */
 import { decodeGenesis, isPath } from '../../approval/index.js'
-import { renderProofFile } from '../../audit/index.js'
+import { renderProofFile, tileWidthMax } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { renderNote, verifyStrict } from '../../signing/index.js'
 import {
@@ -23,13 +23,16 @@ interface Replayed {
   readonly undecided: string | null
 }
 
+export type Resume = ConstructorParameters<typeof LogReplay>[0]['resume']
+
 /** Throws REPLAY_DIFFERS with the leaf, GENESIS_INVALID and what the source throws. */
 export async function replayLog(
   source: LogSource,
   genesisBytes: Uint8Array,
   onTaken: (leaves: number) => void,
+  resume?: Resume,
 ): Promise<Replayed> {
-  const replay = await replayUpTo(source, genesisBytes, { last: Infinity, onTaken })
+  const replay = await replayUpTo(source, genesisBytes, { last: Infinity, onTaken, resume })
   const { checkpoint, note } = source.signed
   const verdict = replay.end(checkpoint, new TextEncoder().encode(renderNote(note)))
   if (verdict.kind === 'differs') {
@@ -42,15 +45,26 @@ export async function replayLog(
 async function replayUpTo(
   source: LogSource,
   genesisBytes: Uint8Array,
-  options: { readonly last: number; readonly onTaken: (leaves: number) => void },
+  options: {
+    readonly last: number
+    readonly onTaken: (leaves: number) => void
+    readonly resume?: Resume
+  },
 ): Promise<LogReplay> {
   const decoded = decodeGenesis(genesisBytes)
   if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
   const { genesis, clusterId } = decoded
   let parts: ReadonlyMap<string, Uint8Array> = new Map()
   const part = (digest: string): Uint8Array | undefined => parts.get(digest)
-  const replay = new LogReplay({ genesis, clusterId, verify: verifyStrict, part })
-  for await (const bundle of source.bundles()) {
+  const replay = new LogReplay({
+    genesis,
+    clusterId,
+    verify: verifyStrict,
+    part,
+    resume: options.resume,
+  })
+  for await (const whole of source.bundles(BigInt(Math.floor(replay.size / tileWidthMax)))) {
+    const bundle = whole.slice(replay.size % tileWidthMax)
     const before = replay.isWhole ? [] : parts
     parts = new Map([...before, ...(await source.partsOf(bundle))])
     for (const leaf of bundle) {

@@ -5,13 +5,14 @@ import { epochPath, originOf } from '../../approval/index.js'
 import { parseTrustPolicy, type TrustPolicy } from '../../audit/index.js'
 import { policyOfNodes, type Trust } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { readCurrent, type ClusterDirectory } from '../../client/index.js'
+import { readCurrent, type ClusterDirectory, type CountersignClient } from '../../client/index.js'
 import { readNodes } from '../documents/governed-documents.js'
 import { readBytes, readJsonBytes } from '../documents/read-text.js'
 import { usage } from '../failures.js'
 import { trustInGenesis, withRestores } from '../receipt/check-file.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
+import { checkpointIn } from './checkpoint.js'
 import { LogClient } from './log-client.js'
 
 /** The founding document that is trusted: `--genesis`, else that of the folder. */
@@ -65,7 +66,8 @@ export async function policyOr(
   const by = escapeLine(path.join(directory, 'genesis.json'))
   if (isOnline) {
     try {
-      const { policy } = await trustedLog(session)
+      const client = await session.client({ proven: true, local: true })
+      const { policy } = await trustedLogAt(client, await session.cluster())
       output.note(`Trusting a majority of the current nodes, verified with ${by}`)
       return policy
     } catch (thrown) {
@@ -77,22 +79,41 @@ export async function policyOr(
   return policyOfNodes(originOf(genesis, clusterId), genesis.nodes)
 }
 
-/** The log as a node of the folder's cluster serves it: the first that answers. */
+/** The log as a node of the folder's cluster serves it: the one that shows the most, since another may be cut off. */
 export async function servedLogOf(session: Session, signal: AbortSignal): Promise<string> {
   const { nodes } = await folderFor(session, 'the address of a log')
   let away: unknown = usage('The cluster has no node to ask.', 'Give the address of a log.')
-  for (const { status } of nodes) {
-    const url = `http://${status}/tlog`
-    try {
-      const wait = (): Promise<void> => Promise.resolve()
-      await new LogClient({ url, signal, wait, timeoutMs: 2_000 }).checkpoint(true)
-      return url
-    } catch (thrown) {
-      if (CountersignError.from(thrown).code !== 'LOG_UNAVAILABLE') throw thrown
-      away = thrown
-    }
+  const wait = (): Promise<void> => Promise.resolve()
+  // After the first answer, a silent node is waited for only a moment.
+  const late = new AbortController()
+  let timer: NodeJS.Timeout | undefined
+  const asking = {
+    wait,
+    signal: AbortSignal.any([signal, late.signal]),
+    timeoutMs: session.eachNodeMs,
   }
-  throw away
+  const shown = await Promise.all(
+    nodes.map(async ({ status }) => {
+      const url = `http://${status}/tlog`
+      try {
+        const bytes = await new LogClient({ ...asking, url }).checkpoint(true)
+        const { size } = checkpointIn(bytes, `${url}/checkpoint`).checkpoint
+        timer ??= setTimeout(() => {
+          late.abort()
+        }, session.eachNodeMs)
+        return [{ url, size }]
+      } catch (thrown) {
+        signal.throwIfAborted()
+        away = thrown
+        return []
+      }
+    }),
+  ).finally(() => {
+    clearTimeout(timer)
+  })
+  const [newest] = shown.flat().sort((a, b) => Number(b.size - a.size))
+  if (newest === undefined) throw away
+  return newest.url
 }
 
 /** Where `audit monitor` keeps the log when nobody says where. */
@@ -116,21 +137,24 @@ export async function readTrustPolicy(file: string): Promise<TrustPolicy> {
   throw new CountersignError('TRUST_POLICY_INVALID', `${file}: ${policy.why}.`)
 }
 
-/** Whose cosignatures a backup is to have: the nodes of today, followed from genesis on. */
+/** Whose cosignatures a log is to have: the nodes of today, followed from genesis on. */
 export interface TrustedLog {
   readonly policy: TrustPolicy
   /** 0 in a cluster that was never restored. */
   readonly epoch: number
+  readonly voters: readonly string[]
 }
 
-/** Any one node will do, also when no majority answers: what it says is held against genesis. */
-export async function trustedLog(session: Session): Promise<TrustedLog> {
-  const { genesis, clusterId } = await session.cluster()
-  const client = await session.client({ proven: true, local: true })
-  const content = (await readCurrent(client, [])).entries.get(epochPath)?.content
+/** `client` verifies what it reads against genesis, so any one node will do. */
+export async function trustedLogAt(
+  client: CountersignClient,
+  { genesis, clusterId }: ClusterDirectory,
+  signal?: AbortSignal,
+): Promise<TrustedLog> {
+  const options = signal === undefined ? {} : { signal }
+  const content = (await readCurrent(client, [], options)).entries.get(epochPath)?.content
   const epoch = content?.kind === 'value' ? Number(content.value) : 0
-  return {
-    policy: policyOfNodes(originOf(genesis, clusterId, epoch), await readNodes(client)),
-    epoch,
-  }
+  const nodes = await readNodes(client, options)
+  const voters = nodes.filter(({ role }) => role === 'voter').map(({ id }) => id)
+  return { policy: policyOfNodes(originOf(genesis, clusterId, epoch), nodes), epoch, voters }
 }

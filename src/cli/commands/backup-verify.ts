@@ -14,7 +14,7 @@ export function define(command: Command, open: OpenSession): void {
     .action(async (folder: string) => {
       const session = open()
       const { output, environment } = session
-      const { cluster, checkpoint, machine, epoch } = await checkBackup(
+      const { cluster, checkpoint, machine, epoch, older } = await checkBackup(
         session.resolve(folder),
         progressLine(session),
       )
@@ -25,10 +25,15 @@ export function define(command: Command, open: OpenSession): void {
       const result = {
         ...{ folder, clusterId: cluster.clusterId, name: cluster.name },
         ...{ size: String(checkpoint.size), root: toHex(checkpoint.root) },
-        ...{ revision: appliedIndex, logTime, changesByState, nodes, epoch },
+        ...{ revision: appliedIndex, logTime, changesByState, nodes, epoch, older },
       }
       output.result(result, () => [
         `${output.style.green('valid')}  ${folder}: all ${result.size} audit log entries verified`,
+        ...(older === null
+          ? []
+          : [
+              `  begins    with the state at revision ${String(older.index)}, which a majority of the nodes has cosigned`,
+            ]),
         `  cluster   ${cluster.name} ${cluster.clusterId}`,
         `  up to     revision ${String(appliedIndex)}, ${timeText(logTime)} (${distanceText(logTime, environment.wallMs())})`,
         `  changes   ${String(changesByState.ACTIVE)} active, ${String(undecided)} open`,

@@ -67,8 +67,11 @@ function putOf({ path, content }: EntryView): Op[] {
 export const nodePath = (id: string): string => `/sys/nodes/${id}`
 
 /** By id. */
-export async function readNodes(client: CountersignClient): Promise<readonly GenesisNode[]> {
-  const { value: entries } = await client.list('/sys/nodes/')
+export async function readNodes(
+  client: CountersignClient,
+  options: { readonly signal?: AbortSignal } = {},
+): Promise<readonly GenesisNode[]> {
+  const { value: entries } = await client.list('/sys/nodes/', options)
   const ops = entries.flatMap(({ path, content }): Op[] =>
     content.kind === 'value' ? [{ action: 'put', path, value: content.value }] : [],
   )

@@ -6,6 +6,8 @@
  *   log/                               a mirror of the audit log (log-mirror.ts)
  *   log-1/                             that of epoch 1, once the cluster was restored
  *
+ * A log whose first leaves the cluster had removed begins with a snapshot after all (backup-start.ts).
+ *
  * Nothing in it is secret but what the configuration itself holds. Private keys are in none.
  */
 import { mkdir } from 'node:fs/promises'

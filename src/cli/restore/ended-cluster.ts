@@ -16,7 +16,7 @@ import {
 import { checkTiles, initialiseDataDirectory, type SignedCheckpoint } from '../../storage/index.js'
 import { mirroredLog, progressLine } from '../audit/log-source.js'
 import { openMirror } from '../audit/mirror.js'
-import { replayLog } from '../audit/replay-log.js'
+import { replayLog, type Resume } from '../audit/replay-log.js'
 import {
   readClusterDirectory,
   type ClusterDirectory,
@@ -32,6 +32,7 @@ import { replaceFile } from '../replace-file.js'
 import type { Session } from '../session.js'
 import { gather } from '../shared-options.js'
 import { latestLog } from './backup-folder.js'
+import { entriesFromIn, verifyStart } from './backup-start.js'
 import { refuseUnnamed, replaySurvivor } from './verify-source.js'
 
 export interface SourceOptions {
@@ -84,7 +85,7 @@ export async function endedCluster(
       term: checked.term,
       survivors: [],
       older: checked.older,
-      replayedMs: checked.machine.status().logTime,
+      replayedMs: checked.replayedMs,
     }
   }
   // Only this needs what a node is made of.
@@ -119,6 +120,8 @@ interface BackupCheck {
   readonly machine: Machine
   /** Of the entry that made the last leaf. */
   readonly term: number
+  /** The log time that the leaves prove. */
+  readonly replayedMs: number
   /** Who has restored the cluster before; null when it never was. */
   readonly epoch: LogReplay['epoch']
   readonly older: LogReplay['older']
@@ -132,28 +135,44 @@ export async function checkBackup(
   backup: string,
   onVerified: (leaves: number, size: bigint) => void,
 ): Promise<BackupCheck> {
-  const cluster = await readClusterDirectory(backup)
-  const mirror = await openMirror(await latestLog(backup))
+  return checkLog(await latestLog(backup), await readClusterDirectory(backup), onVerified)
+}
+
+/** The same for the folder of one log. */
+export async function checkLog(
+  folder: string,
+  cluster: ClusterDirectory,
+  onVerified: (leaves: number, size: bigint) => void,
+): Promise<BackupCheck> {
+  const entriesFrom = await entriesFromIn(folder)
+  const mirror = await openMirror(folder, entriesFrom)
   const { checkpoint, tiles } = mirror
   await checkTiles(tiles, checkpoint.root, () => undefined)
-  const { replay, undecided } = await replayLog(
-    mirroredLog(mirror),
-    cluster.genesisBytes,
-    (leaves) => {
+  const replayed = async (resume?: Resume): Promise<LogReplay> => {
+    const onTaken = (leaves: number): void => {
       onVerified(leaves, checkpoint.size)
-    },
-  )
-  if (undecided !== null) {
+    }
+    const { replay, undecided } = await replayLog(
+      mirroredLog(mirror),
+      cluster.genesisBytes,
+      onTaken,
+      resume,
+    )
+    if (undecided === null) return replay
     throw badInput(
-      `${backup} cannot be verified completely: ${undecided}.`,
+      `${path.dirname(folder)} cannot be verified completely: ${undecided}.`,
       'Run `countersign backup` again with this folder. If that does not help, use another backup.',
     )
   }
-  invariant(replay.machine !== null, 'A verified log has no state.')
+  const start = entriesFrom > 0n ? await verifyStart(mirror, cluster) : null
+  if (start?.tree) await replayed({ machine: start.machine, tree: start.tree })
+  const { machine, epoch, older } = start ?? (await replayed())
+  invariant(machine !== null, 'A verified log has no state.')
   const last = decodeLeaf(await tiles.entry(checkpoint.size - 1n))
   invariant(last.kind === 'ok', 'A verified leaf cannot be decoded.')
-  const { machine, epoch, older } = replay
-  return { cluster, checkpoint, machine, term: last.value.rt, epoch, older }
+  // The time in a snapshot is one node's word.
+  const replayedMs = Math.min(machine.status().logTime, last.value.ts)
+  return { cluster, checkpoint, machine, term: last.value.rt, replayedMs, epoch, older }
 }
 
 /** All are asked at once, so this is the time for all of them. */

@@ -2,7 +2,7 @@
 import { cosignedAt } from '../../audit/index.js'
 import { parseNote, renderNote, type Note, type NoteSignature } from '../../signing/index.js'
 import type { AuditFacts, CertifiedCheckpoint, Machine } from '../../state-machine/index.js'
-import type { AuditLogStore } from '../../storage/index.js'
+import type { AuditLogStore, SnapshotStore } from '../../storage/index.js'
 import type { AuditLogFacts, AuditPort, Clock, DifferingNode } from '../ports/index.js'
 import type { CheckpointWait } from './checkpoint-wait.js'
 import { voterKeys, type Cosignatures } from './cosignatures.js'
@@ -15,9 +15,13 @@ interface AuditParts {
   readonly differing: readonly DifferingNode[]
 }
 
+const snapshotPiece = /^snapshot\/([1-9]\d{0,14})\/(0|[1-9]\d{0,6})$/
+const pieceBytes = 1024 * 1024
+
 export class AuditView implements AuditPort {
   readonly #machine: Pick<Machine, 'audit'>
   readonly #store: AuditLogStore
+  readonly #snapshots: Pick<SnapshotStore, 'latest' | 'read'> | undefined
   readonly #clock: Clock
   readonly #nodeAudit: AuditParts
   readonly #witnesses: Pick<Witnesses, 'joined' | 'latest'>
@@ -25,12 +29,14 @@ export class AuditView implements AuditPort {
   constructor(parts: {
     readonly machine: Pick<Machine, 'audit'>
     readonly auditLog: AuditLogStore
+    readonly snapshotStore?: Pick<SnapshotStore, 'latest' | 'read'>
     readonly clock: Clock
     readonly nodeAudit: AuditParts
     readonly witnesses: Pick<Witnesses, 'joined' | 'latest'>
   }) {
     this.#machine = parts.machine
     this.#store = parts.auditLog
+    this.#snapshots = parts.snapshotStore
     this.#clock = parts.clock
     this.#nodeAudit = parts.nodeAudit
     this.#witnesses = parts.witnesses
@@ -50,7 +56,21 @@ export class AuditView implements AuditPort {
   }
 
   resource(path: string): Promise<Uint8Array | null> {
+    if (path.startsWith('snapshot/')) return this.#snapshot(path)
     return this.#store.resource(path, this.#machine.audit()?.certified?.size ?? 0)
+  }
+
+  /** A new backup starts from a snapshot when the first leaves are gone. Until then nobody needs one. */
+  async #snapshot(path: string): Promise<Uint8Array | null> {
+    if (this.#snapshots === undefined || this.#store.entriesFrom === 0) return null
+    if (path === 'snapshot/latest') {
+      const info = this.#snapshots.latest()
+      return info && new TextEncoder().encode(JSON.stringify(info))
+    }
+    const [, index, piece] = snapshotPiece.exec(path) ?? []
+    if (index === undefined) return null
+    const bytes = await this.#snapshots.read(Number(index), Number(piece) * pieceBytes, pieceBytes)
+    return bytes?.length === 0 ? null : bytes
   }
 
   entriesFrom(): number {

@@ -202,7 +202,7 @@ export interface AuditPort {
   /** The latest that a majority of the external witnesses has cosigned too; null before the first. */
   witnessed(): string | null
   /**
-   * A tile or bundle of the certified tree, or a detached part, by its path below the prefix of the
+   * A tile or bundle of the certified tree, a detached part or a piece of a snapshot, by its path below the prefix of the
    * log. Null when there is no such thing, or this node does not hold it.
    */
   resource(path: string): Promise<Uint8Array | null>

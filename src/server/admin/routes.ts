@@ -61,10 +61,8 @@ function addResources(server: FastifyInstance, audit: AuditPort, below: string):
     if (bytes === null) throw lacking(path, audit.entriesFrom())
     void reply.type('application/octet-stream')
     const isPartial = path.includes('.p/')
-    void reply.header(
-      'cache-control',
-      isPartial ? `public, max-age=${String(partialAge)}` : immutable,
-    )
+    const cached = isPartial ? `public, max-age=${String(partialAge)}` : immutable
+    void reply.header('cache-control', path.startsWith('snapshot/') ? 'no-store' : cached)
     return reply.send(Buffer.from(bytes))
   })
 }

@@ -50,19 +50,22 @@ interface ReplayOptions {
   readonly verify: Verify
   /** Leaves that the machine has made already: those of its beginning. */
   readonly made: readonly Leaf[]
+  /** The leaves that led to the machine, for a replay that begins in the middle of a log. */
+  readonly tree?: GrowingTree | undefined
   /** Detached parts by digest; undefined: it is not kept any more. */
   readonly part: (digest: string) => Uint8Array | undefined
 }
 
 export class EntryReplay {
   /** Of all leaves that were taken. */
-  readonly tree = new GrowingTree()
+  readonly tree: GrowingTree
   readonly #options: ReplayOptions
   /** Leaves of the entry that is not complete yet. */
   #open: ReadLeaf[] = []
 
   constructor(options: ReplayOptions) {
     this.#options = options
+    this.tree = options.tree ?? new GrowingTree()
   }
 
   /** The last entry is there with all its leaves. */

@@ -38,6 +38,8 @@ interface LogReplayOptions {
   readonly verify: Verify
   /** Detached parts by digest; undefined: it is not at hand. */
   readonly part: (digest: string) => Uint8Array | undefined
+  /** A state that the caller has verified, and the leaves up to it. The replay goes on from there. */
+  readonly resume?: { readonly machine: Machine; readonly tree: GrowingTree } | undefined
 }
 
 export interface UncheckedRest {
@@ -68,11 +70,11 @@ export class LogReplay {
   #older: { readonly index: number; readonly records: number } | null = null
 
   constructor(options: LogReplayOptions) {
-    const { genesis, clusterId, verify } = options
+    const { genesis, clusterId, verify, resume } = options
     this.#options = options
     this.#alone = new LeavesAlone(genesis, clusterId, verify)
-    const machine = createMachine(genesis, clusterId)
-    if (machine.audit() !== null) this.#begin(machine, machine.genesisLeaves())
+    const machine = resume?.machine ?? createMachine(genesis, clusterId)
+    if (machine.audit() !== null) this.#begin(machine, resume ? [] : machine.genesisLeaves())
   }
 
   /** Leaves taken so far. */
@@ -177,9 +179,9 @@ export class LogReplay {
   }
 
   #begin(machine: Machine, made: ReturnType<Machine['genesisLeaves']>): EntryReplay {
-    const { verify, part } = this.#options
+    const { verify, part, resume } = this.#options
     this.#machine = machine
-    this.#replay = new EntryReplay({ machine, verify, made, part })
+    this.#replay = new EntryReplay({ machine, verify, made, part, tree: resume?.tree })
     this.#tree = this.#replay.tree
     return this.#replay
   }

@@ -2,12 +2,10 @@
  * From which leaf on the cluster keeps what its audit log says: people decide it like any other value, so
  * the decision is a leaf itself. Hashes are kept for ever.
  */
-import type { GovernedDocument } from '../../approval/index.js'
+import { auditFromPath, type GovernedDocument } from '../../approval/index.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import type { State } from '../state/state.js'
 import { memberChanges } from './evidence.js'
-
-const auditFromPath = '/sys/cluster/auditFrom'
 
 export interface Retention {
   /** Index of the first leaf that must be kept; 0 keeps all. */

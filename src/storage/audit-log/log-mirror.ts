@@ -40,6 +40,8 @@ export interface SignedCheckpoint {
 /** The one writer of a mirror. */
 export class LogMirror {
   readonly directory: string
+  /** Of the leaves before it the mirror has only the hashes. A multiple of the width of a tile. */
+  readonly entriesFrom: bigint
   readonly #files: Files
   readonly #lock: BinaryLevel
   #held: SignedCheckpoint | null
@@ -51,7 +53,9 @@ export class LogMirror {
     lock: BinaryLevel,
     held: SignedCheckpoint | null,
     pending: SignedCheckpoint | null,
+    entriesFrom: bigint,
   ) {
+    this.entriesFrom = entriesFrom
     this.directory = directory
     this.#files = files
     this.#lock = lock
@@ -66,13 +70,14 @@ export class LogMirror {
   static async open(
     directory: string,
     disk: Disk = { ...systemDisk, files: publicFiles },
+    entriesFrom = 0n,
   ): Promise<LogMirror> {
     const { files } = disk
     const lock = await locked(directory, disk)
     try {
       const held = await readNote(join(directory, recordName), files)
       const pending = await readNote(join(directory, pendingName), files)
-      return new LogMirror(directory, files, lock, held, pending)
+      return new LogMirror(directory, files, lock, held, pending, entriesFrom)
     } catch (thrown) {
       await lock.close()
       throw thrown
@@ -92,7 +97,9 @@ export class LogMirror {
 
   /** The tree that is held. */
   get tiles(): StoredTiles {
-    return new StoredTiles(this.directory, this.#held?.checkpoint.size ?? 0n, this.#files)
+    return new StoredTiles(this.directory, this.#held?.checkpoint.size ?? 0n, this.#files, {
+      entriesFrom: () => this.entriesFrom,
+    })
   }
 
   /** To append to what is held. Throws TILES_DAMAGED when the tiles do not fit the checkpoint. */
@@ -172,10 +179,16 @@ const emptyTree: Pick<Checkpoint, 'size' | 'root'> = { size: 0n, root: emptyRoot
 export async function readMirror(
   directory: string,
   files: Files = publicFiles,
+  entriesFrom = 0n,
 ): Promise<(SignedCheckpoint & { readonly tiles: StoredTiles }) | null> {
   const held = await readNote(join(directory, recordName), files)
   if (held === null) return null
-  return { ...held, tiles: new StoredTiles(directory, held.checkpoint.size, files) }
+  return {
+    ...held,
+    tiles: new StoredTiles(directory, held.checkpoint.size, files, {
+      entriesFrom: () => entriesFrom,
+    }),
+  }
 }
 
 /** A detached part out of a mirror; null when it is not there. */
