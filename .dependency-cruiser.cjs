@@ -64,7 +64,7 @@ const inner = [
   'audit/receipt',
   ...['client/config', 'client/deployments', 'client/openfeature', 'client/review'],
   ...['node/config', 'node/transport', 'node/tracing'],
-  ...['server/access', 'server/admin', 'server/grpc', 'server/http'],
+  ...['server/access', 'server/admin', 'server/grpc', 'server/http', 'server/reading'],
 ]
 
 const innerDoors = [`^src/(${inner.join('|')})/index\\.ts$`, '^src/audit/receipt/in-browser\\.ts$']

@@ -3,8 +3,8 @@ import { CountersignError } from '../base/errors.js'
 import { turns } from '../base/turns.js'
 import type {
   ConfigPort,
-  ConfigReads,
   Consistency,
+  EntryReads,
   ReceiptLevel,
   WatchBatch,
   WatchRequest,
@@ -22,7 +22,7 @@ export class EdgePort implements ConfigPort {
   readonly #clusterId: string
   readonly #isReady: () => boolean
   readonly #hub: WatchHub
-  readonly #reads: Pick<ConfigReads, 'get' | 'list' | 'history'>
+  readonly #reads: EntryReads
 
   /** `level`: of the receipts that the replica takes. */
   constructor(options: {
@@ -46,7 +46,11 @@ export class EdgePort implements ConfigPort {
     })
     this.#reads = {
       get: (path) => replica.view.get(path),
-      list: (prefix, page) => replica.view.list(prefix, page),
+      paths(prefix, page) {
+        const paths = replica.view.list(prefix, page).map(({ path }) => path)
+        return { paths, next: paths.length < page.limit ? null : (paths.at(-1) ?? null) }
+      },
+      touched: (since) => replica.view.touches.since(since),
       history: () => {
         throw new CountersignError('ASK_A_NODE', 'An edge does not serve history. Ask a node.')
       },
@@ -70,7 +74,7 @@ export class EdgePort implements ConfigPort {
 
   read<T>(
     consistency: Consistency,
-    query: (reads: Pick<ConfigReads, 'get' | 'list' | 'history'>) => T,
+    query: (reads: EntryReads) => T,
   ): Promise<{ readonly value: T; readonly revision: number }> {
     return this.#answer(consistency, () => ({
       value: query(this.#reads),

@@ -4,7 +4,7 @@
  * which people have signed.
  */
 import { restoreId, type Path } from '../approval/index.js'
-import { SortedList, type EntryView, type WrittenPath } from '../state-machine/index.js'
+import { SortedList, Touches, type EntryView, type WrittenPath } from '../state-machine/index.js'
 import type { WatchBatch } from '../node/ports/index.js'
 import { covers, prefixesOf } from '../node/engine/watch-hub.js'
 import { canonicalText, type Json } from '../signing/index.js'
@@ -24,6 +24,8 @@ export interface Restored {
 }
 
 export class View {
+  /** Replaced by a restore, which may change every path. */
+  touches = new Touches()
   readonly #entries = new Map<Path, EntryView>()
   /** When each path was written last; a deleted one too. */
   readonly #writtenAt = new Map<Path, number>()
@@ -99,6 +101,7 @@ export class View {
       })),
     ]
     for (const path of before.keys()) this.#paths.remove(path)
+    this.touches = new Touches()
     this.#told = new Map(told)
     this.#entries.clear()
     this.#writtenAt.clear()
@@ -199,6 +202,7 @@ export class View {
     const { path, modRevision, content } = written
     const createRevision = this.#entries.get(path)?.createRevision ?? modRevision
     this.#writtenAt.set(path, modRevision)
+    this.touches.note(path)
     if (content.kind === 'deleted') {
       if (this.#entries.delete(path)) this.#paths.remove(path)
     } else {

@@ -79,7 +79,7 @@ export {
 } from './headers.js'
 export type { Codec, Method } from './api/message.js'
 export { isChangeState } from './api/values.js'
-export { configMethods, entryBytes, historyItemBytes, type WatchResponse } from './api/config.js'
+export { configMethods, type WatchResponse } from './api/config.js'
 export {
   changesMethods,
   type Accepted,

@@ -151,11 +151,16 @@ await t.test('a leader that lies is passed over, and others answer', async (t) =
     [
       'another value',
       () => {
-        liar.read = async <T>(consistency: Consistency, query: (reads: ConfigReads) => T) => {
-          const { value, revision } = await read(consistency, query)
-          const text = JSON.stringify(value).replaceAll('"value":1', '"value":9')
-          return { value: JSON.parse(text) as T, revision }
-        }
+        liar.read = <T>(consistency: Consistency, query: (reads: ConfigReads) => T) =>
+          read(consistency, (reads) => {
+            const get: ConfigReads['get'] = (path, viewer) => {
+              const entry = reads.get(path, viewer)
+              return entry && path === '/prod/a'
+                ? { ...entry, content: { kind: 'value', value: 9 } }
+                : entry
+            }
+            return query({ ...reads, get })
+          })
       },
     ],
     [

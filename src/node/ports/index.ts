@@ -25,6 +25,7 @@ export type {
   ConfigReads,
   Consistency,
   DifferingNode,
+  EntryReads,
   PresentState,
   ReceiptLevel,
   ReceiptOptions,

@@ -67,7 +67,7 @@ export type Consistency = 'linearizable' | 'local'
 /** Reading happens on the applied state of this node, after a ReadIndex round if asked. */
 export interface ConfigReads extends Pick<
   MachineReads,
-  'search' | 'waiting' | 'rollbacks' | 'keysOf'
+  'paths' | 'touched' | 'scanChanges' | 'search' | 'waiting' | 'rollbacks' | 'keysOf'
 > {
   get(path: string, viewer?: Viewer): EntryView | undefined
   list(
@@ -75,11 +75,6 @@ export interface ConfigReads extends Pick<
     page: { readonly limit: number; readonly after?: string },
     viewer?: Viewer,
   ): readonly EntryView[]
-  /** The paths under a prefix that ends in "/", in code-unit order. Their values are not read. */
-  paths(
-    prefix: string,
-    page: { readonly limit: number; readonly after?: string },
-  ): readonly string[]
   history(
     path: string,
     page: { readonly limit: number; readonly before?: number },
@@ -97,6 +92,9 @@ export interface ConfigReads extends Pick<
   preview(command: Command): PreviewView
   status(): MachineStatus
 }
+
+/** What an edge can answer too. */
+export type EntryReads = Pick<ConfigReads, 'get' | 'paths' | 'touched' | 'history'>
 
 /**
  * `promised`: this node gives its word, at once. `certified`: enough nodes have cosigned it. `witnessed`:
@@ -124,7 +122,7 @@ export interface ConfigPort {
   /** As {@link NodePort.read}; an edge refuses what is to be linearizable with ASK_A_NODE. */
   read<T>(
     consistency: Consistency,
-    query: (reads: Pick<ConfigReads, 'get' | 'list' | 'history'>) => T,
+    query: (reads: EntryReads) => T,
   ): Promise<{ readonly value: T; readonly revision: number }>
   watch(request: WatchRequest, next: (batch: WatchBatch) => void): WatchSubscription
   receipt(changeId: string, options: ReceiptOptions): Promise<Uint8Array>

@@ -23,6 +23,7 @@ import { CountersignError } from '../../base/errors.js'
 import type {
   ConfigPort,
   ConfigReads,
+  EntryReads,
   NodePort,
   WatchBatch,
   WatchRequest,
@@ -30,6 +31,7 @@ import type {
 } from '../../node/ports/index.js'
 import { pathsInLineage } from '../../audit/receipt/index.js'
 import type { Command } from '../../state-machine/index.js'
+import { readWhenDue } from '../reading/index.js'
 import { refusedBecause, type Documents, type NotCounted, type ReaderIdentity } from './callers.js'
 
 export interface ReaderPort extends ConfigPort {
@@ -56,7 +58,9 @@ export function configFor(port: ConfigPort, reader: ReaderIdentity): ReaderPort 
     },
     status: () => port.status(),
     read: (consistency, query) =>
-      port.read(consistency, (reads) => query(entriesFor(reads, permissions()))),
+      readWhenDue(port, consistency, (reads: EntryReads) =>
+        query(entriesFor(reads, permissions())),
+      ),
     watch(request, next, ended = () => undefined) {
       permissions().admit(rootOf(request.prefix))
       return port.watch(request, (batch) => {
@@ -115,7 +119,7 @@ export function nodeFor(node: NodePort, reader: ReaderIdentity): NodeReads {
     status: () => node.status(),
     leaderSilent: (clientAddress) => node.leaderSilent(clientAddress),
     read: (consistency, query) =>
-      node.read(consistency, (reads) =>
+      readWhenDue(node, consistency, (reads: ConfigReads) =>
         query(readsFor(reads, permissionsOf(node.present, reader))),
       ),
     // A report names values of other paths, to say what is odd about this one.
@@ -126,8 +130,6 @@ export function nodeFor(node: NodePort, reader: ReaderIdentity): NodeReads {
   }
 }
 
-type EntryReads = Pick<ConfigReads, 'get' | 'list' | 'history'>
-
 function entriesFor(reads: EntryReads, permissions: ReadPermissions): EntryReads {
   if (permissions.isWhole) return reads
   return {
@@ -135,14 +137,18 @@ function entriesFor(reads: EntryReads, permissions: ReadPermissions): EntryReads
       permissions.admit([path])
       return reads.get(path, viewer)
     },
-    list(prefix, { limit, after }, viewer) {
+    paths(prefix, page, viewer) {
       permissions.admit(rootOf(prefix))
-      return filled(limit, after, {
-        page: (from, many) =>
-          reads.list(prefix, { limit: many, ...(from !== undefined && { after: from }) }, viewer),
-        placeOf: ({ path }) => path,
-        isSeen: ({ path }) => permissions.sees(path),
-      })
+      // `next` may name a closed path: it is a place to go on from, and never part of an answer.
+      const { paths, next } = reads.paths(prefix, page, viewer)
+      return { paths: paths.filter(permissions.sees), next }
+    },
+    touched(since) {
+      const { mark, names } = reads.touched(since)
+      return {
+        mark,
+        names: names?.filter((name) => !name.startsWith('/') || permissions.sees(name)) ?? null,
+      }
     },
     history(path, page) {
       permissions.admit([path])
@@ -163,13 +169,13 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
   }
   return {
     ...entriesFor(reads, permissions),
-    paths(prefix, { limit, after }) {
+    list(prefix, { limit, after }, viewer) {
       permissions.admit(rootOf(prefix))
       return filled(limit, after, {
         page: (from, many) =>
-          reads.paths(prefix, { limit: many, ...(from !== undefined && { after: from }) }),
-        placeOf: (path) => path,
-        isSeen: permissions.sees,
+          reads.list(prefix, { limit: many, ...(from !== undefined && { after: from }) }, viewer),
+        placeOf: ({ path }) => path,
+        isSeen: ({ path }) => permissions.sees(path),
       })
     },
     change(changeId, asker) {
@@ -186,6 +192,7 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
         isSeen: ({ changeId }) => seesChange(changeId),
       })
     },
+    scanChanges: (filter) => reads.scanChanges({ ...filter, sees: permissions.sees }),
     search: (query) => reads.search({ ...query, sees: permissions.sees }),
     waiting: (query) => reads.waiting({ ...query, sees: permissions.sees }),
     rollbacks: (query) => reads.rollbacks({ ...query, sees: permissions.sees }),

@@ -3,11 +3,24 @@
  * Titles, paths and names only; a value never leaves through the status endpoint.
  */
 import { CountersignError } from '../../base/errors.js'
-import type { ChangeSummary, ChangeView, RolloutSummary } from '../../state-machine/index.js'
+import type { Steps } from '../../base/steps.js'
+import type {
+  ChangeSearch,
+  ChangeSummary,
+  ChangeView,
+  FoundChanges,
+  RolloutSummary,
+} from '../../state-machine/index.js'
 import type { ChangeFilter, ConfigReads } from '../../node/ports/index.js'
 import { readReport } from '../../risk/index.js'
 import { decodeDetached, shortCode } from '../../signing/index.js'
-import { candidatesShownMax, findingsShownMax, pathsShownMax } from './limits.js'
+import { changesPage, rowsOf } from '../reading/index.js'
+import {
+  candidatesShownMax,
+  changesSearchedMax,
+  findingsShownMax,
+  pathsShownMax,
+} from './limits.js'
 
 export interface ChangesView {
   readonly changes: readonly ChangeRow[]
@@ -76,29 +89,51 @@ export interface RiskRow {
   readonly stays: readonly string[]
 }
 
-export function changesView(
-  reads: ConfigReads,
+export function* changesView(
+  now: () => ConfigReads,
   filter: ChangeFilter,
-): Omit<ChangesView, 'revision'> {
-  const summaries = reads.changes({ ...filter, limit: filter.limit + 1 })
-  const page = summaries.slice(0, filter.limit)
-  const last = page.at(-1)
+): Steps<Omit<ChangesView, 'revision'>> {
+  const rows = yield* changesPage(now, { ...filter, limit: filter.limit + 1 }, (summary) =>
+    changeRow(summary, now().change(summary.changeId)),
+  )
+  const changes = rows.slice(0, filter.limit)
   return {
-    changes: page.map((summary) => changeRow(summary, reads.change(summary.changeId))),
-    next: summaries.length > page.length && last !== undefined ? last.openedIndex : null,
+    changes,
+    next: rows.length > changes.length ? (changes.at(-1)?.openedIndex ?? null) : null,
   }
 }
 
-/** Undefined when there is no such change. */
-export function changeRowOf(reads: ConfigReads, changeId: string): ChangeRow | undefined {
-  const change = reads.change(changeId)
-  return change === undefined ? undefined : changeRow(change, change)
+/** Until the page is full, or enough was looked through for one request. */
+export function* searchInSteps(now: () => ConfigReads, search: ChangeSearch): Steps<FoundChanges> {
+  const changeIds: string[] = []
+  let [behind, searched] = [search.behind, 0]
+  for (;;) {
+    const limit = search.limit - changeIds.length
+    const found = now().search({ ...search, limit, ...(behind && { behind }) })
+    changeIds.push(...found.changeIds)
+    searched += found.searched
+    if (found.next === null) return { changeIds, next: null, searched }
+    // It has stopped at a change that fits and has no room.
+    if (found.searched === 0) return { changeIds, next: behind ?? null, searched }
+    behind = found.next
+    if (searched >= changesSearchedMax) return { changeIds, next: behind, searched }
+    yield 0
+  }
+}
+
+/** Of those that are known, and open to the reader. */
+export function changeRows(
+  now: () => ConfigReads,
+  changeIds: readonly string[],
+): Steps<readonly ChangeRow[]> {
+  return rowsOf(now, changeIds, (changeId) => rowIfOpen(now(), changeId))
 }
 
 /** What is closed to those who look on is left out, as in every list: nothing says that it is there. */
-export function rowIfOpen(reads: ConfigReads, changeId: string): ChangeRow | undefined {
+function rowIfOpen(reads: ConfigReads, changeId: string): ChangeRow | undefined {
   try {
-    return changeRowOf(reads, changeId)
+    const change = reads.change(changeId)
+    return change && changeRow(change, change)
   } catch (thrown) {
     const code = thrown instanceof CountersignError ? thrown.code : null
     if (code === 'TOKEN_NEEDED' || code === 'NOT_A_READER') return undefined

@@ -1,9 +1,11 @@
 /** Who asked for which deployment, who approved it, and what became of the approval: as `countersign deployments`. */
 import type { Path } from '../../approval/index.js'
+import type { Steps } from '../../base/steps.js'
 import { recordOf, type RecordedDeployment } from '../../client/deployments/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import type { ChangeSearch, HistoryView } from '../../state-machine/index.js'
 import { cursorOf } from './change-filters.js'
+import { searchInSteps } from './changes-view.js'
 
 export interface DeploymentsAnswer {
   /** The latest first. Fewer than `limit`, or none, do not mean the end: only `next` does. */
@@ -14,34 +16,40 @@ export interface DeploymentsAnswer {
 }
 
 /** `search.limit` counts changes. One may approve several deployments, or revoke one. */
-export function deploymentsView(
-  reads: ConfigReads,
+export function* deploymentsView(
+  now: () => ConfigReads,
   search: ChangeSearch & { readonly prefix: Path },
-): Omit<DeploymentsAnswer, 'revision'> {
+): Steps<Omit<DeploymentsAnswer, 'revision'>> {
   const states = ['ACTIVE', 'ROLLED_BACK'] as const
-  const { changeIds, next } = reads.search({ ...search, states, order: 'decided' })
-  const deployments = changeIds.flatMap((changeId) => {
-    const { index = 0, written = [] } = reads.change(changeId)?.activation ?? {}
-    return written
-      .filter(({ path }) => path.startsWith(search.prefix))
-      .flatMap(({ path }) => {
-        const writes = writesSince(reads, path, index)
-        // Its rollback writes in its name too, and may bring an approval back.
-        return writes.flatMap((write, at) =>
+  const { changeIds, next } = yield* searchInSteps(now, { ...search, states, order: 'decided' })
+  const deployments: RecordedDeployment[] = []
+  for (const changeId of changeIds) {
+    const { index = 0, written = [] } = now().change(changeId)?.activation ?? {}
+    for (const { path } of written.filter((one) => one.path.startsWith(search.prefix))) {
+      const writes = yield* writesSince(now, path, index)
+      // Its rollback writes in its name too, and may bring an approval back.
+      deployments.push(
+        ...writes.flatMap((write, at) =>
           write.changeId === changeId ? (recordOf(write, writes[at - 1]) ?? []) : [],
-        )
-      })
-  })
+        ),
+      )
+    }
+  }
   return { deployments: deployments.sort((a, b) => b.revision - a.revision), next: cursorOf(next) }
 }
 
 /** Newest first. A path names one digest for one target, so it is written once or twice. */
-function writesSince(reads: ConfigReads, path: Path, revision: number): readonly HistoryView[] {
+function* writesSince(
+  now: () => ConfigReads,
+  path: Path,
+  revision: number,
+): Steps<readonly HistoryView[]> {
   const writes: HistoryView[] = []
-  let [write] = reads.history(path, { limit: 1 })
+  let [write] = now().history(path, { limit: 1 })
   while (write !== undefined && write.modRevision >= revision) {
     writes.push(write)
-    ;[write] = reads.history(path, { limit: 1, before: write.modRevision })
+    yield 0
+    ;[write] = now().history(path, { limit: 1, before: write.modRevision })
   }
   return writes
 }

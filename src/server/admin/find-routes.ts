@@ -1,13 +1,15 @@
 /** What people look for: changes by any word, what waits for them, what was rolled back, what was deployed. */
 import type { FastifyInstance } from 'fastify'
+import type { Steps } from '../../base/steps.js'
 import { deploymentLimits, deploymentsPrefix } from '../../client/deployments/index.js'
 import type { ConfigCallers } from '../../node/config/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import type { ChangeSearch, RolledBack } from '../../state-machine/index.js'
 import type { NodeReads } from '../access/index.js'
-import { admit, type RouteRow } from '../http/index.js'
+import { admit, readFor, type RouteRow } from '../http/index.js'
+import { readInTurns } from '../reading/index.js'
 import { behindOf, changeFilters, cursorOf, cursorSchema, statesIn } from './change-filters.js'
-import { changeRowOf, type ChangeRow } from './changes-view.js'
+import { changeRows, searchInSteps, type ChangeRow } from './changes-view.js'
 import { deploymentsView, type DeploymentsAnswer } from './deployments-view.js'
 import { rollbackNoticeMs, rollbacksShownMax, searchLengthMax } from './limits.js'
 import type { ReaderOf } from './page-reader.js'
@@ -88,10 +90,14 @@ export function addFindRoutes(
       ...searching,
       order: { type: 'string', enum: ['opened', 'decided'] },
     }),
-    async (request): Promise<SearchAnswer> => {
+    async (request, reply): Promise<SearchAnswer> => {
       const { node } = readerOf(request)
       const search = searchOf(node, request.query)
-      const { value, revision } = await node.read('local', (reads) => found(reads, search))
+      const { value, revision } = await readInTurns(
+        node,
+        readFor(reply),
+        (now: () => ConfigReads) => found(now, search),
+      )
       return { ...value, revision }
     },
   )
@@ -99,7 +105,8 @@ export function addFindRoutes(
   server.get<{ Querystring: { person?: string; limit: number } }>(
     '/waiting',
     queryOf({ limit: changeFilters.limit, person: changeFilters.author }),
-    (request) => waiting.answer(readerOf(request), request.query, clock().nowMs),
+    (request, reply) =>
+      waiting.answer(readerOf(request), { ...request.query, ...readFor(reply) }, clock().nowMs),
   )
   server.get<{ Querystring: { path?: string; change?: string } }>(
     '/rollbacks',
@@ -128,14 +135,16 @@ export function addDeploymentsRoute(
   server.get<{ Querystring: SearchQuery & { readonly target?: string } }>(
     '/deployments',
     queryOf({ ...searching, target }),
-    async (request): Promise<DeploymentsAnswer> => {
+    async (request, reply): Promise<DeploymentsAnswer> => {
       admit(request, callers)
       const { node } = readerOf(request)
       const { target: under = '', ...query } = request.query
       const prefix = `${deploymentsPrefix}${under}`.replace(/\/?$/, '/')
       const search = { ...searchOf(node, query), prefix }
-      const { value, revision } = await node.read('local', (reads) =>
-        deploymentsView(reads, search),
+      const { value, revision } = await readInTurns(
+        node,
+        readFor(reply),
+        (now: () => ConfigReads) => deploymentsView(now, search),
       )
       return { ...value, revision }
     },
@@ -158,8 +167,10 @@ function searchOf(node: NodeReads, query: SearchQuery): ChangeSearch {
   }
 }
 
-function found(reads: ConfigReads, search: ChangeSearch): Omit<SearchAnswer, 'revision'> {
-  const { changeIds, next, searched } = reads.search(search)
-  const changes = changeIds.flatMap((changeId) => changeRowOf(reads, changeId) ?? [])
-  return { changes, next: cursorOf(next), searched }
+function* found(
+  now: () => ConfigReads,
+  search: ChangeSearch,
+): Steps<Omit<SearchAnswer, 'revision'>> {
+  const { changeIds, next, searched } = yield* searchInSteps(now, search)
+  return { changes: yield* changeRows(now, changeIds), next: cursorOf(next), searched }
 }

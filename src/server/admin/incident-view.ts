@@ -3,9 +3,11 @@
  * showed with its word. The signed bytes themselves are in the audit log.
  */
 import { havingOf } from '../../approval/index.js'
+import type { Steps } from '../../base/steps.js'
 import type { ConfigReads, SignalFacts, SignalsPort } from '../../node/ports/index.js'
 import { decodeDetached, type Json } from '../../signing/index.js'
 import type { ChangeView, DetectionView, IncidentView } from '../../state-machine/index.js'
+import { changesPage, rowsOf } from '../reading/index.js'
 import {
   candidatesShownMax,
   changesLookedThroughMax,
@@ -124,13 +126,13 @@ interface Window {
 }
 
 /** Undefined when the change was neither blamed nor rolled back. */
-export function signalsAround(
-  reads: Pick<ConfigReads, 'incident' | 'change' | 'changes'>,
+export function* signalsAround(
+  now: () => ConfigReads,
   signals: Pick<SignalsPort, 'list' | 'samplesOf' | 'roundsOf' | 'readerOf'> | undefined,
   { changeId, nowMs }: { readonly changeId: string; readonly nowMs: number },
-): Omit<IncidentSignals, 'nodeId'> | undefined {
-  const incident = reads.incident(changeId)
-  const change = reads.change(changeId)
+): Steps<Omit<IncidentSignals, 'nodeId'> | undefined> {
+  const incident = now().incident(changeId)
+  const change = now().change(changeId)
   if (incident === undefined || change === undefined) return undefined
   const window = windowOf(incident, nowMs)
   const blamed = new Set(incident.detections.map(({ trigger }) => trigger))
@@ -146,7 +148,7 @@ export function signalsAround(
         ? []
         : [signalAround({ facts, signals, change, window }, blamed.has(facts.name), sources)]
     })
-  return { ...window, signals: shown, wentLive: wentLiveIn(reads, incident, window) }
+  return { ...window, signals: shown, wentLive: yield* wentLiveIn(now, incident, window) }
 }
 
 /** From before the change took effect, or before the harm if that came much later, to after its end. */
@@ -211,23 +213,23 @@ function unitsAround({ facts, signals, change, window }: Question, source: strin
 }
 
 /** Of changes that were proposed long before only the latest are looked at. */
-function wentLiveIn(
-  reads: Pick<ConfigReads, 'change' | 'changes'>,
+function* wentLiveIn(
+  now: () => ConfigReads,
   incident: IncidentView,
   { from, to }: Window,
-): readonly WentLive[] {
+): Steps<readonly WentLive[]> {
   const last = Math.max(...incident.timeline.map(({ index }) => index))
-  const summaries = reads.changes({ limit: changesLookedThroughMax, before: last + 1 })
+  const filter = { limit: changesLookedThroughMax, before: last + 1 }
+  const summaries = yield* changesPage(now, filter, (summary) => summary)
   const ids = summaries
     .filter(({ activatedIndex }) => activatedIndex !== undefined)
     .map(({ changeId }) => changeId)
-  return [...new Set([...ids, incident.changeId])]
-    .flatMap((changeId) => {
-      const { title = '', activation } = reads.change(changeId) ?? {}
-      if (activation === undefined || activation.at < from || activation.at > to) return []
-      return [{ changeId, title, at: activation.at, index: activation.index }]
-    })
-    .sort((a, b) => a.index - b.index)
+  const found = yield* rowsOf(now, [...new Set([...ids, incident.changeId])], (changeId) => {
+    const { title = '', activation } = now().change(changeId) ?? {}
+    if (activation === undefined || activation.at < from || activation.at > to) return undefined
+    return { changeId, title, at: activation.at, index: activation.index }
+  })
+  return found.toSorted((a, b) => a.index - b.index)
 }
 
 function medianOf(values: readonly number[]): number | null {

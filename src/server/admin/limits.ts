@@ -23,6 +23,8 @@ export const pathsShownMax = 20
 export const candidatesShownMax = 20
 export const findingsShownMax = 20
 
+/** Changes that one request for a search looks through, about; its answer says where to go on. */
+export const changesSearchedMax = 5000
 /** What somebody searches for. */
 export const searchLengthMax = 200
 /** How long a rollback is announced, and how many are. */

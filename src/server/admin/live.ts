@@ -6,10 +6,11 @@
  */
 import type { ServerResponse } from 'node:http'
 import { CountersignError } from '../../base/errors.js'
-import type { ResponsePort, SignalsPort } from '../../node/ports/index.js'
+import type { ConfigReads, ResponsePort, SignalsPort } from '../../node/ports/index.js'
 import type { MachineEvent } from '../../state-machine/index.js'
 import type { NodeReads } from '../access/index.js'
-import { changesView, rowIfOpen } from './changes-view.js'
+import { readForAll, readInTurns } from '../reading/index.js'
+import { changeRows, changesView } from './changes-view.js'
 import { changesToldMax, liveListenersMax, liveStuckAfterMs } from './limits.js'
 import { statusView, type ViewClock } from './status-view.js'
 
@@ -129,7 +130,10 @@ export class Live {
     const touched = this.#touched
     this.#touched = new Set()
     // So many changes at once are quicker sent as a snapshot than one by one.
-    if (touched.size > changesToldMax) this.#forget()
+    if (touched.size > changesToldMax) {
+      this.#forget()
+      touched.clear()
+    }
     const isWholeWanted = [...this.#listeners].some(({ knows }) => knows !== 'all')
     try {
       this.#giveAll(await this.#options.look({ touched, isWholeWanted }))
@@ -200,13 +204,21 @@ export class LiveUpdates {
 
   look: LiveOptions['look'] = async ({ touched, isWholeWanted }): Promise<LiveNews> => {
     const { node, signals, response, clock, others: asked } = this.#parts
-    const { value, revision } = await node.read('local', (reads) => ({
-      incidents: reads.incidents({ limit: latestIncidents }),
-      latest: isWholeWanted ? changesView(reads, { limit: latestChanges }).changes : null,
-      changes: [...touched].flatMap((id) => rowIfOpen(reads, id) ?? []),
-      // Whether any path is restricted is public. Whether such a change was touched is not.
-      mayOmit: reads.list('/sys/readers/', { limit: 1 }).length > 0,
-    }))
+    const { value, revision } = await readInTurns(
+      node,
+      readForAll,
+      function* (now: () => ConfigReads) {
+        return {
+          latest: isWholeWanted
+            ? (yield* changesView(now, { limit: latestChanges })).changes
+            : null,
+          changes: yield* changeRows(now, [...touched]),
+          incidents: now().incidents({ limit: latestIncidents }),
+          // Whether any path is restricted is public. Whether such a change was touched is not.
+          mayOmit: now().list('/sys/readers/', { limit: 1 }).length > 0,
+        }
+      },
+    )
     const { incidents, latest, changes, mayOmit } = value
     const status = statusView(node.status(), clock(), { signals, response })
     const others = asked?.look(status.peers) ?? []

@@ -2,9 +2,16 @@
 import type { FastifyInstance, FastifyReply } from 'fastify'
 import { parsePath, tileWidthMax } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
-import type { AuditPort, ChangeFilter, ResponsePort, SignalsPort } from '../../node/ports/index.js'
+import type {
+  AuditPort,
+  ChangeFilter,
+  ConfigReads,
+  ResponsePort,
+  SignalsPort,
+} from '../../node/ports/index.js'
 import type { NodeReads } from '../access/index.js'
-import { answerError, securityHeaders, type RouteRow } from '../http/index.js'
+import { answerError, readFor, securityHeaders, type RouteRow } from '../http/index.js'
+import { incidentsPage, readInTurns } from '../reading/index.js'
 import { changeFilters, statesIn } from './change-filters.js'
 import { changesView, type ChangesView } from './changes-view.js'
 import { addExportRoute } from './export-route.js'
@@ -203,15 +210,17 @@ export function addRoutes(server: FastifyInstance, parts: RouteParts): void {
   server.get<{ Querystring: ChangesQuery }>(
     '/changes',
     { schema: { querystring: changesQuery } },
-    (request) => readChanges(readerOf(request).node, filterOf(node, request.query)),
+    (request, reply) => readChanges(readerOf(request).node, filterOf(node, request.query), reply),
   )
   server.get<{ Querystring: Pick<ChangesQuery, 'limit' | 'before'> }>(
     '/incidents',
     { schema: { querystring: incidentsQuery } },
-    async (request) => {
+    async (request, reply) => {
       const { query } = request
-      const { value, revision } = await readerOf(request).node.read('local', (reads) =>
-        reads.incidents(query),
+      const { value, firstRevision: revision } = await readInTurns(
+        readerOf(request).node,
+        readFor(reply),
+        (now: () => ConfigReads) => incidentsPage(now, query),
       )
       const next = value.length < query.limit ? null : (value.at(-1)?.beganIndex ?? null)
       return { incidents: value, revision, next }
@@ -267,20 +276,26 @@ function addIncidentRoutes(
   server.get<{ Params: { changeId: string } }>(
     '/incidents/:changeId/signals',
     { schema },
-    async (request) => {
+    async (request, reply) => {
       const { node } = readerOf(request)
       const { changeId } = request.params
       const { nowMs } = clock()
-      const { value } = await node.read('local', (reads) =>
-        signalsAround(reads, signals, { changeId, nowMs }),
+      const { value } = await readInTurns(node, readFor(reply), (now: () => ConfigReads) =>
+        signalsAround(now, signals, { changeId, nowMs }),
       )
       return { nodeId: node.status().nodeId, ...found(changeId, value) }
     },
   )
 }
 
-async function readChanges(node: NodeReads, filter: ChangeFilter): Promise<ChangesView> {
-  const { value, revision } = await node.read('local', (reads) => changesView(reads, filter))
+async function readChanges(
+  node: NodeReads,
+  filter: ChangeFilter,
+  reply: FastifyReply,
+): Promise<ChangesView> {
+  const { value, revision } = await readInTurns(node, readFor(reply), (now: () => ConfigReads) =>
+    changesView(now, filter),
+  )
   return { ...value, revision }
 }
 

@@ -7,6 +7,7 @@ import type { FastifyInstance, FastifyRequest, RouteShorthandOptions } from 'fas
 import { limits, linesAt, type Group, type Id } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { Preview } from '../../client/index.js'
+import type { Steps } from '../../base/steps.js'
 import type { ConfigCallers } from '../../node/config/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import {
@@ -28,7 +29,8 @@ import {
 } from '../../signing/index.js'
 import type { ChangeView, EntryView } from '../../state-machine/index.js'
 import { isNoise, type NodeReads } from '../access/index.js'
-import { admit, fromThrown } from '../http/index.js'
+import { admit, Encoded, fromThrown, readFor, sendJson } from '../http/index.js'
+import { changesPage, readInTurns } from '../reading/index.js'
 import { messageBytesMax, proposalBytesMax } from './limits.js'
 import type { ReaderOf } from './page-reader.js'
 
@@ -77,33 +79,44 @@ export function addChangeRoute(
   server.get<{ Params: { changeId: string }; Querystring: { asker?: string } }>(
     '/changes/:changeId',
     { schema: changeSchema },
-    async (request): Promise<ChangeAnswer> => {
+    async (request, reply) => {
       admit(request, callers)
-      const { changeId: given } = request.params
-      const { asker } = request.query
-      const { value, revision } = await readerOf(request).node.read('local', (reads) => {
-        const found = given.length === 32 ? [] : candidatesFor(reads, given)
-        const [only] = found
-        const change = found.length > 1 ? undefined : reads.change(only?.changeId ?? given, asker)
-        if (change === undefined) return { candidates: found }
-        const groups = groupsAround(reads, change, asker)
-        return { change, before: entriesBefore(reads, change), groups }
-      })
-      if (value.change === undefined) throw unknownChange(given, value.candidates)
-      return { change: shown(value.change), before: value.before, groups: value.groups, revision }
+      const { changeId } = request.params
+      const { value, firstRevision: revision } = await readInTurns(
+        readerOf(request).node,
+        readFor(reply),
+        (now: () => ConfigReads) => changeAnswer(now, changeId, request.query.asker),
+      )
+      return sendJson(reply, { ...value, revision })
     },
   )
+}
+
+/** Of a {@link ChangeAnswer}. Throws UNKNOWN_CHANGE. */
+function* changeAnswer(
+  now: () => ConfigReads,
+  given: string,
+  asker: Id | undefined,
+): Steps<Pick<ChangeAnswer, 'change' | 'groups'> & { readonly before: Encoded }> {
+  const found = given.length === 32 ? [] : yield* candidatesFor(now, given)
+  const change = found.length > 1 ? undefined : now().change(found[0]?.changeId ?? given, asker)
+  if (change === undefined) throw unknownChange(given, found)
+  const groups = groupsAround(now(), change, asker)
+  const before = yield* entriesBefore(now, change)
+  return { change: shown(change), before, groups }
 }
 
 /** Anybody who proposes chooses the id, so many may begin alike. */
 const candidatesMax = 20
 
-function candidatesFor(reads: ConfigReads, idPrefix: string): readonly ChangeCandidate[] {
-  return reads
-    .changes({ idPrefix, limit: candidatesMax })
-    .map(({ changeId, title, state, author, openedAt }) => ({
-      ...{ changeId, title, state, author, openedAt },
-    }))
+function candidatesFor(
+  now: () => ConfigReads,
+  idPrefix: string,
+): Steps<readonly ChangeCandidate[]> {
+  return changesPage(now, { idPrefix, limit: candidatesMax }, (summary) => {
+    const { changeId, title, state, author, openedAt } = summary
+    return { changeId, title, state, author, openedAt }
+  })
 }
 
 function unknownChange(changeId: string, candidates: readonly ChangeCandidate[]): CountersignError {
@@ -154,16 +167,33 @@ function withText<
   return { ...rest, envelope: envelopeToJson(envelope), detached: detached.map(toBase64) }
 }
 
-function entriesBefore(
+/** Each may be large. They are those of the first step, whatever is written meanwhile. */
+function* entriesBefore(now: () => ConfigReads, { paths, activation }: ChangeView): Steps<Encoded> {
+  const asOf = activation?.index ?? now().status().appliedIndex + 1
+  const encoded: Buffer[] = []
+  for (const path of paths) {
+    yield 0
+    const entry = entryBefore(now(), path, asOf, activation === undefined)
+    if (entry === undefined) continue
+    yield 0
+    const json = Buffer.from(JSON.stringify(entry))
+    encoded.push(json)
+    yield json.length
+  }
+  return new Encoded(encoded)
+}
+
+function entryBefore(
   reads: ConfigReads,
-  { paths, activation }: ChangeView,
-): ChangeAnswer['before'] {
-  return paths.flatMap((path) => {
-    if (activation === undefined) return reads.get(path, 'tree') ?? []
-    const [row] = reads.history(path, { limit: 1, before: activation.index })
-    if (row === undefined || row.content.kind === 'deleted') return []
-    return { path, modRevision: row.modRevision, content: row.content, changeId: row.changeId }
-  })
+  path: string,
+  before: number,
+  mayStand: boolean,
+): ChangeAnswer['before'][number] | undefined {
+  const entry = mayStand ? reads.get(path, 'tree') : undefined
+  if (entry !== undefined && entry.modRevision < before) return entry
+  const [row] = reads.history(path, { limit: 1, before })
+  if (row === undefined || row.content.kind === 'deleted') return undefined
+  return { path, modRevision: row.modRevision, content: row.content, changeId: row.changeId }
 }
 
 /**

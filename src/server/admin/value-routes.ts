@@ -2,10 +2,13 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { isPath, limits } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import type { Steps } from '../../base/steps.js'
 import type { ConfigCallers } from '../../node/config/index.js'
+import type { ConfigReads } from '../../node/ports/index.js'
 import type { EntryView, HistoryView } from '../../state-machine/index.js'
 import type { NodeReads } from '../access/index.js'
-import { admit } from '../http/index.js'
+import { admit, Encoded, readFor, sendJson } from '../http/index.js'
+import { readInTurns, valueAt } from '../reading/index.js'
 import { historyBytesMax, searchTextMax, valuesListedMax, writesListedMax } from './limits.js'
 import type { ReaderOf } from './page-reader.js'
 import { browse, bytesOf, search, type ValuesAnswer } from './values-view.js'
@@ -82,24 +85,35 @@ export function addValueRoutes(
   server.get<{ Querystring: ListQuery }>(
     '/values',
     { schema: { querystring: listQuery } },
-    (request, reply): Promise<ValuesAnswer> => {
+    async (request, reply): Promise<ValuesAnswer> => {
       const node = admitted(request)
       const { q, in: within, prefix: given, ...page } = request.query
       const prefix = given.endsWith('/') ? given : `${given}/`
       if (prefix !== '/') requirePath(prefix.slice(0, -1))
       const words = q.toLowerCase().match(/\S+/g) ?? []
-      if (words.length === 0) return browse(node, { prefix, ...page })
-      return search(node, { prefix, words, within, ...page }, () => reply.raw.destroyed)
+      const { value, revision } = await readInTurns(
+        node,
+        readFor(reply),
+        (now: () => ConfigReads) =>
+          words.length === 0
+            ? browse(now, { prefix, ...page })
+            : search(now, { prefix, words, within, ...page }),
+      )
+      return { ...value, revision }
     },
   )
 
   server.get<{ Querystring: { readonly path: string } }>(
     '/values/current',
     { schema: { querystring: currentQuery } },
-    async (request): Promise<CurrentAnswer> => {
+    async (request, reply): Promise<CurrentAnswer> => {
       const node = admitted(request)
       const path = requirePath(request.query.path)
-      const { value, revision } = await node.read('local', (reads) => reads.get(path, 'tree'))
+      const { value, firstRevision: revision } = await readInTurns(
+        node,
+        readFor(reply),
+        (now: () => ConfigReads) => valueAt(now, path, 'tree'),
+      )
       return { entry: value ?? null, revision }
     },
   )
@@ -107,25 +121,39 @@ export function addValueRoutes(
   server.get<{ Querystring: HistoryQuery }>(
     '/values/history',
     { schema: { querystring: historyQuery } },
-    async (request): Promise<HistoryAnswer> => {
+    async (request, reply) => {
       const node = admitted(request)
       const { limit, before = Number.MAX_SAFE_INTEGER } = request.query
       const path = requirePath(request.query.path)
-      const { value, revision } = await node.read('local', (reads) => {
-        const writes: HistoryView[] = []
-        const below = (at: number) => reads.history(path, { limit: 1, before: at })[0]
-        // One at a time, since each may be large.
-        let write = below(before)
-        for (let bytes = 0; write && writes.length < limit && bytes < historyBytesMax;) {
-          writes.push(write)
-          bytes += bytesOf(write.content)
-          write = below(write.modRevision)
-        }
-        return { writes, next: write === undefined ? null : (writes.at(-1)?.modRevision ?? null) }
-      })
-      return { ...value, revision }
+      const { value, firstRevision: revision } = await readInTurns(
+        node,
+        readFor(reply),
+        (now: () => ConfigReads) => history(now, path, { limit, before }),
+      )
+      return sendJson(reply, { ...value, revision })
     },
   )
+}
+
+/** Of a {@link HistoryAnswer}. Past writes do not change, so all are of the first revision. */
+function* history(
+  now: () => ConfigReads,
+  path: string,
+  { limit, before }: { readonly limit: number; readonly before: number },
+): Steps<{ readonly writes: Encoded; readonly next: number | null }> {
+  const writes: Buffer[] = []
+  for (let [below, bytes] = [before, 0]; ;) {
+    const [write] = now().history(path, { limit: 1, before: below })
+    if (write === undefined || writes.length === limit || bytes >= historyBytesMax) {
+      return { writes: new Encoded(writes), next: write === undefined ? null : below }
+    }
+    yield 0
+    const json = Buffer.from(JSON.stringify(write))
+    writes.push(json)
+    bytes += bytesOf(write.content)
+    below = write.modRevision
+    yield json.length
+  }
 }
 
 function requirePath(text: string): string {

@@ -1,13 +1,13 @@
 /**
  * A page of the configuration: a folder, or what a search finds. Both go by the index of paths, so a folder costs
- * the same however much lies under it, and a search lets the node do its other work between two portions.
+ * the same however much lies under it, and the node does its other work between two steps.
  */
-import { setImmediate as nextTurn } from 'node:timers/promises'
-import { contentLine } from '../../client/review/index.js'
+import type { Steps } from '../../base/steps.js'
+import { contentLine, escapeJson } from '../../client/review/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
-import { canonicalText } from '../../signing/index.js'
-import type { HistoryView } from '../../state-machine/index.js'
-import type { NodeReads } from '../access/index.js'
+import { canonicalText, type Json } from '../../signing/index.js'
+import type { EntryView, HistoryView } from '../../state-machine/index.js'
+import { rowsOf } from '../reading/index.js'
 import {
   folderCountMax,
   pathsSearchedMax,
@@ -51,28 +51,35 @@ interface Page {
 
 type Listing = Omit<ValuesAnswer, 'revision'>
 
+type Now = () => ConfigReads
+
 /** What fits on one page is shown whole: nobody should click through folders for a dozen values. */
-export async function browse(node: NodeReads, page: Page): Promise<ValuesAnswer> {
-  const { value, revision } = await node.read('local', (reads): Listing => {
-    const whole = page.after === undefined ? walk(reads, page, (name) => name === '/sys/') : null
-    const { folders, paths, next } = whole?.next === null ? whole : walk(reads, page, () => true)
-    return { folders, values: paths.flatMap((path) => rowOf(reads, path) ?? []), next }
-  })
-  return { ...value, revision }
+export function* browse(now: Now, page: Page): Steps<Listing> {
+  const whole = page.after === undefined ? yield* walk(now, page, (name) => name === '/sys/') : null
+  const { folders, paths, next } = whole?.next === null ? whole : yield* walk(now, page, () => true)
+  return {
+    folders,
+    values: yield* rowsOf(now, paths, (path) => rowOf(latestAt(now(), path))),
+    next,
+  }
 }
 
-function walk(reads: ConfigReads, page: Page, isFolded: (folder: string) => boolean) {
+function* walk(
+  now: Now,
+  page: Page,
+  isFolded: (folder: string) => boolean,
+): Steps<Pick<Listing, 'folders' | 'next'> & { readonly paths: readonly string[] }> {
   const { prefix, limit } = page
   const folders: FolderRow[] = []
   const paths: string[] = []
   let last = page.after
   for (;;) {
-    const [path] = reads.paths(prefix, { limit: 1, ...behind(last) })
+    const [path] = yield* pathsUnder(now, prefix, last, 1)
     if (path === undefined) return { folders, paths, next: null }
     if (folders.length + paths.length === limit) return { folders, paths, next: last ?? null }
     const folder = path.slice(0, path.indexOf('/', prefix.length) + 1)
     if (folder !== '' && isFolded(folder)) {
-      const found = reads.paths(folder, { limit: folderCountMax + 1 }).length
+      const found = (yield* pathsUnder(now, folder, undefined, folderCountMax + 1)).length
       const count = Math.min(found, folderCountMax)
       folders.push({ prefix: folder, count, hasMore: found > count })
       last = folder
@@ -80,6 +87,26 @@ function walk(reads: ConfigReads, page: Page, isFolded: (folder: string) => bool
       paths.push(path)
       last = path
     }
+  }
+}
+
+/** Of a step that follows one which has met closed paths. */
+const pathsInStep = 256
+
+/** So many that the reader may see, unless there are no more. */
+function* pathsUnder(
+  now: Now,
+  prefix: string,
+  after: string | undefined,
+  limit: number,
+): Steps<readonly string[]> {
+  const found: string[] = []
+  for (let page = { limit, ...behind(after) }; ;) {
+    const { paths, next } = now().paths(prefix, page, 'tree')
+    found.push(...paths)
+    yield 0
+    if (next === null || found.length >= limit) return found.slice(0, limit)
+    page = { limit: pathsInStep, after: next }
   }
 }
 
@@ -97,66 +124,60 @@ interface Search extends Page {
   readonly within: 'paths' | 'values'
 }
 
-/** A portion takes a few milliseconds. */
-const efforts = {
-  paths: { portion: 1000, most: pathsSearchedMax },
-  values: { portion: 25, most: valuesSearchedMax },
-} as const
-const portionBytes = 256 * 1024
-
-export async function search(
-  node: NodeReads,
-  { prefix, after, limit, words, within }: Search,
-  isAbandoned: () => boolean,
-): Promise<ValuesAnswer> {
-  const { portion, most } = efforts[within]
+export function* search(now: Now, { prefix, after, limit, words, within }: Search): Steps<Listing> {
+  const most = within === 'paths' ? pathsSearchedMax : valuesSearchedMax
   const values: ValueRow[] = []
   const done = { last: after, paths: 0, bytes: 0 }
-
-  /** Whether it has come to the end of the paths. */
-  function searchPortion(reads: ConfigReads): boolean {
-    const paths = reads.paths(prefix, { limit: portion, ...behind(done.last) })
-    const untilBytes = done.bytes + portionBytes
+  for (;;) {
+    const paths = yield* pathsUnder(now, prefix, done.last, pathsInStep)
     for (const path of paths) {
-      if (values.length === limit || done.bytes > untilBytes) return false
-      const name = path.toLowerCase()
-      const missing = words.filter((word) => !name.includes(word))
-      const text = missing.length > 0 && within === 'values' ? textAt(reads, path) : ''
-      const row = missing.every((word) => text.includes(word)) && rowOf(reads, path, missing[0])
-      if (row) values.push(row)
+      if (values.length === limit || done.paths >= most || done.bytes >= valueBytesSearchedMax) {
+        return { folders: [], values, next: done.last ?? null }
+      }
       done.last = path
       done.paths += 1
-      done.bytes += text.length
+      const name = path.toLowerCase()
+      const missing = words.filter((word) => !name.includes(word))
+      if (missing.length > 0) {
+        if (within === 'paths') continue
+        const content = now().get(path, 'tree')?.content
+        yield 0
+        const text = textOf(content)
+        done.bytes += text.length
+        yield 0
+        if (!missing.every((word) => text.includes(word))) continue
+      }
+      const write = latestAt(now(), path)
+      yield 0
+      const row = rowOf(write, missing[0])
+      if (row !== undefined) values.push(row)
+      yield 0
     }
-    return paths.length < portion
-  }
-
-  for (;;) {
-    const { value: isAtEnd, revision } = await node.read('local', searchPortion)
-    const isSpent = done.paths >= most || done.bytes >= valueBytesSearchedMax
-    if (isAtEnd || isSpent || values.length === limit || isAbandoned()) {
-      return { folders: [], values, next: isAtEnd ? null : (done.last ?? null), revision }
-    }
-    await nextTurn()
+    if (paths.length < pathsInStep) return { folders: [], values, next: null }
   }
 }
 
 /** Nothing of a sealed value is searched. */
-function textAt(reads: ConfigReads, path: string): string {
-  const content = reads.get(path, 'tree')?.content
+function textOf(content: EntryView['content'] | undefined): string {
   if (content === undefined || content.kind === 'sealed') return ''
   return canonicalText(content.value).toLowerCase()
+}
+
+function latestAt(reads: ConfigReads, path: string): HistoryView | undefined {
+  const [write] = reads.history(path, { limit: 1 })
+  return write?.content.kind === 'deleted' ? undefined : write
 }
 
 const excerptLength = 160
 /** Characters that an excerpt shows before the word that was found. */
 const excerptLead = 24
+/** Escaping is slow, so of a large value only so much on either side of the excerpt is looked at. */
+const excerptMargin = 2048
 
-function rowOf(reads: ConfigReads, path: string, word = ''): ValueRow | undefined {
-  const [write] = reads.history(path, { limit: 1 })
+function rowOf(write: HistoryView | undefined, word = ''): ValueRow | undefined {
   if (write === undefined) return undefined
-  const { modRevision, at, changeId, author, rollout, content } = write
-  const line = contentLine(content)
+  const { path, modRevision, at, changeId, author, rollout, content } = write
+  const line = content.kind === 'detached' ? lineAround(content.value, word) : contentLine(content)
   const found = line.length > excerptLength ? line.toLowerCase().indexOf(word) : 0
   const from = Math.max(0, found - excerptLead)
   const to = from + excerptLength
@@ -167,6 +188,12 @@ function rowOf(reads: ConfigReads, path: string, word = ''): ValueRow | undefine
     isSealed: content.kind === 'sealed',
     excerpt: `${from > 0 ? '…' : ''}${part}${to < line.length ? '…' : ''}`,
   }
+}
+
+function lineAround(value: Json, word: string): string {
+  const text = canonicalText(value)
+  const at = word === '' ? 0 : Math.max(0, text.toLowerCase().indexOf(word))
+  return escapeJson(text.slice(Math.max(0, at - excerptMargin), at + excerptMargin))
 }
 
 /** About what it takes in an answer. */

@@ -1,8 +1,10 @@
 /** What waits for one person and what waits for others, out of all open changes: the top of the overview. */
-import { setImmediate, setTimeout } from 'node:timers/promises'
+import { setTimeout } from 'node:timers/promises'
+import type { Steps } from '../../base/steps.js'
 import type { ConfigReads } from '../../node/ports/index.js'
-import type { WaitingChange } from '../../state-machine/index.js'
-import { rowIfOpen, type ChangeRow } from './changes-view.js'
+import type { WaitingChange, WaitingPage } from '../../state-machine/index.js'
+import { readForAll, readInTurns, type Caller } from '../reading/index.js'
+import { changeRows, type ChangeRow } from './changes-view.js'
 import type { PageReader } from './page-reader.js'
 import { byUrgency, type Due, type Ranked } from './urgency.js'
 
@@ -27,8 +29,8 @@ export interface WaitingRow extends ChangeRow {
   readonly isUrgent: boolean
 }
 
-/** Changes between two turns of the event loop. */
-const portion = 50
+/** Changes in one step. */
+const portion = 2
 /** However many pages ask, passes take this share of the node's time at most. */
 const timeShare = 0.2
 /** Of a quiet time this much is saved up, so that a page that has just been opened does not wait. */
@@ -45,20 +47,31 @@ export class WaitingChanges {
 
   async answer(
     reader: PageReader,
-    { person, limit }: { readonly person?: string; readonly limit: number },
+    {
+      person,
+      limit,
+      caller,
+    }: { readonly person?: string; readonly limit: number; readonly caller: Caller },
     nowMs: number,
   ): Promise<WaitingAnswer> {
     const ranked = byUrgency(await this.#seenBy(reader), nowMs)
     const isOwn = ({ change }: Ranked): boolean =>
       person !== undefined && change.from.includes(person)
     const others = ranked.filter((one) => !isOwn(one))
-    const { value, revision } = await reader.node.read('local', (reads) => ({
-      own: listOf(reads, ranked.filter(isOwn), limit),
-      others: listOf(reads, others, limit),
-      keys: (person === undefined ? [] : reads.keysOf(person)).filter(
-        ({ state }) => state === 'pending' || state === 'waiting',
-      ),
-    }))
+    const how = { consistency: 'local', caller } as const
+    const { value, revision } = await readInTurns(
+      reader.node,
+      how,
+      function* (now: () => ConfigReads) {
+        return {
+          own: yield* listOf(now, ranked.filter(isOwn), limit),
+          others: yield* listOf(now, others, limit),
+          keys: (person === undefined ? [] : now().keysOf(person)).filter(
+            ({ state }) => state === 'pending' || state === 'waiting',
+          ),
+        }
+      },
+    )
     return { ...value, revision }
   }
 
@@ -79,28 +92,41 @@ export class WaitingChanges {
 
   /** Bounded by `limits.openChanges` of the genesis. */
   async #pass(node: PageReader['node']): Promise<readonly WaitingChange[]> {
-    const changes: WaitingChange[] = []
-    let [after, workedMs] = [0, 0]
-    while (true) {
-      const beganMs = performance.now()
-      const { value } = await node.read('local', (reads) =>
-        reads.waiting({ limit: portion, after }),
-      )
-      workedMs += performance.now() - beganMs
-      changes.push(...value.changes)
-      if (value.next === null) break
-      after = value.next
-      await setImmediate()
-    }
+    let workedMs = 0
+    const { value: changes } = await readInTurns(
+      node,
+      readForAll,
+      function* (now: () => ConfigReads) {
+        const found: WaitingChange[] = []
+        for (let after: number | null = 0; after !== null;) {
+          const beganMs = performance.now()
+          const page: WaitingPage = now().waiting({ limit: portion, after })
+          workedMs += performance.now() - beganMs
+          found.push(...page.changes)
+          after = page.next
+          yield 0
+        }
+        return found
+      },
+    )
     this.#restsUntilMs =
       Math.max(this.#restsUntilMs, performance.now() - savedMsMax) + workedMs / timeShare
     return changes
   }
 }
 
-function listOf(reads: ConfigReads, ranked: readonly Ranked[], limit: number): WaitingList {
-  const changes = ranked.slice(0, limit).flatMap(({ change, due, isUrgent }) => {
-    const row = rowIfOpen(reads, change.changeId)
+function* listOf(
+  now: () => ConfigReads,
+  ranked: readonly Ranked[],
+  limit: number,
+): Steps<WaitingList> {
+  const shown = ranked.slice(0, limit)
+  const rows = yield* changeRows(
+    now,
+    shown.map(({ change }) => change.changeId),
+  )
+  const changes = shown.flatMap(({ change, due, isUrgent }) => {
+    const row = rows.find(({ changeId }) => changeId === change.changeId)
     return row === undefined ? [] : { ...row, needs: change.needs, due, isUrgent }
   })
   return { count: ranked.length, changes }

@@ -17,6 +17,7 @@ import {
   type StreamedCall,
 } from '../../wire/index.js'
 import { everybody, type ReaderIdentity } from '../access/index.js'
+import type { Caller } from '../reading/index.js'
 import {
   bidiStream,
   failStream,
@@ -83,6 +84,12 @@ class CallStream {
   #answers: StreamedAnswer[] = []
   #unanswered = 0
   #state: 'open' | 'finishing' | 'over' = 'open'
+  /** A large answer is declined here, so none waits to be sent. */
+  readonly #caller: Caller = {
+    isOver: () => this.#state === 'over',
+    whenOver: (then) => then(),
+    disconnect: () => undefined,
+  }
 
   constructor(call: Stream, parts: CallStreamParts) {
     this.#call = call
@@ -131,7 +138,12 @@ class CallStream {
     let answer: StreamedAnswer = { number, response: nothing, declined: true }
     try {
       const arrival = new IncomingRequest(() => traceparent)
-      const response = await this.#handlerOf(path)?.answer({ peer: this.#peer, request, arrival })
+      const response = await this.#handlerOf(path)?.answer({
+        peer: this.#peer,
+        request,
+        arrival,
+        caller: this.#caller,
+      })
       if (response !== undefined && response.length <= streamedBytesMax) {
         answer = { number, response, declined: false }
       }

@@ -3,7 +3,7 @@ import type { ServerDuplexStream, UntypedServiceImplementation } from '@grpc/grp
 import { durationText, type Ms } from '../../approval/index.js'
 import { toBuffer } from '../../base/bytes.js'
 import { CountersignError, type Refusal } from '../../base/errors.js'
-import type { ChangeFilter, NodePort } from '../../node/ports/index.js'
+import type { ChangeFilter, ConfigReads, NodePort } from '../../node/ports/index.js'
 import { isSignatureLength, payloadWord, type PayloadWord } from '../../signing/index.js'
 import type { Command, CommandResult, PreviewView } from '../../state-machine/index.js'
 import {
@@ -17,11 +17,13 @@ import {
   type SignedMessage,
 } from '../../wire/index.js'
 import { isNoise, type NodeReads } from '../access/index.js'
+import { changesPage, readInTurns } from '../reading/index.js'
 import * as fields from './fields.js'
 import {
   IncomingRequest,
   bidiStream,
   failStream,
+  joined,
   logFailure,
   unary,
   type ServiceContext,
@@ -78,14 +80,19 @@ export function changesService(
       }
       return { change: value, revision }
     }),
-    list: unary(context, methods.list, async (request) => {
+    list: unary(context, methods.list, async (request, caller) => {
       const filter = filterOf(request)
-      const { value, revision } = await reads.read(fields.consistency(request), (state) =>
-        state.changes(filter),
+      const { response } = methods.list
+      const how = { consistency: fields.consistency(request), caller }
+      const { value, revision } = await readInTurns(reads, how, (now: () => ConfigReads) =>
+        changesPage(now, filter, (summary) => ({
+          openedIndex: summary.openedIndex,
+          part: response.encode({ changes: [summary], revision: 0, next: 0 }),
+        })),
       )
-      const last = value.at(-1)
-      const next = value.length < filter.limit || last === undefined ? 0 : last.openedIndex
-      return { changes: value, revision, next }
+      const next = value.length < filter.limit ? 0 : (value.at(-1)?.openedIndex ?? 0)
+      const end = response.encode({ changes: [], revision, next })
+      return joined([...value.map(({ part }) => part), end])
     }),
     preview: unary(context, methods.preview, async (message) => {
       const command = commandOf(message, anyWord)

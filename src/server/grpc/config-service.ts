@@ -2,13 +2,18 @@
 import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import type { ReaderPort } from '../access/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { configMethods, entryBytes, historyItemBytes } from '../../wire/index.js'
+import type { Steps } from '../../base/steps.js'
+import type { EntryReads } from '../../node/ports/index.js'
+import { configMethods } from '../../wire/index.js'
+import { entriesPage, readInTurns, valueAt } from '../reading/index.js'
 import * as fields from './fields.js'
-import { serverStream, unary, type ServiceContext } from './handlers.js'
+import { joined, serverStream, unary, type ServiceContext } from './handlers.js'
 import { listLimitMax } from './limits.js'
 import type { Watches } from './watches.js'
 
 const usualHistoryLimit = 100
+
+type Now = () => EntryReads
 
 export function configService(
   context: ServiceContext & { readonly pageBytesMax: number },
@@ -16,30 +21,37 @@ export function configService(
   watches: Watches,
 ): UntypedServiceImplementation {
   return {
-    get: unary(context, configMethods.get, async (request) => {
+    get: unary(context, configMethods.get, async (request, caller) => {
       const path = fields.path(request.path)
       const viewer = fields.viewer(request.reader)
-      const { value, revision } = await node.read(fields.consistency(request), (reads) =>
-        reads.get(path, viewer),
+      const how = { consistency: fields.consistency(request), caller }
+      const { value, firstRevision: revision } = await readInTurns(node, how, (now: Now) =>
+        valueAt(now, path, viewer),
       )
       if (value === undefined) {
         throw new CountersignError('UNKNOWN_PATH', `Nothing is set at ${path}.`, {
           details: { path, revision },
         })
       }
-      return { entry: value, revision }
+      return configMethods.get.response.encode({ entry: value, revision })
     }),
-    list: unary(context, configMethods.list, async (request) => {
-      const prefix = fields.prefix(request.prefix)
-      const limit = fields.limit(request.limit, listLimitMax)
-      const after = request.after === '' ? {} : { after: fields.path(request.after) }
-      const viewer = fields.viewer(request.reader)
-      const { value, revision } = await node.read(fields.consistency(request), (reads) =>
-        reads.list(prefix, { limit, ...after }, viewer),
+    list: unary(context, configMethods.list, async (request, caller) => {
+      const wanted = {
+        prefix: fields.prefix(request.prefix),
+        limit: fields.limit(request.limit, listLimitMax),
+        ...(request.after !== '' && { after: fields.path(request.after) }),
+        ...{ viewer: fields.viewer(request.reader), bytesMax: context.pageBytesMax },
+      }
+      const { response } = configMethods.list
+      const how = { consistency: fields.consistency(request), caller }
+      const { value, revision } = await readInTurns(node, how, (now: Now) =>
+        entriesPage(now, wanted, (entry) => {
+          const item = response.encode({ entries: [entry], revision: 0, next: '' })
+          return { item, bytes: item.length }
+        }),
       )
-      const entries = firstBytes(value, entryBytes, context.pageBytesMax)
-      const isLast = entries.length === value.length && value.length < limit
-      return { entries, revision, next: isLast ? '' : (entries.at(-1)?.path ?? '') }
+      const end = response.encode({ entries: [], revision, next: value.next ?? '' })
+      return joined([...value.items, end])
     }),
     watch: serverStream(context, configMethods.watch, (request, call) => {
       const { receipts, lineage = false, consumer: name = '', reader: given, ...rest } = request
@@ -53,28 +65,40 @@ export function configService(
       }
       watches.open(node, call, wanted, fields.watchReceipts(receipts), lineage)
     }),
-    history: unary(context, configMethods.history, async (request) => {
+    history: unary(context, configMethods.history, async (request, caller) => {
       const path = fields.path(request.path)
-      const limit = fields.limit(request.limit, usualHistoryLimit)
-      const before = request.before === 0 ? {} : { before: request.before }
-      const { value, revision } = await node.read(fields.consistency(request), (reads) =>
-        reads.history(path, { limit, ...before }),
+      const page = {
+        limit: fields.limit(request.limit, usualHistoryLimit),
+        ...(request.before !== 0 && { before: request.before }),
+        bytesMax: context.pageBytesMax,
+      }
+      const how = { consistency: fields.consistency(request), caller }
+      const { value, firstRevision: revision } = await readInTurns(node, how, (now: Now) =>
+        encodedHistory(now, path, page),
       )
-      return { items: firstBytes(value, historyItemBytes, context.pageBytesMax), revision }
+      return joined([...value, configMethods.history.response.encode({ items: [], revision })])
     }),
   }
 }
 
-/** As many from the front as fit; always one, so that paging goes on. */
-function firstBytes<T>(
-  items: readonly T[],
-  bytesOf: (item: T) => number,
-  bytesMax: number,
-): readonly T[] {
-  let bytes = 0
-  const end = items.findIndex((item, i) => {
-    bytes += bytesOf(item)
-    return bytes > bytesMax && i > 0
-  })
-  return end < 0 ? items : items.slice(0, end)
+/** As many as fit; always one, so that paging goes on. Past writes do not change, so all are of the first revision. */
+function* encodedHistory(
+  now: Now,
+  path: string,
+  page: { readonly limit: number; readonly before?: number; readonly bytesMax: number },
+): Steps<readonly Uint8Array[]> {
+  const parts: Uint8Array[] = []
+  let { before = Number.MAX_SAFE_INTEGER, bytesMax: left } = page
+  while (parts.length < page.limit) {
+    const [write] = now().history(path, { limit: 1, before })
+    if (write === undefined) break
+    yield 0
+    const part = configMethods.history.response.encode({ items: [write], revision: 0 })
+    left -= part.length
+    if (left < 0 && parts.length > 0) break
+    parts.push(part)
+    before = write.modRevision
+    yield part.length
+  }
+  return parts
 }

@@ -13,6 +13,7 @@ import type {
 } from '@grpc/grpc-js'
 import { toBuffer } from '../../base/bytes.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
+import { turns } from '../../base/turns.js'
 import type { Tracing } from '../../node/ports/index.js'
 import type { Envelope } from '../../signing/index.js'
 import {
@@ -24,6 +25,7 @@ import {
   type Method,
 } from '../../wire/index.js'
 import { isNoise, RateLimit, type Callers, type ReaderIdentity } from '../access/index.js'
+import type { Caller } from '../reading/index.js'
 import type { ApiLimits } from './limits.js'
 import { toGrpcStatus } from './to-grpc-status.js'
 
@@ -35,6 +37,8 @@ export interface ServiceContext {
   readonly wallMs: () => number
   /** Throws when clients should ask another node; absent: whoever asks is answered. */
   readonly refuse?: () => void
+  /** Closes the connection of a peer. */
+  readonly cut?: (peer: string) => void
   /** Absent: nobody traces calls. */
   readonly tracing?: Tracing
 }
@@ -68,6 +72,7 @@ interface UnaryCall {
   readonly peer: string
   readonly request: Uint8Array
   readonly arrival: IncomingRequest
+  readonly caller: Caller
 }
 
 /** For the library; with `answer`, for a stream of calls. */
@@ -78,19 +83,23 @@ export type UnaryHandler = handleUnaryCall<Buffer, Buffer> & {
 export function unary<Request, Response>(
   context: ServiceContext,
   method: Method<Request, Response>,
-  run: (request: Request) => Promise<Response>,
+  /** Bytes are an answer that is encoded already. */
+  run: (request: Request, caller: Caller) => Promise<Response | Uint8Array>,
   /** Of a call that brings a signed message. */
   envelopeOf?: (request: Request) => Envelope,
 ): UnaryHandler {
-  async function answer({ peer, request: bytes, arrival }: UnaryCall): Promise<Uint8Array> {
+  async function answer({ peer, request: bytes, arrival, caller }: UnaryCall): Promise<Uint8Array> {
     try {
       const response = await context.gate.pass(peer, () => {
         context.refuse?.()
         const request = method.request.decode(bytes)
         arrival.began(method.path.slice(1), envelopeOf?.(request), context.tracing)
-        return run(request)
+        return run(request, caller)
       })
-      const encoded = method.response.encode(response)
+      const isEncoded = response instanceof Uint8Array
+      // Reads that waited for the same round of the leader end together. The answer to a message is small.
+      if (!isEncoded && envelopeOf === undefined && turns.isSpent()) await turns.next()
+      const encoded = isEncoded ? response : method.response.encode(response)
       arrival.ended()
       return encoded
     } catch (error) {
@@ -101,7 +110,14 @@ export function unary<Request, Response>(
   }
   const handle: handleUnaryCall<Buffer, Buffer> = (call, callback) => {
     const arrival = new IncomingRequest(() => call.metadata.get(traceparentHeader)[0])
-    answer({ peer: call.getPeer(), request: call.request, arrival })
+    const peer = call.getPeer()
+    // The library says "cancelled" of every call that has ended, also after its answer.
+    const caller: Caller = {
+      isOver: () => call.cancelled,
+      whenOver: (then) => (call.cancelled ? then() : void call.once('cancelled', then)),
+      disconnect: () => context.cut?.(peer),
+    }
+    answer({ peer, request: call.request, arrival, caller })
       .then((response) => {
         callback(null, toBuffer(response))
       })
@@ -112,6 +128,11 @@ export function unary<Request, Response>(
       })
   }
   return Object.assign(handle, { answer })
+}
+
+/** Protobuf messages that follow each other read as one, so a page is the encoded answers of its items and its end. */
+export function joined(parts: readonly Uint8Array[]): Uint8Array {
+  return Buffer.concat(parts)
 }
 
 /** `serve` ends the call itself, or throws before it began. */

@@ -1,8 +1,9 @@
 /** Service `Incidents`: what went wrong with active changes, as every node can tell it. */
 import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import { CountersignError } from '../../base/errors.js'
-import type { NodePort } from '../../node/ports/index.js'
+import type { ConfigReads, NodePort } from '../../node/ports/index.js'
 import { incidentsMethods } from '../../wire/index.js'
+import { incidentsPage, readInTurns } from '../reading/index.js'
 import * as fields from './fields.js'
 import { unary, type ServiceContext } from './handlers.js'
 
@@ -13,11 +14,14 @@ export function incidentsService(
   node: Pick<NodePort, 'read'>,
 ): UntypedServiceImplementation {
   return {
-    list: unary(context, incidentsMethods.list, async (request) => {
+    list: unary(context, incidentsMethods.list, async (request, caller) => {
       const limit = fields.limit(request.limit, usualLimit)
       const before = request.before === 0 ? {} : { before: request.before }
-      const { value, revision } = await node.read(fields.consistency(request), (reads) =>
-        reads.incidents({ limit, ...before }),
+      const how = { consistency: fields.consistency(request), caller }
+      const { value, firstRevision: revision } = await readInTurns(
+        node,
+        how,
+        (now: () => ConfigReads) => incidentsPage(now, { limit, ...before }),
       )
       const next = value.length < limit ? 0 : (value.at(-1)?.beganIndex ?? 0)
       return { incidents: value, revision, next }

@@ -173,15 +173,20 @@ async function serve(
     interceptors: [unfinished.interceptor],
   })
   const gate = new Gate(limits)
-  const watches = new Watches({
-    isReady: () => source.status().ready,
-    limits,
-    logger,
-    cut: (peer) => listener?.cut(peer),
-  })
+  const cut = (peer: string): void => listener?.cut(peer)
+  const watches = new Watches({ isReady: () => source.status().ready, limits, logger, cut })
   const { tracing, wallMs = Date.now } = options
   const callers = options.callers ?? new Callers({ present: source.present })
-  const context = { gate, logger, limits, refuse, callers, wallMs, ...(tracing && { tracing }) }
+  const context = {
+    gate,
+    logger,
+    limits,
+    refuse,
+    callers,
+    wallMs,
+    cut,
+    ...(tracing && { tracing }),
+  }
   const { pageBytesMax } = limits
   const services: string[] = []
   const refuseSurplus = (peer: string): void => {

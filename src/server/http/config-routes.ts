@@ -7,11 +7,12 @@ import { configFor, type Callers } from '../access/index.js'
 import { isId, isPath, parseDuration, type Reader } from '../../approval/index.js'
 import type { ConfigCallers } from '../../node/config/index.js'
 import { CountersignError, errorTable } from '../../base/errors.js'
-import type { EntryView } from '../../state-machine/index.js'
-import type { ConfigPort } from '../../node/ports/index.js'
+import type { ConfigPort, EntryReads } from '../../node/ports/index.js'
 import { isIdentityRequired, readerHeader, writeNotCounted } from '../../wire/index.js'
+import { entriesPage, readInTurns, valueAt } from '../reading/index.js'
 import { answerError, securityHeaders } from './server.js'
-import { admit } from './requests.js'
+import { Encoded, sendJson } from './send-json.js'
+import { admit, readFor } from './requests.js'
 import {
   bodyOf,
   ConfigStreams,
@@ -83,6 +84,8 @@ interface Answer {
   /** Of the representation; null when there is nothing to show. */
   readonly tag: string
   readonly send: (reply: FastifyReply) => FastifyReply
+  /** It is not going to be sent. */
+  readonly discard: () => void
 }
 
 export function addConfigRoutes(
@@ -162,53 +165,25 @@ export function addConfigRoutes(
     reply.raw.once('close', () => {
       gone.abort()
     })
-    for (;;) {
-      const answer = wanted.prefix.endsWith('/')
-        ? await list(wanted, request.query)
-        : await value(wanted, isTagKnown(request, absentTag))
+    let answer = await look(request, reply, wanted)
+    while (isTagKnown(request, answer.tag)) {
+      // The reader has the body already, and thousands may wait.
+      answer.discard()
+      answer = { ...answer, ...bodiless }
       const leftMs = untilMs - performance.now()
-      if (leftMs <= 0 || gone.signal.aborted || !isTagKnown(request, answer.tag)) return answer
+      if (leftMs <= 0 || gone.signal.aborted) break
       const isChanged = await streams.changed(wanted, answer.revision, leftMs, gone.signal)
       refuse()
-      if (!isChanged) return answer
+      if (!isChanged) break
+      answer = await look(request, reply, wanted)
     }
+    return answer
   }
 
-  async function value(
-    { source, prefix: path, reader }: Wanted,
-    isAbsenceKnown: boolean,
-  ): Promise<Answer> {
-    const { value: entry, revision } = await source.read('local', (reads) =>
-      reads.get(path, reader),
-    )
-    if (entry !== undefined) {
-      const { type, json } = bodyOf(entry)
-      const tag = `"${String(entry.modRevision)}"`
-      return { revision, tag, send: (reply) => reply.type(type).send(JSON.stringify(json)) }
-    }
-    if (isAbsenceKnown) return { revision, tag: absentTag, send: (reply) => reply.send() }
-    throw new CountersignError('UNKNOWN_PATH', `Nothing is set at ${path}.`, {
-      details: { path, revision },
-    })
-  }
-
-  async function list(
-    { source, prefix, reader }: Wanted,
-    { limit, after }: Query,
-  ): Promise<Answer> {
-    if (after !== undefined && !isPath(after)) throw invalid('after', 'is not a path')
-    const page = { limit, ...(after !== undefined && { after }) }
-    const { value: found, revision } = await source.read('local', (reads) =>
-      reads.list(prefix, page, reader),
-    )
-    const entries = firstBytes(found)
-    const isLast = entries.length === found.length && found.length < limit
-    const next = isLast ? null : (entries.at(-1)?.path ?? null)
-    return {
-      revision,
-      tag: `W/"${tagOf(entries)}"`,
-      send: (reply) => reply.send({ revision, entries: entries.map(shownEntry), next }),
-    }
+  function look(request: Request, reply: FastifyReply, wanted: Wanted): Promise<Answer> {
+    return wanted.prefix.endsWith('/')
+      ? list(wanted, request.query, reply)
+      : value(wanted, isTagKnown(request, absentTag), reply)
   }
 
   function follow(request: Request, reply: FastifyReply, wanted: Wanted): void {
@@ -232,6 +207,61 @@ export function addConfigRoutes(
       streams.close()
     },
   }
+}
+
+async function value(
+  { source, prefix: path, reader }: Wanted,
+  isAbsenceKnown: boolean,
+  asked: FastifyReply,
+): Promise<Answer> {
+  const found = await readInTurns(source, readFor(asked), (now: () => EntryReads) =>
+    valueAt(now, path, reader),
+  )
+  const { value: entry, firstRevision: revision, discard } = found
+  if (entry !== undefined) {
+    const { type, json } = bodyOf(entry)
+    const tag = `"${String(entry.modRevision)}"`
+    return { revision, tag, discard, send: (reply) => reply.type(type).send(JSON.stringify(json)) }
+  }
+  if (isAbsenceKnown) return { revision, tag: absentTag, ...bodiless }
+  throw new CountersignError('UNKNOWN_PATH', `Nothing is set at ${path}.`, {
+    details: { path, revision },
+  })
+}
+
+async function list(
+  { source, prefix, reader: viewer }: Wanted,
+  { limit, after }: Query,
+  asked: FastifyReply,
+): Promise<Answer> {
+  if (after !== undefined && !isPath(after)) throw invalid('after', 'is not a path')
+  const wanted = {
+    prefix,
+    viewer,
+    limit,
+    bytesMax: listBytesMax,
+    ...(after !== undefined && { after }),
+  }
+  const found = await readInTurns(source, readFor(asked), (now: () => EntryReads) =>
+    entriesPage(now, wanted, ({ path, modRevision, content }) => {
+      const json = Buffer.from(JSON.stringify(shownEntry({ path, modRevision, content })))
+      // The limit is on the values, so that long paths do not shorten a page.
+      return { item: { path, modRevision, json }, bytes: json.length - path.length }
+    }),
+  )
+  const {
+    value: { items, next },
+    revision,
+    discard,
+  } = found
+  const send = (reply: FastifyReply): FastifyReply =>
+    sendJson(reply, { revision, entries: new Encoded(items.map(({ json }) => json)), next })
+  return { revision, tag: `W/"${tagOf(items)}"`, discard, send }
+}
+
+const bodiless: Pick<Answer, 'send' | 'discard'> = {
+  send: (reply) => reply.send(),
+  discard: () => undefined,
 }
 
 const streamHeaders = { 'content-type': 'text/event-stream; charset=utf-8' } as const
@@ -307,16 +337,6 @@ function isAnyKnown({ headers }: FastifyRequest): boolean {
 function isTagKnown({ headers }: FastifyRequest, tag: string): boolean {
   const known: readonly string[] = headers['if-none-match']?.match(/"[^"]*"/g) ?? []
   return known.includes(tag.replace(/^W\//, ''))
-}
-
-/** As many from the front as fit; always one, so that paging goes on. */
-function firstBytes(entries: readonly EntryView[]): readonly EntryView[] {
-  let bytes = 0
-  const end = entries.findIndex((entry, i) => {
-    bytes += JSON.stringify(entry.content).length
-    return bytes > listBytesMax && i > 0
-  })
-  return end < 0 ? entries : entries.slice(0, end)
 }
 
 function invalid(what: string, problem: string): CountersignError {

@@ -276,7 +276,7 @@ function sealedOf({
 }
 
 /** Of a list: the same as long as it has the same paths, each as it was last written. */
-export function tagOf(entries: readonly EntryView[]): string {
+export function tagOf(entries: readonly Pick<EntryView, 'path' | 'modRevision'>[]): string {
   const hash = createHash('sha256')
   for (const { path, modRevision } of entries) hash.update(`${path} ${String(modRevision)}\n`)
   return hash.digest('hex').slice(0, 32)

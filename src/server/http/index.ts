@@ -1,8 +1,9 @@
 /** What the HTTP ports of nodes and edges have in common: the configuration, and how they fail. */
 export { addConfigRoutes, type ConfigRoutes } from './config-routes.js'
-export { admit, followRequests, requestIdFor } from './requests.js'
+export { admit, followRequests, readFor, requestIdFor } from './requests.js'
 export { nodeConfigLimits, type ConfigHttpLimits } from './limits.js'
 export { fastifyWithSchemasOnDemand } from './schemas-on-demand.js'
+export { Encoded, sendJson } from './send-json.js'
 export {
   addFailures,
   answerError,

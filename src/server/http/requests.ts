@@ -1,5 +1,5 @@
 /** Who may read the configuration, or sign here: whom the operator has let in, and nobody by accident. */
-import type { FastifyInstance, FastifyRequest } from 'fastify'
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { isLoopback } from '../../base/address.js'
 import { CountersignError } from '../../base/errors.js'
 import type { ConfigCallers } from '../../node/config/index.js'
@@ -10,6 +10,7 @@ import {
   requestIdHeader,
   traceparentHeader,
 } from '../../wire/index.js'
+import type { Caller } from '../reading/index.js'
 
 /** `setting`: where the operator has said so. `remedy`: for a program that has no such setting. Throws CALLER_REFUSED. */
 export function admit(
@@ -67,4 +68,18 @@ export function followRequests(server: FastifyInstance, tracing?: Tracing): void
     }
     done()
   })
+}
+
+/** How a read is done for an HTTP request: from the state of this node, for as long as the caller is there. */
+export function readFor({ raw }: FastifyReply): {
+  readonly consistency: 'local'
+  readonly caller: Caller
+} {
+  const isOver = (): boolean => raw.destroyed || raw.writableFinished
+  const caller: Caller = {
+    isOver,
+    whenOver: (then) => (isOver() ? then() : void raw.once('finish', then).once('close', then)),
+    disconnect: () => void raw.destroy(),
+  }
+  return { consistency: 'local', caller }
 }

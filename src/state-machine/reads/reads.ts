@@ -17,7 +17,7 @@ import type { Subject } from '../../risk/index.js'
 import { compareCodeUnits, type Json } from '../../signing/index.js'
 import type { ClusterConstants, ReadContext } from '../apply-context.js'
 import { evidenceOf, type FoundEvidence } from '../audit/evidence.js'
-import { changeView, milestonesOf, pathsOfAll, summaryOf, waitingReviews } from './change-view.js'
+import { changeView, milestonesOf, pathsOfAll, waitingReviews } from './change-view.js'
 import type { Command } from '../commands.js'
 import { lostRevisions } from '../epoch/epoch-document.js'
 import { explainRefusal } from './explain.js'
@@ -38,8 +38,9 @@ import { searchChanges, type ChangeSearch, type FoundChanges } from './search.js
 import { waitingChanges, type WaitingPage, type WaitingQuery } from './waiting.js'
 import { gatherSubject, proposalOf } from '../risk/subject.js'
 import { entryFor, leavingPaths, rolloutOfWrite, runningRollouts } from '../stages/view.js'
-import { mayTouch } from '../state/change-list.js'
-import { activationRowId, writeRowId, type ChangeRow, type WriteRow } from '../state/records.js'
+import { listChanges, scanChanges, type ChangeQuery, type ScannedChanges } from './change-lists.js'
+import { touchesOf, type Touched, type TouchMark } from './touches.js'
+import { activationRowId, writeRowId, type WriteRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import type {
   ChangeSummary,
@@ -50,8 +51,16 @@ import type {
   MachineStatus,
   Milestones,
   PreviewView,
+  Restricted,
   Viewer,
 } from './views.js'
+
+export interface ScannedPaths {
+  /** In code-unit order. Fewer than the limit, or none, do not mean the end: only `next` does. */
+  readonly paths: readonly Path[]
+  /** `after` of the next portion; null at the end. */
+  readonly next: Path | null
+}
 
 export interface MachineReads {
   /**
@@ -65,8 +74,14 @@ export interface MachineReads {
     page: { readonly limit: number; readonly after?: Path },
     viewer?: Viewer,
   ): readonly EntryView[]
-  /** The paths under a prefix that ends in "/", in code-unit order. Their values are not read. */
-  paths(prefix: Path, page: { readonly limit: number; readonly after?: Path }): readonly Path[]
+  /** A portion of the paths that `list` would look at. Their values are not read, and the viewer may lack some. */
+  paths(
+    prefix: Path,
+    page: { readonly limit: number; readonly after?: Path },
+    viewer?: Viewer,
+  ): ScannedPaths
+  /** What was written since a mark, and the mark of this moment. */
+  touched(since?: TouchMark): Touched
   /** Newest first. */
   history(
     path: Path,
@@ -77,15 +92,9 @@ export interface MachineReads {
   pathsOf(changeId: Hex16): readonly Path[]
   milestones(changeId: Hex16): Milestones
   /** Newest first. */
-  changes(filter: {
-    readonly states?: readonly ChangeState[]
-    readonly prefix?: Path
-    readonly author?: string
-    /** Hex digits. */
-    readonly idPrefix?: string
-    readonly limit: number
-    readonly before?: Revision
-  }): readonly ChangeSummary[]
+  changes(filter: ChangeQuery): readonly ChangeSummary[]
+  /** A portion of what `changes` would look at, whatever its limit. */
+  scanChanges(filter: ChangeQuery & Restricted): ScannedChanges
   /** Unlike `changes`, it stops after a bounded amount of work and says where to go on. */
   search(query: ChangeSearch): FoundChanges
   /** Open changes and emergencies to ratify, the oldest first. */
@@ -131,7 +140,8 @@ export function createReads(sight: () => ReadContext, attempt: Attempt): Machine
   return {
     get: (path, viewer) => entryView(sight(), path, viewer),
     list: (prefix, page, viewer) => listEntries(sight(), prefix, page, viewer),
-    paths: (prefix, page) => listPaths(sight().state, prefix, page),
+    paths: (prefix, page, viewer) => scanPaths(sight().state, prefix, page, viewer),
+    touched: (since) => touchesOf(sight().state).since(since),
     history: (path, page) => historyOf(sight(), path, page),
     change: (changeId, asker) => {
       const change = sight().state.changes.get(changeId)
@@ -146,6 +156,7 @@ export function createReads(sight: () => ReadContext, attempt: Attempt): Machine
       return change === undefined ? {} : milestonesOf(sight(), change)
     },
     changes: (filter) => listChanges(sight(), filter),
+    scanChanges: (filter) => scanChanges(sight().state, filter),
     search: (query) => searchChanges(sight(), query),
     waiting: (query) => waitingChanges(sight(), query),
     rollbacks: (query) => latestRollbacks(sight(), query),
@@ -196,38 +207,41 @@ function entryView(
 function listEntries(
   context: ReadContext,
   prefix: Path,
-  { limit, after }: { readonly limit: number; readonly after?: Path },
+  { limit, after = '' }: { readonly limit: number; readonly after?: Path },
   viewer: Viewer | undefined,
 ): readonly EntryView[] {
-  const { state } = context
   const found: EntryView[] = []
-  const take = (path: Path): void => {
-    const entry = after === undefined || path > after ? entryView(context, path, viewer) : undefined
-    if (entry !== undefined) found.push(entry)
+  for (let from: Path | null = after; from !== null && found.length < limit;) {
+    const portion = { limit: limit - found.length, after: from }
+    const { paths, next } = scanPaths(context.state, prefix, portion, viewer)
+    for (const path of paths) {
+      const entry = entryView(context, path, viewer)
+      if (entry !== undefined) found.push(entry)
+    }
+    from = next
   }
-  const below = prefix.endsWith('/') ? prefix : `${prefix}/`
-  if (prefix !== below && limit > 0) take(prefix)
-  const from = after !== undefined && after > below ? after : below
-  for (const path of state.writeIndex.paths(below, from)) {
-    if (found.length >= limit) break
-    take(path)
-  }
-  const leaving = leavingPaths(state).filter((path) => path === prefix || path.startsWith(below))
-  if (leaving.length === 0) return found
-  for (const path of leaving) take(path)
-  return found.sort((a, b) => compareCodeUnits(a.path, b.path)).slice(0, limit)
+  return found
 }
 
-function listPaths(
+function scanPaths(
   state: State,
   prefix: Path,
   { limit, after = '' }: { readonly limit: number; readonly after?: Path },
-): readonly Path[] {
-  const found: Path[] = []
-  for (const path of state.writeIndex.paths(prefix, after > prefix ? after : prefix)) {
-    if (path !== after && found.push(path) >= limit) break
+  viewer: Viewer | undefined,
+): ScannedPaths {
+  const below = prefix.endsWith('/') ? prefix : `${prefix}/`
+  const found = prefix !== below && prefix > after && state.entries.has(prefix) ? [prefix] : []
+  for (const path of state.writeIndex.paths(below, after > below ? after : below)) {
+    if (found.length >= limit) break
+    if (path !== after) found.push(path)
   }
-  return found
+  const last = found.length < limit ? undefined : found.at(-1)
+  const isWithin = (path: Path): boolean =>
+    path > after && path < (last ?? '\uffff') && isAtOrBelow(path, prefix)
+  const leaving = viewer === 'tree' ? [] : leavingPaths(state, isWithin)
+  const paths =
+    leaving.length === 0 ? found : [...found, ...leaving].sort(compareCodeUnits).slice(0, limit)
+  return { paths, next: paths.length < limit ? null : (paths.at(-1) ?? null) }
 }
 
 function historyOf(
@@ -275,46 +289,6 @@ function historyView({ state }: ReadContext, row: WriteRow): HistoryView {
     approvers: activation?.counted.map(({ person }) => person) ?? [],
     content,
     ...(rollout && { rollout }),
-  }
-}
-
-type ChangeFilter = Parameters<MachineReads['changes']>[0]
-
-function listChanges(context: ReadContext, filter: ChangeFilter): readonly ChangeSummary[] {
-  const { states, prefix, author, limit, before = Infinity } = filter
-  const found: ChangeSummary[] = []
-  for (const change of candidates(context.state, filter)) {
-    if (found.length >= limit) break
-    if (change.openedIndex >= before) continue
-    if (states?.includes(change.state) === false) continue
-    if (author !== undefined && change.author !== author) continue
-    if (prefix !== undefined && !change.paths.some((path) => isAtOrBelow(path, prefix))) continue
-    found.push(summaryOf(context, change))
-  }
-  return found
-}
-
-/** Newest first, from the index that leaves the fewest. */
-function candidates(state: State, filter: ChangeFilter): Iterable<ChangeRow> {
-  const { changes, changeIndex } = state
-  const newestFirst = (ids: Iterable<Hex16>): readonly ChangeRow[] =>
-    [...ids].flatMap((id) => changes.get(id) ?? []).sort((a, b) => b.openedIndex - a.openedIndex)
-  if (filter.idPrefix !== undefined) return newestFirst(changes.ids(filter.idPrefix))
-  const onlyOpen = filter.states?.every((one) => one === 'OPEN' || one === 'APPROVED') === true
-  return onlyOpen ? newestFirst(changeIndex.open) : listedChanges(state, filter)
-}
-
-/** Newest first. Rows that cannot fit are not read. */
-function* listedChanges(
-  { changeList, changes }: State,
-  { states, prefix, author, before }: ChangeFilter,
-): Generator<ChangeRow> {
-  for (const listed of changeList.newestFirst(before)) {
-    if (states?.includes(listed.state) === false) continue
-    if (author !== undefined && listed.author !== author) continue
-    if (prefix !== undefined && !mayTouch(listed, prefix)) continue
-    const change = changes.get(listed.changeId)
-    if (change !== undefined) yield change
   }
 }
 

@@ -43,8 +43,8 @@ export interface FoundChanges {
 }
 
 /** For one call. A line of the list takes microseconds; a row is a read of the disk. */
-const linesMax = 5000
-const rowsInVainMax = 100
+const linesMax = 250
+const rowsMax = 4
 const idDigitsMin = 4
 
 export function searchChanges(context: ReadContext, query: ChangeSearch): FoundChanges {
@@ -53,9 +53,10 @@ export function searchChanges(context: ReadContext, query: ChangeSearch): FoundC
   const wanted = wantedBy(context, query)
   const changeIds: Hex16[] = []
   let [searched, rowsInVain] = [0, 0]
-  let next: ListPlace | null = null
+  let next = behind ?? null
   for (const [place, line] of changeList.inOrder(listFor(query), behind)) {
-    if (searched >= linesMax || rowsInVain >= rowsInVainMax) return { changeIds, next, searched }
+    if (searched >= linesMax || rowsInVain + changeIds.length >= rowsMax)
+      return { changeIds, next, searched }
     // Access comes first: where a call stops must not tell what a closed change says.
     const isRead =
       sees === undefined

@@ -122,9 +122,12 @@ export function rolloutOfWrite(
 }
 
 /** Paths that are gone from the tree, and where some readers still have what stood there. */
-export function leavingPaths({ stageIndex, changes, entries }: State): readonly Path[] {
+export function leavingPaths(
+  { stageIndex, changes, entries }: State,
+  isWanted: (path: Path) => boolean,
+): readonly Path[] {
   const paths = [...stageIndex.goingOut].flatMap((id) => changes.get(id)?.paths ?? [])
-  return [...new Set(paths)].filter((path) => !entries.has(path))
+  return [...new Set(paths.filter(isWanted))].filter((path) => !entries.has(path))
 }
 
 interface OnItsWay {

@@ -1,6 +1,6 @@
 /** Service `Config` (proto/countersign/v1/config.proto): entries, history, watch. */
 import type { EntryView, HistoryView, Viewer, WrittenPath } from '../../state-machine/index.js'
-import { countersign, encodeView, malformed } from '../protobuf.js'
+import { countersign, malformed } from '../protobuf.js'
 import {
   answer,
   bytes,
@@ -48,11 +48,6 @@ const entry = message(() => v1.Entry, {
   rollout: optional(entryRollout),
 }) satisfies Both<EntryView>
 
-/** Bytes that an entry takes in an answer, nearly: for pages that stay below a size. */
-export function entryBytes(value: EntryView): number {
-  return encodeView(v1.Entry, entry.toWire(value)).length
-}
-
 /** The tree as it is goes before a reader that is named all the same. */
 const viewer = custom<Viewer | undefined, V1Viewer>(
   (value) => {
@@ -79,10 +74,6 @@ const historyItem = message(() => v1.HistoryItem, {
   content: named('The content of a past write', content),
   rollout: optional(entryRollout),
 }) satisfies Both<HistoryView>
-
-export function historyItemBytes(value: HistoryView): number {
-  return encodeView(v1.HistoryItem, historyItem.toWire(value)).length
-}
 
 // ---- watch ------------------------------------------------------------------------------------
 

@@ -19,6 +19,7 @@ import type {
   NodeStatus,
   WitnessFacts,
 } from '../../../src/node/ports/index.js'
+import { Touches } from '../../../src/state-machine/index.js'
 import { logIndex, term, type PeerStatus, type RaftStatus } from '../../../src/raft/index.js'
 
 const noChanges: Record<ChangeState, number> = {
@@ -320,6 +321,11 @@ export class FakeNode implements NodePort {
       this.changes.map((change, place) => ({ ...change, openedIndex: this.#openedIndexAt(place) }))
     const reads: Partial<ConfigReads> = {
       list: () => [],
+      touched: (since) => untouched.since(since),
+      scanChanges: (filter) => {
+        this.filters.push(filter)
+        return { found: placed(), next: null }
+      },
       keysOf: () => [],
       rollbacks: () => [],
       search: ({ order, states, limit, behind: [before = Infinity] = [] }) => {
@@ -344,10 +350,10 @@ export class FakeNode implements NodePort {
       incidents: ({ limit, before = Infinity }) =>
         this.incidents.filter(({ beganIndex }) => beganIndex < before).slice(0, limit),
       changes: (filter) => {
-        this.filters.push(filter)
-        const { states } = filter
+        const { states, idPrefix = '' } = filter
         return this.changes
           .map((change, place) => summaryOf(change, this.#openedIndexAt(place)))
+          .filter((change) => change.changeId.startsWith(idPrefix))
           .filter((change) => states === undefined || states.includes(change.state))
           .filter((change) => filter.before === undefined || change.openedIndex < filter.before)
           .slice(0, filter.limit)
@@ -361,6 +367,8 @@ export class FakeNode implements NodePort {
     return reads as ConfigReads
   }
 }
+
+const untouched = new Touches()
 
 const isOpen = ({ state }: FakeChange): boolean => state === 'OPEN' || state === 'APPROVED'
 

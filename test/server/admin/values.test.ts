@@ -96,8 +96,10 @@ await t.test('one search reads a bounded number of values, and says where to go 
   const nameOf = (n: number): string => `/prod/${String(n).padStart(9, '0')}`
   const reads: typeof world.machine.reads = {
     ...world.machine.reads,
-    paths: (_prefix, { limit, after = nameOf(0) }) =>
-      Array.from({ length: limit }, (_, n) => nameOf(Number(after.slice(-9)) + n + 1)),
+    paths: (_prefix, { limit, after = nameOf(0) }) => {
+      const paths = Array.from({ length: limit }, (_, n) => nameOf(Number(after.slice(-9)) + n + 1))
+      return { paths, next: paths.at(-1) ?? null }
+    },
     get: () => {
       read += 1
       return undefined

@@ -1,0 +1,135 @@
+/** The lists that all ports serve, in steps. */
+import { isAtOrBelow } from '../../approval/index.js'
+import type { Steps } from '../../base/steps.js'
+import type { ChangeFilter, ConfigReads, EntryReads } from '../../node/ports/index.js'
+import type {
+  ChangeSummary,
+  EntryView,
+  IncidentSummary,
+  Viewer,
+} from '../../state-machine/index.js'
+import { pageOf, type Finished } from './page.js'
+
+/** Paths that one step looks at. */
+const pathsInStep = 256
+const incidentsInStep = 8
+
+interface EntriesWanted {
+  /** The path itself and everything below it. */
+  readonly prefix: string
+  readonly after?: string
+  readonly limit: number
+  readonly bytesMax: number
+  readonly viewer: Viewer | undefined
+}
+
+/** In code-unit order. `next`: the `after` of the next page; null when this is the last. */
+export function* entriesPage<Item>(
+  now: () => EntryReads,
+  { prefix, after, limit, bytesMax, viewer }: EntriesWanted,
+  finish: (entry: EntryView) => Finished<Item>,
+): Steps<{ readonly items: readonly Item[]; readonly next: string | null }> {
+  const { items, isShort } = yield* pageOf(now, {
+    ...{ limit, bytesMax },
+    scan(from: string | undefined) {
+      const start = from ?? after
+      const portion = { limit: pathsInStep, ...(start !== undefined && { after: start }) }
+      const { paths, next } = now().paths(prefix, portion, viewer)
+      return { candidates: paths.map((path) => ({ name: path, place: path })), upTo: next }
+    },
+    placeOf: (name) => (isAtOrBelow(name, prefix) && name > (after ?? '') ? name : undefined),
+    read: (path) => now().get(path, viewer),
+    finish(entry: EntryView) {
+      const { item, bytes } = finish(entry)
+      return { item: { path: entry.path, item }, bytes }
+    },
+  })
+  return {
+    items: items.map(({ item }) => item),
+    next: isShort ? null : (items.at(-1)?.path ?? null),
+  }
+}
+
+/** Newest first. `rowOf` is called in the step that has read the summary. */
+export function* changesPage<Item>(
+  now: () => Pick<ConfigReads, 'touched' | 'changes' | 'scanChanges'>,
+  filter: ChangeFilter,
+  rowOf: (summary: ChangeSummary) => Item,
+): Steps<readonly Item[]> {
+  const summaryOf = (changeId: string): ChangeSummary | undefined =>
+    changeId.startsWith(filter.idPrefix ?? '')
+      ? now().changes({ ...filter, idPrefix: changeId, limit: 1 })[0]
+      : undefined
+  // Places rise, and log indexes fall.
+  const { items } = yield* pageOf(now, {
+    limit: filter.limit,
+    scan(from: number | undefined) {
+      const { found, next } = now().scanChanges({
+        ...filter,
+        ...(from !== undefined && { before: -from }),
+      })
+      return {
+        candidates: found.map(({ changeId, openedIndex }) => ({
+          name: changeId,
+          place: -openedIndex,
+        })),
+        upTo: next === null ? null : -next,
+      }
+    },
+    placeOf(name) {
+      const summary = name.startsWith('/') ? undefined : summaryOf(name)
+      return summary && -summary.openedIndex
+    },
+    read(changeId) {
+      const summary = summaryOf(changeId)
+      return summary && { item: rowOf(summary), bytes: summary.paths.join().length }
+    },
+    finish: (row: Finished<Item>) => row,
+  })
+  return items
+}
+
+/** A row for each of these paths or changes that has one, in their order. */
+export function* rowsOf<Row>(
+  now: () => Pick<ConfigReads, 'touched'>,
+  names: readonly string[],
+  rowOf: (name: string) => Row | undefined,
+): Steps<readonly Row[]> {
+  const places = new Map(names.map((name, place) => [name, place]))
+  const { items } = yield* pageOf(now, {
+    limit: names.length,
+    scan: () => ({ candidates: names.map((name, place) => ({ name, place })), upTo: null }),
+    placeOf: (name) => places.get(name),
+    read: rowOf,
+    finish: (item: Row) => ({ item, bytes: 0 }),
+  })
+  return items
+}
+
+/** It is of the first revision. A large one is encoded in a turn of its own, and counts as a large answer. */
+export function* valueAt(
+  now: () => EntryReads,
+  path: string,
+  viewer: Viewer | undefined,
+): Steps<EntryView | undefined> {
+  const entry = now().get(path, viewer)
+  if (entry?.content.kind === 'detached') yield entry.content.size
+  return entry
+}
+
+/** Newest first, as of the first revision; a page is longer than `limit` when several began with its last entry. */
+export function* incidentsPage(
+  now: () => Pick<ConfigReads, 'incidents'>,
+  { limit, before }: { readonly limit: number; readonly before?: number },
+): Steps<readonly IncidentSummary[]> {
+  const found: IncidentSummary[] = []
+  while (found.length < limit) {
+    const from = found.at(-1)?.beganIndex ?? before
+    const many = Math.min(incidentsInStep, limit - found.length)
+    const portion = now().incidents({ limit: many, ...(from !== undefined && { before: from }) })
+    found.push(...portion)
+    if (portion.length < many) break
+    yield 0
+  }
+  return found
+}

@@ -1,0 +1,118 @@
+/** Runs the steps of a read on the budget that all work shares (base/turns.ts). */
+import { CountersignError } from '../../base/errors.js'
+import type { Steps } from '../../base/steps.js'
+import { turns } from '../../base/turns.js'
+import type { Consistency } from '../../node/ports/index.js'
+import { LargeAnswers, type Caller } from './large-answers.js'
+import { largeAnswersMax, largeAnswerStallMs, smallAnswerBytesMax } from './limits.js'
+
+export type { Caller }
+
+interface Read<T> {
+  readonly value: T
+  readonly revision: number
+}
+
+interface Source<Reads> {
+  read<T>(consistency: Consistency, query: (reads: Reads) => T): Promise<Read<T>>
+}
+
+/**
+ * `now` gives the state for one step only, because entries are applied between two. A step yields the bytes that it
+ * adds to the answer. The steps may be dropped and begun again, so they change nothing outside of them.
+ */
+export type Reading<Reads, T> = (now: () => Reads) => Steps<T>
+
+export interface LongRead<T> extends Read<T> {
+  /** Of the first step, as `revision` is of the last. */
+  readonly firstRevision: number
+  /** For an answer that is not going to be sent. */
+  readonly discard: () => void
+}
+
+/** A read of one step. When this turn is spent it takes place in a later one, where the state is only newer. */
+export async function readWhenDue<Reads, T>(
+  source: Source<Reads>,
+  consistency: Consistency,
+  query: (reads: Reads) => T,
+): Promise<Read<T>> {
+  const { value, revision } = await source.read(consistency, (reads) =>
+    turns.isSpent() ? null : { found: query(reads) },
+  )
+  if (value !== null) return { value: value.found, revision }
+  await turns.next()
+  return source.read('local', query)
+}
+
+/** For a read whose result many callers share, so that it goes on when one of them has gone. */
+export const readForAll: { readonly consistency: Consistency; readonly caller: Caller } = {
+  consistency: 'local',
+  caller: { isOver: () => false, whenOver: (then) => then(), disconnect: () => undefined },
+}
+
+const largeAnswers = new LargeAnswers(largeAnswersMax, largeAnswerStallMs)
+/** Reads that have had so many turns wait behind each other, so that all of them delay a short one no more than one. */
+const shortTurnsMax = 2
+let line: Promise<void> = Promise.resolve()
+
+/** Throws CANCELLED when the caller has gone, and what the steps throw. */
+export async function readInTurns<Reads, T>(
+  source: Source<Reads>,
+  { consistency, caller }: { readonly consistency: Consistency; readonly caller: Caller },
+  reading: Reading<Reads, T>,
+): Promise<LongRead<T>> {
+  let work = new Work(reading, false)
+  try {
+    for (let turn = 1; ; turn++) {
+      const how = turn === 1 ? consistency : 'local'
+      const { value: step, revision } = await source.read(how, (reads) => {
+        if (caller.isOver()) throw new CountersignError('CANCELLED', 'The caller has gone.')
+        return work.goOn(reads)
+      })
+      const firstRevision = (work.firstRevision ??= revision)
+      if (typeof step === 'object') {
+        const discard = work.hasPlace ? largeAnswers.leaveWhenSent(caller) : () => undefined
+        return { value: step.value, revision, firstRevision, discard }
+      }
+      if (step === 'no place') {
+        // Thousands may wait, so none keeps what it has read.
+        work = new Work(reading, true)
+        await largeAnswers.wait()
+      }
+      await (turn <= shortTurnsMax ? turns.next() : (line = line.then(() => turns.next())))
+    }
+  } catch (thrown) {
+    if (work.hasPlace) largeAnswers.leave()
+    throw thrown
+  }
+}
+
+class Work<Reads, T> {
+  hasPlace: boolean
+  firstRevision: number | undefined
+  readonly #reading: Reading<Reads, T>
+  #steps: Steps<T> | undefined
+  #reads: Reads | undefined
+  #bytes = 0
+
+  constructor(reading: Reading<Reads, T>, hasPlace: boolean) {
+    this.#reading = reading
+    this.hasPlace = hasPlace
+  }
+
+  /** Takes at least one step. */
+  goOn(reads: Reads): { readonly value: T } | 'spent' | 'no place' {
+    this.#reads = reads
+    this.#steps ??= this.#reading(() => this.#reads as Reads)
+    for (;;) {
+      const step = this.#steps.next()
+      if (step.done === true) return step
+      this.#bytes += step.value
+      if (this.#bytes > smallAnswerBytesMax) {
+        this.hasPlace ||= largeAnswers.take()
+        if (!this.hasPlace) return 'no place'
+      }
+      if (turns.isSpent(step.value)) return 'spent'
+    }
+  }
+}
