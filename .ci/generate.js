@@ -43,6 +43,7 @@ async function makePages() {
     timing: defaultTiming,
     status: await built('server/admin/limits.js'),
     http: await built('server/http/limits.js'),
+    reading: await built('server/reading/limits.js'),
     edge: await built('edge/limits.js'),
     admission: await built('admission/limits.js'),
     consumer: await built('client/config/limits.js'),

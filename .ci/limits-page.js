@@ -412,6 +412,7 @@ const sections = [
       pathsShownMax: ['paths shown for one change', 'the rest is counted'],
       candidatesShownMax: ['people shown for one required approval', 'the rest is left out'],
       findingsShownMax: ['findings shown for one risk report', 'the rest is counted'],
+      changesSearchedMax: ['changes that one search looks through, about', 'go on at `next`'],
       searchLengthMax: ['characters in `q` of `/search`', '`INPUT_INVALID`'],
       rollbackNoticeMs: ['age of a rollback in `/rollbacks`', 'it is only in `/incidents`'],
       rollbacksShownMax: ['rollbacks in `/rollbacks`', 'older ones are only in `/incidents`'],
@@ -458,11 +459,23 @@ const sections = [
       entriesListedMax: ['entries of a list', '`INPUT_INVALID`; continue at `next`'],
       listBytesMax: ['values of a list', 'continue at `next`'],
       eventTextsMax: ['events cached for other readers of a prefix', 'they are encoded again'],
+      eventTextBytesMax: ['their size', 'the same'],
       readerLabelsMax: ['labels of a reader', '`INPUT_INVALID`'],
       readerTextMax: [
         'characters of its unit, and of each label name and value',
         '`INPUT_INVALID`',
       ],
+    },
+  },
+  {
+    title: 'Large answers',
+    source: 'src/server/reading/limits.ts',
+    intro: 'Values, lists and histories, on all ports of a node or an edge together.',
+    values: ({ reading }) => reading,
+    rows: {
+      smallAnswerBytesMax: ['an answer that never waits for others', 'it is a large one'],
+      largeAnswersMax: ['large answers that are being made or sent', 'the next one waits'],
+      largeAnswerStallMs: ['time to take a large answer while others wait', closed],
     },
   },
   {

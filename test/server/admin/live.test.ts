@@ -167,7 +167,7 @@ await t.test('after a flood of changes everybody is told all anew', async (t) =>
   live.changed(Array.from({ length: 100 }, (_, i) => String(i)))
   t.strictSame(await events.next(), { name: 'news', data: [100, false] })
   live.changed(Array.from({ length: 101 }, (_, i) => String(i)))
-  t.strictSame(await events.next(), { name: 'snapshot', data: [101, true] })
+  t.strictSame(await events.next(), { name: 'snapshot', data: [0, true] })
 })
 
 await t.test('enough is enough: one listener too many is refused as BUSY', async (t) => {

@@ -5,6 +5,7 @@ import { Client, credentials, status } from '@grpc/grpc-js'
 import type { Metadata, ServiceError } from '@grpc/grpc-js'
 import t from 'tap'
 import { startApi } from '../../../src/server/grpc/index.js'
+import { largeAnswersMax } from '../../../src/server/reading/limits.js'
 import {
   bodyBytesMax,
   detachedPartsMax,
@@ -418,6 +419,19 @@ await t.test('pages stay below their bytes and miss nothing', async (t) => {
     Object.keys(set),
   )
   t.ok(on.cluster.first.reads - before >= 5, 'in several pages')
+})
+
+await t.test('a large answer that was sent makes room for the next', async (t) => {
+  const on = await stage(t, { size: 1 })
+  const { world } = on.cluster
+  for (let i = 0; i < 9; i += 1) {
+    const set = { [`/prod/k${String(i)}`]: 'v'.repeat(32_000) }
+    world.carry({ by: 'alice', set }, ['bob', 'carol'])
+  }
+  const lists = Array.from({ length: largeAnswersMax + 4 }, () =>
+    on.client.list('/prod/', { deadlineMs: 120_000 }),
+  )
+  for (const { value } of await Promise.all(lists)) t.equal(value.length, 9)
 })
 
 await t.test('stop refuses new work, ends watches and frees the port', async (t) => {

@@ -1,0 +1,82 @@
+import { EventEmitter } from 'node:events'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import t from 'tap'
+import type { Steps } from '../../../src/base/steps.js'
+import { LargeAnswers } from '../../../src/server/reading/large-answers.js'
+import { largeAnswersMax } from '../../../src/server/reading/limits.js'
+import { readInTurns, type Caller } from '../../../src/server/reading/index.js'
+
+const mebibyte = 1024 * 1024
+
+class TestCaller extends EventEmitter implements Caller {
+  #isOver = false
+  isOver = (): boolean => this.#isOver
+  whenOver = (then: () => void): void => void this.once('over', then)
+  disconnect = (): void => {
+    this.#isOver = true
+    this.emit('over')
+  }
+}
+
+/** Each read is of the next revision. */
+function source() {
+  const asked: string[] = []
+  const read = <T>(consistency: string, query: (reads: null) => T) =>
+    Promise.resolve().then(() => ({ value: query(null), revision: asked.push(consistency) }))
+  return { asked, read }
+}
+
+await t.test('each mebibyte has a turn of its own, and the leader is asked once', async (t) => {
+  const node = source()
+  const caller = new TestCaller()
+  const done = await readInTurns(node, { consistency: 'linearizable', caller }, function* () {
+    yield mebibyte
+    yield mebibyte
+    return 'all'
+  })
+  caller.disconnect()
+  t.match(done, { value: 'all', firstRevision: 1, revision: 3 })
+  t.strictSame(node.asked, ['linearizable', 'local', 'local'])
+})
+
+await t.test('nothing more is read for a caller that has gone', async (t) => {
+  const caller = new TestCaller()
+  let steps = 0
+  const reading = readInTurns(source(), { consistency: 'local', caller }, function* () {
+    while (steps < 100) {
+      if (++steps === 3) caller.disconnect()
+      yield mebibyte
+    }
+  })
+  await t.rejects(reading, { code: 'CANCELLED' })
+  t.equal(steps, 3)
+})
+
+await t.test('large answers wait until others are taken; small ones do not', async (t) => {
+  const read = (caller: Caller, bytes: number) =>
+    readInTurns(source(), { consistency: 'local', caller }, function* (): Steps<void> {
+      yield bytes
+    })
+  const slow = Array.from({ length: largeAnswersMax }, () => new TestCaller())
+  await Promise.all(slow.map((caller) => read(caller, mebibyte)))
+  const late = new TestCaller()
+  let isAnswered = false
+  const waiting = read(late, mebibyte).then(() => (isAnswered = true))
+  await read(new TestCaller(), 1000)
+  for (let turn = 0; turn < 10; turn++) await nextTurn()
+  t.notOk(isAnswered)
+  slow[0]?.disconnect()
+  t.ok(await waiting)
+  for (const caller of [late, ...slow]) caller.disconnect()
+})
+
+await t.test('a caller that does not take its answer makes room for one that waits', async (t) => {
+  const answers = new LargeAnswers(1, 1)
+  const stalled = new TestCaller()
+  t.ok(answers.take())
+  answers.leaveWhenSent(stalled)
+  const waiting = answers.wait()
+  while (!stalled.isOver()) await nextTurn()
+  await waiting
+  t.notOk(answers.take(), 'its place was given once')
+})
