@@ -6,7 +6,7 @@
  * cutting and comparing them takes no loop of ours.
  */
 import { CountersignError } from '../base/errors.js'
-import { sha256Latin1, toHex, toLatin1 } from '../signing/index.js'
+import { sha256Latin1, toLatin1 } from '../signing/index.js'
 import { hashBytes } from './merkle/hash.js'
 import { fanOut, innerPrefix, leafPrefix } from './state-map-proof.js'
 
@@ -169,7 +169,7 @@ export class MapTree {
   /** The root, in the form of a page. */
   topPage(): Bytes {
     this.#refresh(this.#top)
-    return pageOf(this.#top)
+    return toLatin1(pageOf(this.#top))
   }
 
   /** The pages that have changed since they were taken last. From here on the store must give them. */
@@ -180,7 +180,7 @@ export class MapTree {
       if (!(child instanceof Inner) || child.isStored) return
       child.isStored = true
       this.#gone.delete(name)
-      writes.push({ key: name, value: bytesOf(pageOf(child)) })
+      writes.push({ key: name, value: pageOf(child) })
       for (let slot = 0; slot < fanOut; slot += 1) {
         const next = child.children[slot] as Child
         if (next instanceof Inner && !next.isStored) takeBelow(next, name + slot.toString(fanOut))
@@ -293,21 +293,31 @@ const pageHeadBytes = 4
 const pagePrefix = 'page/'
 
 /** After the head, each child that is there: a leaf whole, of an inner node the hash. */
-function pageOf(node: Inner): Bytes {
-  const { bitmap, children } = node
+function pageOf({ bitmap, children, hashes }: Inner): Uint8Array {
   let leaves = 0
-  let body = ''
   for (let slot = 0; slot < fanOut; slot += 1) {
-    if ((bitmap & (1 << slot)) === 0) continue
-    const child = children[slot]
-    if (typeof child === 'string') leaves |= 1 << slot
-    body += typeof child === 'string' ? child : node.hashOf(slot)
+    if (typeof children[slot] === 'string') leaves |= 1 << slot
   }
-  return uint16(bitmap) + uint16(leaves) + body
+  const page = Buffer.allocUnsafe(pageHeadBytes + hashes.length + hashOffset(leaves, fanOut))
+  let end = page.writeUInt16BE(leaves, page.writeUInt16BE(bitmap))
+  // The hashes of inner nodes that follow each other are copied at once.
+  let copied = 0
+  for (let slot = 0; slot < fanOut; slot += 1) {
+    const child = children[slot]
+    if (typeof child !== 'string') continue
+    const at = hashOffset(bitmap, slot)
+    if (at > copied) end += page.write(hashes.slice(copied, at), end, 'latin1')
+    end += page.write(child, end, 'latin1')
+    copied = at + hashBytes
+  }
+  if (end < page.length) page.write(hashes.slice(copied), end, 'latin1')
+  return page
 }
 
 function pageName(keyHash: Bytes, depth: number): string {
-  return pagePrefix + toHex(bytesOf(keyHash.slice(0, (depth + 1) >> 1))).slice(0, depth)
+  let name = pagePrefix
+  for (let at = 0; at < depth; at += 1) name += nibbleOf(keyHash, at).toString(fanOut)
+  return name
 }
 
 function loneLeafOf({ bitmap, children }: Inner): MapLeaf | null {

@@ -120,6 +120,12 @@ export class StateMap {
     return { levels, found: { keyHash: copyOf(there), recordHash: copyOf(recordHash) } }
   }
 
+  /** Whether the key has this record hash, 32 bytes. The way to it is checked against {@link root}. */
+  has(key: string, recordHash: Uint8Array): boolean {
+    const keyHash = sha256Latin1(key)
+    return this.#tree.wayTo(keyHash).end === keyHash + toLatin1(recordHash)
+  }
+
   /** The inner nodes on the ways to these keys, each once, for a `MapExtract`. */
   extract(keys: Iterable<string>): readonly Uint8Array[] {
     const nodes = new Set<Bytes>()

@@ -1,4 +1,5 @@
 /** Port: files and LevelDB stores together, and the real ones. */
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { Level } from 'level'
 import { systemFiles, type Files } from './files.js'
 
@@ -12,14 +13,14 @@ export type BatchOperation =
   | { readonly type: 'put'; readonly key: Buffer; readonly value: Buffer }
   | { readonly type: 'del'; readonly key: Buffer }
 
-/** LevelDB maps each open table into memory, where what was read of it counts as resident. This is its least. */
-export const maxOpenFiles = 74
+/** LevelDB maps each open table into memory, where what was read of it counts as resident. These are its least: 64 MiB. */
+export const fewMappedTables = { maxOpenFiles: 74, maxFileSize: 1024 * 1024 } as const
 
 export interface Disk {
   readonly files: Files
   openLevel(
     path: string,
-    options: { readonly createIfMissing: boolean; readonly maxOpenFiles?: number },
+    options: { readonly createIfMissing: boolean } & Partial<typeof fewMappedTables>,
   ): Promise<BinaryLevel>
 }
 
@@ -33,6 +34,7 @@ export const systemDisk: Disk = {
     }) as BinaryLevel
     await db.open()
     iterateWithoutSnapshots(db)
+    gatherLargeBatchesInTurns(db)
     return db
   },
 }
@@ -53,5 +55,24 @@ function iterateWithoutSnapshots(db: BinaryLevel): void {
     } finally {
       void snapshot.close()
     }
+  }) as never
+}
+
+/** Handing so many operations to LevelDB takes about 10 ms. */
+export const operationsAtOnce = 4096
+
+/** A larger batch is still one atomic write, such as that which drops a long log for a snapshot. */
+function gatherLargeBatchesInTurns(db: BinaryLevel): void {
+  const batch = db.batch.bind(db)
+  db.batch = (async (operations: BatchOperation[], options: { readonly sync?: boolean } = {}) => {
+    if (operations.length <= operationsAtOnce) return batch(operations, options)
+    const gathered = batch()
+    for (const [at, operation] of operations.entries()) {
+      if (operation.type === 'put') gathered.put(operation.key, operation.value)
+      else gathered.del(operation.key)
+      // Not by `turns`: a write of the log must not wait behind readers.
+      if ((at + 1) % operationsAtOnce === 0) await nextTurn()
+    }
+    return gathered.write(options)
   }) as never
 }

@@ -14,10 +14,11 @@
  * Writing every commit index would double the syncs. The price of not doing so: after all nodes have died at once,
  * reads wait until the new leader has committed its no-op.
  */
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { CountersignError } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
 import type { Entry, LogIndex, Term } from '../raft/index.js'
-import type { BatchOperation, BinaryLevel } from './disk.js'
+import { operationsAtOnce, type BatchOperation, type BinaryLevel } from './disk.js'
 import { damaged, guardLost, openFailure, writeFailure } from './failure.js'
 import type { Files, OpenFile } from './files.js'
 import { entryKey, raftKeys } from './keys.js'
@@ -197,8 +198,8 @@ export class LevelLogStore implements LogStore, VerifiableLog {
       firstIndex: anchor.index + 1,
       lastChain: chain,
     }
-    const operations = [...this.#removals(anchor, end.lastIndex), ...puts.slice(purged)]
-    await this.#commitToDisk(head, anchor, operations)
+    const removals = await this.#removals(anchor, end.lastIndex)
+    await this.#commitToDisk(head, anchor, [...removals, ...puts.slice(purged)])
   }
 
   /** Where the rest of the batch goes on from: here, or after the snapshot that it installs. */
@@ -237,16 +238,18 @@ export class LevelLogStore implements LogStore, VerifiableLog {
   }
 
   /** Keys on the disk below the new first entry or behind the new end; the rest is overwritten. */
-  #removals(anchor: Anchor, lastIndex: number): BatchOperation[] {
+  async #removals(anchor: Anchor, lastIndex: number): Promise<BatchOperation[]> {
+    const { firstIndex, lastIndex: lastOnDisk } = this.#head
     const operations: BatchOperation[] = []
-    const remove = (from: number, to: number): void => {
+    for (const [from, to] of [
+      [firstIndex, Math.min(anchor.index, lastOnDisk)],
+      [Math.max(firstIndex, lastIndex + 1, anchor.index + 1), lastOnDisk],
+    ] as const) {
       for (let index = from; index <= to; index += 1) {
         operations.push({ type: 'del', key: entryKey(index) })
+        if (operations.length % operationsAtOnce === 0) await nextTurn()
       }
     }
-    const { firstIndex, lastIndex: lastOnDisk } = this.#head
-    remove(firstIndex, Math.min(anchor.index, lastOnDisk))
-    remove(Math.max(firstIndex, lastIndex + 1, anchor.index + 1), lastOnDisk)
     return operations
   }
 

@@ -12,7 +12,7 @@
 import { CountersignError } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
 import {
-  maxOpenFiles,
+  fewMappedTables,
   systemDisk,
   type BatchOperation,
   type BinaryLevel,
@@ -118,7 +118,7 @@ async function checkTables(file: string, disk: Disk, rest?: () => Promise<void>)
 }
 
 async function open({ file, disk, sizes }: Site): Promise<Opened> {
-  const db = await disk.openLevel(file, { createIfMissing: true, maxOpenFiles })
+  const db = await disk.openLevel(file, { createIfMissing: true, ...fewMappedTables })
   let pages: PageFiles | undefined
   try {
     const { files } = disk

@@ -3,7 +3,7 @@
  * cheaper, but none may be held (disk.ts). The copy is scratch: it is never synced, and never opened again.
  */
 import { basename, dirname, join } from 'node:path'
-import { maxOpenFiles, type BatchOperation, type BinaryLevel, type Disk } from './disk.js'
+import { fewMappedTables, type BatchOperation, type BinaryLevel, type Disk } from './disk.js'
 import type { PageFiles } from './pages/page-files.js'
 
 const portionBytes = 1024 * 1024
@@ -30,7 +30,7 @@ export class OutgoingState {
   ): Promise<OutgoingState> {
     const folder = `${file}${infix}${String(number)}`
     await disk.files.remove(folder)
-    const db = await disk.openLevel(folder, { createIfMissing: true, maxOpenFiles })
+    const db = await disk.openLevel(folder, { createIfMissing: true, ...fewMappedTables })
     const copy = new OutgoingState(db, () => disk.files.remove(folder))
     try {
       await copyAll(source, db)

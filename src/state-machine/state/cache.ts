@@ -69,7 +69,8 @@ export class Cache<Key, Value extends Weighed> {
     this.#older.delete(key)
   }
 
-  takeChanged(): Changed<Key, Value> {
+  /** `isKept`: they stay in the cache once they are saved. */
+  takeChanged(isKept = false): Changed<Key, Value> {
     const values = this.#changed
     if (values.size === 0) return nothingChanged
     this.#changed = new Map()
@@ -78,7 +79,7 @@ export class Cache<Key, Value extends Weighed> {
       this.#onTheirWay = this.#onTheirWay.filter((other) => other !== values)
       // Most are never read again, and as they were made they hold on to the message that they came with.
       for (const [key, value] of values) {
-        if (this.#recent.has(key) || this.#older.has(key)) this.add(key, value)
+        if (isKept || this.#recent.has(key) || this.#older.has(key)) this.add(key, value)
       }
     }
     return { values, saved }

@@ -1,7 +1,6 @@
 /** The state map of a state, whose pages may lie on its shelf: damage to them counts as any other there. */
 import type { Hex32 } from '../../approval/index.js'
 import { StateMap, type MapProof, type MapWrite } from '../../audit/index.js'
-import { toHex } from '../../signing/index.js'
 import { derivedKeys, type Shelf, type StateWrite, type Unsaved } from './shelf.js'
 
 export class GuardedMap {
@@ -43,8 +42,7 @@ export class GuardedMap {
 
   /** The root is signed by other nodes, so this finds a record that was altered together with its checksum. */
   verify(key: string, hash: Hex32): void {
-    const { found } = this.prove(key)
-    if (found !== undefined && toHex(found.recordHash) === hash) return
+    if (this.#guarded((map) => map.has(key, bytesOf(hash)))) return
     throw this.#shelf.damaged(key, 'is not what the state map has')
   }
 

@@ -129,7 +129,11 @@ export class State {
     this.entries = table('entry', { cacheBytes: 4 * mebibyte })
     this.writes = table('write')
     this.activations = table('activation', { cacheBytes: 2 * mebibyte })
-    this.changes = table('change', { filing: byChange('c'), cacheBytes: 2 * mebibyte })
+    this.changes = table('change', {
+      filing: byChange('c'),
+      cacheBytes: 2 * mebibyte,
+      isReadSoon: true,
+    })
     this.revisions = table('revision', signed('r'))
     this.decisions = table('decision', signed('d'))
     this.risks = table('risk', signed('k'))
@@ -148,7 +152,11 @@ export class State {
     this.nodes = table('node')
     this.trees = table('tree')
     this.checkpoints = table('checkpoint')
-    this.subjects = table('subject', { filing: bySubject(), cacheBytes: mebibyte / 8 })
+    this.subjects = table('subject', {
+      filing: bySubject(),
+      cacheBytes: mebibyte / 8,
+      isReadSoon: true,
+    })
     this.logKeys = table('logKey')
     this.rules = table('rules')
     this.epochs = table('epoch')

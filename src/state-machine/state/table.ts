@@ -38,6 +38,8 @@ export interface TableOptions<Row> {
   readonly cacheBytes?: number
   /** Rows are deleted by the thousand: the catalogue has their whole hashes, so that they need not be read for it. */
   readonly isDeletedUnread?: boolean
+  /** A row that was written is soon read again, and holds no part of a message: it stays in the cache. */
+  readonly isReadSoon?: boolean
 }
 
 interface Held<Row> {
@@ -59,6 +61,7 @@ export class Table<Row extends object> {
   private readonly codec: RowCodec<Row> | undefined
   private readonly filing: Filing<Row>
   private readonly isDeletedUnread: boolean
+  private readonly isReadSoon: boolean
   private readonly cache: Cache<string, Held<Row>>
   private readonly listeners: RowListener<Row>[] = []
 
@@ -71,6 +74,7 @@ export class Table<Row extends object> {
     this.codec = options.codec
     this.filing = options.filing ?? byId(name)
     this.isDeletedUnread = options.isDeletedUnread ?? false
+    this.isReadSoon = options.isReadSoon ?? false
     this.cache = new Cache(this.shelf.cacheBytes(options.cacheBytes ?? usualCacheBytes))
   }
 
@@ -193,7 +197,7 @@ export class Table<Row extends object> {
 
   /** Brings the checksums in the catalogue up to date. What it returns says that the store has the rows. */
   listChanged(): () => void {
-    const { values, saved } = this.cache.takeChanged()
+    const { values, saved } = this.cache.takeChanged(this.isReadSoon)
     for (const [id, { hash }] of values) this.list(id, hash)
     return saved
   }
