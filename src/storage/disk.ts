@@ -1,5 +1,4 @@
 /** Port: files and LevelDB stores together, and the real ones. */
-import { setImmediate as nextTurn } from 'node:timers/promises'
 import { Level } from 'level'
 import { systemFiles, type Files } from './files.js'
 
@@ -61,6 +60,9 @@ function iterateWithoutSnapshots(db: BinaryLevel): void {
 /** Handing so many operations to LevelDB takes about 10 ms. */
 export const operationsAtOnce = 4096
 
+/** Not by `turns`: a write of the log must not wait behind readers. */
+export const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
+
 /** A larger batch is still one atomic write, such as that which drops a long log for a snapshot. */
 function gatherLargeBatchesInTurns(db: BinaryLevel): void {
   const batch = db.batch.bind(db)
@@ -70,7 +72,6 @@ function gatherLargeBatchesInTurns(db: BinaryLevel): void {
     for (const [at, operation] of operations.entries()) {
       if (operation.type === 'put') gathered.put(operation.key, operation.value)
       else gathered.del(operation.key)
-      // Not by `turns`: a write of the log must not wait behind readers.
       if ((at + 1) % operationsAtOnce === 0) await nextTurn()
     }
     return gathered.write(options)

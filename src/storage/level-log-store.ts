@@ -14,11 +14,10 @@
  * Writing every commit index would double the syncs. The price of not doing so: after all nodes have died at once,
  * reads wait until the new leader has committed its no-op.
  */
-import { setImmediate as nextTurn } from 'node:timers/promises'
 import { CountersignError } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
 import type { Entry, LogIndex, Term } from '../raft/index.js'
-import { operationsAtOnce, type BatchOperation, type BinaryLevel } from './disk.js'
+import { nextTurn, operationsAtOnce, type BatchOperation, type BinaryLevel } from './disk.js'
 import { damaged, guardLost, openFailure, writeFailure } from './failure.js'
 import type { Files, OpenFile } from './files.js'
 import { entryKey, raftKeys } from './keys.js'

@@ -25,7 +25,7 @@ import {
 } from '../../wire/index.js'
 import { unprovenBytesMax } from '../limits.js'
 
-/** Read at once from the log in memory, so that a long range does not hold up the loop. */
+/** Read at once from the log, so that a long range does not hold up the loop. */
 const portionBytesMax = 1024 * 1024
 
 /** The log of the answering node, or what is sound of it. */
