@@ -17,7 +17,7 @@ tests:
         values: 0x3 1x77
       - series: countersign_raft_elections_started_total{job="countersign", instance="a"}
         values: 1x80
-      - series: countersign_noise_total{job="countersign", instance="a"}
+      - series: countersign_noise_unacknowledged{job="countersign", instance="a"}
         values: 0x80
       - series: countersign_disk_stalled{job="countersign", instance="a"}
         values: 0x80
@@ -82,7 +82,7 @@ tests:
   - name: what must never happen
     interval: 15s
     input_series:
-      - series: countersign_noise_total{job="countersign", instance="a"}
+      - series: countersign_noise_unacknowledged{job="countersign", instance="a"}
         values: 0x10 1x10
       - series: countersign_audit_differing_nodes{job="countersign", instance="a"}
         values: 0x10 1x10

@@ -132,11 +132,11 @@ groups:
   - name: countersign-integrity
     rules:
       - alert: CountersignNoise
-        expr: increase(countersign_noise_total{job="countersign"}[10m]) > 0
+        expr: max without (instance) (countersign_noise_unacknowledged{job="countersign"}) == 1
         labels: { severity: critical }
         annotations:
           summary: 'The log contains a forged entry'
-          description: 'It had no effect, but a leader was tampered with. The node logs show the term and its leader.'
+          description: 'It had no effect, but a leader may have been tampered with. The node logs show the term and its leader. The alert stands until people acknowledge the entry.'
           runbook_url: 'docs/runbook.md#forged-entries-in-the-log'
       - alert: CountersignHistoriesDiffer
         expr: countersign_audit_differing_nodes{job="countersign"} > 0

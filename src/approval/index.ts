@@ -175,4 +175,4 @@ export {
   type OldCluster,
   type RecoverBody,
 } from './recovery.js'
-export { auditFromPath } from './documents/cluster-settings.js'
+export { auditFromPath, noiseAcknowledgedPath } from './documents/cluster-settings.js'

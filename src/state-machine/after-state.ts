@@ -32,6 +32,7 @@ import { checkAuditFrom } from './audit/retention.js'
 import { changesGovernance } from './state/config-tree.js'
 import { levelOfRollback } from './features.js'
 import { isolatedOf } from './healing/autopilot.js'
+import { checkAcknowledgement } from './noise-alarm.js'
 import type { ChangeRow, NodeRow } from './state/records.js'
 import type { State } from './state/state.js'
 
@@ -51,6 +52,8 @@ export function checkAfterState(
   if (levels !== null) return levels
   const retention = checkAuditFrom(state, documents)
   if (retention !== null) return retention
+  const acknowledgement = checkAcknowledgement(state, documents)
+  if (acknowledgement !== null) return acknowledgement
   const clock = checkClock({ constants, state }, body, documents)
   if (clock !== null) return clock
   const oneWay = checkOneWay(state, documents)

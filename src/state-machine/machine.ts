@@ -45,6 +45,7 @@ import { advance, checkStamps } from './log-time.js'
 import { admit, ParseCache, type Message } from './admit.js'
 import { checkBuilds, MembershipView, type MemberBuild } from './membership.js'
 import { checkMessageLimits } from './message-limits.js'
+import { countNoise } from './noise-alarm.js'
 import { createReads, type MachineReads } from './reads/reads.js'
 import { firstResultOf, repeatedResult } from './replay.js'
 import { checkState, stateFrom, stateIn } from './state/restore.js'
@@ -472,7 +473,7 @@ class ReplicatedMachine implements Machine {
 
 function noise(context: ApplyContext, refused: Refusal): CommandResult {
   const { term: accusedTerm } = context
-  context.state.setMeta({ noise: context.state.stored.noise + 1 })
+  countNoise(context.state, context.index)
   context.events.push({ kind: 'noise', refusal: refused, accusedTerm })
   return { kind: 'refused', refusal: refused, index: context.index, repeated: false }
 }

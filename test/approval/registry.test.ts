@@ -54,6 +54,7 @@ const examples: { readonly [Kind in DocumentName]: readonly [string, Standing<Ki
   ],
   isolated: ['isolated', []],
   clock: ['clock', 1],
+  noiseAcknowledged: ['noiseAcknowledged', 1],
 }
 
 const kinds = Object.keys(examples) as DocumentName[]

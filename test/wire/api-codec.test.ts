@@ -329,6 +329,8 @@ await t.test('a status survives the wire', (t) => {
     watchers: 1,
     refusals: 2,
     noise: 3,
+    lastNoiseIndex: 7,
+    noiseAcknowledged: true,
     snapshotIndex: 4,
     firstIndex: 2,
     members: [{ nodeId: 'node-2', role: 'learner' as const, address: 'b:1' }],

@@ -71,7 +71,7 @@ var systemKinds = map[string]form{
 	"identity": matching(`/sys/(people|groups)/`+idPattern+`|/sys/keys/[0-9a-f]{64}`, 512),
 	"freeze":   matching(`/sys/freezes/`+idPattern, 512),
 	"schema":   matching(`/sys/schemas/`+idPattern, 512),
-	"node":     matching(`/sys/nodes/`+idPattern+`|/sys/cluster/(featureLevel|auditFrom|cosignQuorum|automation|autopilot|isolated|clock)`, 512),
+	"node":     matching(`/sys/nodes/`+idPattern+`|/sys/cluster/(featureLevel|auditFrom|cosignQuorum|automation|autopilot|isolated|clock|noiseAcknowledged)`, 512),
 }
 
 // kindOf returns the kind of a change that writes the path, or "" for one under /sys/ that belongs to nothing.

@@ -1,5 +1,5 @@
 /** What the cluster as a whole has one value of, below `/sys/cluster/`. */
-import { clockPath, featureLevelPath, levelOfClock } from '../bodies/features.js'
+import { clockPath, featureLevelPath, levelOfClock, levelOfSafeguards } from '../bodies/features.js'
 import { integer, invalid, oneOf, type Check } from '../forms/shape.js'
 import { limits } from '../limits.js'
 import type { Ms } from '../types.js'
@@ -47,6 +47,16 @@ export const clockRow: DocumentKind<Ms> = {
   ...setting,
   path: clockPath,
   level: levelOfClock,
+  check: () => integer({ min: 1, max: Number.MAX_SAFE_INTEGER }),
+}
+
+export const noiseAcknowledgedPath = '/sys/cluster/noiseAcknowledged'
+
+/** The log index up to which people have looked into the forged entries. */
+export const noiseAcknowledgedRow: DocumentKind<number> = {
+  ...setting,
+  path: noiseAcknowledgedPath,
+  level: levelOfSafeguards,
   check: () => integer({ min: 1, max: Number.MAX_SAFE_INTEGER }),
 }
 

@@ -11,6 +11,7 @@ import type { ChangeKind, Op, Path } from '../types.js'
 import { autopilotRow, isolatedRow } from './autopilot.js'
 import {
   auditFromRow,
+  noiseAcknowledgedRow,
   automationRow,
   clockRow,
   cosignQuorumRow,
@@ -48,6 +49,7 @@ const rows = {
   autopilot: autopilotRow,
   isolated: isolatedRow,
   clock: clockRow,
+  noiseAcknowledged: noiseAcknowledgedRow,
 }
 
 type Rows = typeof rows

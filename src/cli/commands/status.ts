@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { levelOfSafeguards, noiseAcknowledgedPath } from '../../approval/index.js'
 import type { AuditLogStatusView, StatusView } from '../../client/index.js'
 import { plainWords } from '../../client/review/index.js'
 import type { OpenSession } from '../command-module.js'
@@ -95,12 +96,7 @@ function humanLines(answers: readonly Answer[], style: Style, nowMs: number): st
       `changes: ${counts.length === 0 ? 'none' : counts.map(([state, count]) => `${String(count)} ${escapeLine(state)}`).join(', ')}; refused attempts: ${String(first.refusals)}`,
     )
     if (first.auditLog !== null) lines.push(auditLogLine(first.auditLog))
-    if (first.noise > 0) {
-      lines.push(
-        style.red(`forged entries in the log: ${String(first.noise)}. A leader was tampered with.`),
-        '  They had no effect. See docs/runbook.md#forged-entries-in-the-log',
-      )
-    }
+    lines.push(...noiseLines(first, style))
   }
   for (const { changeId, title, ...review } of first?.unratified ?? []) {
     const name = `emergency ${changeId.slice(0, 8)} "${escapeLine(title)}"`
@@ -148,6 +144,20 @@ function humanLines(answers: readonly Answer[], style: Style, nowMs: number): st
     lines.push(style.red('nodes at the same index have DIFFERENT states: stop and investigate'))
   }
   return lines
+}
+
+function noiseLines(status: StatusView, style: Style): readonly string[] {
+  const { noise, lastNoiseIndex, noiseAcknowledged, featureLevel } = status
+  if (noise === 0) return []
+  if (noiseAcknowledged) return [`ignored entries in the log: ${String(noise)}, all acknowledged`]
+  const set = `${noiseAcknowledgedPath}=${String(lastNoiseIndex)}`
+  return [
+    style.red(`forged entries in the log: ${String(noise)}. A leader may have been tampered with.`),
+    '  They had no effect. See docs/runbook.md#forged-entries-in-the-log',
+    featureLevel < levelOfSafeguards
+      ? `  To acknowledge them, first raise the cluster to feature level ${String(levelOfSafeguards)}.`
+      : `  Once you know why: countersign propose --set ${set} --title WHY`,
+  ]
 }
 
 /** A node that has moved knows only its old address. The peers that it connects to see the new one. */

@@ -336,7 +336,11 @@ export const metricCatalogue = {
   ),
   noise: counter(
     'countersign_noise_total',
-    'Forged entries: log entries that no known key has signed. Each means that a leader was tampered with.',
+    'Forged entries: log entries that fail a check which their leader had to make. Includes acknowledged ones.',
+  ),
+  noiseUnacknowledged: gauge(
+    'countersign_noise_unacknowledged',
+    '1 while the log has a forged entry that people have not acknowledged. A leader may have been tampered with.',
   ),
   personLimited: counter(
     'countersign_person_limited_total',

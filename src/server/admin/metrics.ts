@@ -141,6 +141,7 @@ function fill(rows: RowSet, status: NodeStatus, tickMs: number): void {
   rows.set('clockHeldBack', clock.wallAheadMs / 1000)
   rows.total('refusals', machine.refusals)
   rows.total('noise', machine.noise)
+  rows.set('noiseUnacknowledged', machine.noise > 0 && !machine.noiseAcknowledged ? 1 : 0)
 }
 
 function fillHealth(rows: RowSet, status: NodeStatus, tickMs: number): void {

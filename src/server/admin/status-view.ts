@@ -102,6 +102,10 @@ export interface StatusView {
   readonly rollouts: NodeStatus['machine']['rollouts']
   readonly refusals: number
   readonly noise: number
+  /** The index that `/sys/cluster/noiseAcknowledged` has to name. */
+  readonly lastNoiseIndex: number
+  /** There is noise, and people have acknowledged all of it. */
+  readonly noiseAcknowledged: boolean
   readonly watchers: number
   readonly raft: {
     readonly votedFor: string | null
@@ -224,6 +228,8 @@ export function statusView(
     rollouts: machine.rollouts,
     refusals: machine.refusals,
     noise: machine.noise,
+    lastNoiseIndex: machine.lastNoiseIndex,
+    noiseAcknowledged: machine.noiseAcknowledged,
     watchers: status.watchers,
     raft: {
       votedFor: raft.votedFor,

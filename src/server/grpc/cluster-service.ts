@@ -66,6 +66,8 @@ function nodeStatusOf(status: NodeStatus, tickMs: number): StatusView {
     watchers: status.watchers,
     refusals: machine.refusals,
     noise: machine.noise,
+    lastNoiseIndex: machine.lastNoiseIndex,
+    noiseAcknowledged: machine.noiseAcknowledged,
     snapshotIndex: status.snapshot.index,
     firstIndex: raft.firstIndex,
     members: status.members.map(({ id: nodeId, role, address }) => ({ nodeId, role, address })),

@@ -10,6 +10,7 @@ import {
   type Path,
   type Revision,
 } from '../../approval/index.js'
+import { noiseAlarmOf } from '../noise-alarm.js'
 import type { Refusal } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
 import type { Steps } from '../../base/steps.js'
@@ -316,6 +317,7 @@ function statusOf(constants: ClusterConstants, state: State): MachineStatus {
     },
     refusals,
     noise,
+    ...noiseAlarmOf(state),
     unratified: waitingReviews(state),
     rollouts: runningRollouts(state),
   }

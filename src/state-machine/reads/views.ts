@@ -351,6 +351,10 @@ export interface MachineStatus {
   readonly changesByState: Readonly<Record<ChangeState, number>>
   readonly refusals: number
   readonly noise: number
+  /** The index that an acknowledgement has to name: 0 without noise, 1 if all is from before feature level 11. */
+  readonly lastNoiseIndex: number
+  /** There is noise, and people have acknowledged all of it. */
+  readonly noiseAcknowledged: boolean
   /** Emergencies that have to be ratified, the most urgent first. */
   readonly unratified: readonly WaitingReview[]
   /** In the order in which they took effect. */

@@ -13,6 +13,11 @@ export function Alarms({ status }: { readonly status: StatusView }) {
     ...(leader === null
       ? ['No leader is known. Nothing can be committed until a majority of the nodes elects one.']
       : []),
+    ...(status.noise > 0 && !status.noiseAcknowledged
+      ? [
+          'The log has forged entries. They had no effect, but a leader may have been tampered with. Run: countersign status',
+        ]
+      : []),
     ...(diskStalled ? ['The disk of this node has stalled.'] : []),
     ...(timeHeldBack === null ? [] : [`Log time has stopped: ${plainWords(timeHeldBack)}`]),
     ...(clockProblem === null ? [] : [clockProblem]),

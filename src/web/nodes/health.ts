@@ -47,6 +47,7 @@ function troubleIn(status: StatusView, away: readonly string[]): string | null {
   const { node, health, audit, setBack, copies, certificates } = status
   const troubles = [
     ...(audit?.differing ?? []).map((other) => `The audit log of ${other.node} differs.`),
+    status.noise > 0 && !status.noiseAcknowledged && 'The log has forged entries.',
     ...setBack.map((other) => `${other.node} runs on an old disk.`),
     ...copies.map((other) => `${other.node} runs twice.`),
     status.diskStalled && `The disk of ${node.id} has stalled.`,

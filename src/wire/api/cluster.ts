@@ -130,6 +130,8 @@ const status = answer(() => v1.StatusResponse, {
   watchers: uint64,
   refusals: uint64,
   noise: uint64,
+  lastNoiseIndex: uint64,
+  noiseAcknowledged: flag,
   snapshotIndex: uint64,
   firstIndex: uint64,
   members: list(member),

@@ -53,6 +53,10 @@ export interface StatusView {
   readonly refusals: number
   /** Entries of the log that are noise (docs/protocol.md#approval-model). */
   readonly noise: number
+  /** The index that `/sys/cluster/noiseAcknowledged` has to name. */
+  readonly lastNoiseIndex: number
+  /** There is noise, and people have acknowledged all of it. */
+  readonly noiseAcknowledged: boolean
   /** Index of the newest snapshot; 0 before the first. */
   readonly snapshotIndex: number
   /** First index that the log still holds. */

@@ -69,7 +69,8 @@ _SYSTEM_KINDS = {
     'identity': f'(people|groups)/{_ID}|keys/[0-9a-f]{{64}}',
     'freeze': f'freezes/{_ID}',
     'schema': f'schemas/{_ID}',
-    'node': f'nodes/{_ID}|cluster/(featureLevel|auditFrom|cosignQuorum|automation|autopilot|isolated|clock)',
+    'node': f'nodes/{_ID}|cluster/(featureLevel|auditFrom|cosignQuorum|automation|autopilot|isolated|clock'
+    '|noiseAcknowledged)',
 }
 
 
