@@ -150,7 +150,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.peer }} runs on an older copy of its disk'
-          description: 'It has lost entries that it had acknowledged. Replace it, then stop it: countersign node replace.'
+          description: 'It has lost entries that it had acknowledged. Replace it, then stop it: countersign node replace. If this fires for a majority, delete and replace nothing: see "Two histories" in docs/runbook.md.'
           runbook_url: 'docs/runbook.md#a-node-runs-on-an-older-disk'
       - alert: CountersignNodeCopied
         expr: max without (instance) (countersign_node_copied{job="countersign"}) == 1

@@ -8,6 +8,7 @@ import type { Signer, Verify } from '../signing/index.js'
 import type {
   AuditLogStore,
   LogStore,
+  PeerDiskRecord,
   SetBackRecord,
   SignedTreeStore,
   SnapshotStore,
@@ -90,6 +91,9 @@ export interface ClusterNodeOptions {
   /** Members that ran on older copies of their disks when this node was last here, and who keeps them for it. */
   readonly setBackBefore?: readonly SetBackRecord[]
   readonly keepSetBack?: (members: readonly SetBackRecord[]) => void
+  /** What the disks of the peers held, as an earlier process of this node heard last. */
+  readonly peerDisksBefore?: readonly PeerDiskRecord[]
+  readonly keepPeerDisks?: (disks: readonly PeerDiskRecord[]) => void
   /** External witnesses of the audit log. Absent: none. */
   readonly witnesses?: readonly WitnessLink[]
   /** Put commands into the log without looking at them: a cheating leader, for tests. */

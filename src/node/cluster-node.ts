@@ -19,6 +19,7 @@ import { ClockWatch } from './health/clock-watch.js'
 import { HealthWatch } from './health/health-watch.js'
 import { StatementRelay } from './incidents/own-service.js'
 import { IdentityWatch } from './membership/identity-watch.js'
+import { HistoryOverwritten } from './membership/other-history.js'
 import { handOverLeadership, transferLeadership } from './membership/leadership-transfer.js'
 import type {
   AppliedListener,
@@ -274,8 +275,15 @@ export class ClusterNode implements NodePort {
     this.#isStopping = true
     this.#quiet()
     const { failed } = this.#options
-    if (thrown instanceof Diverged) void locateDivergence(thrown, this.#options).then(failed)
-    else failed(thrown)
+    if (thrown instanceof Diverged) {
+      const located = locateDivergence(thrown, this.#options)
+      void this.identities
+        .part()
+        .then(() => located)
+        .then(failed)
+    } else if (thrown instanceof HistoryOverwritten) {
+      void this.identities.part().then(() => failed(thrown))
+    } else failed(thrown)
   }
 
   /** By the clock of the majority: the own one may have been wrong already. */

@@ -9,8 +9,8 @@ import { ClusterNode } from '../node/cluster-node.js'
 import type { NodeConfig } from '../node/config/index.js'
 import { startOwnClock, type ClockMemory } from '../node/engine/believed-clock.js'
 import { readServiceKey } from '../node/incidents/own-service.js'
-import { HistoryOverwritten } from '../node/membership/identity-watch.js'
 import { requireKnownKeys } from '../node/membership/identity.js'
+import { HistoryOverwritten, setBackStory } from '../node/membership/other-history.js'
 import { Replaced } from '../node/membership/replaced.js'
 import { shownConfiguration } from '../node/notifications/webhook.js'
 import type { Tracing } from '../node/ports/index.js'
@@ -22,13 +22,17 @@ import {
   bootId,
   endDataDirectory,
   keepEvidence,
+  keepPeerDisks,
   keepSetBack,
   noteFeatureLevel,
   powerCutStateStore,
   readClockAnchor,
+  readPeerDisks,
   readSetBack,
   writeClockAnchor,
   type OpenedStores,
+  type PeerDiskRecord,
+  type SetBackRecord,
   type StateStore,
 } from '../storage/index.js'
 import { identityOf, peersOf, type NodeParts } from './compose-parts.js'
@@ -66,7 +70,7 @@ export async function startEngine(
   const { clock } = ownClock
   const setBackRecord = await openSetBackRecord(parts)
   ends.set('setBackRecord', () => setBackRecord.written())
-  const node = new ClusterNode({
+  const node: ClusterNode = new ClusterNode({
     ...{ identity: identityOf(parts), version, ...(tracing && { tracing }) },
     ...{ machine, committed: configuration, appliedBefore, raft: raftOf(parts, recovered) },
     ...{ logStore, stateStore, auditLog, signedTrees, snapshotStore },
@@ -87,11 +91,11 @@ export async function startEngine(
     limits: config.limits,
     admitForged: config.test.admitForged,
     configuration: shownConfiguration(config),
-    setBackBefore: setBackRecord.before,
-    keepSetBack: setBackRecord.keep,
+    ...setBackRecord.options,
     failed: (thrown) => {
       if (thrown instanceof Diverged || thrown instanceof HistoryOverwritten) {
-        void withEvidence(thrown, config).then(parts.failed)
+        const setBack = node.identities.setBack.map((member) => member.node)
+        void withEvidence(thrown, setBack, parts).then(parts.failed)
       } else if (thrown instanceof Replaced) void ended(thrown, config).then(parts.failed)
       else parts.failed(thrown)
     },
@@ -193,22 +197,26 @@ async function clockMemoryIn(directory: string): Promise<ClockMemory> {
   }
 }
 
-/** Which members came back on an older disk, across starts. */
+/** What the disks of the members held, and which came back on an older one, across starts. */
 async function openSetBackRecord({ config, log }: NodeParts) {
   const { dataDirectory } = config
   let writing = Promise.resolve()
+  const inTurn = (write: () => Promise<void>): void => {
+    writing = writing.then(write).catch((thrown: unknown) => {
+      const { code, message } = CountersignError.from(thrown)
+      log.warn({ code, reason: message }, 'cannot save what is known of the disks of the members')
+    })
+  }
   return {
-    before: await readSetBack(dataDirectory),
-    keep: (members: Parameters<typeof keepSetBack>[1]): void => {
-      writing = writing
-        .then(() => keepSetBack(dataDirectory, members))
-        .catch((thrown: unknown) => {
-          const { code, message } = CountersignError.from(thrown)
-          log.warn(
-            { code, reason: message },
-            'cannot save the list of members that run on older disks',
-          )
-        })
+    options: {
+      setBackBefore: await readSetBack(dataDirectory),
+      peerDisksBefore: await readPeerDisks(dataDirectory),
+      keepSetBack: (members: readonly SetBackRecord[]): void => {
+        inTurn(() => keepSetBack(dataDirectory, members))
+      },
+      keepPeerDisks: (disks: readonly PeerDiskRecord[]): void => {
+        inTurn(() => keepPeerDisks(dataDirectory, disks))
+      },
     },
     written: (): Promise<void> => writing,
   }
@@ -217,15 +225,22 @@ async function openSetBackRecord({ config, log }: NodeParts) {
 /** The evidence that makes the next start rebuild the state, or wait for a person. */
 async function withEvidence(
   thrown: Diverged | HistoryOverwritten,
-  { dataDirectory }: NodeConfig,
+  setBack: readonly string[],
+  { config, self }: NodeParts,
 ): Promise<CountersignError> {
-  const { code, message, details } = thrown
+  const { code, message, finding, details } = thrown
+  const story = setBackStory(self.id, setBack)
   const [found, mayBeOnlyCopy] =
-    thrown instanceof Diverged ? [thrown.divergence, thrown.mayBeOnlyCopy] : [thrown.evidence, true]
+    thrown instanceof Diverged
+      ? [thrown.divergence, thrown.mayBeOnlyCopy || story !== null]
+      : [thrown.evidence, true]
   try {
-    const evidence = await keepEvidence(dataDirectory, { ...found, mayBeOnlyCopy })
-    const text = `${message} The evidence is in ${evidence}.`
-    return new CountersignError(code, text, { details: { ...details, evidence } })
+    const kept = { ...found, mayBeOnlyCopy, ...(story !== null && { setBack }) }
+    const evidence = await keepEvidence(config.dataDirectory, kept)
+    const text = `${story === null ? message : `${finding} ${story}`} The evidence is in ${evidence}.`
+    return new CountersignError(code, text, {
+      details: { ...(story !== null && { setBack }), ...details, evidence },
+    })
   } catch (thrown) {
     return CountersignError.from(thrown)
   }

@@ -56,7 +56,8 @@ export async function setDivergedAside(
   const folder = join(directory, aside)
   const names = await files.list(directory)
   if (!names.includes(fresh)) return null
-  if (await mayBeOnlyCopy(join(directory, fresh), files)) throw onlyCopy(directory)
+  const { mayBeOnlyCopy, setBack } = await readEvidence(join(directory, fresh), files)
+  if (mayBeOnlyCopy === true) throw onlyCopy(directory, setBack)
   if ((await files.list(folder)).includes(kept)) throw again(directory)
   try {
     await files.makeDirectory(folder)
@@ -77,11 +78,16 @@ export async function setDivergedAside(
   return folder
 }
 
-async function mayBeOnlyCopy(path: string, files: Files): Promise<boolean> {
+interface Evidence {
+  readonly mayBeOnlyCopy?: unknown
+  /** Members that were known to run on older disks. */
+  readonly setBack?: unknown
+}
+
+async function readEvidence(path: string, files: Files): Promise<Evidence> {
   try {
     const bytes = await readWhole(path, Number.POSITIVE_INFINITY, files)
-    const evidence = JSON.parse(bytes?.toString() ?? '{}') as { readonly mayBeOnlyCopy?: unknown }
-    return evidence.mayBeOnlyCopy === true
+    return { ...(JSON.parse(bytes?.toString() ?? '{}') as Evidence) }
   } catch (thrown) {
     throw openFailure(path, thrown)
   }
@@ -107,13 +113,16 @@ async function copy(from: string, to: string, files: Files): Promise<void> {
   await files.syncDirectory(to)
 }
 
-function onlyCopy(directory: string): CountersignError {
+function onlyCopy(directory: string, setBack: unknown): CountersignError {
   const evidence = join(directory, fresh)
+  const why =
+    Array.isArray(setBack) && setBack.length > 0
+      ? `Set back to an older disk: ${setBack.join(', ')}. This node may have the only copy of its history.`
+      : 'Either it was altered, or the others run on older copies of their disks and only this node has what they lost.'
   return new CountersignError(
     'DIVERGED',
-    'This node has a different history from the others. Either it was altered, or the others run on older copies of ' +
-      'their disks and only this node has what they lost. It will not start or change any file until you ' +
-      `have found out which. See ${evidence}.`,
+    `This node has a different history from the others. ${why} It will not start or change any file until you ` +
+      `have found out which history is right. See ${evidence}.`,
     { details: { directory, evidence } },
   )
 }
@@ -125,56 +134,5 @@ function again(directory: string): CountersignError {
     `This node rebuilt its state and has diverged from the cluster again. See ${join(directory, fresh)}. ` +
       `Install the build that the other nodes run, move ${folder} away and start the node. Or replace the node.`,
     { details: { directory, evidence: join(directory, fresh), before: folder } },
-  )
-}
-
-const bytesMax = 1024 * 1024
-
-/**
- * Which members run on older copies of their disks, as this node knows: `set-back.json` in the data directory. It
- * is a reminder for people and no part of consensus, so one that cannot be read is none.
- */
-export interface SetBackRecord {
-  readonly node: string
-  readonly incarnation: string
-  readonly lastTerm: number
-  readonly lastIndex: number
-  readonly noticedMs: number
-}
-
-export async function readSetBack(
-  directory: string,
-  files: Files = systemFiles,
-): Promise<readonly SetBackRecord[]> {
-  try {
-    const bytes = await readWhole(join(directory, dataFiles.setBack), bytesMax, files)
-    const records: unknown = JSON.parse(bytes?.toString() ?? '[]')
-    return Array.isArray(records) ? records.filter(isRecord) : []
-  } catch {
-    return []
-  }
-}
-
-export async function keepSetBack(
-  directory: string,
-  records: readonly SetBackRecord[],
-  files: Files = systemFiles,
-): Promise<void> {
-  const path = join(directory, dataFiles.setBack)
-  try {
-    await replaceFile(path, Buffer.from(`${JSON.stringify(records, null, 2)}\n`), files)
-    await files.syncDirectory(directory)
-  } catch (thrown) {
-    throw writeFailure(path, thrown)
-  }
-}
-
-function isRecord(record: unknown): record is SetBackRecord {
-  const { node, incarnation, ...numbers } = (record ?? {}) as Partial<SetBackRecord>
-  const { lastTerm, lastIndex, noticedMs } = numbers
-  return (
-    typeof node === 'string' &&
-    typeof incarnation === 'string' &&
-    [lastTerm, lastIndex, noticedMs].every((number) => Number.isSafeInteger(number))
   )
 }

@@ -73,13 +73,7 @@ export {
 export { repairStores, type RepairOutcome } from './repair.js'
 
 // What a node has made that differs from the cluster.
-export {
-  keepEvidence,
-  keepSetBack,
-  readSetBack,
-  setDivergedAside,
-  type SetBackRecord,
-} from './diverged-state.js'
+export { keepEvidence, setDivergedAside } from './diverged-state.js'
 
 // A disk that loses what was not synced, for tests of whole processes.
 export { systemDisk, type Disk } from './disk.js'
@@ -95,3 +89,11 @@ export {
 } from './simulated/memory-stores.js'
 export { notedFeatureLevel, noteFeatureLevel } from './feature-level-file.js'
 export { openSnapshotStore } from './snapshots/file-snapshot-store.js'
+export {
+  keepPeerDisks,
+  keepSetBack,
+  readPeerDisks,
+  readSetBack,
+  type PeerDiskRecord,
+  type SetBackRecord,
+} from './peer-records.js'

@@ -25,6 +25,7 @@
  * | `ended`    | -                                      | by which epoch              |
  * | `clock.json` | -                                    | data-directory.ts           |
  * | `set-back.json` | -                                  | members on older disks      |
+ * | `peer-disks.json` | peer-records.ts              | what the peers' disks held  |
  * | `diverged.json`, `diverged/` | diverged-state.ts    | evidence, and what was made |
  *
  * UTF-16 big-endian sorts by code units, as JavaScript compares strings; UTF-8 would not.
@@ -42,6 +43,7 @@ export const dataFiles = {
   featureLevel: 'feature-level',
   clock: 'clock.json',
   setBack: 'set-back.json',
+  peerDisks: 'peer-disks.json',
 } as const
 
 const entryPrefix = 0x65 // e

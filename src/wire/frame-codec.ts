@@ -69,6 +69,8 @@ export interface DiskReport {
   readonly writes: number
   readonly lastTerm: number
   readonly lastIndex: number
+  /** Of the sender's process: when it was, and `writes` then. An older build does not say. */
+  readonly start?: { readonly atMs: number; readonly writes: number }
   /** Members that run on an older copy of their disk, as far as the node knows. */
   readonly setBack: readonly SetBackReport[]
 }
@@ -265,14 +267,20 @@ export function word(value: string | null | undefined, field: string): string {
 /** What nodes tell each other of their disks. */
 type WireStand = countersign.peer.v1.Stand.$Properties
 
-function standToWire({ setBack, ...own }: DiskReport): WireStand {
-  return { ...own, setBack: [...setBack] }
+function standToWire({ setBack, start, ...own }: DiskReport): WireStand {
+  const started = start && { startedMs: start.atMs, writesAtStart: start.writes }
+  return { ...own, ...started, setBack: [...setBack] }
 }
 
 function standFromWire(wire: WireStand): DiskReport {
   const setBack = wire.setBack ?? []
   if (setBack.length > configurationIdsMax) throw malformed('stand.setBack holds too many nodes')
+  const start = {
+    atMs: safeInteger(wire.startedMs, 'stand.startedMs'),
+    writes: safeInteger(wire.writesAtStart, 'stand.writesAtStart'),
+  }
   return {
+    ...(start.atMs > 0 && { start }),
     writes: safeInteger(wire.writes, 'stand.writes'),
     lastTerm: safeInteger(wire.lastTerm, 'stand.lastTerm'),
     lastIndex: safeInteger(wire.lastIndex, 'stand.lastIndex'),

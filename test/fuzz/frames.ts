@@ -83,7 +83,10 @@ const peerFrames: readonly Frame[] = [
       vitals: { diskMs: 1, pausedMs: 0, links: [link] },
     },
   },
-  { kind: 'stand', stand: { writes: 4, ...last, setBack: [setBack] } },
+  {
+    kind: 'stand',
+    stand: { writes: 4, ...last, start: { atMs: 9, writes: 2 }, setBack: [setBack] },
+  },
   ...submitted
     .slice(0, 1)
     .map(({ envelope, detached }): Frame => ({ kind: 'statement', envelope, detached })),

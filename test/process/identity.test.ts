@@ -7,6 +7,7 @@ import { loopbackHosts } from '../../cluster/loopback.js'
 import { programPath } from '../../cluster/program.js'
 import { Stage } from '../../cluster/stage.js'
 import { surviving } from '../../src/server/index.js'
+import { readPeerDisks } from '../../src/storage/index.js'
 
 const folderOf = (stage: Stage, id: string): string => path.dirname(stage.cluster.node(id).config)
 
@@ -77,7 +78,13 @@ await t.test('the last copy of what a majority has lost is kept for a person', a
   await stage.carry('Acknowledged', { '/prod/kept': 1 })
   // By the signatures of the others node-1 will know that its history was the first one.
   await stage.until('a checkpoint', auditLog, (log) => (log?.certifiedSize ?? 0) > sizeBefore)
-  await stage.settled()
+  const [{ appliedIndex } = { appliedIndex: 0 }] = await stage.settled()
+  await stage.until(
+    'node-1 to note what the others hold',
+    () => readPeerDisks(path.join(folderOf(stage, 'node-1'), 'data')),
+    (disks) => disks.filter(({ lastIndex }) => lastIndex >= appliedIndex).length === 2,
+    120_000,
+  )
   await killAll(stage, ['node-1', ...back])
   await putBack()
   await startAll(stage, back)
@@ -96,11 +103,11 @@ await t.test('the last copy of what a majority has lost is kept for a person', a
   for (let n = 0; last.isRunning; n += 1) await stage.carry('More', { '/prod/other': n + 2 })
   t.match(await ended, { code: 9 })
   // The audit log or Raft may notice it first.
-  t.match(said(), /started from older disks|run on older copies of their disks/)
+  t.match(said(), /Set back to an older disk: .*This node may have the only copy/)
   for (const start of ['the next', 'each']) {
     const saidAgain = startLast()
     t.match(await last.exited(), { code: 9 }, `${start} start waits for a person`)
-    t.match(saidAgain(), /DIVERGED/)
+    t.match(saidAgain(), /DIVERGED.*Set back to an older disk/)
   }
   const { machine } = await surviving(last.config)
   t.match(machine.reads.get('/prod/kept'), { content: { value: 1 } }, 'and can be restored from')

@@ -103,7 +103,7 @@ await t.test(
       t.match(applied.events, [{ kind: 'noise', accusedTerm: 1, refusal: { code } }], name)
       t.equal(applied.writes.length, 1, 'the counter only')
       const { digest: _after, ...then } = statusOf(world)
-      t.same(then, { ...status, noise: status.noise + 1 }, name)
+      t.same(then, { ...status, noise: status.noise + 1, lastNoiseIndex: 1 }, name)
     }
     t.equal(outcome(world.apply(good)), 'OPEN', 'nothing has spoilt the message itself')
   },

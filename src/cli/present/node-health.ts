@@ -17,23 +17,37 @@ export function healthText(
 
 /** Nodes that run on an older disk, or run twice, and what to do about them. */
 export function identityLines(
-  known: readonly Pick<StatusView, 'setBack' | 'copies'>[],
+  known: readonly Pick<StatusView, 'setBack' | 'copies' | 'voters'>[],
 ): readonly string[] {
   const setBack = new Set(known.flatMap((status) => status.setBack.map(({ nodeId }) => nodeId)))
   const copied = new Map(
     known.flatMap(({ copies }) => copies.map(({ nodeId, address }) => [nodeId, address] as const)),
   )
   return [
-    ...[...setBack]
-      .map(escapeLine)
-      .flatMap((id) => [
-        `${id} runs on an older copy of its disk and has lost entries (MEMBER_SET_BACK)`,
-        `  Replace it, then stop it: countersign node replace ${id} --with NEW-ID --peer HOST:PORT --as YOU`,
-      ]),
+    ...setBackLines([...setBack].sort(), known[0]?.voters ?? []),
     ...[...copied].flatMap(([id, address]) => [
       `two processes run as ${escapeLine(id)}, one at ${escapeLine(address)} (NODE_COPIED)`,
       '  Its folder or machine was copied. Keep one, and add the other as a new node.',
     ]),
+  ]
+}
+
+/** To replace a minority loses nothing. After a majority, a node that looks wrong may hold the last good copy. */
+function setBackLines(setBack: readonly string[], voters: readonly string[]): readonly string[] {
+  const others = voters.filter((id) => !setBack.includes(id))
+  if (others.length * 2 >= voters.length) {
+    return setBack
+      .map(escapeLine)
+      .flatMap((id) => [
+        `${id} runs on an older copy of its disk and has lost entries (MEMBER_SET_BACK)`,
+        `  Replace it, then stop it: countersign node replace ${id} --with NEW-ID --peer HOST:PORT --as YOU`,
+      ])
+  }
+  const holders = others.length === 0 ? 'a backup' : escapeLine(others.join(', '))
+  return [
+    `a majority was set back to older disks: ${escapeLine(setBack.join(', '))} (MEMBER_SET_BACK)`,
+    `  Confirmed changes may be lost. Only ${holders} may still have them.`,
+    '  Delete and replace nothing yet. See docs/runbook.md#two-histories',
   ]
 }
 

@@ -196,6 +196,8 @@ export class Diverged extends CountersignError {
   readonly divergence: Divergence
   /** Then nothing is rebuilt before a person has looked. */
   readonly mayBeOnlyCopy: boolean
+  /** The message without its guess at the cause. */
+  readonly finding: string
 
   constructor(tree: CertifiedTree, divergence: Divergence) {
     const { size } = tree
@@ -204,9 +206,10 @@ export class Diverged extends CountersignError {
     const what = `The audit log of this node differs from the ${String(size)} leaves that a majority of the nodes signed.`
     const mayBeOnlyCopy = differsInCertifiedPart(tree, divergence)
     const story = mayBeOnlyCopy
-      ? ' A majority had signed the log of this node earlier. The other nodes were probably started from older disks. This may be the only copy of what they lost.'
+      ? ' A majority had signed the log of this node earlier. The other nodes were probably set back to older disks. This may be the only copy of what they lost.'
       : ''
     super('DIVERGED', `${what}${where}${story}`, { details: { size, leaf } })
+    this.finding = `${what}${where}`
     this.tree = tree
     this.divergence = divergence
     this.mayBeOnlyCopy = mayBeOnlyCopy

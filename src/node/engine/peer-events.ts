@@ -4,7 +4,8 @@ import type { Consumers } from '../analysis/consumers.js'
 import type { ClusterNodeOptions } from '../cluster-node-options.js'
 import type { HealthWatch } from '../health/health-watch.js'
 import type { StatementRelay } from '../incidents/own-service.js'
-import { findCommittedConflict, type IdentityWatch } from '../membership/identity-watch.js'
+import type { IdentityWatch } from '../membership/identity-watch.js'
+import { findCommittedConflict } from '../membership/other-history.js'
 import { Replacement } from '../membership/replaced.js'
 import type { PeerEvents, PeerFrame } from '../ports/index.js'
 import { answerFetch, heldLogOf } from '../recovery/peer-answers.js'
@@ -81,7 +82,7 @@ function takeMessages(
 ): void {
   health.heard(from, messages)
   for (const message of identities.heard(messages)) {
-    const other = findCommittedConflict(message, options.raft)
+    const other = findCommittedConflict(message, options.raft, identities.lostBy(from))
     if (other !== null) {
       engine.loop.fail(other)
       return

@@ -7,24 +7,28 @@
  * them: otherwise two of three nodes on old disks could elect each other and lose what the third still has.
  */
 import type { Logger } from 'pino'
-import { CountersignError } from '../../base/errors.js'
 import {
   logIndex,
   type AppendReply,
   type LogIndex,
   type Message,
   type NodeId,
-  type Raft,
   type Term,
 } from '../../raft/index.js'
-import type { WrittenLog } from '../../storage/index.js'
+import type { PeerDiskRecord, WrittenLog } from '../../storage/index.js'
 import type { SetBackReport, DiskReport } from '../../wire/index.js'
 import { inRounds } from '../clock.js'
 import type { Clock, CopySeen, NodeCopy, Peers } from '../ports/index.js'
+import { PeerDisks } from './peer-disks.js'
 
 const everyMs = 1_000
 /** A report that has not changed is repeated after so many rounds: it may have been dropped. */
 const roundsUnsaidMax = 10
+/** What the peers' disks hold is saved at most once in so many rounds. */
+const roundsUnsavedMin = 5
+/** A node that ends because of another history looks this often whether its peers are there, and so many times. */
+const partingLookMs = 250
+const partingLooksMax = 12
 
 interface IdentityWatchOptions {
   readonly nodeId: NodeId
@@ -42,6 +46,8 @@ interface IdentityWatchOptions {
   readonly log: Logger
   readonly setBackBefore?: readonly SetBackReport[]
   readonly keepSetBack?: (members: readonly SetBackReport[]) => void
+  readonly peerDisksBefore?: readonly PeerDiskRecord[]
+  readonly keepPeerDisks?: (disks: readonly PeerDiskRecord[]) => void
 }
 
 export class IdentityWatch {
@@ -50,6 +56,9 @@ export class IdentityWatch {
   readonly #copies: Copies
   readonly #ends = new Map<NodeId, LogEnd>()
   #cancel: () => void = () => undefined
+  readonly #disks: PeerDisks
+  readonly #start: NonNullable<DiskReport['start']>
+  #roundsUnsaved = roundsUnsavedMin
   #isWarned = false
   #awaitsVoters = true
   #said = { writes: -1, roundsAgo: 0 }
@@ -58,7 +67,15 @@ export class IdentityWatch {
 
   constructor(options: IdentityWatchOptions) {
     this.#options = options
-    this.#setBack = new SetBackMembers({ ...options, wallMs: () => options.clock.wallMs() })
+    this.#disks = new PeerDisks(options.peerDisksBefore)
+    this.#start = {
+      atMs: Math.floor(options.clock.wallMs()),
+      writes: options.written()?.writes ?? 0,
+    }
+    this.#setBack = new SetBackMembers(
+      { ...options, wallMs: () => options.clock.wallMs() },
+      this.#disks,
+    )
     this.#copies = new Copies(options)
   }
 
@@ -71,6 +88,25 @@ export class IdentityWatch {
 
   stop(): void {
     this.#cancel()
+    this.#saveDisks()
+  }
+
+  /**
+   * Before this node ends because of another history. It may be the only one that knows who was set back, so it
+   * waits a moment for the other voters, and tells them.
+   */
+  async part(): Promise<void> {
+    const { clock, written } = this.#options
+    if (written() === null) return
+    const pause = (): Promise<void> => new Promise((resolve) => clock.after(partingLookMs, resolve))
+    for (let looks = 0; looks < partingLooksMax && this.#awaitsVoters; looks += 1) await pause()
+    this.#tellAll()
+    await pause()
+  }
+
+  /** The end of the log that a peer has lost, if this process has seen that itself. */
+  lostBy(peer: NodeId): LogEnd | null {
+    return this.#setBack.lostBy(peer)
   }
 
   get setBack(): readonly SetBackReport[] {
@@ -85,7 +121,11 @@ export class IdentityWatch {
   sendDiskReport(peer: NodeId): void {
     const written = this.#options.written()
     if (written === null) return
-    this.#options.peers.sendDiskReport(peer, { ...written, setBack: this.#setBack.all })
+    this.#options.peers.sendDiskReport(peer, {
+      ...written,
+      start: this.#start,
+      setBack: this.#setBack.all,
+    })
     this.#toldIndex = written.lastIndex
     this.#countVoters()
   }
@@ -111,7 +151,10 @@ export class IdentityWatch {
     if (own === undefined || this.#isWarned) return
     this.#isWarned = true
     const facts = { code: 'MEMBER_SET_BACK', acknowledged: own.lastIndex }
-    this.#options.log.error(facts, 'this node runs on an older copy of its disk: replace it')
+    this.#options.log.error(
+      facts,
+      'this node runs on an older copy of its disk: see `countersign status`',
+    )
   }
 
   copySeen(copy: CopySeen): void {
@@ -133,7 +176,16 @@ export class IdentityWatch {
     return messages.filter((message) => isHeard(message, { had, own, others }))
   }
 
+  #saveDisks(): void {
+    const news = this.#disks.takeNews(this.#options.members())
+    if (news === null) return
+    this.#roundsUnsaved = 0
+    this.#options.keepPeerDisks?.(news)
+  }
+
   #round(): void {
+    this.#roundsUnsaved += 1
+    if (this.#roundsUnsaved >= roundsUnsavedMin) this.#saveDisks()
     const written = this.#options.written()
     const writes = written?.writes ?? -1
     this.#toldIndex = written?.lastIndex ?? Number.POSITIVE_INFINITY
@@ -192,12 +244,14 @@ export class SetBackMembers {
   readonly #ports: SetBackPorts
   /** What each member has acknowledged to this node. */
   readonly #held = new Map<NodeId, Held>()
-  /** What the disk of each member held when it spoke last. */
-  readonly #stands = new Map<NodeId, Omit<DiskReport, 'setBack'>>()
+  readonly #disks: PeerDisks
+  /** What this process has seen members lose. The reports of others are only their word. */
+  readonly #lost = new Map<NodeId, LogEnd>()
   readonly #known = new Map<NodeId, SetBackReport>()
 
-  constructor(ports: SetBackPorts) {
+  constructor(ports: SetBackPorts, disks = new PeerDisks()) {
     this.#ports = ports
+    this.#disks = disks
     for (const each of ports.setBackBefore ?? []) this.#known.set(each.node, each)
   }
 
@@ -210,6 +264,10 @@ export class SetBackMembers {
       if (!isMember) this.#known.delete(id)
     }
     return [...this.#known.values()]
+  }
+
+  lostBy(node: NodeId): LogEnd | null {
+    return this.#lost.get(node) ?? null
   }
 
   answered({ from, term, session, result }: AppendReply): void {
@@ -232,11 +290,9 @@ export class SetBackMembers {
 
   /** What a member says of its own disk, and of others. */
   standHeard(from: NodeId, { setBack, ...stand }: DiskReport): void {
-    const before = this.#stands.get(from)
-    this.#stands.set(from, stand)
-    if (before !== undefined && stand.writes < before.writes) {
-      this.#found(from, before, stand.lastIndex)
-    }
+    const incarnation = this.#ports.members().find(({ id }) => id === from)?.incarnation ?? ''
+    const before = this.#disks.heard(from, incarnation, stand)
+    if (before !== null) this.#found(from, before, stand.lastIndex)
     for (const each of setBack) this.#learn(each)
   }
 
@@ -251,6 +307,7 @@ export class SetBackMembers {
     const incarnation = members().find(({ id }) => id === node)?.incarnation
     if (incarnation === undefined) return
     const { lastTerm, lastIndex } = had
+    this.#lost.set(node, { lastTerm, lastIndex })
     this.#learn({ node, incarnation, lastTerm, lastIndex, noticedMs: wallMs() })
   }
 
@@ -268,7 +325,7 @@ export class SetBackMembers {
   }
 }
 
-interface LogEnd {
+export interface LogEnd {
   readonly lastTerm: number
   readonly lastIndex: number
 }
@@ -309,59 +366,6 @@ export function isHeard(message: Message, { had, own, others }: ForgottenEntries
     default:
       return true
   }
-}
-
-/** What is kept for the next start, which waits for a person. */
-interface OtherHistory {
-  readonly format: 'countersign.other-history.v1'
-  readonly leader: string
-  readonly leaderTerm: number
-  /** The first committed entry that differs, and the terms of both. */
-  readonly index: number
-  readonly ownTerm: number
-  readonly otherTerm: number
-}
-
-export class HistoryOverwritten extends CountersignError {
-  readonly evidence: OtherHistory
-
-  constructor(evidence: OtherHistory) {
-    const { leader, index } = evidence
-    super(
-      'RAFT_SAFETY_VIOLATION',
-      `The leader ${leader} has a different entry ${String(index)} from the one committed here. Either this node was ` +
-        'altered, or the others run on older copies of their disks and only this node has what they lost. Nothing was written.',
-      { details: { ...evidence } },
-    )
-    this.evidence = evidence
-  }
-}
-
-/**
- * A leader wants to put other entries in the place of committed ones. No cluster of sound disks comes to that:
- * either this node was altered, or a majority went back to older disks and has forgotten what it had committed. The
- * core would end the process at that moment; here it is met before, and told as what it is.
- */
-export function findCommittedConflict(
-  message: Message,
-  raft: Pick<Raft, 'termAt' | 'status'>,
-): HistoryOverwritten | null {
-  if (message.kind !== 'append') return null
-  const [first] = message.entries
-  // Most appends go on behind the end of the log.
-  if (first === undefined || raft.termAt(first.index) === null) return null
-  const { commitIndex, term } = raft.status()
-  if (message.term < term) return null
-  for (const { index, term: otherTerm } of message.entries) {
-    const ownTerm = index > commitIndex ? null : raft.termAt(index)
-    if (ownTerm === null || ownTerm === otherTerm) continue
-    return new HistoryOverwritten({
-      format: 'countersign.other-history.v1',
-      ...{ leader: message.from, leaderTerm: message.term },
-      ...{ index, ownTerm, otherTerm },
-    })
-  }
-  return null
 }
 
 /** The younger one stops, and its supervisor starts it again: for so long it counts as there. */

@@ -7,7 +7,7 @@ import { useLive, type StatusView } from '../store.js'
 
 export function Alarms({ status }: { readonly status: StatusView }) {
   const { leader, unratified, rollouts, diskStalled, audit, timeHeldBack } = status
-  const { clockProblem, misplaced, certificates, setBack, copies } = status
+  const { clockProblem, misplaced, certificates, copies } = status
   const incidents = useLive(({ heard }) => heard?.incidents) ?? []
   const alarms = [
     ...(leader === null
@@ -26,10 +26,7 @@ export function Alarms({ status }: { readonly status: StatusView }) {
         `${id} is not at ${address}. If it has moved, run: countersign node move`,
     ),
     ...certificates.flatMap(({ problem }) => problem ?? []),
-    ...setBack.map(
-      ({ node }) =>
-        `${node} runs on an older copy of its disk and may have lost entries that it acknowledged. Replace it, then stop it: countersign node replace ${node} --with NEW-ID`,
-    ),
+    ...setBackAlarms(status),
     ...new Set(
       copies.map(
         ({ node }) =>
@@ -77,5 +74,18 @@ export function Alarms({ status }: { readonly status: StatusView }) {
         ))}
       </ul>
     </Notice>
+  )
+}
+
+function setBackAlarms({ setBack, cluster: { voters } }: StatusView): readonly string[] {
+  const ids = setBack.map(({ node }) => node)
+  if (voters.filter((id) => ids.includes(id)).length * 2 > voters.length) {
+    return [
+      `A majority was set back to older disks: ${ids.join(', ')}. Confirmed changes may be lost, and another node may have the only copy. Delete and replace nothing yet. See "Two histories" in the runbook.`,
+    ]
+  }
+  return ids.map(
+    (node) =>
+      `${node} runs on an older copy of its disk and may have lost entries that it acknowledged. Replace it, then stop it: countersign node replace ${node} --with NEW-ID`,
   )
 }

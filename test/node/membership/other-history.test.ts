@@ -1,5 +1,5 @@
 import t from 'tap'
-import { findCommittedConflict } from '../../../src/node/membership/identity-watch.js'
+import { findCommittedConflict } from '../../../src/node/membership/other-history.js'
 import { logIndex, term, type Message, type Raft } from '../../../src/raft/index.js'
 
 /** Five entries of term 2, the last of them not committed. */
@@ -25,6 +25,18 @@ await t.test('a leader with other entries than the committed ones is met before 
   t.match(found?.message, /only this node has what they lost/)
   t.end()
 })
+
+await t.test(
+  'nor may a leader that was set back replace what it held together with this node',
+  (t) => {
+    const overwrites = append(3, 5, [3, 3])
+    const found = findCommittedConflict(overwrites, raft, { lastTerm: 2, lastIndex: 5 })
+    t.match(found?.evidence, { index: 5, ownTerm: 2, otherTerm: 3 })
+    t.equal(findCommittedConflict(overwrites, raft, { lastTerm: 2, lastIndex: 4 }), null)
+    t.equal(findCommittedConflict(overwrites, raft, { lastTerm: 1, lastIndex: 5 }), null)
+    t.end()
+  },
+)
 
 await t.test('nothing is said of', (t) => {
   const sound: Readonly<Record<string, Message>> = {

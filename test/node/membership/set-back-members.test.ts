@@ -1,5 +1,6 @@
 import t from 'tap'
 import { SetBackMembers } from '../../../src/node/membership/identity-watch.js'
+import { PeerDisks } from '../../../src/node/membership/peer-disks.js'
 import { logIndex, term, type AppendReply } from '../../../src/raft/index.js'
 
 const matched = (index: number): AppendReply['result'] => ({
@@ -97,6 +98,32 @@ await t.test('a disk that has seen fewer writes than before went back, in whiche
   t.same(watch.all, [known])
   watch.standHeard('b', stand(30, 4, 40))
   t.same(watch.all, [known], 'it stays known when the member has caught up')
+  t.end()
+})
+
+await t.test(
+  'a disk that went back while this node was down is found, however far it has come',
+  (t) => {
+    const heard = { startedMs: 100, writes: 9, lastTerm: 3, lastIndex: 20 }
+    const before = [{ node: 'b', incarnation: 'b1', ...heard }]
+    const wentBack = (incarnation: string, atMs: number, writes: number): boolean =>
+      new PeerDisks(before).heard('b', incarnation, {
+        ...stand(50, 4, 60),
+        start: { atMs, writes },
+      }) !== null
+    t.ok(wentBack('b1', 200, 8), 'it started with less than it had')
+    t.notOk(wentBack('b1', 200, 9), 'it started with all that it had')
+    t.notOk(wentBack('b1', 100, 2), 'the same process has gone on')
+    t.notOk(wentBack('b2', 200, 0), 'another disk is another member')
+    t.end()
+  },
+)
+
+await t.test('what only another node says of a member keeps no entry from being replaced', (t) => {
+  const { watch } = watching()
+  const said = { node: 'b', incarnation: 'b1', lastTerm: 3, lastIndex: 20, noticedMs: 1 }
+  watch.standHeard('c', { ...stand(9, 3, 20), setBack: [said] })
+  t.same([watch.all, watch.lostBy('b')], [[said], null])
   t.end()
 })
 

@@ -278,9 +278,9 @@ export class FakeNode implements NodePort {
         stateDigest: 'ab12'.repeat(16),
         changesByState: byState,
         refusals: 5,
-        noise: 0,
-        lastNoiseIndex: 0,
-        noiseAcknowledged: false,
+        noise: 1,
+        lastNoiseIndex: 3,
+        noiseAcknowledged: true,
         unratified: [
           { changeId: 'e1'.repeat(16), title: 'Stop', state: 'overdue', until: openedAt },
           { changeId: 'e2'.repeat(16), title: 'Go on', state: 'open' },

@@ -104,6 +104,7 @@ await t.test('a leader: the figures of its status', async (t) => {
     ['countersign_clock_held_back_seconds', 90],
     ['countersign_refusals_total', 5],
     ['countersign_noise_total', 1],
+    ['countersign_noise_unacknowledged', 0],
   ]
   for (const [name, value] of expected) t.equal(seen.get(name), value, name)
   t.ok((seen.get('countersign_loop_busy_seconds_total') ?? 0) > 0)

@@ -109,7 +109,8 @@ await t.test('status of a leader: everything, with the lag of each peer', async 
     ],
     changes: { open: 2, byState: { OPEN: 1, APPROVED: 1, ACTIVE: 1, STALE: 0 } },
     refusals: 5,
-    noise: 0,
+    noise: 1,
+    noiseAcknowledged: true,
     watchers: 2,
     configuration: { raft: { tickMs: 10 } },
   })

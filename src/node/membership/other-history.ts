@@ -1,0 +1,76 @@
+/** A node meets a history that is not its own: how it notices, and what it says of the cause. */
+import { CountersignError } from '../../base/errors.js'
+import { logIndex, type Message, type NodeId, type Raft } from '../../raft/index.js'
+import type { LogEnd } from './identity-watch.js'
+
+/** What is kept for the next start, which waits for a person. */
+interface OtherHistory {
+  readonly format: 'countersign.other-history.v1'
+  readonly leader: string
+  readonly leaderTerm: number
+  /** The first committed entry that differs, and the terms of both. */
+  readonly index: number
+  readonly ownTerm: number
+  readonly otherTerm: number
+}
+
+export class HistoryOverwritten extends CountersignError {
+  readonly evidence: OtherHistory
+  /** The message without its guess at the cause. */
+  readonly finding: string
+
+  constructor(evidence: OtherHistory) {
+    const unexplained =
+      'Either this node was altered, or the others run on older copies of their disks and only this node has what they lost.'
+    const { leader, index } = evidence
+    const finding = `The leader ${leader} has a different entry ${String(index)} from the one committed here.`
+    super('RAFT_SAFETY_VIOLATION', `${finding} ${unexplained} Nothing was written.`, {
+      details: { ...evidence },
+    })
+    this.finding = finding
+    this.evidence = evidence
+  }
+}
+
+/**
+ * A leader wants to put other entries in the place of committed ones. No cluster of sound disks comes to that:
+ * either this node was altered, or a majority went back to older disks and has forgotten what it had committed. The
+ * core would end the process at that moment; here it is met before, and told as what it is.
+ *
+ * `lost`: the end of the log that this leader had before it was set back. What both held then may have been committed
+ * without this node hearing of it, so it is kept as well.
+ */
+export function findCommittedConflict(
+  message: Message,
+  raft: Pick<Raft, 'termAt' | 'status'>,
+  lost: LogEnd | null = null,
+): HistoryOverwritten | null {
+  if (message.kind !== 'append') return null
+  const [first] = message.entries
+  // Most appends go on behind the end of the log.
+  if (first === undefined || raft.termAt(first.index) === null) return null
+  const { commitIndex, term } = raft.status()
+  if (message.term < term) return null
+  const isShared = lost !== null && raft.termAt(logIndex(lost.lastIndex)) === lost.lastTerm
+  const keptIndex = Math.max(commitIndex, isShared ? lost.lastIndex : 0)
+  for (const { index, term: otherTerm } of message.entries) {
+    const ownTerm = index > keptIndex ? null : raft.termAt(index)
+    if (ownTerm === null || ownTerm === otherTerm) continue
+    return new HistoryOverwritten({
+      format: 'countersign.other-history.v1',
+      ...{ leader: message.from, leaderTerm: message.term },
+      ...{ index, ownTerm, otherTerm },
+    })
+  }
+  return null
+}
+
+/** Who is known to have caused the two histories, for the last words of a node. Null: nobody is. */
+export function setBackStory(self: NodeId, setBack: readonly NodeId[]): string | null {
+  if (setBack.length === 0) return null
+  const names = setBack.map((id) => (id === self ? `${id} (this node)` : id)).join(', ')
+  const holds = setBack.includes(self)
+    ? 'A node that was not may have the only copy of changes that this one has lost.'
+    : 'This node may have the only copy of the changes that were lost.'
+  return `Set back to an older disk: ${names} (MEMBER_SET_BACK). ${holds} Delete nothing.`
+}
