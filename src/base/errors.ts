@@ -1116,7 +1116,7 @@ export const errorTable = {
     exit: 8,
     retryable: false,
     sentence:
-      'A write to disk failed, so the node stops. Check the disk and its free space, then start the node again.',
+      'The system refused to read, write or lock a file, so the process stops. Correct the cause that the message names, then start it again.',
     runbook: 'a-read-or-write-fails',
   },
   DISK_FULL: {

@@ -15,7 +15,7 @@
  */
 import { join } from 'node:path'
 import { CountersignError } from '../base/errors.js'
-import { openFailure, writeFailure } from './failure.js'
+import { guarded, openFailure, writeFailure } from './failure.js'
 import { readWhole, replaceFile, systemFiles, type Files } from './files.js'
 import { dataFiles } from './keys.js'
 
@@ -54,7 +54,7 @@ export async function setDivergedAside(
   files: Files = systemFiles,
 ): Promise<string | null> {
   const folder = join(directory, aside)
-  const names = await files.list(directory)
+  const names = await guarded(directory, files.list(directory))
   if (!names.includes(fresh)) return null
   const { mayBeOnlyCopy, setBack } = await readEvidence(join(directory, fresh), files)
   if (mayBeOnlyCopy === true) throw onlyCopy(directory, setBack)

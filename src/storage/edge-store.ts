@@ -43,7 +43,7 @@ export class EdgeStore {
       return store
     } catch (thrown) {
       await db?.close()
-      throw openFailure(directory, thrown)
+      throw openFailure(directory, thrown, 'Delete the folder. The edge will fetch the data again.')
     }
   }
 

@@ -1,6 +1,7 @@
 /** Storage failures as the codes that an operator can look up (docs/errors.md). */
 import { CountersignError, type ErrorDetails } from '../base/errors.js'
 import { lockHolder } from './lock-holder.js'
+import { codesOf, isDiskFull, isHeldByAnother, systemAdvice, textOf } from './system-errors.js'
 
 /** Says which file and key fail which check. */
 export function damaged(
@@ -32,31 +33,35 @@ export function guardLost(
   )
 }
 
-/** The system does not let us at the file, which says nothing about what is in it. */
-const refusals: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EROFS', 'EMFILE', 'ENFILE'])
-/** The same as LevelDB passes it on: text only. */
-const refusalTexts =
-  /Permission denied|Operation not permitted|Read-only file system|Too many open files/
-
-/** What LevelDB or the file system threw while `file` was opened or read. */
-export function openFailure(file: string, thrown: unknown): CountersignError {
+/**
+ * What LevelDB or the file system threw while `file` was opened or read. `remedy`: what to do about damage, in a store
+ * that is not a node's.
+ */
+export function openFailure(file: string, thrown: unknown, remedy?: string): CountersignError {
   if (thrown instanceof CountersignError) return thrown
-  const codes = codesOf(thrown)
-  if (codes.includes('LEVEL_LOCKED')) {
-    const pid = lockHolder(file)
-    const who = pid === null ? 'another process' : `process ${String(pid)}`
-    const how = pid === null ? '' : `. If that is a node, \`kill ${String(pid)}\` stops it cleanly`
-    return new CountersignError('STORE_LOCKED', `${file} is locked by ${who}${how}.`, {
-      details: { file, ...(pid !== null && { pid }) },
-      cause: thrown,
-    })
+  if (codesOf(thrown).includes('LEVEL_LOCKED')) return lockFailure(file, thrown)
+  if (isDiskFull(thrown) || systemAdvice(thrown) !== null) return writeFailure(file, thrown)
+  const problem = `cannot be opened or read (${textOf(thrown)})`
+  const error = damaged(file, 'the store', problem, { cause: textOf(thrown) })
+  if (remedy === undefined) return error
+  const details = { ...error.details, next: remedy }
+  return new CountersignError('STORE_DAMAGED', `${file} ${problem}.`, { details })
+}
+
+function lockFailure(file: string, thrown: unknown): CountersignError {
+  if (!isHeldByAnother(thrown)) {
+    const next = 'Move the folder to a local disk, or start the lock service of NFS.'
+    const message = `${file}: the file system cannot lock files (${textOf(thrown)}). Without a lock, two processes could write there.`
+    return new CountersignError('STORE_FAILED', message, { details: { file, next }, cause: thrown })
   }
-  if (isDiskFull(thrown)) return diskFull(file, thrown)
-  if (codes.some((code) => refusals.has(code)) || refusalTexts.test(textOf(thrown))) {
-    return writeFailure(file, thrown)
-  }
-  return damaged(file, 'the store', `cannot be opened or read (${textOf(thrown)})`, {
-    cause: textOf(thrown),
+  const pid = lockHolder(file)
+  const who =
+    pid === null
+      ? 'another process, which may run as another user, in another container or on another machine'
+      : `process ${String(pid)}. If that is a node, \`kill ${String(pid)}\` stops it cleanly`
+  return new CountersignError('STORE_LOCKED', `${file} is locked by ${who}.`, {
+    details: { file, ...(pid !== null && { pid }) },
+    cause: thrown,
   })
 }
 
@@ -64,13 +69,9 @@ export function openFailure(file: string, thrown: unknown): CountersignError {
 export function writeFailure(file: string, thrown: unknown): CountersignError {
   if (thrown instanceof CountersignError) return thrown
   if (isDiskFull(thrown)) return diskFull(file, thrown)
-  const advice = isOutOfFiles(thrown)
-    ? 'The open file limit is reached. Raise it (`ulimit -Hn`), then start the process again.'
-    : 'The node stops. Check the disk, then start it again.'
-  return new CountersignError('STORE_FAILED', `${file}: ${textOf(thrown)}. ${advice}`, {
-    details: { file },
-    cause: thrown,
-  })
+  const advice = systemAdvice(thrown) ?? 'Check the disk'
+  const message = `${file}: ${textOf(thrown)}. ${advice}, then start the process again.`
+  return new CountersignError('STORE_FAILED', message, { details: { file }, cause: thrown })
 }
 
 /** The result of an operation on this file or folder; throws as {@link writeFailure} says. */
@@ -83,33 +84,11 @@ export async function guarded<Result>(file: string, operation: Promise<Result>):
 }
 
 export function diskFull(file: string, cause: unknown): CountersignError {
+  const isQuota = codesOf(cause).includes('EDQUOT') || /quota exceeded$/i.test(textOf(cause))
+  const what = isQuota ? 'the disk quota is used up' : 'the disk is full'
   return new CountersignError(
     'DISK_FULL',
-    `${file}: the disk is full. Free space, then start the node again.`,
+    `${file}: ${what}. Free space, then start the process again.`,
     { details: { file }, cause },
   )
-}
-
-function isDiskFull(thrown: unknown): boolean {
-  return codesOf(thrown).includes('ENOSPC') || /No space left on device/.test(textOf(thrown))
-}
-
-function isOutOfFiles(thrown: unknown): boolean {
-  const codes = codesOf(thrown)
-  return codes.includes('EMFILE') || /Too many open files/.test(textOf(thrown))
-}
-
-/** The codes along the chain of causes: LevelDB wraps its own. */
-function codesOf(thrown: unknown): readonly string[] {
-  const codes: string[] = []
-  for (let at: unknown = thrown; at instanceof Error; at = at.cause) {
-    if ('code' in at && typeof at.code === 'string') codes.push(at.code)
-  }
-  return codes
-}
-
-function textOf(thrown: unknown): string {
-  let deepest = String(thrown)
-  for (let at: unknown = thrown; at instanceof Error; at = at.cause) deepest = at.message
-  return deepest
 }

@@ -10,7 +10,7 @@ import { dirname, join } from 'node:path'
 import { CountersignError } from '../base/errors.js'
 import { sha256Hex } from '../signing/index.js'
 import { systemDisk, type BinaryLevel, type Disk } from './disk.js'
-import { openFailure, writeFailure } from './failure.js'
+import { guarded, openFailure, writeFailure } from './failure.js'
 import { readWhole, replaceFile, type Files } from './files.js'
 
 const stateName = 'state'
@@ -53,19 +53,20 @@ export class WitnessState {
   static async open(directory: string, disk: Disk = systemDisk): Promise<WitnessState> {
     const { files } = disk
     // Before the lock: it makes its folder, and a folder that is not there is not to be made.
-    const names = await files.list(directory)
+    const names = await guarded(directory, files.list(directory))
     if (!names.includes(stateName)) throw lost(directory, 'is missing')
+    const folder = join(directory, lockName)
     const lock = await disk
-      .openLevel(join(directory, lockName), { createIfMissing: true })
+      .openLevel(folder, { createIfMissing: true })
       .catch((thrown: unknown) => {
-        throw openFailure(directory, thrown)
+        throw openFailure(folder, thrown, `Delete ${folder}, and nothing else. It holds no data.`)
       })
     try {
       const bytes = await readWhole(join(directory, stateName), Infinity, files)
       return new WitnessState(directory, files, lock, decode(directory, bytes))
     } catch (thrown) {
       await lock.close()
-      throw openFailure(directory, thrown)
+      throw writeFailure(directory, thrown)
     }
   }
 

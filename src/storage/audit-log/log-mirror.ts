@@ -207,11 +207,12 @@ export async function readMirroredPart(
 }
 
 async function locked(directory: string, disk: Disk): Promise<BinaryLevel> {
+  const folder = join(directory, lockName)
   try {
     await disk.files.makeDirectory(directory)
-    return await disk.openLevel(join(directory, lockName), { createIfMissing: true })
+    return await disk.openLevel(folder, { createIfMissing: true })
   } catch (thrown) {
-    throw openFailure(directory, thrown)
+    throw openFailure(folder, thrown, `Delete ${folder}, and nothing else. It holds no data.`)
   }
 }
 
