@@ -7,7 +7,7 @@
  * package is one edit here; in a pure folder it also needs a record in docs/decisions/.
  */
 const layers = {
-  base: { node: ['crypto', 'diagnostics_channel', 'fs', 'timers'] },
+  base: { node: ['crypto', 'diagnostics_channel', 'fs', 'perf_hooks', 'timers'] },
   raft: { pure: true },
   signing: {
     npm: ['sodium-native', '@noble/curves', '@noble/hashes', 'bcrypt-pbkdf'],

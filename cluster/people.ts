@@ -9,7 +9,7 @@ import {
   type CountersignClient,
   type SignedMessage,
 } from '../src/client/index.js'
-import type { Signer } from '../src/signing/index.js'
+import type { Json, Signer } from '../src/signing/index.js'
 import { readKeyFile } from '../src/signing/key-file.js'
 
 const names = ['alice', 'bob', 'carol'] as const
@@ -55,6 +55,21 @@ export class People {
       base: [{ path: target, modRevision }],
     })
     return { changeId: composed.body.changeId, message: sign(composed, signer) }
+  }
+
+  /** A change that writes paths which do not exist yet. */
+  proposeNew(
+    author: PersonName,
+    values: readonly (readonly [path: string, value: Json])[],
+  ): SignedMessage {
+    const signer = this.#signerOf(author)
+    const composed = composePropose({
+      ...{ clusterId: this.#clusterId, person: author, keyId: signer.keyId },
+      title: `Add ${String(values.length)} values`,
+      ops: values.map(([path, value]) => ({ action: 'put', path, value })),
+      base: values.map(([path]) => ({ path, modRevision: 0 })),
+    })
+    return sign(composed, signer)
   }
 
   approve(approver: PersonName, change: ChangeView): SignedMessage {

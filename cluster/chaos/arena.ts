@@ -169,9 +169,17 @@ export class Arena {
 
   /** Ends every fault of links and processes, and waits until all nodes serve. */
   async heal(): Promise<void> {
+    await this.endFaults()
+    await this.allReady()
+  }
+
+  async endFaults(): Promise<void> {
     await this.links.heal()
     for (const id of this.#frozen) this.thaw(id)
     await this.start(...this.nodes.filter((node) => !node.isRunning).map(({ id }) => id))
+  }
+
+  async allReady(): Promise<void> {
     await Promise.all(this.nodes.map((node) => node.ready(60_000)))
   }
 

@@ -37,6 +37,8 @@ export interface Nemesis {
   readonly prepare?: (plan: Plan, settings: Settings) => Promise<string | undefined>
   /** Command line that founds the cluster; absent: that of this build. */
   readonly foundedBy?: (settings: Settings) => string | undefined
+  /** When the nodes serve, before the load begins. */
+  readonly fill?: (arena: Arena) => Promise<void>
   /** Its point is made only by so many strikes: the run lasts until then. Absent: one. */
   readonly strikesMin?: number
   /** One fault and, if it ends before the run does, its end. */

@@ -3,8 +3,10 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { Arena } from './arena.js'
 import { memoryOf } from './bounds.js'
 import { readPath } from './change.js'
+import type { Check } from './check.js'
 import { checkPhase, type PhaseChecks } from './checks.js'
 import { DirectClients } from './direct-clients.js'
+import { firstWriteCheck } from './first-write.js'
 import { Keys } from './keys.js'
 import type { Nemesis, Settings } from './nemesis.js'
 import { codeOf } from './outcome.js'
@@ -51,6 +53,7 @@ export async function runPhase(options: PhaseOptions): Promise<PhaseResult> {
   const recorder = new Recorder(arena.journal)
   const people = await People.read(arena.directory, arena.cluster.file.clusterId)
   arena.journal.note('phase', `${nemesis.name}: ${nemesis.what}`)
+  await nemesis.fill?.(arena)
   const watchers = Array.from({ length: watchersCount }, () => new Watcher(arena, prefix))
   try {
     return await underLoad(options, { keys, recorder, people, watchers })
@@ -69,12 +72,15 @@ async function underLoad(
   const memoryBefore = await memoryOf(arena)
   const load = new Workload({ ...{ arena, people, keys, recorder }, random: random.fork() })
   const direct = new DirectClients({ ...{ arena, people, keys, recorder }, random: random.fork() })
-  let strikes = 0
+  let strikes: number
+  let firstWrite: Check
   try {
     await Promise.all([delay(quietMs), firstActivation(recorder, options.signal)])
     strikes = await strikeAgain(options)
-    await arena.heal()
+    await arena.endFaults()
     arena.journal.note('heal', 'all faults ended')
+    firstWrite = await firstWriteCheck(arena, people)
+    await arena.allReady()
     await delay(quietMs)
   } finally {
     await Promise.all([load.stop(), direct.stop()])
@@ -90,7 +96,8 @@ async function underLoad(
     fail: recorder.count('fail'),
     info: recorder.count('info'),
   }
-  return { ...checked, nemesis: nemesis.name, strikes, kills: arena.kills, counts }
+  const checks = [...checked.checks, firstWrite]
+  return { ...checked, checks, nemesis: nemesis.name, strikes, kills: arena.kills, counts }
 }
 
 /** The faults need something to lose, however slow the machine is. Without it, the checks fail. */

@@ -10,6 +10,7 @@
  * All work draws on one budget for each turn, so a thousand long requests hold the loop no longer than one. The
  * state may change during a pause.
  */
+import { performance } from 'node:perf_hooks'
 import type { Steps } from './steps.js'
 
 const turnMs = 5
@@ -81,3 +82,20 @@ export const noPauses: Turns = new (class extends Turns {
     return false
   }
 })(queueMicrotask, () => 0)
+
+/** Calls back at the end of each turn with its length, without the wait for events. Returns the cancel. */
+export function afterEachTurn(ended: (ms: number) => void): () => void {
+  const busyMs = (): number => performance.now() - performance.nodeTiming.idleTime
+  let beforeMs = busyMs()
+  // An immediate without a reference runs in every turn, and causes none: a node at rest stays asleep.
+  let next = setImmediate(look).unref()
+  function look(): void {
+    next = setImmediate(look).unref()
+    const untilMs = busyMs()
+    ended(untilMs - beforeMs)
+    beforeMs = untilMs
+  }
+  return () => {
+    clearImmediate(next)
+  }
+}

@@ -2,7 +2,7 @@ import type { Logger } from 'pino'
 import { CountersignError } from '../base/errors.js'
 
 /** All that a start of a node sets going, in the order in which it ends. */
-const order = [
+export const order = [
   // Background work first, so that nothing new begins.
   ...['certificates', 'scrub', 'replacedNodes', 'detector', 'signals', 'notifier'],
   // Leadership is handed over while clients are still answered.

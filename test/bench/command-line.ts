@@ -15,6 +15,9 @@ const options = {
   admission: { type: 'boolean' },
   agent: { type: 'boolean' },
   'fan-out': { type: 'boolean' },
+  stalls: { type: 'boolean' },
+  only: { type: 'string' },
+  dir: { type: 'string' },
   import: { type: 'boolean' },
 } as const
 

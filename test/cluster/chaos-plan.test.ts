@@ -1,6 +1,7 @@
 /** What the chaos program decides without a cluster: places, clocks, and which lines of a log count. */
 import t from 'tap'
 import { parseWanted, UsageError } from '../../cluster/chaos/arguments.js'
+import { judgeFirstWrite } from '../../cluster/chaos/first-write.js'
 import { namesEnding } from '../../cluster/chaos/nemeses/certificates.js'
 import { aheadOf } from '../../cluster/chaos/nemeses/clocks.js'
 import { namesSetBack } from '../../cluster/chaos/nemeses/copies.js'
@@ -70,4 +71,13 @@ await t.test('a log tells of a fault only when one line names the node and the f
   t.notOk(namesEnding(`${ended}\n{"peer":"node-3"}`, 'node-3'))
   t.notOk(namesEnding('{"peer":"node-2","reason":"refused"}', 'node-2'))
   t.end()
+})
+
+await t.test('a long silence after the faults fails, unless the machine explains it', async (t) => {
+  const usual = { tookMs: 14_000, electionMs: 1500, starvedMs: 200 }
+  t.match(judgeFirstWrite(usual), { holds: false, fact: 'none for 14000 ms, 13200 allowed' })
+  t.ok(judgeFirstWrite({ ...usual, tookMs: 2000 }).holds)
+  t.ok(judgeFirstWrite({ ...usual, starvedMs: 9000 }).holds, 'a busy machine')
+  t.ok(judgeFirstWrite({ ...usual, electionMs: 8000 }).holds, 'timeouts that have adapted')
+  t.notOk(judgeFirstWrite({ ...usual, tookMs: 120_001, starvedMs: 400_000 }).holds, 'never')
 })

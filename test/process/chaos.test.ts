@@ -50,6 +50,7 @@ await t.test('nodes are killed, and each check says what it saw', onlyThorough, 
       ...['one state', 'no node ended by itself', 'no false alarm'],
       ...['nothing acknowledged is lost', 'linearizable'],
       ...['watch 1', 'watch 2', 'log is bounded', 'memory is bounded'],
+      'writes go on',
     ],
   )
   t.match(ran.stderr, /chaos: 1 of 1 nemeses passed; .* none failed\n$/, 'the last line sums up')

@@ -10,6 +10,7 @@ import { bridge, oneWay, partition, slowLink } from './network.js'
 import { logDiskFull } from './outputs.js'
 import { powerCut } from './power.js'
 import { freeze, kill, killAll, rollingRestart } from './processes.js'
+import { heavyReaders } from './readers.js'
 import { unfitLeader } from './unfit.js'
 import { mixedVersion } from './versions.js'
 
@@ -17,7 +18,7 @@ const all: readonly Nemesis[] = [
   ...[kill, killAll, powerCut, freeze, rollingRestart],
   ...[partition, oneWay, bridge, slowLink, unfitLeader],
   ...[clockJump, diskFull, byteFlip, membership, mixedVersion],
-  ...[clockReturn, imageBack, copiedFolder, logDiskFull, expiredCertificate],
+  ...[clockReturn, imageBack, copiedFolder, logDiskFull, expiredCertificate, heavyReaders],
 ]
 
 export const nemesisNames = all.map(({ name }) => name)

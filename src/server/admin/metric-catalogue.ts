@@ -45,9 +45,13 @@ export const metricCatalogue = {
     'countersign_loop_busy_seconds_total',
     'Time the event loop was busy. A rate of 1 means that it is saturated.',
   ),
+  longestTurn: gauge(
+    'countersign_loop_longest_turn_seconds',
+    'Longest turn of the event loop in the last one to two minutes. For so long the node answered nobody. From 0.3 on, a leader can be deposed.',
+  ),
   repairing: gauge(
     'countersign_repairing',
-    '1 while the node repairs its log from its peers. It then reports only the repair, `ready` and event loop metrics.',
+    '1 while the node repairs its log from its peers. It then reports only the repair, `ready` and the load of the event loop.',
   ),
   repairRounds: counter(
     'countersign_repair_rounds_total',

@@ -2,6 +2,7 @@
 import { performance } from 'node:perf_hooks'
 import { Counter, Gauge, Histogram, Registry } from 'prom-client'
 import { commit } from '../../base/version.js'
+import { afterEachTurn } from '../../base/turns.js'
 import type {
   NodePort,
   NodeStatus,
@@ -11,6 +12,7 @@ import type {
 } from '../../node/ports/index.js'
 import type { MachineEvent } from '../../state-machine/index.js'
 import type { Callers } from '../access/index.js'
+import { LongestTurn } from './longest-turn.js'
 import { latencyBuckets, metricCatalogue, type KeyOf, type MetricKey } from './metric-catalogue.js'
 import type { Watching } from './status-view.js'
 import { collectProcessMetrics } from './process-metrics.js'
@@ -47,6 +49,10 @@ export function createMetrics(
   const latencies = node.onLatency((stage, ms) => {
     rows.observe(stage, ms / 1000)
   })
+  const longestTurn = new LongestTurn()
+  const stopTiming = afterEachTurn((ms) => {
+    longestTurn.add(ms, performance.now())
+  })
   return {
     contentType: registry.contentType,
     text: () => {
@@ -58,11 +64,13 @@ export function createMetrics(
       rows.total('personLimited', messages, { kind: 'messages' })
       rows.total('personLimited', reads, { kind: 'reads' })
       rows.total('logLinesLost', options.logLinesLost?.() ?? 0)
+      rows.set('longestTurn', longestTurn.ms(performance.now()) / 1000)
       return registry.metrics()
     },
     close: () => {
       subscription.close()
       latencies.close()
+      stopTiming()
       registry.clear()
     },
   }

@@ -1,0 +1,85 @@
+/** How long after the end of the faults a cluster takes a write again. */
+import { readFile } from 'node:fs/promises'
+import { setTimeout as delay } from 'node:timers/promises'
+import { connect } from '../../src/client/index.js'
+import type { People } from '../people.js'
+import type { Arena } from './arena.js'
+import type { Check } from './check.js'
+import { codeOf } from './outcome.js'
+
+/** For processes to start, and for links to be dialled again. */
+const startMs = 10_000
+/** The first one may end in a split vote. */
+const elections = 2
+/** However busy the machine is. */
+const givenUpMs = 120_000
+const pauseMs = 100
+
+interface Healing {
+  readonly tookMs: number
+  /** The longest of any node: it adapts to the faults. */
+  readonly electionMs: number
+  /** For which the nodes and this program were ready to run, and the machine ran something else. */
+  readonly starvedMs: number
+}
+
+export function judgeFirstWrite({ tookMs, electionMs, starvedMs }: Healing): Check {
+  const allowedMs = Math.min(givenUpMs, startMs + elections * electionMs + starvedMs)
+  const holds = tookMs < allowedMs
+  const [took, allowed] = [tookMs.toFixed(0), allowedMs.toFixed(0)]
+  return {
+    name: 'writes go on',
+    holds,
+    fact: `${holds ? 'the first after' : 'none for'} ${took} ms, ${allowed} allowed`,
+  }
+}
+
+/** To be called when the faults have just ended. */
+export async function firstWriteCheck(arena: Arena, people: People): Promise<Check> {
+  const beganMs = performance.now()
+  const pids = [process.pid, ...arena.nodes.flatMap(({ pid }) => pid ?? [])]
+  const before = await waitedMs(pids)
+  const timeoutsBefore = electionMsOf(arena)
+  await write(arena, people, beganMs + givenUpMs)
+  const tookMs = performance.now() - beganMs
+  const starvedMs = Math.max(0, (await waitedMs(pids)) - before)
+  const electionMs = Math.max(await timeoutsBefore, await electionMsOf(arena))
+  return judgeFirstWrite({ tookMs, electionMs, starvedMs })
+}
+
+async function write(arena: Arena, people: People, deadline: number): Promise<void> {
+  const { nodes, ca } = arena.cluster.file
+  const { message } = people.propose('alice', { path: '/prod/healed', value: 1, modRevision: 0 })
+  // A new client: the others may still wait for a connection that a fault has cut.
+  const client = connect({ addresses: nodes.map((node) => node.client), ca, deadlineMs: 5000 })
+  try {
+    while (performance.now() < deadline) {
+      if ((await client.propose(message).then(() => null, codeOf)) === null) return
+      await delay(pauseMs)
+    }
+  } finally {
+    client.close()
+  }
+}
+
+/** Of their main threads together (proc(5): schedstat, field 2); 0 where there is no /proc. */
+async function waitedMs(pids: readonly number[]): Promise<number> {
+  let sumMs = 0
+  for (const pid of pids) {
+    const text = await readFile(`/proc/${String(pid)}/schedstat`, 'utf8').catch(() => '')
+    sumMs += Number(text.split(' ')[1] ?? 0) / 1e6
+  }
+  return sumMs
+}
+
+/** Of the nodes that answer. */
+async function electionMsOf(arena: Arena): Promise<number> {
+  const each = arena.cluster.file.nodes.map(async ({ status }) => {
+    const answer = await fetch(`http://${status}/status`, { signal: AbortSignal.timeout(5000) })
+    const { raft } = (await answer.json()) as {
+      readonly raft?: { readonly timing?: { readonly electionMsMax: number } }
+    }
+    return raft?.timing?.electionMsMax ?? 0
+  })
+  return Math.max(...(await Promise.all(each.map((one) => one.catch(() => 0)))))
+}

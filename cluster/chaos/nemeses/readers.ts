@@ -1,0 +1,121 @@
+/** Nothing breaks: many readers fetch a large configuration, and no node may stand still for them. */
+import { existsSync } from 'node:fs'
+import path from 'node:path'
+import { connect, type CountersignClient } from '../../../src/client/index.js'
+import type { Json } from '../../../src/signing/index.js'
+import { People } from '../../people.js'
+import { TurnFile } from '../../turn-file.js'
+import type { Arena } from '../arena.js'
+import type { Nemesis } from '../nemesis.js'
+import { codeOf } from '../outcome.js'
+import { termOf } from '../node-views.js'
+
+const small = { prefix: '/prod/small/', count: 10_000, inChange: 200 } as const
+const large = { prefix: '/prod/large/', count: 150, inChange: 10 } as const
+const readers = 16
+/** The shortest time after which followers give up a leader. */
+const turnMsMax = 300
+const deadlineMs = 120_000
+
+/** Of the cluster that runs. */
+let turns: TurnFile | undefined
+
+export const heavyReaders: Nemesis = {
+  name: 'heavy-readers',
+  nodesMin: 1,
+  what: 'many readers fetch all of a large configuration, over gRPC and HTTP',
+  prepare: (plan) => {
+    if (!existsSync('/proc/thread-self/schedstat')) {
+      return Promise.resolve('this system does not tell the processor time of a thread')
+    }
+    const opened = new TurnFile(path.join(plan.directory, 'turns.txt'))
+    turns = opened
+    Object.assign(plan.environment, opened.environment)
+    plan.cleanUps.push(() => Promise.resolve(opened.close()))
+    return Promise.resolve(undefined)
+  },
+  fill: async (arena) => {
+    const { nodes, ca, clusterId } = arena.cluster.file
+    const people = await People.read(arena.directory, clusterId)
+    const client = connect({ addresses: nodes.map((node) => node.client), ca, deadlineMs })
+    try {
+      for (const kind of [small, large]) {
+        for (let first = 0; first < kind.count; first += kind.inChange) {
+          const values = Array.from({ length: kind.inChange }, (_, at) => first + at).map(
+            (n) => [`${kind.prefix}v${String(n)}`, kind === small ? n : table(n)] as const,
+          )
+          const { changeId = '' } = await client.propose(people.proposeNew('alice', values))
+          await approve(client, people, changeId)
+        }
+      }
+    } finally {
+      client.close()
+    }
+    arena.journal.note('phase', `${String(small.count + large.count)} values are stored`)
+    turns?.take()
+  },
+  strike: async ({ arena, random }) => {
+    const node = random.pick(arena.cluster.file.nodes)
+    const termBefore = await termOf(node.status)
+    arena.journal.note('fault', `${String(readers)} readers of everything`, [node.id])
+    await Promise.all(Array.from({ length: readers }, (_, n) => read(arena, node, n)))
+    // Wall time, and so an election, also depends on what else the machine does: they are only noted.
+    const { processorMs = 0, wallMs = 0 } = turns?.take() ?? {}
+    const elections = ((await termOf(node.status)) ?? 0) - (termBefore ?? 0)
+    const seen = `longest turn ${processorMs.toFixed(0)} ms of processor time, ${wallMs.toFixed(0)} ms in all`
+    arena.journal.note('heal', `all is read: ${seen}; ${String(elections)} elections`, [node.id])
+    if (processorMs >= turnMsMax) throw new Error(`A node stood still: ${seen}.`)
+  },
+}
+
+/** Of 80 kB. */
+function table(seed: number): Json {
+  return Array.from({ length: 2000 }, (_, n) => ({
+    host: `host-${String(seed)}-${String(n)}`,
+    port: n,
+    up: true,
+  }))
+}
+
+async function approve(client: CountersignClient, people: People, changeId: string): Promise<void> {
+  for (const person of ['bob', 'carol'] as const) {
+    for (let isCounted = false; !isCounted;) {
+      const { value } = await client.getChange(changeId, { asker: person })
+      isCounted = await client.decide(people.approve(person, value)).then(
+        () => true,
+        (error: unknown) => {
+          if (codeOf(error) === 'RISK_CHANGED') return false
+          throw error
+        },
+      )
+    }
+  }
+}
+
+/** Each kind of reader, for small values and for large ones. */
+async function read(
+  arena: Arena,
+  node: { readonly client: string; readonly status: string },
+  number: number,
+): Promise<void> {
+  const { prefix, count } = number % 2 === 0 ? small : large
+  const kind = Math.floor(number / 2) % 4
+  if (kind > 0) {
+    const routes = [
+      `/config${prefix}`,
+      `/values?prefix=${prefix}&limit=200`,
+      `/changes?prefix=${prefix}&limit=200`,
+    ]
+    const answer = await fetch(`http://${node.status}${routes[kind - 1] ?? ''}`)
+    await answer.arrayBuffer()
+    if (!answer.ok) throw new Error(`${answer.url} answers ${String(answer.status)}.`)
+    return
+  }
+  const client = connect({ addresses: [node.client], ca: arena.cluster.file.ca, deadlineMs })
+  try {
+    const { length } = (await client.list(prefix, { local: true })).value
+    if (length !== count) throw new Error(`${prefix} lists ${String(length)} values.`)
+  } finally {
+    client.close()
+  }
+}

@@ -1,0 +1,271 @@
+/** What writes: signed messages of every kind, over gRPC and HTTP, and what a node does about them by itself. */
+import { randomBytes } from 'node:crypto'
+import path from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import {
+  composeAck,
+  composeSamples,
+  composeStage,
+  sign,
+  signForPreview,
+  type SignedMessage,
+} from '../../../src/client/index.js'
+import {
+  encodeDetached,
+  envelopeToJson,
+  payloadType,
+  signBody,
+  toBase64,
+  type Signer,
+} from '../../../src/signing/index.js'
+import { generateSigner, readKeyFile } from '../../../src/signing/key-file.js'
+import { proposal, withdrawal } from '../messages.js'
+import { exporterToken } from './large-cluster.js'
+import { largePath, largeValue, smallPath } from './large-state.js'
+import { fresh, until, type Row, type Scene, type Values } from './scene.js'
+
+/** The watchers of the cluster watch it. */
+export const watchedPrefix = '/prod/watched/'
+/** Its changes can be rolled back, by a person or by the detectors. */
+const guardedPrefix = '/prod/guarded/'
+const poster = 'detector-node-1'
+
+const signal = { unit: '1/s', direction: 'up', critical: 'no', interval: '1s' }
+const by = [
+  { count: 2, group: 'detectors' },
+  { count: 1, group: 'operators' },
+]
+const guarded = {
+  ...{ id: 'guarded', paths: [`${guardedPrefix}**`] },
+  ...{ bake: { for: '5m', watch: ['errors'] }, rollback: { plan: 'inverse', by } },
+}
+
+/** The documents that the rows need. */
+export const governance: Values = {
+  '/sys/policies/guarded': { format: 1, rules: [guarded] },
+  '/sys/signals/errors': {
+    ...{ ...signal, name: 'errors', threshold: { milli: 500, of: 2, samples: 3 } },
+    sources: [{ id: 'probe', kind: 'push', posters: [poster] }],
+  },
+  '/sys/signals/load': {
+    ...{ ...signal, name: 'load' },
+    sources: [{ id: 'collector', kind: 'otlp', query: 'load' }],
+  },
+}
+
+const many = <T>(length: number, make: (n: number) => T): T[] =>
+  Array.from({ length }, (_, n) => make(n))
+const anew = (): number => Date.now()
+
+const keyOfNode = (scene: Scene, node: string, name: string): Promise<Signer> =>
+  readKeyFile(path.join(scene.cluster.running.file.directory, 'nodes', node, `${name}.key.pem`))
+
+function proposed(name: string, values: () => Values): Row {
+  return {
+    name: `propose ${name}, with its risk report`,
+    covers: ['Changes.Propose', 'analysis'],
+    run: async (scene) => {
+      await scene.reported(await scene.propose(values()))
+      await scene.act('withdraw')
+    },
+  }
+}
+
+function approved(name: string, values: () => Values): Row {
+  return {
+    name: `approve ${name}`,
+    covers: ['Changes.Decide'],
+    before: async (scene) => scene.reported(await scene.propose(values())),
+    run: (scene) => scene.approve(),
+  }
+}
+
+const one = (): Values => ({ [smallPath(5)]: anew() })
+const twoHundred = (): Values =>
+  Object.fromEntries(many(200, (n) => [smallPath(1000 + n), anew()] as const))
+const tenLarge = (): Values =>
+  Object.fromEntries(many(10, (n) => [largePath(n), largeValue(anew())] as const))
+
+const asJson = ({ envelope, detached }: SignedMessage): RequestInit => ({
+  method: 'POST',
+  headers: { 'content-type': 'application/json' },
+  body: JSON.stringify({ envelope: envelopeToJson(envelope), detached: detached.map(toBase64) }),
+})
+
+const forPreview = async (scene: Scene, values: Values): Promise<SignedMessage> =>
+  signForPreview(await scene.compose(values), scene.people.signers.alice)
+
+async function attachRisk(scene: Scene): Promise<void> {
+  const key = await keyOfNode(scene, scene.follower.id, 'analyser')
+  const { changeId, revision, contentDigest } = await scene.change('bob')
+  const part = encodeDetached({}, randomBytes(16).toString('hex'))
+  const body = {
+    ...{ v: 1, clusterId: scene.people.clusterId, person: 'analyser', keyId: key.keyId },
+    ...{ notAfter: Date.now() + 3_600_000, changeId, revision, contentDigest },
+    ...{ basedOn: (await scene.status()).indexes.applied, tier: 'high', reportDigest: part.digest },
+  }
+  const envelope = signBody(payloadType('risk'), body, key)
+  await scene.client.attachRisk({ envelope, detached: [part.bytes] })
+}
+
+async function postErrors(scene: Scene, value: number): Promise<void> {
+  const key = await keyOfNode(scene, 'node-1', 'detector')
+  const head = { clusterId: scene.people.clusterId, person: poster, keyId: key.keyId }
+  const samples = [{ signal: 'errors', source: 'probe', at: Date.now(), value }]
+  const message = sign(composeSamples({ ...head, samples }), key)
+  for (const { client } of scene.nodes) await scene.client.postSamples(client, message)
+  await delay(900)
+}
+
+/** As many points as a collector sends at once by default. */
+function exported(): RequestInit {
+  const dataPoints = [{ timeUnixNano: `${String(Date.now())}000000`, asDouble: 1 }]
+  const metrics = many(8192, (n) => ({
+    name: n === 0 ? 'load' : `other.${String(n)}`,
+    gauge: { dataPoints },
+  }))
+  return {
+    method: 'POST',
+    headers: { 'content-type': 'application/json', authorization: `Bearer ${exporterToken}` },
+    body: JSON.stringify({ resourceMetrics: [{ scopeMetrics: [{ metrics }] }] }),
+  }
+}
+
+export const changeRows: readonly Row[] = [
+  proposed('one value', one),
+  proposed('200 values', twoHundred),
+  proposed('ten large values', tenLarge),
+  approved('one value', one),
+  approved('200 values', twoHundred),
+  approved('ten large values', tenLarge),
+  approved('a value that all watchers get', () => ({ [fresh(watchedPrefix)]: 1 })),
+  approved('a large value that all watchers get', () => ({
+    [fresh(watchedPrefix)]: largeValue(1),
+  })),
+  {
+    name: 'change a policy',
+    covers: [],
+    run: async (scene) => {
+      const rule = { id: 'other', paths: ['/prod/other/**'], bake: { for: '1s' } }
+      await scene.reported(
+        await scene.propose({
+          '/sys/policies/other': { format: 1, rules: [{ ...rule, note: fresh() }] },
+        }),
+      )
+      await scene.approve()
+    },
+  },
+  {
+    name: 'preview one value',
+    covers: ['Changes.Preview'],
+    run: async (scene) => scene.client.preview(await forPreview(scene, one())),
+  },
+  {
+    name: 'preview ten large values over HTTP',
+    covers: ['POST /previews'],
+    run: async (scene) => scene.get('/previews', asJson(await forPreview(scene, tenLarge()))),
+  },
+  {
+    name: 'propose ten large values over HTTP, and withdraw',
+    covers: ['POST /messages', 'Changes.Withdraw'],
+    run: async (scene) => {
+      const answer = await scene.get('/messages', asJson(await scene.proposal(tenLarge())))
+      await scene.act('withdraw', (JSON.parse(answer) as { changeId: string }).changeId)
+    },
+  },
+  {
+    name: '500 changes on a stream, 50 at a time, with their notices',
+    covers: [
+      'Changes.ProposeStream',
+      'Peer.Exchange',
+      'engine',
+      'node',
+      'notifier',
+      'notifications',
+    ],
+    run: async (scene) => {
+      const { people, client, cluster } = scene
+      const notices = cluster.notices()
+      const stream = client.proposeStream()
+      for (let round = 0; round < 10; round += 1) {
+        await Promise.all(
+          many(50, async () => {
+            const made = proposal(people, { path: fresh(), modRevision: 0, value: 1 })
+            await stream.submit(made.message)
+            await stream.submit(withdrawal(people, made))
+          }),
+        )
+      }
+      await stream.end()
+      await until('a notice has come', () => cluster.notices() > notices)
+    },
+  },
+  {
+    name: 'attach a risk report',
+    covers: ['Changes.AttachRisk'],
+    before: async (scene) => scene.reported(await scene.propose({ [fresh()]: 1 })),
+    run: attachRisk,
+  },
+  {
+    name: 'add a key, and acknowledge it',
+    covers: ['Changes.Acknowledge'],
+    run: async (scene) => {
+      const signer = generateSigner()
+      const { keyId } = signer
+      const head = { clusterId: scene.people.clusterId, person: 'pipeline', keyId }
+      const ack = (): SignedMessage => sign(composeAck(head), signer)
+      await scene.carry({
+        [`/sys/keys/${keyId}`]: {
+          ...{ keyId, person: head.person, status: 'active', uses: ['propose'] },
+          ...{ algorithm: 'ed25519', publicKey: toBase64(signer.publicKeySpki) },
+          proof: envelopeToJson(ack().envelope),
+        },
+      })
+      await scene.client.acknowledge(ack())
+    },
+  },
+  {
+    name: 'activate by hand',
+    covers: ['Changes.Activate'],
+    before: (scene) => scene.carry({ [fresh()]: 1 }, { activate: 'manual' }),
+    run: (scene) => scene.act('activate'),
+  },
+  {
+    name: 'roll back by hand',
+    covers: ['Changes.Rollback'],
+    before: (scene) => scene.carry({ [fresh(guardedPrefix)]: 1 }),
+    run: (scene) => scene.act('rollback'),
+  },
+  {
+    name: 'bad samples, blame, and the automatic rollback',
+    covers: ['Signals.Post', 'signals', 'detector', 'incidents'],
+    before: async (scene) => {
+      for (let sample = 0; sample < 4; sample += 1) await postErrors(scene, 0)
+      await scene.carry({ [fresh(guardedPrefix)]: 1 })
+    },
+    run: (scene) =>
+      until('the change is rolled back', async () => {
+        await postErrors(scene, 10)
+        return (await scene.change('bob')).state === 'ROLLED_BACK'
+      }),
+  },
+  {
+    name: 'pause a change that goes out in stages, and roll it back',
+    covers: ['Changes.Stage'],
+    before: (scene) => {
+      const stages = [10, 100].map((share) => ({ share, bake: '1h' }))
+      return scene.carry({ [fresh(guardedPrefix)]: 1 }, { stages })
+    },
+    run: async (scene) => {
+      const change = await scene.change('alice')
+      const pause = composeStage({ ...scene.head('alice'), action: 'pause', change })
+      await scene.client.stage(sign(pause, scene.people.signers.alice))
+      await scene.act('rollback')
+    },
+  },
+  {
+    name: 'take in 8,192 points of OpenTelemetry',
+    covers: ['POST /v1/metrics'],
+    run: (scene) => scene.get('/v1/metrics', exported()),
+  },
+]

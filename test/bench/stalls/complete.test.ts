@@ -1,0 +1,74 @@
+/** The benchmark of stalls has a row for everything that a node does. */
+import { subscribe } from 'node:diagnostics_channel'
+import { readdirSync, readFileSync } from 'node:fs'
+import path from 'node:path'
+import type { FastifyInstance } from 'fastify'
+import t from 'tap'
+import { createStatusServer, type StatusOptions } from '../../../src/server/admin/server.js'
+import { order } from '../../../src/server/stop-order.js'
+import { readRepositoryFile, repositoryRoot } from '../../house/repository.js'
+import { FakeNode } from '../../server/admin/fake-node.js'
+import { World } from '../../state-machine/world.js'
+import { notMeasured, rows } from './rows.js'
+
+function rpcs(): readonly string[] {
+  const folder = path.join(repositoryRoot, 'proto/countersign')
+  const own = readdirSync(folder, { recursive: true, encoding: 'utf8' })
+    .filter((file) => file.endsWith('.proto'))
+    .flatMap((file) =>
+      readFileSync(path.join(folder, file), 'utf8')
+        .split(/^service /m)
+        .slice(1),
+    )
+    .flatMap((service) =>
+      [...service.matchAll(/^\s*rpc (\w+)/gm)].map(
+        ([, method = '']) => `${service.slice(0, service.indexOf(' '))}.${method}`,
+      ),
+    )
+  const standard = readRepositoryFile('src/server/grpc/standard-services.ts').matchAll(
+    /'\/grpc\.[\w.]+\.(\w+)\/(\w+)'/g,
+  )
+  return [...own, ...[...standard].map(([, service = '', method = '']) => `${service}.${method}`)]
+}
+
+async function routes(): Promise<readonly string[]> {
+  const found: string[] = []
+  subscribe('fastify.initialization', (message) => {
+    const { fastify } = message as { readonly fastify: FastifyInstance }
+    fastify.addHook('onRoute', ({ method, url }) => {
+      const pattern = url.replace(/^\/page\/.*/, '/page/*')
+      if (method !== 'HEAD') found.push(`${String(method)} ${pattern}`)
+    })
+  })
+  // No request comes: that these are there is enough for their routes.
+  const optional = { signals: {}, messages: {} } as Pick<StatusOptions, 'signals' | 'messages'>
+  const { genesis } = new World()
+  const server = createStatusServer({ node: new FakeNode(), genesis, listen: '', ...optional })
+  await server.ready()
+  await server.close()
+  return found
+}
+
+/** What a start sets going, and the folders of src/node/, without those that do no work of their own. */
+function jobs(): readonly string[] {
+  const folders = readdirSync(path.join(repositoryRoot, 'src/node'), { withFileTypes: true })
+    .filter((entry) => entry.isDirectory())
+    .map(({ name }) => name)
+  return [...order, ...folders].filter((name) => !['ports', 'config', 'client'].includes(name))
+}
+
+await t.test('every RPC, route and job has a row, or a reason why not', async (t) => {
+  const done = new Set([...rpcs(), ...(await routes()), ...jobs()])
+  const covered = new Set(rows.flatMap(({ covers }) => covers))
+  const excused = Object.keys(notMeasured)
+  t.strictSame(
+    [...done].filter((name) => !covered.has(name) && !excused.includes(name)),
+    [],
+    'add a row to a list in test/bench/stalls/',
+  )
+  t.strictSame(
+    [...covered, ...excused].filter((name) => !done.has(name)),
+    [],
+    'nothing is listed that a node does not do',
+  )
+})

@@ -1,0 +1,94 @@
+/** Three real nodes with a large state, each with the probe, a webhook and a source of signals. */
+import { spawn } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { existsSync } from 'node:fs'
+import { readFile, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import path from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { launch, type RunningCluster } from '../../../cluster/launch.js'
+import { runProgram } from '../../../cluster/program.js'
+import { loopbackNodes } from '../bench-cluster.js'
+import type { Size } from './large-state.js'
+import { TurnFile } from '../../../cluster/turn-file.js'
+
+export interface LargeCluster {
+  readonly running: RunningCluster
+  readonly size: Size
+  readonly turns: TurnFile
+  /** That the webhook has received. */
+  notices(): number
+  stop(): Promise<void>
+}
+
+export const exporterToken = 'stalls'
+
+/** Runs a file of this folder to its end. */
+export async function runBeside(
+  name: string,
+  words: readonly string[],
+  environment: Readonly<Record<string, string>> = {},
+): Promise<void> {
+  const file = fileURLToPath(new URL(name, import.meta.url))
+  const child = spawn(process.execPath, [file, ...words], {
+    stdio: ['ignore', 'ignore', 'inherit'],
+    env: { ...process.env, ...environment },
+  })
+  const [code] = (await once(child, 'exit')) as [number | null]
+  if (code !== 0) throw new Error(`${name} has failed`)
+}
+
+/** Builds it, unless the directory holds one. */
+export async function startLargeCluster(directory: string, size: Size): Promise<LargeCluster> {
+  if (!existsSync(directory)) {
+    const made = await runProgram(['init', '--example', '--dir', directory, ...loopbackNodes(3)])
+    if (made.code !== 0) throw new Error(`init failed:\n${made.stderr}`)
+    const NODE_OPTIONS = '--max-old-space-size=6144'
+    await runBeside('make-history.js', [directory, JSON.stringify(size)], { NODE_OPTIONS })
+  }
+  let notices = 0
+  const receiver = createServer((request, response) => {
+    notices += 1
+    request.resume().on('end', () => response.end())
+  }).listen(0, '127.0.0.1')
+  await once(receiver, 'listening')
+  await configure(directory, (receiver.address() as AddressInfo).port)
+  const turns = new TurnFile(path.join(directory, 'turns.txt'))
+  const running = await launch({
+    directory,
+    environment: {
+      ...turns.environment,
+      // One person sends all that is measured.
+      COUNTERSIGN_LIMITS_KEY_BYTES_PER_DAY: String(2 ** 40),
+      COUNTERSIGN_LIMITS_WATCHERS_MAX: String(2 * size.watchers),
+      // A node that has missed a snapshot has to fetch it.
+      COUNTERSIGN_RAFT_KEPT_ENTRIES: '0',
+    },
+    readyWithinMs: 600_000,
+  })
+  return {
+    ...{ running, size, turns, notices: () => notices },
+    async stop() {
+      await running.stop()
+      receiver.close()
+      turns.close()
+    },
+  }
+}
+
+async function configure(directory: string, port: number): Promise<void> {
+  const [secretFile, tokenFile] = ['webhook.secret', 'exporter.token']
+  for (const id of ['node-1', 'node-2', 'node-3']) {
+    const inFolder = (name: string): string => path.join(directory, 'nodes', id, name)
+    await writeFile(inFolder(secretFile), `whsec_${randomBytes(32).toString('base64')}`)
+    await writeFile(inFolder(tokenFile), exporterToken)
+    const config = {
+      ...(JSON.parse(await readFile(inFolder('node.json'), 'utf8')) as object),
+      webhooks: [{ url: `http://127.0.0.1:${String(port)}/`, secretFile }],
+      signals: [{ source: 'collector', secretFile: tokenFile }],
+    }
+    await writeFile(inFolder('node.json'), JSON.stringify(config, null, 2))
+  }
+}

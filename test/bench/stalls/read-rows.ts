@@ -1,0 +1,227 @@
+/** What reads, over gRPC and HTTP, each with the largest answer that it gives. */
+import { once } from 'node:events'
+import { readFile } from 'node:fs/promises'
+import path from 'node:path'
+import { Client, credentials } from '@grpc/grpc-js'
+import type { WatchEvent } from '../../../src/client/index.js'
+import { busyPath, largePath, largePrefix, oldPath, smallPath } from './large-state.js'
+import type { Row, Scene } from './scene.js'
+
+const times = (length: number, ask: (n: number) => Promise<unknown>): Promise<unknown> =>
+  Promise.all(Array.from({ length }, (_, n) => ask(n)))
+
+const changeOf = async (scene: Scene, at: string): Promise<string> =>
+  (await scene.client.get(at)).value.changeId
+
+async function incident(scene: Scene): Promise<string> {
+  const [newest] = (await scene.client.listIncidents({ limit: 1 })).value
+  if (newest === undefined) throw new Error('there is no incident: run the rollbacks first')
+  return newest.changeId
+}
+
+/** From the beginning of the log, until `isEnough`. */
+async function replay(
+  scene: Scene,
+  prefix: string,
+  isEnough: (event: WatchEvent, count: number) => boolean,
+): Promise<void> {
+  let count = 0
+  for await (const event of scene.connect().watch({ prefix, afterRevision: 1 })) {
+    if (event.kind === 'batch') count += 1
+    if (event.kind === 'snapshot' || isEnough(event, count)) return
+  }
+}
+
+async function proving(scene: Scene) {
+  const genesis = await readFile(path.join(scene.cluster.running.file.directory, 'genesis.json'))
+  return scene.connect({ trust: { genesis } })
+}
+
+/** Waits for the first answer. `request` is protobuf. */
+async function standardCall(scene: Scene, method: string, request = Buffer.alloc(0)) {
+  const tls = credentials.createSsl(Buffer.from(scene.cluster.running.file.ca))
+  // TLS takes no address for the name of a server.
+  const name = { 'grpc.ssl_target_name_override': `${scene.leader.id}.node` }
+  const client = new Client(scene.leader.client, tls, name)
+  const asIs = (bytes: Buffer): Buffer => bytes
+  const call = client.makeBidiStreamRequest(method, asIs, asIs)
+  try {
+    await once(call.end(request), 'data')
+  } finally {
+    call.on('error', () => undefined).cancel()
+    client.close()
+  }
+}
+
+function rpc(method: string, what: string, run: Row['run']): Row {
+  return { name: `${method}: ${what}`, covers: [method], run }
+}
+
+export const rpcRows: readonly Row[] = [
+  rpc('Config.Get', 'a large value', ({ client }) => client.get(largePath(20))),
+  {
+    name: 'Config.Get: 100 large values at once',
+    covers: ['Calls.Stream', 'api'],
+    run: ({ client }) => times(100, (n) => client.get(largePath(n))),
+  },
+  rpc('Config.List', 'all small values', ({ client }) => client.list('/prod/teams/')),
+  rpc('Config.List', 'all large values', ({ client }) => client.list(largePrefix)),
+  rpc('Config.List', '20 services at once', (scene) =>
+    times(20, (n) => scene.connect().list(`/prod/teams/t${String(n % 10)}/`)),
+  ),
+  rpc('Config.List', 'old values, with proof', async (scene) =>
+    (await proving(scene)).list('/prod/old/'),
+  ),
+  rpc('Config.History', 'a busy path', ({ client }) => client.history(busyPath)),
+  rpc('Config.History', 'a large value', ({ client }) => client.history(largePath(0))),
+  rpc('Config.Watch', 'old values, from the beginning', (scene) =>
+    replay(scene, '/prod/old/', (event, count) => event.kind === 'progress' && count > 0),
+  ),
+  rpc('Config.Watch', 'large values, from the beginning', (scene) =>
+    replay(scene, largePrefix, (_event, count) => count >= scene.cluster.size.largeValues / 10),
+  ),
+  rpc('Config.Watch', 'everything, from the beginning', (scene) =>
+    replay(scene, '/prod/', (_event, count) => count >= 2000),
+  ),
+  rpc('Changes.Get', 'of 200 values, and of ten large ones', async (scene) => {
+    for (const at of [smallPath(1000), largePath(0)]) {
+      await scene.client.getChange(await changeOf(scene, at))
+    }
+  }),
+  rpc('Changes.List', 'the newest 10,000', ({ client }) => client.listChanges({ limit: 10_000 })),
+  rpc('Changes.List', 'filters that match few', async ({ client }) => {
+    await client.listChanges({ prefix: oldPath })
+    await client.listChanges({ author: 'carol' })
+    await client.listChanges({ states: ['EXPIRED'] })
+    await client.listChanges({ idPrefix: 'abcd' })
+  }),
+  rpc('Changes.List', 'of large values', ({ client }) =>
+    client.listChanges({ prefix: largePrefix }),
+  ),
+  rpc('Audit.GetReceipt', 'old and large changes, with lineage', async (scene) => {
+    for (const at of [oldPath, smallPath(1000), largePath(20)]) {
+      await scene.client.receipt(await changeOf(scene, at), { lineage: true })
+    }
+  }),
+  {
+    name: 'Audit.GetCheckpoint: with a proof of consistency',
+    covers: ['Audit.GetCheckpoint', 'certification'],
+    run: ({ client, leader }) => client.checkpoint(leader.client, { known: 3 }),
+  },
+  rpc('Incidents.List', 'all', ({ client }) => client.listIncidents()),
+  rpc('Incidents.Get', 'one', async (scene) => scene.client.getIncident(await incident(scene))),
+  rpc('Signals.List', 'with samples', ({ client, leader }) =>
+    client.signals(leader.client, { name: 'errors', samples: 720 }),
+  ),
+  rpc('Cluster.Status', 'of the leader', ({ client, leader }) => client.status(leader.client)),
+  rpc('Cluster.GetHealing', 'all', ({ client }) => client.getHealing()),
+  ...['Check', 'List', 'Watch'].map((method) =>
+    rpc(`Health.${method}`, 'of the server', (scene) =>
+      standardCall(scene, `/grpc.health.v1.Health/${method}`),
+    ),
+  ),
+  rpc('ServerReflection.ServerReflectionInfo', 'the services', (scene) => {
+    const listServices = Buffer.from([0x3a, 0])
+    const method = '/grpc.reflection.v1.ServerReflection/ServerReflectionInfo'
+    return standardCall(scene, method, listServices)
+  }),
+]
+
+type Address = string | ((scene: Scene) => Promise<string>)
+
+/** Without an address the route itself is asked for. */
+function route(pattern: string, what = '', ...addresses: readonly Address[]): Row {
+  return {
+    name: `GET ${pattern}${what && `: ${what}`}`,
+    covers: [`GET ${pattern}`],
+    run: async (scene) => {
+      for (const address of addresses.length > 0 ? addresses : [pattern]) {
+        await scene.get(typeof address === 'string' ? address : await address(scene))
+      }
+    },
+  }
+}
+
+/** Reads events until so many characters have come. */
+async function events(scene: Scene, address: string, length: number): Promise<void> {
+  const { body } = await scene.fetch(address, {
+    headers: { accept: 'text/event-stream' },
+    signal: AbortSignal.timeout(120_000),
+  })
+  let read = 0
+  for await (const part of body ?? []) {
+    read += (part as Uint8Array).length
+    if (read >= length) return
+  }
+  throw new Error(`the events of ${address} have ended early`)
+}
+
+const ofChange = (start: string, at: string) => async (scene: Scene) =>
+  `${start}/${await changeOf(scene, at)}`
+const tiles = ['tile/0/000', 'tile/entries/000', 'tile/entries/001']
+
+export const routeRows: readonly Row[] = [
+  ...['/', '/verify', '/healthz', '/readyz', '/status', '/genesis'].map((one) => route(one)),
+  route('/page/*', 'the script', '/page/main.js'),
+  { ...route('/metrics'), covers: ['GET /metrics', 'status'] },
+  route('/config/*', 'a large value', `/config${largePath(30)}`),
+  route('/config/*', 'large values', `/config${largePrefix}`),
+  route('/config/*', 'small values', '/config/prod/teams/'),
+  {
+    name: 'GET /config/*: large values, 20 readers at once',
+    covers: [],
+    run: (scene) => times(20, () => scene.get(`/config${largePrefix}`)),
+  },
+  {
+    name: 'GET /config/*: events, from the beginning',
+    covers: [],
+    run: async (scene) => {
+      await events(scene, '/config/prod/teams/?since=1', 500_000)
+      await events(scene, `/config${largePrefix}?since=1`, 1_000_000)
+    },
+  },
+  {
+    name: 'GET /events: the live view',
+    covers: ['GET /events'],
+    run: (scene) => events(scene, '/events', 1000),
+  },
+  route('/values', 'folders', '/values', '/values?prefix=/prod/teams/&limit=200'),
+  route('/values', 'large values', `/values?prefix=${largePrefix}&limit=200`),
+  route('/values', 'searches', '/values?q=nowhere', '/values?q=nowhere&in=values'),
+  route('/values/current', 'a large value', `/values/current?path=${largePath(40)}`),
+  route(
+    '/values/history',
+    'a busy path, and a large value',
+    ...[busyPath, largePath(0)].map((at) => `/values/history?path=${at}&limit=100`),
+  ),
+  route('/changes', 'a page', '/changes?limit=200'),
+  route('/changes', 'of large values', `/changes?limit=200&prefix=${largePrefix}`),
+  route(
+    '/changes',
+    'filters that match few',
+    ...[`prefix=${oldPath}`, 'author=carol', 'state=expired', 'id=abcd'].map(
+      (q) => `/changes?${q}`,
+    ),
+  ),
+  route(
+    '/changes/:changeId',
+    'of 200 values, and of ten large ones',
+    ...[smallPath(1000), largePath(0)].map((at) => ofChange('/changes', at)),
+  ),
+  route('/search', 'a word', '/search?q=nowhere', '/search?q=set&limit=200&order=decided'),
+  route('/search', 'of large values', `/search?prefix=${largePrefix}&limit=200`),
+  route('/waiting', 'for one person', '/waiting?person=bob&limit=200'),
+  route('/rollbacks', 'all, and of a path', '/rollbacks', `/rollbacks?path=${oldPath}`),
+  route('/deployments'),
+  route('/incidents'),
+  route('/incidents/:changeId', 'one', async (scene) => `/incidents/${await incident(scene)}`),
+  route(
+    '/incidents/:changeId/signals',
+    'of one',
+    async (scene) => `/incidents/${await incident(scene)}/signals`,
+  ),
+  route('/receipts/:changeId', 'of ten large values', ofChange('/receipts', largePath(50))),
+  route('/tlog/checkpoint'),
+  route('/tlog/*', 'tiles and bundles', ...tiles.map((tile) => `/tlog/${tile}`)),
+  route('/tlog/witnessed/*', 'the same', ...tiles.map((tile) => `/tlog/witnessed/${tile}`)),
+]

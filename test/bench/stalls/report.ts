@@ -1,0 +1,140 @@
+/** `npm run bench -- --stalls`: the longest turn that each request and job causes in a large cluster. */
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { governance, watchedPrefix } from './change-rows.js'
+import { progress, type BenchFlags } from '../command-line.js'
+import { cores } from '../cost.js'
+import { startLargeCluster } from './large-cluster.js'
+import { sizes } from './large-state.js'
+import { readPeople } from './people.js'
+import { notMeasured, rows } from './rows.js'
+import { Scene, type Row } from './scene.js'
+import type { Longest } from '../../../cluster/turn-file.js'
+
+const goalMs = 50
+const watchersOfClient = 100
+
+interface Figures extends Longest {
+  readonly name: string
+  /** Terms that began without being asked for. */
+  readonly elections: number
+  readonly failure?: string
+}
+
+/** Resolves to the exit status: 1 when a row could not do its work, 2 for a wrong use, else 0. */
+export async function runStalls(flags: BenchFlags): Promise<number> {
+  const words = (flags.only ?? '').toLowerCase().split(',')
+  const chosen = rows.filter(({ name }) => words.some((word) => name.toLowerCase().includes(word)))
+  if (chosen.length === 0) {
+    console.error(
+      'Usage: npm run bench -- --stalls [--quick] [--only WORD,...] [--dir DIR] [--json]',
+    )
+    return 2
+  }
+  const size = flags.quick === true ? sizes.quick : sizes.full
+  const print = flags.json === true ? () => undefined : console.log
+  const folder = await mkdtemp(path.join(tmpdir(), 'countersign-stalls-'))
+  const figures: Figures[] = []
+  try {
+    const directory = path.resolve(flags.dir ?? path.join(folder, 'cluster'))
+    const cluster = await startLargeCluster(directory, size)
+    const scene = new Scene(cluster, await readPeople(directory, cluster.running.file.clusterId))
+    try {
+      print(`${String(cores)} cores, Node ${process.version}; ${JSON.stringify(size)}\n`)
+      print(line('longest turn of any node, ms', 'processor', 'wall', 'elections'))
+      for (const row of [firstStart, watchers, ...chosen]) {
+        progress(row.name)
+        const measured = await measure(scene, row)
+        figures.push(measured)
+        progress('')
+        print(lineOf(measured))
+      }
+    } finally {
+      scene.close()
+      await cluster.stop()
+    }
+  } finally {
+    await rm(folder, { recursive: true, force: true })
+  }
+  if (flags.json === true) console.log(JSON.stringify({ cores, size, goalMs, figures }))
+  print(summaryOf(figures))
+  return figures.some(({ failure }) => failure !== undefined) ? 1 : 0
+}
+
+const firstStart: Row = {
+  name: 'first changes after a start: a policy and two signals',
+  covers: [],
+  run: async (scene) => {
+    const { value: signals } = await scene.client.list('/sys/signals/')
+    if (signals.length === 0) await scene.carry(governance)
+  },
+}
+
+/** They stay until the clients are closed. */
+const watchers: Row = {
+  name: 'all watchers connect',
+  covers: [],
+  run: async (scene) => {
+    for (let first = 0; first < scene.cluster.size.watchers; first += watchersOfClient) {
+      const client = scene.connect()
+      const started = Array.from({ length: watchersOfClient }, async (_, n) => {
+        const reader = { unit: `unit-${String(first + n)}`, labels: [] }
+        const events = client.watch({ prefix: watchedPrefix, reader })
+        await events.next()
+        void drain(events)
+      })
+      await Promise.all(started)
+    }
+  },
+}
+
+async function drain(events: AsyncIterable<unknown>): Promise<void> {
+  try {
+    for await (const _event of events) continue
+  } catch {
+    // Its client was closed.
+  }
+}
+
+async function measure(scene: Scene, row: Row): Promise<Figures> {
+  const { turns, running } = scene.cluster
+  const termNow = async (): Promise<number> =>
+    running.nodes.filter(({ isRunning }) => isRunning).length > 1 ? scene.findLeader() : 0
+  let term = await termNow()
+  let failure: string | undefined
+  try {
+    if (row.before !== undefined) {
+      await row.before(scene)
+      await turns.takeWhenQuiet()
+      term = await termNow()
+    }
+    turns.take()
+    await row.run(scene)
+  } catch (thrown) {
+    failure = thrown instanceof Error ? thrown.message : String(thrown)
+  }
+  const longest = await turns.takeWhenQuiet()
+  const elections = Math.max(0, (await termNow()) - term - (row.elections ?? 0))
+  return { name: row.name, ...longest, elections, ...(failure !== undefined && { failure }) }
+}
+
+const line = (name: string, ...cells: readonly string[]): string =>
+  name.padEnd(66) + cells.map((cell) => cell.padStart(10)).join('')
+
+function lineOf({ name, processorMs, wallMs, elections, failure }: Figures): string {
+  const cells = line(name, processorMs.toFixed(0), wallMs.toFixed(0), String(elections))
+  const verdict = processorMs > goalMs ? '  over' : ''
+  return cells + verdict + (failure === undefined ? '' : `\n  failed: ${failure}`)
+}
+
+function summaryOf(figures: readonly Figures[]): string {
+  const over = figures.filter(({ processorMs }) => processorMs > goalMs).length
+  const elections = figures.reduce((sum, row) => sum + row.elections, 0)
+  return [
+    `\nGoal: no turn over ${String(goalMs)} ms, and no election. ` +
+      `Over: ${String(over)} of ${String(figures.length)}. Elections: ${String(elections)}.`,
+    'Wall time also counts the time in which the machine ran something else. 0: under 2 ms.',
+    ...Object.entries(notMeasured).map(([name, why]) => `Not measured: ${name} ${why}.`),
+  ].join('\n')
+}

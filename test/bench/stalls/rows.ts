@@ -1,0 +1,16 @@
+/** All that is measured, in the order in which it runs. complete.test.ts fails when a node does something else. */
+import { changeRows } from './change-rows.js'
+import { jobRows } from './job-rows.js'
+import { routeRows, rpcRows } from './read-rows.js'
+import type { Row } from './scene.js'
+
+export const rows: readonly Row[] = [...changeRows, ...rpcRows, ...routeRows, ...jobRows]
+
+/** What no row calls, and why its time does not depend on the size of the state. */
+export const notMeasured: Readonly<Record<string, string>> = {
+  'Peer.ShowRestore': 'checks one signed document, and needs a restored cluster',
+  replacedNodes: 'sends that document',
+  'GET /tlog/witnessed/checkpoint': 'returns one note from memory, and needs a witness',
+  setBackRecord: 'writes one small file when a member comes back on an older disk',
+  tracing: 'is off unless a collector is configured, and works by the request',
+}

@@ -1,0 +1,184 @@
+/** What the rows of the benchmark act with: clients, people, and the steps that many of them share. */
+import { randomBytes } from 'node:crypto'
+import { setTimeout as delay } from 'node:timers/promises'
+import type { ClusterNode } from '../../../cluster/cluster-file.js'
+import { CountersignError } from '../../../src/base/errors.js'
+import {
+  composeAction,
+  composeDecision,
+  composePropose,
+  connect,
+  sign,
+  type ConnectOptions,
+  type CountersignClient,
+  type ProposeInput,
+  type SignedMessage,
+} from '../../../src/client/index.js'
+import type { StatusView } from '../../../src/server/admin/status-view.js'
+import type { Json } from '../../../src/signing/index.js'
+import type { BenchPeople, BenchPerson } from '../bench-cluster.js'
+import type { LargeCluster } from './large-cluster.js'
+
+/** One line of the table. */
+export interface Row {
+  readonly name: string
+  /** The RPCs (`Config.List`), routes (`GET /values`) and jobs that it makes a node do. */
+  readonly covers: readonly string[]
+  /** That it asks for; absent: none. */
+  readonly elections?: number
+  /** Not measured. */
+  readonly before?: (scene: Scene) => Promise<unknown>
+  /** Rejects when the node has not done the work. */
+  readonly run: (scene: Scene) => Promise<unknown>
+}
+
+export type Values = Readonly<Record<string, Json>>
+type Terms = Partial<Pick<ProposeInput, 'activate' | 'stages' | 'rationale'>>
+
+const patienceMs = 600_000
+
+export const fresh = (prefix = '/prod/fresh/'): string => prefix + randomBytes(6).toString('hex')
+
+export async function until(what: string, holds: () => Promise<boolean> | boolean): Promise<void> {
+  const deadline = performance.now() + patienceMs
+  while (!(await holds())) {
+    if (performance.now() > deadline) throw new Error(`waited in vain until ${what}`)
+    await delay(100)
+  }
+}
+
+export class Scene {
+  readonly cluster: LargeCluster
+  readonly people: BenchPeople
+  readonly client: CountersignClient
+  /** The change that a row's `before` has prepared. */
+  changeId = ''
+  /** Requests go there: a stall of the leader is the one that does harm. */
+  leader: ClusterNode
+  readonly #clients: CountersignClient[] = []
+
+  constructor(cluster: LargeCluster, people: BenchPeople) {
+    this.cluster = cluster
+    this.people = people
+    this.leader = cluster.running.file.nodes[0] as ClusterNode
+    this.client = this.connect({ addresses: this.nodes.map(({ client }) => client) })
+  }
+
+  get nodes(): readonly ClusterNode[] {
+    return this.cluster.running.file.nodes
+  }
+
+  get follower(): ClusterNode {
+    return this.nodes.findLast(({ id }) => id !== this.leader.id) as ClusterNode
+  }
+
+  /** To the leader, unless the options say otherwise. */
+  connect(options: Partial<ConnectOptions> = {}): CountersignClient {
+    const { ca } = this.cluster.running.file
+    const client = connect({ addresses: [this.leader.client], ca, deadlineMs: 120_000, ...options })
+    this.#clients.push(client)
+    return client
+  }
+
+  close(): void {
+    for (const client of this.#clients) client.close()
+  }
+
+  /** Returns its term. */
+  async findLeader(): Promise<number> {
+    let term = 0
+    await until('a node leads', async () => {
+      for (const node of this.nodes) {
+        const status = await this.status(node).catch(() => undefined)
+        if (status?.role !== 'leader' || !status.node.ready || status.term < term) continue
+        this.leader = node
+        term = status.term
+      }
+      return term > 0
+    })
+    return term
+  }
+
+  async fetch(route: string, how: RequestInit = {}, node = this.leader): Promise<Response> {
+    const response = await fetch(`http://${node.status}${route}`, how)
+    if (response.ok) return response
+    throw new Error(`${route}: ${String(response.status)} ${await response.text()}`)
+  }
+
+  async get(route: string, how: RequestInit = {}): Promise<string> {
+    return (await this.fetch(route, how)).text()
+  }
+
+  async status(node = this.leader): Promise<StatusView> {
+    return (await (await this.fetch('/status', {}, node)).json()) as StatusView
+  }
+
+  head(person: BenchPerson) {
+    const { clusterId, signers } = this.people
+    return { clusterId, person, keyId: signers[person].keyId }
+  }
+
+  async compose(values: Values, terms: Terms = {}): Promise<ReturnType<typeof composePropose>> {
+    const puts = Object.entries(values)
+    const base = await Promise.all(puts.map(([path]) => this.#baseOf(path)))
+    const ops = puts.map(([path, value]) => ({ action: 'put', path, value }) as const)
+    return composePropose({ ...this.head('alice'), title: 'Measured', ops, base, ...terms })
+  }
+
+  async proposal(values: Values, terms: Terms = {}): Promise<SignedMessage> {
+    return sign(await this.compose(values, terms), this.people.signers.alice)
+  }
+
+  async propose(values: Values, terms: Terms = {}): Promise<string> {
+    const { changeId = '' } = await this.client.propose(await this.proposal(values, terms))
+    this.changeId = changeId
+    return changeId
+  }
+
+  async change(asker: BenchPerson, changeId = this.changeId) {
+    return (await this.client.getChange(changeId, { asker })).value
+  }
+
+  async approve(changeId = this.changeId): Promise<void> {
+    for (const person of ['bob', 'carol'] as const) {
+      await until(`${person} has approved`, async () => {
+        const change = await this.change(person, changeId)
+        const decision = composeDecision({ ...this.head(person), decision: 'approve', change })
+        return this.client.decide(sign(decision, this.people.signers[person])).then(
+          () => true,
+          // The report has come meanwhile.
+          (thrown: unknown) => !expect(thrown, 'RISK_CHANGED'),
+        )
+      })
+    }
+  }
+
+  async carry(values: Values, terms: Terms = {}): Promise<void> {
+    await this.approve(await this.propose(values, terms))
+  }
+
+  async act(action: 'withdraw' | 'activate' | 'rollback', changeId = this.changeId): Promise<void> {
+    const change = await this.change('alice', changeId)
+    const composed = composeAction({ ...this.head('alice'), action, change })
+    await this.client[action](sign(composed, this.people.signers.alice))
+  }
+
+  async reported(changeId = this.changeId): Promise<void> {
+    const has = async () => (await this.change('bob', changeId)).reports.length > 0
+    await until('the change has its risk report', has)
+  }
+
+  async #baseOf(path: string): Promise<{ readonly path: string; readonly modRevision: number }> {
+    const modRevision = await this.client.get(path, { reader: 'tree' }).then(
+      ({ value }) => value.modRevision,
+      (thrown: unknown) => Number(!expect(thrown, 'UNKNOWN_PATH')),
+    )
+    return { path, modRevision }
+  }
+}
+
+/** Throws again what has another code. */
+export function expect(thrown: unknown, code: string): true {
+  if (thrown instanceof CountersignError && thrown.code === code) return true
+  throw thrown
+}

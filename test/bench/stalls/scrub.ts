@@ -1,0 +1,34 @@
+/** A whole scrub of a stopped node, which a running one begins only once a day: `node scrub.js NODE.JSON`. */
+import { systemClock } from '../../../src/node/clock.js'
+import { loadNodeConfig } from '../../../src/node/config/index.js'
+import { findSelf, readGenesis } from '../../../src/node/membership/identity.js'
+import { recoverNode } from '../../../src/node/recovery/recover-node.js'
+import { Scrub } from '../../../src/node/recovery/scrub.js'
+import { identityOf } from '../../../src/server/compose-parts.js'
+import { openStores } from '../../../src/storage/index.js'
+
+const config = await loadNodeConfig({ file: process.argv[2] ?? '', environment: {} })
+const { genesis, clusterId } = await readGenesis(config.genesisFile)
+const identity = identityOf({ clusterId, self: findSelf(genesis, config) })
+const { snapshots: snapshotStore, ...stores } = await openStores({
+  directory: config.dataDirectory,
+  identity,
+})
+const { machine } = await recoverNode({ genesis, clusterId, ...stores, snapshotStore })
+// The start is not what is measured.
+await new Promise((resolve) => setTimeout(resolve, 10))
+await import('../../../cluster/turn-probe.js')
+await new Promise<void>((resolve, reject) => {
+  const info = (...said: unknown[]): void => {
+    if (said.includes('audit log verified')) resolve()
+  }
+  new Scrub({
+    ...{ ...stores, snapshotStore, machine, isUnchecked: false, everyHours: 0 },
+    // Its pauses are cut short: what lies between two of them stays the same.
+    clock: { ...systemClock, after: (_ms, callback) => systemClock.after(1, callback) },
+    ...{ log: { info, error: reject }, failed: reject, leavesLost: reject },
+  }).now()
+})
+const { logStore, stateStore, auditLog, signedTrees } = stores
+for (const store of [snapshotStore, signedTrees, auditLog, stateStore, logStore])
+  await store.close()
