@@ -212,6 +212,12 @@ function checkOthers(context: ApplyContext, written: Written): void {
   const { state, reader } = context
   const overlapping = state.changeIndex.openOn(written.paths)
   const again = changesGovernance(kindWritten(written)) ? state.changeIndex.open : overlapping
+  // Paced work is broken off while it reads. It reads first, so that no attempt repeats the checks.
+  for (const changeId of again) {
+    const change = state.changes.get(changeId)
+    if (change !== undefined) reader.body(change)
+    state.decisionIndex.of(changeId)
+  }
   for (const changeId of [...again].sort(compareCodeUnits)) {
     const change = state.changes.get(changeId)
     if (change === undefined || !isOpen(change)) continue

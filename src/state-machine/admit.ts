@@ -21,7 +21,6 @@ import {
 } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import {
-  decodeDetached,
   detachedDigest,
   pae,
   sha256Hex,
@@ -33,6 +32,7 @@ import {
 } from '../signing/index.js'
 import type { ClusterConstants } from './apply-context.js'
 import type { Command } from './commands.js'
+import { decodePart } from './decode-part.js'
 import { refuse, type Refused } from './refused.js'
 import type { State } from './state/state.js'
 
@@ -252,7 +252,7 @@ function decodeParts(
     if (size !== 'any' && size !== part.length) {
       return refuseFor('BODY_INVALID', `The detached part ${digest} has not the signed size.`)
     }
-    const decoded = decodeDetached(part)
+    const { decoded } = decodePart(part)
     if (decoded.kind === 'refused') return decoded
     values.set(digest, decoded.value)
   }

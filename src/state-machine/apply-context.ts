@@ -26,13 +26,8 @@ import {
 } from '../approval/index.js'
 import type { Refusal } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
-import {
-  compareCodeUnits,
-  decodeDetached,
-  detachedDigest,
-  type Json,
-  type Verify,
-} from '../signing/index.js'
+import { compareCodeUnits, type Json, type Verify } from '../signing/index.js'
+import { decodePart } from './decode-part.js'
 import { isGoingOut, isOpen } from './state/change-index.js'
 import type { Parts } from './state/config-tree.js'
 import type { MachineEvent } from './events.js'
@@ -273,8 +268,8 @@ function scopeOf({ kind, ops }: ProposeBody): ChangeScope {
 export function partsOf(detached: readonly Uint8Array[]): Parts {
   const parts = new Map<Hex32, Json>()
   for (const bytes of detached) {
-    const decoded = decodeDetached(bytes)
-    if (decoded.kind === 'ok') parts.set(detachedDigest(bytes), decoded.value)
+    const { digest, decoded } = decodePart(bytes)
+    if (decoded.kind === 'ok') parts.set(digest, decoded.value)
   }
   return parts
 }

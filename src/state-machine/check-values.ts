@@ -17,8 +17,10 @@ import {
   type Work,
 } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
+import { encodeCanonical, sha256Hex, type Json } from '../signing/index.js'
 import { contentAfter, type Parts } from './state/config-tree.js'
 import type { EntryContent } from './events.js'
+import type { EntryRow } from './state/records.js'
 import type { State } from './state/state.js'
 
 /** What a path is about to hold; undefined: nothing. */
@@ -95,13 +97,17 @@ function checkSchemas(state: State, documents: readonly NamedSchema[], work: Wor
   }
   for (const [name, document] of documents) {
     const only = new Map([[name, document]])
+    const check = (path: Path, row: EntryRow | undefined): Refusal | null => {
+      // To pass by what is sealed or deleted costs time as well.
+      if (--work.left < 0) return tooMuchWork(path)
+      const fault = checkContent(only, path, row?.content, work)
+      return fault && standing(fault)
+    }
+    const digest = sha256Hex(encodeCanonical(document as unknown as Json))
     for (const glob of document.paths) {
-      for (const path of standingBelow(state, literalStartOf(glob))) {
-        // To pass by what is sealed or deleted costs time as well.
-        if (--work.left < 0) return tooMuchWork(path)
-        const fault = checkContent(only, path, state.entries.get(path)?.content, work)
-        if (fault !== null) return standing(fault)
-      }
+      const values = { name: digest, start: literalStartOf(glob) }
+      const fault = state.passedRanges.firstFault(values, work, check)
+      if (fault !== null) return fault
     }
   }
   return null
@@ -110,10 +116,6 @@ function checkSchemas(state: State, documents: readonly NamedSchema[], work: Wor
 function standing({ code, message, details }: Refusal): Refusal {
   const what = code === 'SCHEMA_INVALID' ? 'A value that stands there would fail: ' : ''
   return refusal(code, `${what}${message}`, details)
-}
-
-function standingBelow(state: State, start: string): Iterable<Path> {
-  return state.writeIndex.paths(start)
 }
 
 /** What every path begins with that the glob matches. */

@@ -4,11 +4,11 @@
  */
 import type { Refusal } from '../base/errors.js'
 import { refusal } from '../base/errors.js'
-import type { Hex16, Id, Ms, Path } from '../approval/index.js'
+import type { Id, Ms, Path } from '../approval/index.js'
 import { isFrozenBy, later, nextOpening } from '../approval/index.js'
 import { compareCodeUnits } from '../signing/index.js'
 import { checkAfterState, isRemoval, isWeakening, setsClock } from './after-state.js'
-import { lastWriter } from './state/config-tree.js'
+import { runningBakes, type RunningBake } from './running-bakes.js'
 import { evaluateApprovals, missingOf, riskTimeoutOf } from './counted-approvals.js'
 import type { ChangeRow } from './state/records.js'
 import type { ReadContext } from './apply-context.js'
@@ -109,19 +109,11 @@ export function bakedUntil(context: ReadContext, change: ChangeRow): Ms | 'unkno
 export function bakesUnder(
   { state, reader }: ReadContext,
   change: ChangeRow,
-): readonly { readonly change: Hex16; readonly path: Path; readonly until?: Ms }[] {
+): readonly RunningBake[] {
   if (change.kind === 'emergency' || isRemoval(state, reader.body(change))) return []
   // A rollback does not wait for the bake time of its target.
   const target = change.kind === 'rollback' ? reader.body(change).target?.changeId : undefined
-  return change.paths.flatMap((path) => {
-    const writer = lastWriter(state, path)
-    if (writer === target) return []
-    const { bake, paths = [] } = (writer && state.changes.get(writer)) || {}
-    // The freeze that detectors set because of a change is no part of it.
-    if (!writer || bake === undefined || !paths.includes(path)) return []
-    if (bake.until !== undefined && state.logTime >= bake.until) return []
-    return { change: writer, path, ...(bake.until === undefined ? {} : { until: bake.until }) }
-  })
+  return runningBakes(state, change).filter((bake) => bake.change !== target)
 }
 
 function approvalObstacle(context: ReadContext, change: ChangeRow): Refusal | null {

@@ -8,6 +8,7 @@ import type { Refusal } from '../base/errors.js'
 import type { Genesis, Hex32, Ms, Path, RecoverBody, Revision } from '../approval/index.js'
 import type { LeafDraft, MapProof } from '../audit/index.js'
 import { invariant } from '../base/invariant.js'
+import { unpaced } from '../base/pacing.js'
 import type { Json, Verify } from '../signing/index.js'
 import {
   auditFacts,
@@ -383,14 +384,14 @@ class ReplicatedMachine implements Machine {
       result = run(context)
       state.setMeta({ appliedIndex: index })
       // The entry may have raised the cluster to the feature level of the audit log.
-      drafts = isAudited
-        ? draftLeaves(context, command)
-        : beginLog(context, this.constants.clusterId)
+      drafts = unpaced(() =>
+        isAudited ? draftLeaves(context, command) : beginLog(context, this.constants.clusterId),
+      )
     } catch (thrown) {
-      state.journal.drop()
+      unpaced(() => state.journal.drop())
       throw thrown
     }
-    const committed = commitWithLeaves(this.constants, state, drafts, command)
+    const committed = unpaced(() => commitWithLeaves(this.constants, state, drafts, command))
     return { result, events: context.events, digest: state.journal.digest.hex(), ...committed }
   }
 
@@ -425,7 +426,7 @@ class ReplicatedMachine implements Machine {
     try {
       return look(context, this.run(context, command))
     } finally {
-      state.journal.drop()
+      unpaced(() => state.journal.drop())
     }
   }
 

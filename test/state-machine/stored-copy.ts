@@ -10,19 +10,28 @@ export interface StoredCopy {
   /** How many records this work reads from the store. */
   readsOf(work: () => unknown): number
   /** Takes all steps, and says how many records they read together and the most that one of them reads. */
-  take<T>(steps: Steps<T>): { readonly result: T; readonly all: number; readonly most: number }
+  take<T>(steps: Steps<T>): {
+    readonly result: T
+    readonly all: number
+    readonly most: number
+    readonly mostBytes: number
+  }
 }
 
-export async function storedCopyOf(world: World): Promise<StoredCopy> {
+export async function storedCopyOf(world: World, cacheShare = 1): Promise<StoredCopy> {
   const store = new MemoryStateDisk().open()
   const digest = world.machine.recomputeDigest()
   await replaceStore(store, [[...world.machine.records()]], { index: world.index, term: 1, digest })
   const stored = sourceIn(store)
   let reads = 0
+  let bytes = 0
   const get = (key: string): Uint8Array | undefined => {
+    const found = stored.get(key)
     // Pages of the indexes begin so; their number grows with the logarithm.
-    if (!key.startsWith('~')) reads += 1
-    return stored.get(key)
+    if (key.startsWith('~')) return found
+    reads += 1
+    bytes += found?.length ?? 0
+    return found
   }
   const readsOf = (work: () => unknown): number => {
     const before = reads
@@ -30,15 +39,21 @@ export async function storedCopyOf(world: World): Promise<StoredCopy> {
     return reads - before
   }
   return {
-    machine: openMachine(world.genesis, world.clusterId, { source: { ...stored, get }, digest })!,
+    machine: openMachine(world.genesis, world.clusterId, {
+      source: { ...stored, get },
+      digest,
+      cacheShare,
+    })!,
     readsOf,
     take(steps) {
       const before = reads
-      for (let most = 0; ;) {
-        const from = reads
+      let [most, mostBytes] = [0, 0]
+      for (;;) {
+        const from = { reads, bytes }
         const step = steps.next()
-        most = Math.max(most, reads - from)
-        if (step.done === true) return { result: step.value, all: reads - before, most }
+        most = Math.max(most, reads - from.reads)
+        mostBytes = Math.max(mostBytes, bytes - from.bytes)
+        if (step.done === true) return { result: step.value, all: reads - before, most, mostBytes }
       }
     },
   }

@@ -8,13 +8,7 @@ import { randomBytes } from 'node:crypto'
 import type { Logger } from 'pino'
 import { CountersignError } from '../../base/errors.js'
 import type { Turns } from '../../base/turns.js'
-import type {
-  ChangeView,
-  Command,
-  CommandResult,
-  Machine,
-  MachineEvent,
-} from '../../state-machine/index.js'
+import type { Command, CommandResult, Machine, MachineEvent } from '../../state-machine/index.js'
 import type { RiskReport, Subject } from '../../risk/index.js'
 import { encodeDetached, type Json, type Signer } from '../../signing/index.js'
 import { OwnService } from '../incidents/own-service.js'
@@ -27,7 +21,6 @@ const patienceMs = 100
 /** The loop of the node is shared: for each millisecond of analysis it has four for everything else. */
 const restPerWork = 4
 const riskLevel = 4
-const openMax = 10_000
 
 interface AnalyserOptions {
   readonly key: Signer
@@ -126,32 +119,24 @@ export class Analyser {
   }
 
   #wantOpenChanges(): void {
-    const states = ['OPEN', 'APPROVED'] as const
-    const { reads } = this.#options.machine
-    const open = reads.changes({ states, limit: openMax }).toReversed()
+    const open = this.#options.machine.reads.openChanges()
     for (const { changeId } of open) this.#want(changeId)
-    this.#again = new Set(
-      open.map(({ changeId }) => changeId).filter((id) => hasReport(reads.change(id))),
-    )
+    this.#again = new Set(open.filter(({ isRated }) => isRated).map(({ changeId }) => changeId))
   }
 
   /** Null when there is nothing to say, or nobody to say it. */
   async #reportOn(changeId: string): Promise<Command | null> {
     const { machine, key, log, assess, turns } = this.#options
     const person = this.#service.person()
-    const change = machine.reads.change(changeId)
-    const isOpen = change?.state === 'OPEN' || change?.state === 'APPROVED'
-    if (person === null || !isOpen) return null
+    const change = machine.reads.reported(changeId)
+    if (person === null || change === undefined) return null
     if (
       this.#service.isPending() &&
       !(await this.#send(changeId, this.#service.acknowledgement(person)))
     ) {
       return null
     }
-    const isAnalysed = change.reports.some(
-      ({ revision, envelope }) => revision === change.revision && envelope.keyId === key.keyId,
-    )
-    if (isAnalysed) return null
+    if (change.keyIds.includes(key.keyId)) return null
     try {
       const subject = await turns.run(machine.reads.subject(changeId))
       return subject === undefined ? null : this.#signed(person, change, await assess(subject))
@@ -200,8 +185,4 @@ export class Analyser {
       return false
     }
   }
-}
-
-function hasReport(change: ChangeView | undefined): boolean {
-  return change?.reports.some(({ revision }) => revision === change.revision) === true
 }

@@ -10,6 +10,8 @@
  */
 import { CountersignError } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
+import { paced } from '../../base/pacing.js'
+import type { Steps } from '../../base/steps.js'
 import {
   decodeConfiguration,
   type ConfigurationInForce,
@@ -72,6 +74,8 @@ export class ApplyLoop {
   readonly #ports: ApplyPorts
   readonly #writer: StateWriter
   #queue: Item[] = []
+  /** Of the first entry of the queue. */
+  #unfinished: { readonly command: Command; readonly attempts: Steps<Applied> } | null = null
   #isRunning = false
   #run: Promise<void> = Promise.resolve()
   #stopped = false
@@ -160,6 +164,7 @@ export class ApplyLoop {
     for (const item of queue) {
       if (item.kind !== 'entry') break
       yield item.entry
+      if (this.#unfinished !== null) break
       taken += 1
       bytes += item.entry.payload.byteLength
       if (taken === entriesMax || bytes >= batchBytesMax || clock.monotonicMs() >= untilMs) break
@@ -169,7 +174,6 @@ export class ApplyLoop {
 
   async #applyBatch(batch: Iterable<Entry>): Promise<void> {
     const { entryApplied, batchApplied } = this.#ports
-    const { machine, verify, commandIn } = this.#ports
     const writes: StateWrite[] = []
     const leaves: AuditLeaf[] = []
     let last: AppliedPoint | null = null
@@ -177,9 +181,9 @@ export class ApplyLoop {
     let bytes = 0
     for (const entry of batch) {
       const { index, term, payload } = entry
-      const command = entry.kind === 'command' ? commandIn(payload) : null
-      const applied =
-        command === null ? this.#skip(entry) : machine.apply({ index, term, command }, verify)
+      const outcome = this.#apply(entry)
+      if (outcome === null) continue
+      const { applied, command } = outcome
       for (const write of applied.writes) writes.push(write)
       leaves.push(...applied.leaves)
       last = { index, term, digest: applied.digest }
@@ -200,6 +204,19 @@ export class ApplyLoop {
     })
     await written
     await hasRoom
+  }
+
+  /** Null when the entry has more to read than fits into one turn: it stays in the queue, and begins the next batch. */
+  #apply(entry: Entry): { readonly applied: Applied; readonly command: Command | null } | null {
+    if (entry.kind !== 'command') return { applied: this.#skip(entry), command: null }
+    const { machine, verify, commandIn } = this.#ports
+    const { index, term, payload } = entry
+    const command = this.#unfinished?.command ?? commandIn(payload)
+    const attempts =
+      this.#unfinished?.attempts ?? paced(() => machine.apply({ index, term, command }, verify))
+    const attempt = attempts.next()
+    this.#unfinished = attempt.done === true ? null : { command, attempts }
+    return attempt.done === true ? { applied: attempt.value, command } : null
   }
 
   /** Resolves with the number of all leaves. */

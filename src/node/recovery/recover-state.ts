@@ -104,6 +104,7 @@ function openStored(options: RecoverStateOptions, digest: string): Opened | null
       machine.status()
       machine.audit()
       machine.membership()
+      machine.timedPending()
       return { machine, close }
     }
   } catch (thrown) {

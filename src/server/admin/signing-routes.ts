@@ -7,6 +7,7 @@ import type { FastifyInstance, FastifyRequest, RouteShorthandOptions } from 'fas
 import { limits, linesAt, type Group, type Id } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { Preview } from '../../client/index.js'
+import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
 import type { ConfigCallers } from '../../node/config/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
@@ -99,7 +100,8 @@ function* changeAnswer(
   asker: Id | undefined,
 ): Steps<Pick<ChangeAnswer, 'change' | 'groups'> & { readonly before: Encoded }> {
   const found = given.length === 32 ? [] : yield* candidatesFor(now, given)
-  const change = found.length > 1 ? undefined : now().change(found[0]?.changeId ?? given, asker)
+  const changeId = found[0]?.changeId ?? given
+  const change = found.length > 1 ? undefined : yield* paced(() => now().change(changeId, asker))
   if (change === undefined) throw unknownChange(given, found)
   const groups = groupsAround(now(), change, asker)
   const before = yield* entriesBefore(now, change)

@@ -17,7 +17,7 @@ import {
   type SignedMessage,
 } from '../../wire/index.js'
 import { isNoise, type NodeReads } from '../access/index.js'
-import { changesPage, readInTurns } from '../reading/index.js'
+import { changesPage, readInTurns, readPaced } from '../reading/index.js'
 import * as fields from './fields.js'
 import {
   IncomingRequest,
@@ -67,10 +67,11 @@ export function changesService(
     proposeStream: bidiStream(context, methods.proposeStream, (call) => {
       serveSubmitStream(call, { ...context, node })
     }),
-    get: unary(context, methods.get, async (request) => {
+    get: unary(context, methods.get, async (request, caller) => {
       const id = fields.changeId(request.changeId)
       const asker = fields.optionalId(request.asker, 'asker')
-      const { value, revision } = await reads.read(fields.consistency(request), (state) =>
+      const how = { consistency: fields.consistency(request), caller }
+      const { value, revision } = await readPaced(reads, how, (state: ConfigReads) =>
         state.change(id, asker),
       )
       if (value === undefined) {
@@ -94,9 +95,10 @@ export function changesService(
       const end = response.encode({ changes: [], revision, next })
       return joined([...value.map(({ part }) => part), end])
     }),
-    preview: unary(context, methods.preview, async (message) => {
+    preview: unary(context, methods.preview, async (message, caller) => {
       const command = commandOf(message, anyWord)
-      const { value, revision } = await reads.read('linearizable', (state) =>
+      const how = { consistency: 'linearizable', caller } as const
+      const { value, revision } = await readPaced(reads, how, (state: ConfigReads) =>
         state.preview(command),
       )
       // An analysis is work: it is done for those only who could propose this.

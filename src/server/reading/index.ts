@@ -1,3 +1,10 @@
 /** Answers that are too much work for one turn of the event loop (docs/performance.md#long-reads). */
 export { changesPage, entriesPage, incidentsPage, rowsOf, valueAt } from './lists.js'
-export { readForAll, readInTurns, readWhenDue, type Caller, type Reading } from './read-in-turns.js'
+export {
+  readForAll,
+  readInTurns,
+  readPaced,
+  readWhenDue,
+  type Caller,
+  type Reading,
+} from './read-in-turns.js'

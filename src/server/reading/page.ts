@@ -2,6 +2,7 @@
  * A page of a list that is gathered over several turns and is still that of one revision: the last. At the end it
  * reads again whatever was written in the meantime.
  */
+import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 
@@ -22,7 +23,7 @@ export interface PagePlan<Place extends string | number, Value, Item> {
   }
   /** Of something that was written meanwhile. Undefined: it does not belong to the list. */
   placeOf(name: string): Place | undefined
-  /** Undefined: it does not belong to the list. */
+  /** Undefined: it does not belong to the list. It is paced, so it may be broken off and called again. */
   read(name: string): Value | undefined
   /** A step of its own, because encoding a large value costs as much as reading it. */
   finish(value: Value): Finished<Item>
@@ -77,7 +78,8 @@ export function* pageOf<Place extends string | number, Value, Item>(
         upTo = portion.upTo
       } else if (slot.found === undefined) {
         const pauses = mayPause || slot.isRewritten !== true
-        const value = plan.read(slot.name)
+        const read = (): Value | undefined => plan.read(slot.name)
+        const value = pauses ? yield* written.across(paced(read)) : read()
         if (pauses) yield* written.pause(0)
         if (value === undefined) slots.splice(items.length, 1)
         else slot.found = plan.finish(value)
@@ -116,6 +118,14 @@ class Written {
     this.#mark = mark
     if (names === null) this.#names = null
     for (const name of names ?? []) this.#names?.add(name)
+  }
+
+  *across<T>(steps: Steps<T>): Steps<T> {
+    for (;;) {
+      const step = steps.next()
+      if (step.done === true) return step.value
+      yield* this.pause(step.value)
+    }
   }
 
   take(): ReadonlySet<string> | null {

@@ -1,5 +1,6 @@
 /** Runs the steps of a read on the budget that all work shares (base/turns.ts). */
 import { CountersignError } from '../../base/errors.js'
+import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
 import { turns } from '../../base/turns.js'
 import type { Consistency } from '../../node/ports/index.js'
@@ -42,6 +43,28 @@ export async function readWhenDue<Reads, T>(
   if (value !== null) return { value: value.found, revision }
   await turns.next()
   return source.read('local', query)
+}
+
+/**
+ * A read of one state that may need many rows, such as the view of a change. It is begun again in later turns until it
+ * has them all (base/pacing.ts), so `query` changes nothing outside of it.
+ */
+export async function readPaced<Reads, T>(
+  source: Source<Reads>,
+  { consistency, caller }: { readonly consistency: Consistency; readonly caller: Caller },
+  query: (reads: Reads) => T,
+): Promise<Read<T>> {
+  let now: Reads
+  const attempts = paced(() => query(now))
+  for (let how = consistency; ; how = 'local') {
+    const { value: attempt, revision } = await readWhenDue(source, how, (reads) => {
+      if (caller.isOver()) throw new CountersignError('CANCELLED', 'The caller has gone.')
+      now = reads
+      return attempts.next()
+    })
+    if (attempt.done === true) return { value: attempt.value, revision }
+    await turns.next()
+  }
 }
 
 /** For a read whose result many callers share, so that it goes on when one of them has gone. */

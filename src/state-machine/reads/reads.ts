@@ -37,6 +37,7 @@ import { previewOf, proposalIn, type Attempt } from './preview.js'
 import { latestRollbacks, type RollbackQuery, type RolledBack } from './rollbacks.js'
 import { searchChanges, type ChangeSearch, type FoundChanges } from './search.js'
 import { waitingChanges, type WaitingPage, type WaitingQuery } from './waiting.js'
+import { listOpen, reportedOn, type OpenListed, type Reported } from '../risk/reported.js'
 import { gatherSubject, proposalOf } from '../risk/subject.js'
 import { entryFor, leavingPaths, rolloutOfWrite, runningRollouts } from '../stages/view.js'
 import { listChanges, scanChanges, type ChangeQuery, type ScannedChanges } from './change-lists.js'
@@ -114,6 +115,10 @@ export interface MachineReads {
   preview(command: Command): PreviewView
   /** The refusal of this command, with what helps its sender. */
   explained(command: Command, refusal: Refusal): Refusal
+  /** Open changes, the oldest first. */
+  openChanges(): readonly OpenListed[]
+  /** Undefined unless the change is open. */
+  reported(changeId: Hex16): Reported | undefined
   /** What analyses are given of a change. Undefined when all of it is sealed, or a snapshot replaces the state. */
   subject(changeId: Hex16): Steps<Subject | undefined>
   /** The same of a change that somebody may propose; undefined for another message. */
@@ -170,6 +175,8 @@ export function createReads(sight: () => ReadContext, attempt: Attempt): Machine
     incident: (changeId) => incidentOf(sight(), changeId),
     preview: (command) => previewOf(sight(), command, attempt),
     explained: (command, refusal) => explainRefusal(sight(), command, refusal),
+    openChanges: () => listOpen(sight().state),
+    reported: (changeId) => reportedOn(sight().state, changeId),
     subject: (changeId) =>
       gatherSubject(sight, (context) => {
         const change = context.state.changes.get(changeId)

@@ -11,6 +11,7 @@ import {
   type Id,
   type Op,
 } from '../../approval/index.js'
+import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
 import { configurationOf, type Edit, type Plan, type Subject } from '../../risk/index.js'
 import type { ReadContext } from '../apply-context.js'
@@ -45,8 +46,7 @@ export function* gatherSubject(
   sight: () => ReadContext,
   find: (context: ReadContext) => Proposal | undefined,
 ): Steps<Subject | undefined> {
-  const context = sight()
-  const proposal = find(context)
+  const [context, proposal] = yield* paced(() => [sight(), find(sight())] as const)
   if (proposal === undefined) return undefined
   const steps = subjectOf(context, proposal)
   while (sight().state === context.state) {

@@ -43,9 +43,14 @@ export class ChangeIndex {
   /** `moving`: the rows that are there already and that it is about. */
   constructor(table: Table<ChangeRow>, moving: readonly ChangeRow[]) {
     for (const row of moving) this.add(row)
+    for (const row of moving.filter(isOpen)) this.watch(row)
     table.listen((_id, before, after) => {
       if (before !== undefined) this.remove(before)
       if (after !== undefined) this.add(after)
+      const [was, is] = [before, after].map((row) => (row && isOpen(row) ? row : undefined))
+      if (was?.paths === is?.paths && was?.asserted === is?.asserted) return
+      if (was !== undefined) this.unwatch(was)
+      if (is !== undefined) this.watch(is)
     })
   }
 
@@ -67,6 +72,9 @@ export class ChangeIndex {
     this.open.add(row.changeId)
     if (row.state === 'APPROVED') this.approved.add(row.changeId)
     this.openByAuthor.set(row.author, this.openedBy(row.author) + 1)
+  }
+
+  private watch(row: ChangeRow): void {
     for (const path of watchedPaths(row)) {
       const ids = this.openByPath.get(path)
       if (ids === undefined) this.openByPath.set(path, new Set([row.changeId]))
@@ -83,6 +91,9 @@ export class ChangeIndex {
     const left = this.openedBy(row.author) - 1
     if (left === 0) this.openByAuthor.delete(row.author)
     else this.openByAuthor.set(row.author, left)
+  }
+
+  private unwatch(row: ChangeRow): void {
     for (const path of watchedPaths(row)) {
       const ids = this.openByPath.get(path)
       ids?.delete(row.changeId)

@@ -3,6 +3,7 @@ import type { ChangeKind, Hex16, Hex32, Op } from '../../approval/index.js'
 import { invariant } from '../../base/invariant.js'
 import type { Json } from '../../signing/index.js'
 import type { EntryContent, WrittenPath } from '../events.js'
+import { encodeAhead } from './content-rows.js'
 import { writeRowId } from './records.js'
 import type { State } from './state.js'
 
@@ -47,6 +48,7 @@ export function writeOp(
   const { content, index, at, changeId } = written
   const { path } = op
   const before = state.entries.get(path)
+  encodeAhead(content)
   const createRevision = before?.createRevision ?? index
   if (content === undefined) state.entries.delete(path)
   else {

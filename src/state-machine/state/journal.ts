@@ -32,6 +32,11 @@ export class Journal {
     this.listener = listener
   }
 
+  /** Whether a draft is under way. */
+  get isOpen(): boolean {
+    return this.open
+  }
+
   begin(): void {
     this.shelf.requireSound()
     invariant(!this.open, 'A draft of the state is begun while another one is open.')

@@ -11,16 +11,19 @@ import {
   ChangeIndex,
   DecisionIndex,
   IncidentIndex,
+  isOpen,
   RowsByChange,
   StageIndex,
 } from './change-index.js'
 import { ChangeList } from './change-list.js'
+import { encodeContentRow } from './content-rows.js'
 import type { Activation } from '../events.js'
 import { byChange, byNotAfter, bySubject } from './filing.js'
 import { GovernanceIndex } from './governance-index.js'
 import { GuardedMap } from './guarded-map.js'
 import { encodeHead, type Head } from './head.js'
 import { Journal } from './journal.js'
+import { PassedRanges } from './passed-ranges.js'
 import {
   signedRows,
   treeRowId,
@@ -102,6 +105,7 @@ export class State {
   readonly incidentIndex: IncidentIndex
   readonly seenIndex: SeenIndex
   readonly writeIndex: WriteIndex
+  readonly passedRanges: PassedRanges
 
   private readonly allTables: Table<never>[] = []
   private stateMap: GuardedMap | null = null
@@ -126,13 +130,15 @@ export class State {
       return made
     }
     this.meta = table('meta')
-    this.entries = table('entry', { cacheBytes: 4 * mebibyte })
-    this.writes = table('write')
+    this.entries = table('entry', { cacheBytes: 4 * mebibyte, encode: encodeContentRow })
+    this.writes = table('write', { encode: encodeContentRow })
     this.activations = table('activation', { cacheBytes: 2 * mebibyte })
     this.changes = table('change', {
       filing: byChange('c'),
       cacheBytes: 2 * mebibyte,
       isReadSoon: true,
+      // Each Tick looks at them.
+      isResident: isOpen,
     })
     this.revisions = table('revision', signed('r'))
     this.decisions = table('decision', signed('d'))
@@ -176,6 +182,7 @@ export class State {
     this.incidentIndex = new IncidentIndex(this.detections, this.changes, catalogue)
     this.seenIndex = new SeenIndex(this.seen, catalogue)
     this.writeIndex = new WriteIndex(this.entries, this.writes, this.activations)
+    this.passedRanges = new PassedRanges(this.entries)
 
     if (head === null) return
     journal.digest.startFrom(head.digest)

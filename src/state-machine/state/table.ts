@@ -8,6 +8,7 @@
 import type { Hex32 } from '../../approval/index.js'
 import { recordHashHex } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { keptResult, spend } from '../../base/pacing.js'
 import { encodeCanonical, type Json } from '../../signing/index.js'
 import { Cache } from './cache.js'
 import type { Catalogue, Listed } from './catalogue.js'
@@ -33,6 +34,10 @@ export interface TableParts {
 
 export interface TableOptions<Row> {
   readonly codec?: RowCodec<Row>
+  /** A faster way to the canonical JSON of a row. */
+  readonly encode?: (row: Row) => Uint8Array
+  /** Such rows stay in memory once they were read or written. */
+  readonly isResident?: (row: Row) => boolean
   readonly filing?: Filing<Row>
   /** Of rows as they are stored; decoded they take about three times as much. */
   readonly cacheBytes?: number
@@ -51,6 +56,8 @@ interface Held<Row> {
 }
 
 const usualCacheBytes = 1024 * 1024
+/** To find a row in the store and to check it takes as long as to parse so many bytes. */
+const lookupBytes = 4096
 
 export class Table<Row extends object> {
   readonly name: string
@@ -63,6 +70,9 @@ export class Table<Row extends object> {
   private readonly isDeletedUnread: boolean
   private readonly isReadSoon: boolean
   private readonly cache: Cache<string, Held<Row>>
+  private readonly encodeRow: TableOptions<Row>['encode']
+  private readonly isResident: TableOptions<Row>['isResident']
+  private readonly resident = new Map<string, Held<Row>>()
   private readonly listeners: RowListener<Row>[] = []
 
   constructor(name: string, parts: TableParts, options: TableOptions<Row> = {}) {
@@ -72,6 +82,8 @@ export class Table<Row extends object> {
     this.shelf = parts.shelf
     this.confirm = parts.confirm
     this.codec = options.codec
+    this.encodeRow = options.encode
+    this.isResident = options.isResident
     this.filing = options.filing ?? byId(name)
     this.isDeletedUnread = options.isDeletedUnread ?? false
     this.isReadSoon = options.isReadSoon ?? false
@@ -211,6 +223,7 @@ export class Table<Row extends object> {
     const after = this.cache.unsaved(id)
     if (after === undefined ? before === undefined : after.row === before?.row) {
       if (before !== undefined) this.cache.change(id, before)
+      this.reside(id, before)
       return undefined
     }
     const key = this.keyOf(id)
@@ -230,7 +243,7 @@ export class Table<Row extends object> {
   private readonly idOf = ({ key }: Listed): string => this.filing.idOf(key) as string
 
   private held(id: string): Held<Row> | undefined {
-    return this.cache.get(id) ?? this.listed(id)
+    return this.resident.get(id) ?? this.cache.get(id) ?? this.listed(id)
   }
 
   private listed(id: string): Held<Row> | undefined {
@@ -245,12 +258,30 @@ export class Table<Row extends object> {
 
   private rowIn(id: string, held: Held<Row> | undefined): Row | undefined {
     if (held === undefined) return undefined
-    if (held.row === undefined) {
-      held.row = this.read(id, held)
-      this.cache.add(id, held)
-    }
+    if (held.row === undefined) this.fetch(id, held)
     if (held.row instanceof Uint8Array) held.row = this.decode(this.keyOf(id), held.row)
     return held.row
+  }
+
+  /** Paced work may be broken off here. Its next attempt does not read the row again, unless it has changed. */
+  private fetch(id: string, held: Held<Row>): void {
+    const key = this.keyOf(id)
+    const kept = keptResult(key) as Held<Row> | undefined
+    if (kept?.hash.startsWith(held.hash) === true) {
+      Object.assign(held, kept)
+      return
+    }
+    held.row = this.decode(key, this.read(id, held))
+    this.cache.add(id, held)
+    this.reside(id, held)
+    spend(key, lookupBytes + held.bytes, held)
+  }
+
+  private reside(id: string, held: Held<Row> | undefined): void {
+    if (this.isResident === undefined) return
+    const isDecoded = held?.row !== undefined && !(held.row instanceof Uint8Array)
+    if (isDecoded && this.isResident(held.row as Row)) this.resident.set(id, held)
+    else this.resident.delete(id)
   }
 
   /** Completes the hash and the size of `held`. */
@@ -277,6 +308,7 @@ export class Table<Row extends object> {
       // Its checksum follows when it is saved: some rows change with every entry.
       if (before === undefined) this.list(id, '')
     }
+    this.reside(id, after)
     if (!isHeard) return
     const is = this.rowIn(id, after)
     for (const listener of this.listeners) listener(id, was, is)
@@ -287,6 +319,7 @@ export class Table<Row extends object> {
   }
 
   private encode(row: Row): Uint8Array {
+    if (this.encodeRow !== undefined) return this.encodeRow(row)
     return encodeCanonical(this.codec?.encode(row) ?? (row as unknown as Json))
   }
 

@@ -1,5 +1,6 @@
 /** Applying a backlog and installing a snapshot give up their turn. Time is made up, and work is counted. */
 import t from 'tap'
+import { attemptBytesMax, spend } from '../../../src/base/pacing.js'
 import { Turns } from '../../../src/base/turns.js'
 import { ApplyLoop } from '../../../src/node/engine/apply-loop.js'
 import { replaceStore } from '../../../src/node/recovery/fill-store.js'
@@ -15,13 +16,16 @@ import { recorded } from '../recovery/histories.js'
 const { genesis, clusterId } = recorded('level-9.ndjson')
 
 /** The sizes of the batches in which a backlog of 100 entries is applied. */
-async function batchesOf(each: { readonly ms: number; readonly bytes: number }): Promise<number[]> {
-  const machine = createMachine(genesis, clusterId)
+async function batchesOf(
+  each: { readonly ms: number; readonly bytes: number },
+  machine = createMachine(genesis, clusterId),
+  kind: Entry['kind'] = 'noop',
+): Promise<number[]> {
   const auditLog = new MemoryAuditLogDisk().open()
   await auditLog.startAt({ size: 0, frontier: [] })
   const snapshotStore = await new MemorySnapshotDisk(clusterId).open()
   const entries = Array.from({ length: 100 }, (_, at): Entry => ({
-    ...{ index: logIndex(at + 1), term: term(1), kind: 'noop' },
+    ...{ index: logIndex(at + 1), term: term(1), kind },
     payload: new Uint8Array(each.bytes),
   }))
   const nothing = () => Promise.resolve()
@@ -53,6 +57,19 @@ await t.test('a batch of a backlog ends by count, by time or by bytes', async (t
   t.same(new Set(await batchesOf({ ms: 2, bytes: 100 })), new Set([5]))
   t.same(new Set(await batchesOf({ ms: 500, bytes: 100 })), new Set([1]))
   t.same(new Set(await batchesOf({ ms: 0, bytes: 128 * 1024 })), new Set([4]))
+})
+
+await t.test('an entry that is broken off ends its batch and begins the next', async (t) => {
+  const machine = createMachine(genesis, clusterId)
+  const apply = machine.apply.bind(machine)
+  const attempts: number[] = []
+  machine.apply = (entry, verify) => {
+    attempts.push(entry.index)
+    if (entry.index === 40) for (const row of ['a', 'b', 'c']) spend(row, attemptBytesMax + 1)
+    return apply(entry, verify)
+  }
+  t.same(await batchesOf({ ms: 0, bytes: 100 }, machine, 'command'), [39, 61])
+  t.same(attempts.slice(38, 44), [39, 40, 40, 40, 40, 41])
 })
 
 await t.test('a large state is installed in many turns and small writes', async (t) => {

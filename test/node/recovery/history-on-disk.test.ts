@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { readdirSync } from 'node:fs'
 import fc from 'fast-check'
 import t from 'tap'
+import { attemptBytesMax, paced, spend } from '../../../src/base/pacing.js'
 import { atOnce } from '../../../src/base/steps.js'
 import { indexStore, replaceStore, sourceIn } from '../../../src/node/recovery/fill-store.js'
 import {
@@ -32,6 +33,17 @@ const turn = fc.constantFrom(
 )
 const turns = fc.array(turn, { minLength: 7, maxLength: 23 })
 
+/** Paced work whose attempts have room for nothing. */
+function brokenOffAtEachRow<T>(work: () => T): T {
+  let attempts = 0
+  return atOnce(
+    paced(() => {
+      spend(`attempt ${String(++attempts)}`, attemptBytesMax)
+      return work()
+    }),
+  )
+}
+
 class StoredMachine {
   machine: Machine
   readonly #history: History
@@ -54,7 +66,8 @@ class StoredMachine {
   apply(index: number, command: Command | null): Applied {
     // A draft that is dropped leaves nothing behind.
     if (command?.kind === 'submit') this.machine.reads.preview(command)
-    const applied = applyTo(this.machine, index, command)
+    const apply = () => applyTo(this.machine, index, command)
+    const applied = index % 3 === 0 ? brokenOffAtEachRow(apply) : apply()
     this.#gathered.push(...applied.writes)
     this.#applied = { index, term: 1, digest: applied.digest }
     return applied

@@ -1,0 +1,23 @@
+/** A megabyte of JSON takes 50 ms to decode, and a change needs it again in its preview, its report and its activation. */
+import type { Hex32 } from '../approval/index.js'
+import { spend } from '../base/pacing.js'
+import { decodeDetached, detachedDigest } from '../signing/index.js'
+
+interface DecodedPart {
+  readonly digest: Hex32
+  readonly decoded: ReturnType<typeof decodeDetached>
+}
+
+const known = new WeakMap<Uint8Array, DecodedPart>()
+/** A smaller part is decoded again sooner than it is remembered. */
+const knownBytesMin = 4096
+
+export function decodePart(bytes: Uint8Array): DecodedPart {
+  let part = known.get(bytes)
+  if (part !== undefined) return part
+  part = { digest: detachedDigest(bytes), decoded: decodeDetached(bytes) }
+  if (bytes.length < knownBytesMin) return part
+  known.set(bytes, part)
+  spend(`decoded ${part.digest}`, 2 * bytes.length)
+  return part
+}

@@ -1,0 +1,32 @@
+/** What an analyser has to know to choose its work. It costs far less than the view of a change. */
+import type { Hex16, Hex32 } from '../../approval/index.js'
+import { isOpen } from '../state/change-index.js'
+import type { ChangeRow } from '../state/records.js'
+import type { State } from '../state/state.js'
+
+export interface Reported extends Pick<ChangeRow, 'changeId' | 'revision' | 'contentDigest'> {
+  /** The keys that have reported on the current revision. */
+  readonly keyIds: readonly Hex32[]
+}
+
+export interface OpenListed {
+  readonly changeId: Hex16
+  /** A report on its current revision counts. */
+  readonly isRated: boolean
+}
+
+/** The oldest first. Their rows are in memory. */
+export function listOpen({ changeIndex, changes }: State): readonly OpenListed[] {
+  return [...changeIndex.open]
+    .flatMap((changeId) => changes.get(changeId) ?? [])
+    .sort((a, b) => a.openedIndex - b.openedIndex)
+    .map(({ changeId, risk }) => ({ changeId, isRated: risk !== undefined }))
+}
+
+export function reportedOn({ changes, riskIndex }: State, changeId: Hex16): Reported | undefined {
+  const change = changes.get(changeId)
+  if (change === undefined || !isOpen(change)) return undefined
+  const { revision, contentDigest } = change
+  const reports = riskIndex.of(changeId).filter((row) => row.revision === revision)
+  return { changeId, revision, contentDigest, keyIds: reports.map(({ keyId }) => keyId) }
+}

@@ -1,0 +1,34 @@
+/** Encodes the rows that hold a value. A large value is in two of them, and is encoded once, before the draft ends. */
+import { spend } from '../../base/pacing.js'
+import { encodeCanonical, type Json } from '../../signing/index.js'
+import type { WrittenPath } from '../events.js'
+
+type Content = WrittenPath['content']
+
+const encoded = new WeakMap<object, Uint8Array>()
+const valueName = Buffer.from('"value":')
+
+/** So that paced work can spread the encoding of many large values over several turns. */
+export function encodeAhead(content: Content | undefined): void {
+  if (content?.kind !== 'detached') return
+  const { value, digest, size } = content
+  if (typeof value !== 'object' || value === null || encoded.has(value)) return
+  encoded.set(value, encodeCanonical(value))
+  spend(`encoded ${digest}`, size)
+}
+
+/** The canonical JSON of the row. */
+export function encodeContentRow(row: { readonly content: Content }): Uint8Array {
+  const { content } = row
+  const value = content.kind === 'detached' ? content.value : null
+  const bytes = typeof value === 'object' && value !== null ? encoded.get(value) : undefined
+  if (bytes === undefined) return encodeCanonical(row as unknown as Json)
+  const outline = encodeCanonical({ ...row, content: { ...content, value: 0 } } as unknown as Json)
+  // Only numbers and hex digits stand before the value, so its name is not found earlier.
+  const at = Buffer.from(outline).indexOf(valueName) + valueName.length
+  const whole = new Uint8Array(outline.length - 1 + bytes.length)
+  whole.set(outline.subarray(0, at))
+  whole.set(bytes, at)
+  whole.set(outline.subarray(at + 1), at + bytes.length)
+  return whole
+}
