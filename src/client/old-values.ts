@@ -86,7 +86,7 @@ async function writeAt(
 class Asking {
   readonly faults = new Map<Path, string>()
   readonly #endAtMs = performance.now() + verifyingMsMax
-  /** Set when the node cannot answer at present: further calls would only wait as long again. */
+  /** Set when the node has failed all callers: further calls would only wait as long again. */
   #outage: string | undefined
 
   /** `ask` returns the paths that fail for the reason `why`. */
@@ -97,7 +97,8 @@ class Asking {
     why: string,
   ): Promise<void> {
     const left = items.values()
-    const work = async (): Promise<void> => {
+    /** A caller that meets an outage stops, and returns why. The others go on: it may concern one change alone. */
+    const work = async (): Promise<string | undefined> => {
       for (const item of left) {
         if (performance.now() > this.#endAtMs) this.#outage ??= 'the proofs took too long'
         if (this.#outage !== undefined) {
@@ -108,12 +109,16 @@ class Asking {
           this.#note(await ask(item), why)
         } catch (thrown) {
           const error = CountersignError.from(thrown)
-          if (errorTable[error.code].retryable) this.#outage = reasonOf(error)
           this.#note(pathsOf(item), reasonOf(error))
+          if (errorTable[error.code].retryable) return reasonOf(error)
         }
       }
+      return undefined
     }
-    await Promise.all(Array.from({ length: callsAtOnce }, work))
+    const outages = await Promise.all(Array.from({ length: callsAtOnce }, work))
+    if (outages.includes(undefined)) return
+    this.#outage = outages[0]
+    await work()
   }
 
   #note(paths: readonly Path[], why: string): void {

@@ -90,3 +90,21 @@ await t.test(
     t.equal(calls, 8)
   },
 )
+
+await t.test(
+  'one proof that cannot be had does not keep the others from being checked',
+  async (t) => {
+    const world = new ReceiptWorld()
+    world.tick(minute)
+    const paths = Array.from({ length: 12 }, (_, at) => `/prod/p${String(10 + at)}`)
+    const [first] = paths.map((path) => world.activated({ [path]: 7 }))
+    const source = sourceOf(world)
+    const unconfirmed: OldValueSource['unconfirmed'] = (changeId, writes) =>
+      changeId === first
+        ? Promise.reject(new CountersignError('NOT_CERTIFIED', 'Not yet.'))
+        : source.unconfirmed(changeId, writes)
+    const [missing, ...others] = await oldValues(world, paths, { ...source, unconfirmed })
+    t.match(missing, 'NOT_CERTIFIED')
+    t.same(new Set(others), new Set([7]))
+  },
+)
