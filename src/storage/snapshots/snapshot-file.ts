@@ -30,6 +30,7 @@ const headBytesMax = 64 * 1024
 const frameBytes = 13
 const digestBytes = 32
 const snapshotFormat = 1
+const blockLabel = Buffer.from('snapshot block')
 
 const blockKinds = ['head', 'part', 'end'] as const
 type BlockKind = (typeof blockKinds)[number]
@@ -44,15 +45,14 @@ interface Block {
 }
 
 export function encodeBlock(kind: BlockKind, number: number, content: Uint8Array): Block {
-  const frame = new FieldWriter()
-    .u8(blockKinds.indexOf(kind))
-    .u64(number)
-    .u32(content.length)
-    .bytes(content)
-    .take()
-  const digest = digestOf(frame)
-  const bytes = Buffer.concat([frame, digest])
-  return { kind, number, content: frame.subarray(frameBytes), digest, bytes }
+  const head = new FieldWriter().u8(blockKinds.indexOf(kind)).u64(number).u32(content.length).take()
+  // The content is copied once, to where it is both hashed and written.
+  const digestAt = blockLabel.length + frameBytes + content.length
+  const labelled = Buffer.concat([blockLabel, head, content], digestAt + digestBytes)
+  const digest = Buffer.from(sha256(labelled.subarray(0, digestAt)))
+  labelled.set(digest, digestAt)
+  const bytes = labelled.subarray(blockLabel.length)
+  return { kind, number, content: bytes.subarray(frameBytes, -digestBytes), digest, bytes }
 }
 
 type ReadBlock =
@@ -91,7 +91,7 @@ function readBlock(bytes: Buffer, number: number): ReadBlock {
 }
 
 function digestOf(frame: Uint8Array): Buffer {
-  return Buffer.from(sha256(Buffer.from('snapshot block'), frame))
+  return Buffer.from(sha256(blockLabel, frame))
 }
 
 /** Content of the end block: what all blocks before it come to. */
@@ -152,7 +152,7 @@ function readIds(reader: FieldReader): readonly string[] {
 /** The record stream of a snapshot, cut into parts and put together again (snapshot-file.ts). */
 export type SnapshotRecord = readonly [key: string, value: Uint8Array]
 
-/** Parts of exactly {@link partBytesMax} bytes; the last may be shorter. None without records. */
+/** Parts of exactly {@link partBytesMax} bytes; the last may be shorter. None without records. A part is good until the next is asked for. */
 export async function* partsOf(records: AsyncIterable<SnapshotRecord>): AsyncIterable<Buffer> {
   let buffer = Buffer.allocUnsafeSlow(2 * partBytesMax)
   let used = 0
@@ -166,9 +166,7 @@ export async function* partsOf(records: AsyncIterable<SnapshotRecord>): AsyncIte
     if (used < partBytesMax) continue
     const whole = used - (used % partBytesMax)
     for (let at = 0; at < whole; at += partBytesMax) yield buffer.subarray(at, at + partBytesMax)
-    const next = Buffer.allocUnsafeSlow(2 * partBytesMax)
-    used = buffer.copy(next, 0, whole, used)
-    buffer = next
+    used = buffer.copy(buffer, 0, whole, used)
   }
   if (used > 0) yield buffer.subarray(0, used)
 }
