@@ -48,6 +48,9 @@ import {
 } from './record.js'
 import type { SnapshotStore } from './snapshots/snapshot-store.js'
 
+/** A follower that catches up gets several times as much for one write. */
+const encodedAtOnceBytes = 1024 * 1024
+
 export class LevelLogStore implements LogStore, VerifiableLog {
   readonly #db: BinaryLevel
   readonly #file: string
@@ -175,7 +178,13 @@ export class LevelLogStore implements LogStore, VerifiableLog {
     const points: ChainPoint[] = []
     const puts: BatchOperation[] = []
     let chain = kept.chain
+    let bytesInTurn = 0
     for (const entry of batch.entries) {
+      if (bytesInTurn > encodedAtOnceBytes) {
+        await nextTurn()
+        bytesInTurn = 0
+      }
+      bytesInTurn += entry.payload.length
       const encoded = encodeEntry(entry, chain)
       puts.push({ type: 'put', key: entryKey(entry.index), value: encoded.value })
       chain = encoded.chain

@@ -95,6 +95,15 @@ export const logStoreCases: readonly LogCase[] = [
     },
   ],
   [
+    'a write of several mebibytes comes back whole',
+    async (t, disk) => {
+      const written = [1, 2, 3, 4].map((index) => entry(index, 1, String(index).repeat(600_000)))
+      const { entries } = await reopened(t, disk, [batch({ term: 1, entries: written })])
+      t.equal(entries.length, written.length)
+      t.ok(entries.every(({ payload }, at) => Buffer.compare(payload, written[at]!.payload) === 0))
+    },
+  ],
+  [
     'a single entry is read back, and only with its own term',
     async (t, disk) => {
       const { logStore } = await disk.open()
