@@ -56,9 +56,9 @@ await t.test('an edge and a witness say the same, and get no advice for a node',
     ...systemDisk,
     openLevel: () => Promise.reject(thrown),
   })
-  const stores = [
-    (at: string, disk?: Disk) => EdgeStore.open(at, 'c1', disk),
-    (at: string, disk?: Disk) => WitnessState.open(at, disk),
+  const stores: readonly ((at: string, disk?: Disk) => Promise<unknown>)[] = [
+    (at, disk) => EdgeStore.open(at, 'c1', disk),
+    (at, disk) => WitnessState.open(at, disk),
   ]
   const file = join(directory, 'a-file')
   await writeFile(file, '')

@@ -107,6 +107,22 @@ await t.test('a new leader, or none, is shown', async (t) => {
   t.match(await row(page, 'node-3'), /leader/)
 })
 
+await t.test(
+  'forged entries are an alarm until acknowledged; a majority on old disks is named',
+  async (t) => {
+    const { node, page } = await scene(t)
+    const alarms = page.locator('.overview-alarms')
+    node.noiseAcknowledged = false
+    node.setBack = ['node-2']
+    await alarms.getByText('The log has forged entries.').waitFor()
+    await alarms.getByText('countersign node replace node-2').waitFor()
+    node.noiseAcknowledged = true
+    node.setBack = ['node-2', 'node-3']
+    await alarms.getByText('A majority was set back to older disks: node-2, node-3.').waitFor()
+    t.notMatch(await alarms.textContent(), /forged|node replace/)
+  },
+)
+
 await t.test('what people wrote stays text, and cannot disguise itself', async (t) => {
   const hostile = '<img src=x onerror="document.title=1"><script>document.title=2</script>\u202e'
   const change: FakeChange = {

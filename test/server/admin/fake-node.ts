@@ -121,6 +121,8 @@ export class FakeNode implements NodePort {
   raft: RaftStatus = leaderRaft
   ready = true
   connected = true
+  noiseAcknowledged = true
+  setBack: readonly string[] = []
   /** By node: the address of its page, as it has said. */
   pageUrls: Readonly<Record<string, string>> = {}
   changes: FakeChange[] = []
@@ -248,7 +250,7 @@ export class FakeNode implements NodePort {
           why: 'a write of its log takes 600 ms; on the others 3 ms',
         },
       ],
-      setBack: [],
+      setBack: this.setBack.map((node) => ({ node, lastTerm: 1, lastIndex: 9, noticedMs: 1 })),
       copies: [],
       handovers: 2,
       clocks: {
@@ -280,7 +282,7 @@ export class FakeNode implements NodePort {
         refusals: 5,
         noise: 1,
         lastNoiseIndex: 3,
-        noiseAcknowledged: true,
+        noiseAcknowledged: this.noiseAcknowledged,
         unratified: [
           { changeId: 'e1'.repeat(16), title: 'Stop', state: 'overdue', until: openedAt },
           { changeId: 'e2'.repeat(16), title: 'Go on', state: 'open' },
