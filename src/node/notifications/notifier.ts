@@ -22,6 +22,7 @@ import { noticesIn, type Notice, type NoticeType } from './news.js'
 const lookEveryMs = 5000
 /** What one entry leads to at once is sent together. */
 const gatherMs = 200
+const noticesOfOneRead = 16
 
 export interface NotifierOptions {
   readonly node: Pick<NodePort, 'read' | 'onApplied' | 'status'>
@@ -94,20 +95,13 @@ export class Notifier {
   }
 
   async #look(): Promise<void> {
-    const { node, clock, log } = this.#options
+    const { node, log } = this.#options
     if (node.status().raft.role !== 'leader') {
       for (const delivery of this.#deliveries) delivery.forget()
       return
     }
     try {
-      // Linearizable: a leader that was replaced, or has not caught up, must send nothing.
-      const { value: notices } = await node.read('linearizable', (reads) =>
-        noticesIn(reads, {
-          nowMs: clock.wallMs(),
-          isNew: (id, type) => this.#deliveries.some((delivery) => delivery.wants(id, type)),
-          touched: this.#touched,
-        }),
-      )
+      const notices = await this.#newNotices()
       for (const delivery of this.#deliveries) {
         delivery.age()
         for (const notice of notices) delivery.offer(notice)
@@ -117,6 +111,28 @@ export class Notifier {
         { code: CountersignError.from(thrown).code },
         'could not read the events for webhooks',
       )
+    }
+  }
+
+  /** A few in each read: a new leader has hundreds to write, and each reads its change whole. */
+  async #newNotices(): Promise<readonly Notice[]> {
+    const { node, clock } = this.#options
+    const notices: Notice[] = []
+    const taken = new Set<string>()
+    for (;;) {
+      const most = taken.size + noticesOfOneRead
+      const isNew = (id: string, type: NoticeType): boolean => {
+        if (taken.size === most || taken.has(id)) return false
+        if (!this.#deliveries.some((delivery) => delivery.wants(id, type))) return false
+        taken.add(id)
+        return true
+      }
+      // Linearizable: a leader that was replaced, or has not caught up, must send nothing.
+      const { value } = await node.read('linearizable', (reads) =>
+        noticesIn(reads, { nowMs: clock.wallMs(), isNew, touched: this.#touched }),
+      )
+      notices.push(...value)
+      if (taken.size < most || taken.size >= noticesWaitingMax || this.#isStopped) return notices
     }
   }
 }

@@ -50,12 +50,14 @@ export class DetachedParts implements PartStore {
     if (parts.length === 0) return
     try {
       const db = await this.#opened()
-      const batch = parts.map((part) => ({
-        type: 'put' as const,
-        key: keyOf(digestOf(part)),
-        value: Buffer.from(part),
-      }))
-      await db.batch(batch, { sync: true })
+      for (const portion of inPortions(parts)) {
+        const batch = portion.map((part) => ({
+          type: 'put' as const,
+          key: keyOf(digestOf(part)),
+          value: Buffer.from(part),
+        }))
+        await db.batch(batch, { sync: true })
+      }
     } catch (thrown) {
       throw writeFailure(this.#file, thrown)
     }
@@ -83,6 +85,20 @@ export class DetachedParts implements PartStore {
   #opened(): Promise<BinaryLevel> {
     this.#db ??= this.#disk.openLevel(this.#file, { createIfMissing: true })
     return this.#db
+  }
+}
+
+/** A write hashes and copies its parts in one turn of the event loop. */
+const portionBytes = 2 * 1024 * 1024
+
+function* inPortions(parts: readonly Uint8Array[]): Generator<readonly Uint8Array[]> {
+  let [first, bytes] = [0, 0]
+  for (const [at, part] of parts.entries()) {
+    bytes += part.length
+    if (bytes < portionBytes && at < parts.length - 1) continue
+    yield parts.slice(first, at + 1)
+    first = at + 1
+    bytes = 0
   }
 }
 

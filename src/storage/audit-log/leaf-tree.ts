@@ -189,7 +189,9 @@ export class LeafTail {
     const gone = this.#leaves.slice(0, count)
     this.#base = gone.at(-1)?.after ?? this.#base
     this.#leaves = this.#leaves.slice(count)
-    for (const part of partsOf(gone)) this.#parts.delete(detachedDigest(part))
+    // Not by their digests: there may be many megabytes to hash.
+    const parts = new Set(partsOf(gone))
+    for (const [digest, part] of this.#parts) if (parts.has(part)) this.#parts.delete(digest)
   }
 
   #keepParts(leaves: readonly AuditLeaf[]): void {

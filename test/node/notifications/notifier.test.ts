@@ -27,6 +27,8 @@ class Told {
   readonly world: World
   readonly notifier: Notifier
   role = 'leader'
+  /** How many notices each read has made. */
+  readonly made: number[] = []
   #listener: AppliedListener = () => undefined
   /** Settles with the request that is under way. */
   #answered: Promise<unknown> = Promise.resolve()
@@ -48,7 +50,9 @@ class Told {
         if (consistency !== 'linearizable' || this.role !== 'leader') {
           return Promise.reject(new CountersignError('NOT_LEADER', 'another one leads'))
         }
-        return Promise.resolve({ value: query(world.machine.reads), revision: 1 })
+        const value = query(world.machine.reads)
+        this.made.push((value as readonly unknown[]).length)
+        return Promise.resolve({ value, revision: 1 })
       },
     }
     const real = webhookAt('hook', url, secret)
@@ -288,6 +292,22 @@ await t.test('the author hears what became of a change, once each', async (t) =>
     new Set(received.map(({ id, body }) => id + JSON.stringify(body))),
     'another leader says the same, under the same ids',
   )
+})
+
+await t.test('many notices are made in several reads, and each is sent once', async (t) => {
+  const world = new AuditedWorld({ humans: ['alice', 'bob', 'carol'] })
+  world.tick(minute)
+  for (let n = 0; n < 40; n += 1) {
+    world.carry({ by: 'alice', set: { [`/prod/many/${String(n)}`]: n } }, ['bob', 'carol'])
+  }
+  const hook = await receiver((_, response) => ok(response))
+  const told = new Told(world, hook, ['change.active'])
+  await told.until(() => told.facts?.taken === 40)
+  t.same(told.made.slice(0, 3), [16, 16, 8])
+  t.equal(new Set(hook.received.map(({ id }) => id)).size, 40)
+  t.equal(hook.received.length, 40)
+  await told.notifier.stop()
+  hook.close()
 })
 
 await t.test('the author hears in time that a change will expire, and how it ended', async (t) => {
