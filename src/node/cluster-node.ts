@@ -108,7 +108,7 @@ export class ClusterNode implements NodePort {
       witnesses: this.#witnesses,
     })
     this.receipt = serveReceipts({
-      ...{ ...byMajority, read, cosigned: engine.audit.cosigned },
+      ...{ ...byMajority, read, turns: options.turns, cosigned: engine.audit.cosigned },
       checkpoint: (level) =>
         level === 'certified' ? this.audit.checkpoint() : this.audit.witnessed(),
       onStored: (listener) => engine.feed.onStored(listener),

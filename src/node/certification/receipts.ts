@@ -19,6 +19,7 @@ import {
 } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
+import type { Turns } from '../../base/turns.js'
 import {
   decodeCanonical,
   encodeCanonical,
@@ -48,6 +49,8 @@ interface ReceiptParts {
   readonly auditLog: Pick<AuditLogStore, 'entry' | 'entriesFrom' | 'inclusion' | 'size'>
   readonly clock: Pick<Clock, 'monotonicMs' | 'wallMs' | 'after'>
   readonly identity: { readonly nodeId: string; readonly clusterId: string }
+  /** A thousand services that start together ask for their receipts together. */
+  readonly turns: Turns
   /** Signs promises. */
   readonly nodeKey: Signer
   /** Calls after each portion of entries whose leaves are written. */
@@ -62,13 +65,13 @@ interface ServedReceiptParts extends ReceiptParts {
 
 /** As {@link NodePort.receipt}: of an activation, or of what stood already when the cluster was restored. */
 export function serveReceipts(parts: ServedReceiptParts): NodePort['receipt'] {
-  const { machine, read, auditLog } = parts
+  const { machine, read, auditLog, turns } = parts
   const receipts = new Receipts(parts)
   const previousValues = new PreviousValues(auditLog)
   return async (changeId, { level, consistency, lineage }) => {
-    const { value: found } = await read(consistency, () =>
-      machine.reads.evidence(changeId, lineage),
-    )
+    await read(consistency, () => undefined)
+    if (turns.isSpent()) await turns.next()
+    const found = machine.reads.evidence(changeId, lineage)
     if (found.kind === 'refused') throw CountersignError.fromRefusal(found.refusal)
     if (found.kind === 'stood') return previousValues.compose(found.evidence)
     return receipts.compose(found.evidence, level)
@@ -103,6 +106,7 @@ export class Receipts {
       ...members.map(async (step) => this.#activation(step, await this.#firstCovering(step.leaf))),
     ])
     const takenBack = back === null ? null : { index: back, ...(await this.#proven(back, signed)) }
+    if (this.#parts.turns.isSpent()) await this.#parts.turns.next()
     const text = renderReceipt({
       ...activation,
       ...{ approvals, rules, risk, epoch, genesis: genesis as unknown as JsonObject },
@@ -223,13 +227,14 @@ export class Receipts {
     index: number,
     { checkpoint }: Signed,
   ): Promise<{ readonly leaf: JsonObject; readonly path: readonly Uint8Array[] }> {
-    const { auditLog } = this.#parts
+    const { auditLog, turns } = this.#parts
     const { size, root } = checkpoint
     const [leaf, path] = await Promise.all([
       readLeaf(auditLog, index),
       auditLog.inclusion(index, Number(size)),
     ])
     if (path === null) throw lackingLeaf(auditLog, index)
+    if (turns.isSpent()) await turns.next()
     const hash = leafHash(encodeCanonical(leaf))
     if (verifyInclusion({ index: BigInt(index), size, leafHash: hash, path, root })) {
       return { leaf, path }

@@ -20,7 +20,7 @@ import { restoredAt } from '../epoch/earlier-changes.js'
 import type { Activation } from '../events.js'
 import { auditLevel } from '../features.js'
 import { epochRowId, revisionRowId, writeRowId, type ChangeRow } from '../state/records.js'
-import type { ReadContext } from '../apply-context.js'
+import { bodyOf, type ReadContext } from '../apply-context.js'
 import { refuse, type Refused } from '../refused.js'
 import type { State } from '../state/state.js'
 import { lineageOf } from './lineage.js'
@@ -146,17 +146,11 @@ function activationEvidence(state: State, change: ChangeRow): ActivationEvidence
   const row = state.revisions.get(revisionRowId(changeId, revision))
   if (leaf === undefined || row === undefined) return undefined
   const { envelope, detached } = row
-  const values = new Set(valueDigests(state, change))
+  const values = new Set(
+    bodyOf(row).ops.flatMap((op) => ('detached' in op ? op.detached.digest : [])),
+  )
   const parts = detached.filter((part) => values.has(detachedDigest(part)))
   return { leaf, revision: envelope, parts }
-}
-
-function valueDigests(state: State, change: ChangeRow): readonly string[] {
-  const index = state.activationOf(change)?.index ?? 0
-  return change.paths.flatMap((path) => {
-    const content = state.writes.get(writeRowId(path, index))?.content
-    return content?.kind === 'detached' ? [content.digest] : []
-  })
 }
 
 /** The change, and its people, their keys and the groups of its seats as the activation found them. */

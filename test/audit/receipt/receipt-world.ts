@@ -1,4 +1,5 @@
 /** A signed world whose audit log is kept, so that receipts can be made of it without a cluster. */
+import { turns } from '../../../src/base/turns.js'
 import { restoreName, stateOldCluster, type OldCluster } from '../../../src/approval/index.js'
 import { cosign, type Cosigner } from '../../../src/audit/index.js'
 import { renderSignatureLine, type Signer } from '../../../src/signing/index.js'
@@ -70,6 +71,7 @@ export class ReceiptWorld extends AuditedWorld {
       return new PreviousValues(await this.#auditLog()).compose(found.evidence)
     }
     const receipts = new Receipts({
+      turns,
       checkpoint: (asked) => this.#noteOf(asked),
       cosigned: { covering: () => Promise.resolve(null) },
       auditLog: await this.#auditLog(),

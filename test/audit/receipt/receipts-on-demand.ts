@@ -1,4 +1,5 @@
 /** Receipts of a state machine that no node runs: the tree is cosigned when one is asked for, outside of the log. */
+import { turns } from '../../../src/base/turns.js'
 import { cosign, renderCheckpoint } from '../../../src/audit/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import { Receipts } from '../../../src/node/certification/receipts.js'
@@ -31,6 +32,7 @@ export async function receiptOnDemand(
   await auditLog.startAt({ size: 0, frontier: [] })
   await auditLog.append(kept)
   return new Receipts({
+    turns,
     ...{ auditLog, clock: systemClock, nodeKey: log },
     checkpoint: () => renderNote({ text, signatures }),
     cosigned: { covering: () => Promise.resolve(null) },

@@ -6,6 +6,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { turns } from '../../../src/base/turns.js'
 import { renderProofFile } from '../../../src/audit/index.js'
 import { LogReplay } from '../../../src/state-machine/index.js'
 import { Receipts } from '../../../src/node/certification/receipts.js'
@@ -123,6 +124,7 @@ async function receiptFigures(store: AuditLogStore, world: AuditedWorld) {
   if (root === null) throw new Error('the log of the bench has no root')
   const note = new TextDecoder().decode(world.checkpointCommand({ size, root }).note)
   const receipts = new Receipts({
+    turns,
     checkpoint: () => note,
     cosigned: { covering: () => Promise.resolve(null) },
     auditLog: store,
