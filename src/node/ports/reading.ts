@@ -3,7 +3,6 @@ import type { ChangeState, Reader } from '../../approval/index.js'
 import type { NodeId } from '../../raft/index.js'
 import type {
   ChangeSummary,
-  ChangeView,
   Command,
   EntryView,
   HealingView,
@@ -67,7 +66,7 @@ export type Consistency = 'linearizable' | 'local'
 /** Reading happens on the applied state of this node, after a ReadIndex round if asked. */
 export interface ConfigReads extends Pick<
   MachineReads,
-  'paths' | 'touched' | 'scanChanges' | 'search' | 'waiting' | 'rollbacks' | 'keysOf'
+  'paths' | 'touched' | 'change' | 'scanChanges' | 'search' | 'waiting' | 'rollbacks' | 'keysOf'
 > {
   get(path: string, viewer?: Viewer): EntryView | undefined
   list(
@@ -79,7 +78,6 @@ export interface ConfigReads extends Pick<
     path: string,
     page: { readonly limit: number; readonly before?: number },
   ): readonly HistoryView[]
-  change(changeId: string, asker?: string): ChangeView | undefined
   /** What any of its revisions would write; none when it is not known. */
   pathsOf(changeId: string): readonly string[]
   /** Nothing when it is not known. */

@@ -178,9 +178,9 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
         isSeen: ({ path }) => permissions.sees(path),
       })
     },
-    change(changeId, asker) {
+    change(changeId, asker, revisions) {
       admitChange(changeId)
-      return reads.change(changeId, asker)
+      return reads.change(changeId, asker, revisions)
     },
     pathsOf: (changeId) => (seesChange(changeId) ? reads.pathsOf(changeId) : []),
     milestones: (changeId) => (seesChange(changeId) ? reads.milestones(changeId) : {}),

@@ -94,7 +94,7 @@ export function* changesView(
   filter: ChangeFilter,
 ): Steps<Omit<ChangesView, 'revision'>> {
   const rows = yield* changesPage(now, { ...filter, limit: filter.limit + 1 }, (summary) =>
-    changeRow(summary, now().change(summary.changeId)),
+    changeRow(summary, now().change(summary.changeId, undefined, 'latest')),
   )
   const changes = rows.slice(0, filter.limit)
   return {
@@ -132,7 +132,7 @@ export function changeRows(
 /** What is closed to those who look on is left out, as in every list: nothing says that it is there. */
 function rowIfOpen(reads: ConfigReads, changeId: string): ChangeRow | undefined {
   try {
-    const change = reads.change(changeId)
+    const change = reads.change(changeId, undefined, 'latest')
     return change && changeRow(change, change)
   } catch (thrown) {
     const code = thrown instanceof CountersignError ? thrown.code : null

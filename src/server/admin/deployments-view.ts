@@ -24,7 +24,8 @@ export function* deploymentsView(
   const { changeIds, next } = yield* searchInSteps(now, { ...search, states, order: 'decided' })
   const deployments: RecordedDeployment[] = []
   for (const changeId of changeIds) {
-    const { index = 0, written = [] } = now().change(changeId)?.activation ?? {}
+    const { index = 0, written = [] } =
+      now().change(changeId, undefined, 'latest')?.activation ?? {}
     for (const { path } of written.filter((one) => one.path.startsWith(search.prefix))) {
       const writes = yield* writesSince(now, path, index)
       // Its rollback writes in its name too, and may bring an approval back.

@@ -225,7 +225,7 @@ function* wentLiveIn(
     .filter(({ activatedIndex }) => activatedIndex !== undefined)
     .map(({ changeId }) => changeId)
   const found = yield* rowsOf(now, [...new Set([...ids, incident.changeId])], (changeId) => {
-    const { title = '', activation } = now().change(changeId) ?? {}
+    const { title = '', activation } = now().change(changeId, undefined, 'latest') ?? {}
     if (activation === undefined || activation.at < from || activation.at > to) return undefined
     return { changeId, title, at: activation.at, index: activation.index }
   })

@@ -83,12 +83,12 @@ export function addChangeRoute(
     async (request, reply) => {
       admit(request, callers)
       const { changeId } = request.params
-      const { value, firstRevision: revision } = await readInTurns(
+      const { value } = await readInTurns(
         readerOf(request).node,
         readFor(reply),
         (now: () => ConfigReads) => changeAnswer(now, changeId, request.query.asker),
       )
-      return sendJson(reply, { ...value, revision })
+      return sendJson(reply, value)
     },
   )
 }
@@ -98,14 +98,16 @@ function* changeAnswer(
   now: () => ConfigReads,
   given: string,
   asker: Id | undefined,
-): Steps<Pick<ChangeAnswer, 'change' | 'groups'> & { readonly before: Encoded }> {
+): Steps<Omit<ChangeAnswer, 'before'> & { readonly before: Encoded }> {
   const found = given.length === 32 ? [] : yield* candidatesFor(now, given)
   const changeId = found[0]?.changeId ?? given
   const change = found.length > 1 ? undefined : yield* paced(() => now().change(changeId, asker))
   if (change === undefined) throw unknownChange(given, found)
   const groups = groupsAround(now(), change, asker)
-  const before = yield* entriesBefore(now, change)
-  return { change: shown(change), before, groups }
+  const revision = now().status().appliedIndex
+  const before = yield* entriesBefore(now, change, revision)
+  yield 0
+  return { change: shown(change), before, groups, revision }
 }
 
 /** Anybody who proposes chooses the id, so many may begin alike. */
@@ -169,9 +171,13 @@ function withText<
   return { ...rest, envelope: envelopeToJson(envelope), detached: detached.map(toBase64) }
 }
 
-/** Each may be large. They are those of the first step, whatever is written meanwhile. */
-function* entriesBefore(now: () => ConfigReads, { paths, activation }: ChangeView): Steps<Encoded> {
-  const asOf = activation?.index ?? now().status().appliedIndex + 1
+/** Each may be large. They are those of the revision, whatever is written meanwhile. */
+function* entriesBefore(
+  now: () => ConfigReads,
+  { paths, activation }: ChangeView,
+  revision: number,
+): Steps<Encoded> {
+  const asOf = activation?.index ?? revision + 1
   const encoded: Buffer[] = []
   for (const path of paths) {
     yield 0

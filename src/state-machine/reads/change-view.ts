@@ -74,6 +74,7 @@ export function changeView(
   context: ReadContext,
   change: ChangeRow,
   asker: Id | undefined,
+  revisions: 'all' | 'latest' = 'all',
 ): ChangeView {
   const { rules, digest, terms, tier } = context.reader.binding(change)
   const activation = context.state.activationOf(change)
@@ -91,7 +92,7 @@ export function changeView(
     riskDigest: change.risk?.digest ?? 'none',
     tier: activation?.tier ?? (terms.asksRisk ? tier : 'none'),
     reports: reportViews(context, change),
-    revisions: revisionViews(context, change),
+    revisions: revisionViews(context, change, revisions === 'all' ? 1 : change.revision),
     decisions: context.state.decisionIndex
       .of(changeId)
       .flatMap((row) => decisionView(context, change, row)),
@@ -148,9 +149,13 @@ function withoutGrant({ grant: _grant, ...activation }: Activation): Activation 
   return activation
 }
 
-function revisionViews(context: ReadContext, change: ChangeRow): readonly RevisionView[] {
+function revisionViews(
+  context: ReadContext,
+  change: ChangeRow,
+  from: number,
+): readonly RevisionView[] {
   const views: RevisionView[] = []
-  for (let revision = 1; revision <= change.revision; revision++) {
+  for (let revision = from; revision <= change.revision; revision++) {
     const row = context.reader.revision(change.changeId, revision)
     const { contentDigest, author, index, at, envelope, detached } = row
     const superseded = revision < change.revision

@@ -89,7 +89,8 @@ export interface MachineReads {
     path: Path,
     page: { readonly limit: number; readonly before?: Revision },
   ): readonly HistoryView[]
-  change(changeId: Hex16, asker?: string): ChangeView | undefined
+  /** `latest`: without its superseded revisions, of which each may be as large as a command. */
+  change(changeId: Hex16, asker?: string, revisions?: 'all' | 'latest'): ChangeView | undefined
   /** What any of its revisions would write: all of them are kept as they were signed. None: it is not known. */
   pathsOf(changeId: Hex16): readonly Path[]
   milestones(changeId: Hex16): Milestones
@@ -149,9 +150,9 @@ export function createReads(sight: () => ReadContext, attempt: Attempt): Machine
     paths: (prefix, page, viewer) => scanPaths(sight().state, prefix, page, viewer),
     touched: (since) => touchesOf(sight().state).since(since),
     history: (path, page) => historyOf(sight(), path, page),
-    change: (changeId, asker) => {
+    change: (changeId, asker, revisions) => {
       const change = sight().state.changes.get(changeId)
-      return change === undefined ? undefined : changeView(sight(), change, asker)
+      return change === undefined ? undefined : changeView(sight(), change, asker, revisions)
     },
     pathsOf: (changeId) => {
       const change = sight().state.changes.get(changeId)

@@ -1,7 +1,7 @@
 /**
  * Distinct strings (by code units) or numbers in rising order; appending at the end is cheap. What
- * comes out of order waits until somebody looks, so that filling the list in any order
- * sorts once.
+ * comes out of order waits until somebody looks or there is much of it, so that filling the list in
+ * any order costs little.
  */
 export class SortedList<Item extends string | number> {
   private sorted: Item[] = []
@@ -15,7 +15,7 @@ export class SortedList<Item extends string | number> {
   add(item: Item): void {
     const last = this.sorted[this.sorted.length - 1]
     if (last === undefined || last < item) this.sorted.push(item)
-    else if (last !== item) this.late.add(item)
+    else if (last !== item && this.late.add(item).size >= lateMax) this.settle()
   }
 
   remove(item: Item): void {
@@ -44,19 +44,29 @@ export class SortedList<Item extends string | number> {
     return low
   }
 
+  /** Only what is late is sorted; one pass merges it in. */
   private settle(): void {
-    if (this.late.size <= insertedOneByOneMax) {
-      for (const item of this.late) {
+    const late = [...this.late].sort((a, b) => (a < b ? -1 : 1))
+    this.late.clear()
+    if (late.length <= insertedOneByOneMax) {
+      for (const item of late) {
         const at = this.positionOf(item)
         if (this.sorted[at] !== item) this.sorted.splice(at, 0, item)
       }
-    } else {
-      for (const item of this.sorted) this.late.add(item)
-      this.sorted = [...this.late].sort((a, b) => (a < b ? -1 : 1))
+      return
     }
-    this.late.clear()
+    const { sorted } = this
+    const merged: Item[] = []
+    let from = 0
+    for (const item of late) {
+      for (const to = this.positionOf(item); from < to; from++) merged.push(sorted[from] as Item)
+      if (sorted[from] !== item) merged.push(item)
+    }
+    this.sorted = merged.concat(sorted.slice(from))
   }
 }
 
-/** A list of any length is sooner sorted again than opened up so often. */
+/** A list of any length is sooner copied than opened up so often. */
 const insertedOneByOneMax = 64
+/** Sorting so many takes a few milliseconds. */
+const lateMax = 4096
