@@ -141,7 +141,8 @@ export function serverStream<Request, Response>(
   method: Method<Request, Response>,
   serve: (request: Request, call: ServerWritableStream<Buffer, Buffer>) => void,
 ): handleServerStreamingCall<Buffer, Buffer> {
-  return (call) => {
+  const begin: handleServerStreamingCall<Buffer, Buffer> = (call) => {
+    if (call.cancelled) return
     try {
       context.gate.admit(call.getPeer())
       context.refuse?.()
@@ -152,6 +153,8 @@ export function serverStream<Request, Response>(
       failStream(call, error)
     }
   }
+  // When a node fails, all of its watchers come at once.
+  return (call) => (turns.isSpent() ? void turns.next().then(() => begin(call)) : begin(call))
 }
 
 export function bidiStream(
