@@ -24,7 +24,7 @@ export class Turns {
   readonly #nowMs: () => number
   readonly #waiting: (() => void)[] = []
   /** Null until work is counted in this turn. */
-  #turn: { readonly beganMs: number; bytes: number } | null = null
+  #turn: { beganMs: number; bytes: number; hasWoken?: true } | null = null
 
   /** `defer` calls back in a later turn, in the order of the calls. */
   constructor(defer: (callback: () => void) => void, nowMs: () => number) {
@@ -65,8 +65,16 @@ export class Turns {
 
   /** One call is deferred for each that waits, so the work of one is counted before the next is woken. */
   readonly #wakeOne = (): void => {
-    if (this.isSpent()) this.#defer(this.#wakeOne)
-    else this.#waiting.shift()?.()
+    const isSpent = this.isSpent()
+    const turn = this.#turn
+    if (turn === null || (isSpent && turn.hasWoken === true)) {
+      this.#defer(this.#wakeOne)
+      return
+    }
+    // Requests that arrive are worked on first. If they spend every turn, those that wait get a budget of their own.
+    if (isSpent) Object.assign(turn, { beganMs: this.#nowMs(), bytes: 0 })
+    turn.hasWoken = true
+    this.#waiting.shift()?.()
   }
 }
 

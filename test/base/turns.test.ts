@@ -81,3 +81,27 @@ await t.test('short work does not wait, and the same steps can be taken at once'
   t.equal(await turns.run(work('short', 3, { ms: 1 })), 'short')
   t.equal(atOnce(work('long', 100, { ms: 1 })), 'long')
 })
+
+await t.test('work that spends every turn before the waiters does not starve them', async (t) => {
+  const deferred: (() => void)[] = []
+  const shared = new Turns(
+    (callback) => deferred.push(callback),
+    () => 0,
+  )
+  const mebibyte = 1024 * 1024
+  let woken = 0
+  for (let waiter = 0; waiter < 3; waiter++) {
+    void shared.next().then(() => {
+      woken += 1
+      shared.isSpent(mebibyte)
+    })
+  }
+  for (let turn = 1; turn <= 3; turn++) {
+    shared.isSpent(mebibyte)
+    for (const callback of deferred.splice(0)) {
+      callback()
+      await Promise.resolve()
+    }
+    t.equal(woken, turn)
+  }
+})
