@@ -118,6 +118,7 @@ export class ChangeReader {
   private readonly state: State
   private readonly constants: ClusterConstants
   private readonly kept = new Map<Hex16, Kept>()
+  private readonly knownTerms = new Map<Hex32, { policiesVersion: number; terms: Terms }>()
   /** Most changes come under the same few rules; by {@link nameOf}, under the policies of this version. */
   private shared = { policiesVersion: -1, byName: new Map<string, BindingRules>() }
 
@@ -153,6 +154,17 @@ export class ChangeReader {
         : this.rulesOf(kept.body, matched, reported)
     kept.binding = { policiesVersion, reported, matched, rules }
     return rules
+  }
+
+  /** The terms of {@link binding}, for a change that has taken effect and is asked about again and again. */
+  terms(change: ChangeRow): Terms {
+    const { policiesVersion } = this.state.governance
+    const known = this.knownTerms.get(change.contentDigest)
+    if (known?.policiesVersion === policiesVersion) return known.terms
+    const { terms } = this.binding(change)
+    if (this.knownTerms.size >= knownTermsMax) this.knownTerms.clear()
+    this.knownTerms.set(change.contentDigest, { policiesVersion, terms })
+    return terms
   }
 
   /**
@@ -238,6 +250,7 @@ export class ChangeReader {
 }
 
 const sharedMax = 64
+const knownTermsMax = 4096
 
 /** All that the binding rules follow from, where the change has no terms of its own. Ids have no space or slash. */
 function nameOf({ kind }: ProposeBody, matched: MatchedPolicies, reported?: Tier): string {

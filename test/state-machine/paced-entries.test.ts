@@ -99,3 +99,15 @@ await t.test('the deadlines of open changes are found again without a read', asy
   t.same(machine.timedPending(), world.machine.timedPending())
   t.ok(readsOf(() => machine.timedPending()) < 10)
 })
+
+await t.test('the changes that described services are decoded once', async (t) => {
+  const world = newWorld()
+  for (const name of ['a', 'b', 'c', 'd']) {
+    const set = { [`/sys/services/${name}`]: { name, reads: [`/prod/${name}/**`], calls: [] } }
+    world.carry({ by: 'alice', set }, quorum)
+  }
+  const { machine, readsOf } = await storedCopyOf(world, 0)
+  const first = readsOf(() => machine.reads.settledServices())
+  t.ok(readsOf(() => machine.reads.settledServices()) <= first - 4)
+  t.same(machine.reads.settledServices(), world.machine.reads.settledServices())
+})

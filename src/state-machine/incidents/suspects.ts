@@ -54,7 +54,7 @@ export function liveChanges(context: ReadContext): readonly LiveChange[] {
     const mayAct = found.kind === 'granted' && checkSameEpoch(state, change) === null
     const triggers = mayAct ? found.grant.triggers : []
     const until = found.kind === 'granted' ? grantUntil(change, found.grant) : undefined
-    const mayFreeze = triggers.length > 0 && reader.binding(change).terms.freezeMs !== null
+    const mayFreeze = triggers.length > 0 && reader.terms(change).freezeMs !== null
     const rollout = change.rollout &&
       activation.stages && {
         stages: activation.stages,
@@ -116,7 +116,7 @@ function settledWrite(context: ReadContext, path: Path): WriteRow | undefined {
 /** What genesis wrote always is. */
 function isSettled({ state, reader }: ReadContext, { changeId, at }: WriteRow): boolean {
   const change = changeId === '' ? undefined : state.changes.get(changeId)
-  return change === undefined || at + reader.binding(change).terms.weakeningDelayMs <= state.logTime
+  return change === undefined || at + reader.terms(change).weakeningDelayMs <= state.logTime
 }
 
 /** How often people agreed with detectors: what these did by themselves proves nothing. */
