@@ -104,7 +104,7 @@ await t.test('the changes that described services are decoded once', async (t) =
   const world = newWorld()
   for (const name of ['a', 'b', 'c', 'd']) {
     const set = { [`/sys/services/${name}`]: { name, reads: [`/prod/${name}/**`], calls: [] } }
-    world.carry({ by: 'alice', set }, quorum)
+    world.carry({ by: 'alice', kind: 'policy', set }, quorum)
   }
   const { machine, readsOf } = await storedCopyOf(world, 0)
   const first = readsOf(() => machine.reads.settledServices())
