@@ -72,7 +72,13 @@ await t.test(
 
     await submit(await cluster.approve('bob', changeId, leader))
     const { index } = await submit(await cluster.approve('carol', changeId, leader))
-    await until(() => allAgree(cluster))
+    // Watchers are told in a later turn than the one that applies the entry.
+    await until(
+      () =>
+        told()
+          .slice(0, 3)
+          .every((times) => times > 0) && allAgree(cluster),
+    )
     t.same(told(), [1, 1, 1, 0, 0, 0, 0, 0, 0, 0])
     const none = Array.from({ length: 7 }, () => undefined)
     t.same(await reading(), [index, index, index, ...none])
