@@ -195,11 +195,9 @@ export async function treeAnswer(
   }
   const root = held(await store.rootAt(size))
   const last = await lastLeafOf(store, size)
-  // The nodes that had the leaves of the checkpoint may all be gone. If this one said nothing of its own tree either,
-  // nodes that wait for a second word would never cosign again.
-  if (checkpoint === null || checkpoint.size <= (store.gap?.to.size ?? 0)) {
-    return { root, last, certified: null }
-  }
+  // A log with a gap gives no consistency proof, and the nodes that had the missing leaves may all be gone. If this
+  // one said nothing of its own tree either, nodes that wait for a second word would never cosign again.
+  if (checkpoint === null || store.gap !== null) return { root, last, certified: null }
   const [first, second] = [size, checkpoint.size].sort((a, b) => a - b) as [number, number]
   const certified = {
     note: new TextEncoder().encode(checkpoint.note),

@@ -361,19 +361,23 @@ await t.test(
   },
 )
 
-await t.test('a node that lacks the leaves of its checkpoint still shows its tree', async (t) => {
-  const world = auditedWorld()
-  world.apply(world.checkpointCommand({ cosigners: ['node-1', 'node-2', 'node-3'] }))
-  const installed = treeOf(tell(world).machine)
-  world.propose({ by: 'bob', set: { '/prod/a': 1 } })
-  const { machine, leaves } = tell(world)
-  const store = new MemoryAuditLogDisk().open()
-  await store.startAt(installed)
-  await store.append(leaves.slice(installed.size))
-  const facts = machine.audit()!
-  const held = { store, certified: () => facts.certified, follows: () => true }
-  const evidence = (await treeAnswer(held, facts.size))!
-  t.equal(evidence.certified, null)
-  t.not(checkTree(facts, evidence, null).kind, 'refused')
-  t.equal(checkTree({ ...facts, post: new Uint8Array(32) }, evidence, null).kind, 'refused')
-})
+for (const where of ['in', 'after']) {
+  await t.test(`a node whose checkpoint lies ${where} a gap still shows its tree`, async (t) => {
+    const world = auditedWorld()
+    world.apply(world.checkpointCommand({ cosigners: ['node-1', 'node-2', 'node-3'] }))
+    const installed = treeOf(tell(world).machine)
+    world.propose({ by: 'bob', set: { '/prod/a': 1 } })
+    if (where === 'after') world.apply(world.checkpointCommand())
+    const { machine, leaves } = tell(world)
+    const store = new MemoryAuditLogDisk().open()
+    await store.startAt(installed)
+    await store.append(leaves.slice(installed.size))
+    const facts = machine.audit()!
+    t.equal(facts.certified!.size > installed.size, where === 'after')
+    const held = { store, certified: () => facts.certified, follows: () => true }
+    const evidence = (await treeAnswer(held, facts.size))!
+    t.equal(evidence.certified, null)
+    t.not(checkTree(facts, evidence, null).kind, 'refused')
+    t.equal(checkTree({ ...facts, post: new Uint8Array(32) }, evidence, null).kind, 'refused')
+  })
+}
