@@ -14,6 +14,7 @@ import {
 import type { TrustPolicy } from '../audit/index.js'
 import type { CountersignError } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
+import { turns } from '../base/turns.js'
 import type { EntryView } from '../state-machine/index.js'
 import type { WatchBatch } from '../node/ports/index.js'
 import {
@@ -209,6 +210,8 @@ export class Replica {
     return this.#inTurn(async () => {
       const records: EdgeRecord[] = []
       for (const [place, { receipt: bytes, ...batch }] of batches.entries()) {
+        // Readers are served between the check of a large receipt and the work on it here.
+        if (turns.isSpent(bytes.length)) await turns.next()
         const receipt = receiptIn(bytes)
         invariant('proof' in receipt, 'The receipt of an activation has no proof.')
         const signers = signersOf(receipt, this.#trust)

@@ -39,7 +39,7 @@ export class Watches {
     this.#cut = options.cut
     this.#budget = { bytes: 0, bytesMax: options.limits.watchQueuesBytesMax }
     this.#timer = setInterval(() => {
-      this.#tick()
+      void this.#tick()
     }, options.limits.watchProgressMs).unref()
   }
 
@@ -102,10 +102,14 @@ export class Watches {
   }
 
   /** A node that lost its leader shows an old state: its watchers are better off elsewhere. */
-  #tick(): void {
+  async #tick(): Promise<void> {
     if (this.#open.size === 0) return
     const isReady = this.#isReady()
-    for (const stream of [...this.#open]) stream.tick(isReady ? null : notReady())
+    const error = isReady ? null : notReady()
+    for (const stream of [...this.#open]) {
+      stream.tick(error)
+      if (turns.isSpent()) await turns.next()
+    }
   }
 }
 

@@ -48,7 +48,7 @@ export class ConfigStreams {
     this.#limits = limits
     this.#refuse = refuse
     this.#timer = setInterval(() => {
-      this.#look()
+      void this.#look()
     }, limits.signOfLifeMs).unref()
   }
 
@@ -175,7 +175,7 @@ export class ConfigStreams {
   }
 
   /** Moves where the reader will resume. */
-  #look(): void {
+  async #look(): Promise<void> {
     try {
       this.#refuse()
     } catch {
@@ -184,8 +184,10 @@ export class ConfigStreams {
       return
     }
     const nowMs = performance.now()
-    for (const reader of this.#readers) {
+    for (const reader of [...this.#readers]) {
+      if (turns.isSpent()) await turns.next()
       const { response, stuckSinceMs, watch } = reader
+      if (!this.#readers.has(reader) || response.writableEnded) continue
       if (stuckSinceMs !== null) {
         if (nowMs - stuckSinceMs > this.#limits.stuckAfterMs) response.destroy()
         continue
