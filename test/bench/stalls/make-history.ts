@@ -61,16 +61,18 @@ function change(
   puts: readonly (readonly [path: string, value: Json])[],
   end: 'active' | 'withdrawn' | 'open' = 'active',
 ): void {
-  const { alice } = people.signers
+  // One person may have only 100 open, and Alice needs hers for what is measured.
+  const author = end === 'open' ? 'carol' : 'alice'
+  const signer = people.signers[author]
   const notAfter = machine.logTime
   const composed = composePropose({
-    ...{ clusterId, person: 'alice', keyId: alice.keyId, notAfter },
+    ...{ clusterId, person: author, keyId: signer.keyId, notAfter },
     title: `Set ${puts[0]?.[0] ?? ''}`,
     ops: puts.map(([path, value]) => ({ action: 'put', path, value })),
     base: puts.map(([path]) => ({ path, modRevision: written.get(path) ?? 0 })),
   })
   const made = { changeId: composed.body.changeId, contentDigest: composed.digest }
-  submit(sign(composed, alice))
+  submit(sign(composed, signer))
   if (end === 'withdrawn') submit(withdrawal(people, made, notAfter))
   if (end !== 'active') return
   rules ||= rulesDigestOf(machine.reads.change(made.changeId)?.rules ?? [])
