@@ -116,9 +116,9 @@ export class SimDisk {
     return this.audit.open((ms, callback) => process.after(ms, callback))
   }
 
-  /** The node has its state on the word of one other, and signs nothing. */
-  get reliesOnOne(): boolean {
-    return this.openTrees !== null && this.openTrees.reliance !== null
+  /** The one node on whose word this one has its state; until a second confirms it, this one signs nothing. */
+  get reliesOn(): string | null {
+    return this.openTrees?.reliance?.on ?? null
   }
 
   async openSignedTrees(process: SimProcess): Promise<SignedTreeStore> {

@@ -6,7 +6,7 @@
 import { featureLevelMax } from '../../../src/approval/index.js'
 import { checkHistory, type Operation } from '../../../cluster/linearizability/index.js'
 import type { NodeStatus, PeerHello } from '../../../src/node/ports/index.js'
-import { membersOf } from '../../../src/raft/index.js'
+import { membersOf, type NodeId } from '../../../src/raft/index.js'
 import { chooseFrozen } from '../core-of-the-healed.js'
 import { EventDigest } from '../digest.js'
 import { Oracles, OracleViolation } from '../oracles.js'
@@ -288,7 +288,9 @@ class ClusterSimulation {
     })
     this.faults.heal(frozen)
     this.rare.isOver = true
-    const core = servers.filter(({ id }) => !frozen.has(id) && !lost.has(id))
+    // Asked each time: a node may be admitted after the healing.
+    const core = (): readonly Server[] =>
+      servers.filter(({ id }) => !frozen.has(id) && !lost.has(id))
 
     const healedAtMs = schedule.nowMs
     const before = this.oracles.committed.length
@@ -308,8 +310,8 @@ class ClusterSimulation {
         states: this.states(),
       })
     }
-    const converged = (): boolean => isLive && this.isOfOneMind(core)
-    const lacksCheckpoint = (): boolean => isLive && !converged() && this.isOfOneMind(core, false)
+    const converged = (): boolean => isLive && this.isOfOneMind(core())
+    const lacksCheckpoint = (): boolean => isLive && !converged() && this.isOfOneMind(core(), false)
     await this.runUntil(healedAtMs + 30 * electionMs, converged)
     // The last leaves may be steps of an open change, whose checkpoint takes a minute.
     if (lacksCheckpoint()) {
@@ -449,7 +451,8 @@ class ClusterSimulation {
  * (docs/decisions/030-a-snapshot-is-not-taken-on-trust.md), and two are no majority without it.
  */
 function canCertify(living: readonly Server[]): boolean {
-  return living.length > 2 || !living.some(({ disk }) => disk.reliesOnOne)
+  const isLiving = (id: NodeId | null): boolean => living.some((server) => server.id === id)
+  return living.length > 2 || !living.some(({ disk }) => isLiving(disk.reliesOn))
 }
 
 /** The newest leaves too: only that of the checkpoint itself comes after them. */
