@@ -1,4 +1,5 @@
 /** Who may read the configuration, or sign here: whom the operator has let in, and nobody by accident. */
+import type { Socket } from 'node:net'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { isLoopback } from '../../base/address.js'
 import { CountersignError } from '../../base/errors.js'
@@ -75,11 +76,37 @@ export function readFor({ raw }: FastifyReply): {
   readonly consistency: 'local'
   readonly caller: Caller
 } {
-  const isOver = (): boolean => raw.destroyed || raw.writableFinished
+  // An answer that waits behind another on its connection is told nothing when that closes.
+  const { socket } = raw.req
+  const isOver = (): boolean => raw.destroyed || raw.writableFinished || socket.destroyed
   const caller: Caller = {
     isOver,
-    whenOver: (then) => (isOver() ? then() : void raw.once('finish', then).once('close', then)),
-    disconnect: () => void raw.destroy(),
+    whenOver(then) {
+      if (isOver()) {
+        then()
+        return
+      }
+      const waiting = waitingOn(socket).add(then)
+      const over = (): void => {
+        if (waiting.delete(then)) then()
+      }
+      raw.once('finish', over).once('close', over)
+    },
+    disconnect: () => void socket.destroy(),
   }
   return { consistency: 'local', caller }
+}
+
+const closeCallbacks = new WeakMap<Socket, Set<() => void>>()
+
+/** What is called when the connection closes. One listener serves all of its requests. */
+function waitingOn(socket: Socket): Set<() => void> {
+  const known = closeCallbacks.get(socket)
+  if (known !== undefined) return known
+  const callbacks = new Set<() => void>()
+  closeCallbacks.set(socket, callbacks)
+  socket.once('close', () => {
+    for (const then of callbacks) if (callbacks.delete(then)) then()
+  })
+  return callbacks
 }
