@@ -14,6 +14,7 @@ import {
 } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { version } from '../../base/version.js'
+import { withTimeout } from '../../base/with-timeout.js'
 import { detachedDigest, malformed, noteBytesMax, type Parsed } from '../../signing/index.js'
 import { documentBytesMax } from '../documents/read-text.js'
 import { usage } from '../failures.js'
@@ -120,11 +121,13 @@ export class LogClient {
   }
 
   async #get(path: string, bytesMax: number, isFresh: boolean): Promise<Answer> {
-    const { url, wait, signal, isImpatient = false } = this.#options
+    const { url, wait, signal, isImpatient = false, timeoutMs = answerTimeoutMs } = this.#options
     const where = `${url}/${path}`
     for (let attempt = 1; ; attempt++) {
       try {
-        return await this.#once(where, bytesMax, isFresh)
+        return await withTimeout(timeoutMs, signal, (limited) =>
+          this.#once(where, bytesMax, isFresh, limited),
+        )
       } catch (thrown) {
         signal.throwIfAborted()
         const failure = failureOf(where, thrown)
@@ -135,10 +138,14 @@ export class LogClient {
     }
   }
 
-  async #once(where: string, bytesMax: number, isFresh: boolean): Promise<Answer> {
-    const { signal, timeoutMs = answerTimeoutMs } = this.#options
+  async #once(
+    where: string,
+    bytesMax: number,
+    isFresh: boolean,
+    signal: AbortSignal,
+  ): Promise<Answer> {
     const response = await fetch(where, {
-      signal: AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]),
+      signal,
       headers: {
         'user-agent': `countersign/${version()}`,
         ...(isFresh ? { 'cache-control': 'no-cache' } : {}),

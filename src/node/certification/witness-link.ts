@@ -1,5 +1,6 @@
 /** An external witness over HTTP, C2SP tlog-witness. Nothing that it answers is believed here. */
 import { CountersignError } from '../../base/errors.js'
+import { withTimeout } from '../../base/with-timeout.js'
 import {
   decodeVerifierKey,
   noteKeyTypes,
@@ -32,16 +33,16 @@ export interface WitnessLink {
 }
 
 export function httpWitness(key: VerifierKey, url: string): WitnessLink {
-  const ask = async (path: string, request: RequestInit): Promise<WitnessAnswer> => {
-    const signal = AbortSignal.any([
-      ...(request.signal ? [request.signal] : []),
-      AbortSignal.timeout(answerTimeoutMs),
-    ])
-    const response = await fetch(`${url}/${path}`, { ...request, signal, redirect: 'error' })
-    const body = await readBounded(response, answerBytesMax)
-    if (body === null) throw new Error('the answer is too long')
-    return { status: response.status, body }
-  }
+  const ask = (
+    path: string,
+    request: RequestInit & { signal: AbortSignal },
+  ): Promise<WitnessAnswer> =>
+    withTimeout(answerTimeoutMs, request.signal, async (signal) => {
+      const response = await fetch(`${url}/${path}`, { ...request, signal, redirect: 'error' })
+      const body = await readBounded(response, answerBytesMax)
+      if (body === null) throw new Error('the answer is too long')
+      return { status: response.status, body }
+    })
   return {
     key,
     url,
