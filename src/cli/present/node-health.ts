@@ -47,7 +47,7 @@ function setBackLines(setBack: readonly string[], voters: readonly string[]): re
   return [
     `a majority was set back to older disks: ${escapeLine(setBack.join(', '))} (MEMBER_SET_BACK)`,
     `  Confirmed changes may be lost. Only ${holders} may still have them.`,
-    '  Delete and replace nothing yet. See docs/runbook.md#two-histories',
+    '  One node can claim this falsely. Delete and replace nothing yet. See docs/runbook.md#two-histories',
   ]
 }
 

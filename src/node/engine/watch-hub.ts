@@ -140,7 +140,11 @@ export class WatchHub {
         }
       }
       for (const [prefix, written] of below) {
-        append(parts, prefix, written.length === batch.written.length ? batch : { ...batch, written })
+        append(
+          parts,
+          prefix,
+          written.length === batch.written.length ? batch : { ...batch, written },
+        )
       }
     }
     return parts

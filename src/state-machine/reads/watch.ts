@@ -41,4 +41,3 @@ export function batchesOf(events: readonly MachineEvent[]): readonly WrittenBatc
       : [{ revision, at, changeId, written, reaches: { stages, stage } }]
   })
 }
-

@@ -81,7 +81,7 @@ function setBackAlarms({ setBack, cluster: { voters } }: StatusView): readonly s
   const ids = setBack.map(({ node }) => node)
   if (voters.filter((id) => ids.includes(id)).length * 2 > voters.length) {
     return [
-      `A majority was set back to older disks: ${ids.join(', ')}. Confirmed changes may be lost, and another node may have the only copy. Delete and replace nothing yet. See "Two histories" in the runbook.`,
+      `A majority was set back to older disks: ${ids.join(', ')}. Confirmed changes may be lost, and another node may have the only copy. One node can claim this falsely. Delete and replace nothing yet. See "Two histories" in the runbook.`,
     ]
   }
   return ids.map(

@@ -242,7 +242,12 @@ await t.test('a catch-up that finds nothing takes turns, and ends with its watch
 })
 
 await t.test('many watchers get everything in order, however far they fall behind', async (t) => {
-  for (const [revisions, isReplaced] of [[1, false], [5, false], [5, true], [80, false]] as const) {
+  for (const [revisions, isReplaced] of [
+    [1, false],
+    [5, false],
+    [5, true],
+    [80, false],
+  ] as const) {
     const { hub, apply, settle } = fixture(40, 16)
     const watchers = Array.from({ length: 40 }, () => {
       const seen: number[] = []
