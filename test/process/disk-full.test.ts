@@ -123,7 +123,7 @@ async function fillTheLeader(
   node.start()
   t.same(await node.exited(), { code: errorTable.DISK_FULL.exit, signal: null }, 'still full')
   const log = await readFile(path.join(directory, 'logs', 'node-1.log'), 'utf8')
-  t.match(log, /"code":"DISK_FULL".*Free space, then start the node again/)
+  t.match(log, /"code":"DISK_FULL".*Free space, then start the process again/)
 
   await rm(filler)
   node.start()

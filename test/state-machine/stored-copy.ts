@@ -8,9 +8,9 @@ import type { World } from './world.js'
 export interface StoredCopy {
   readonly machine: Machine
   /** How many records this work reads from the store. */
-  readsOf(work: () => unknown): number
+  readonly readsOf: (work: () => unknown) => number
   /** Takes all steps, and says how many records they read together and the most that one of them reads. */
-  take<T>(steps: Steps<T>): {
+  readonly take: <T>(steps: Steps<T>) => {
     readonly result: T
     readonly all: number
     readonly most: number

@@ -13,6 +13,9 @@ await t.test('a large batch is gathered in several turns, and written as one', a
     t.same([db.getSync(gone), db.getSync(keys[0]!)], [gone, undefined], 'nothing of it shows yet')
   }
   await written
-  t.same(await db.keys().all(), keys.toSorted(Buffer.compare))
+  t.same(
+    await db.keys().all(),
+    keys.toSorted((a, b) => Buffer.compare(a, b)),
+  )
   await db.close()
 })

@@ -31,7 +31,10 @@ export const heavyReaders: Nemesis = {
     const opened = new TurnFile(path.join(plan.directory, 'turns.txt'))
     turns = opened
     Object.assign(plan.environment, opened.environment)
-    plan.cleanUps.push(() => Promise.resolve(opened.close()))
+    plan.cleanUps.push(() => {
+      opened.close()
+      return Promise.resolve()
+    })
     return Promise.resolve(undefined)
   },
   fill: async (arena) => {

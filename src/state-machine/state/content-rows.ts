@@ -1,6 +1,6 @@
 /** Encodes the rows that hold a value. A large value is in two of them, and is encoded once, before the draft ends. */
 import { spend } from '../../base/pacing.js'
-import { encodeCanonical, type Json } from '../../signing/index.js'
+import { encodeCanonical } from '../../signing/index.js'
 import type { WrittenPath } from '../events.js'
 
 type Content = WrittenPath['content']
@@ -22,8 +22,8 @@ export function encodeContentRow(row: { readonly content: Content }): Uint8Array
   const { content } = row
   const value = content.kind === 'detached' ? content.value : null
   const bytes = typeof value === 'object' && value !== null ? encoded.get(value) : undefined
-  if (bytes === undefined) return encodeCanonical(row as unknown as Json)
-  const outline = encodeCanonical({ ...row, content: { ...content, value: 0 } } as unknown as Json)
+  if (bytes === undefined) return encodeCanonical(row)
+  const outline = encodeCanonical({ ...row, content: { ...content, value: 0 } })
   // Only numbers and hex digits stand before the value, so its name is not found earlier.
   const at = Buffer.from(outline).indexOf(valueName) + valueName.length
   const whole = new Uint8Array(outline.length - 1 + bytes.length)
