@@ -137,11 +137,6 @@ export class Stage {
     )
   }
 
-  /** The newest time that a majority of nodes attested, in ms since the epoch. */
-  async logTime(): Promise<number> {
-    return (await this.client.status()).logTime
-  }
-
   /** The leader, waiting for an election if there is none just now. */
   async leader(): Promise<string> {
     const leaders = await this.until(

@@ -201,11 +201,10 @@ export async function fourthPerson(play: Play): Promise<void> {
   // A key is as old as the first log time after its registration, and a change is as old as the
   // log time that it meets: the change that dave is to approve must come after that.
   narrator.report('waiting until a majority of nodes has stamped the next log time ...')
-  const before = await stage.logTime()
   await stage.until(
-    'log time to move',
-    () => stage.logTime(),
-    (now) => now > before,
+    'the key to count',
+    () => stage.client.get(`/sys/keys/${String(made.result['keyId'])}`),
+    ({ value }) => value.key?.state === 'active',
   )
 
   narrator.scene('the fourth person approves')

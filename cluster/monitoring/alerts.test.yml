@@ -120,7 +120,7 @@ tests:
           - exp_labels: { severity: critical, job: countersign, peer: c }
             exp_annotations:
               summary: 'c runs on an older copy of its disk'
-              description: 'It has lost entries that it had acknowledged. Replace it, then stop it: countersign node replace.'
+              description: 'It has lost entries that it had acknowledged. Replace it, then stop it: countersign node replace. If this fires for a majority, delete and replace nothing: see "Two histories" in docs/runbook.md.'
               runbook_url: 'docs/runbook.md#a-node-runs-on-an-older-disk'
       - eval_time: 2m
         alertname: CountersignNodeCopied
