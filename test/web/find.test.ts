@@ -1,6 +1,8 @@
 /** The overview, the search and the notice of a rollback, in a real browser and of a real state machine. */
 import type { Page } from 'playwright-core'
 import t from 'tap'
+import { changesSearchedMax } from '../../src/server/admin/limits.js'
+import type { ChangeSearch, FoundChanges } from '../../src/state-machine/index.js'
 import { json, signerOf, World } from '../state-machine/world.js'
 import { busyWorld } from './busy-world.js'
 import { looksRight, shows } from './lists.js'
@@ -138,9 +140,15 @@ await t.test('a search goes on in steps until it has found an old change', async
   const ids = Array.from({ length: 350 }, (_, n) => {
     return world.propose({ by: 'alice', title: `Change ${String(n)}` }).changeId
   })
-  // A person's signatures are in no list: each change has to be read, and a step reads few.
   for (const n of [0, 200]) world.reject('carol', ids[n] ?? '')
-  const { page } = await sceneOf(t, world, '/')
+  const { page, node } = await sceneOf(t, world, '/')
+  // Each change counts as many, so that one request looks through a hundred of them.
+  const { reads, logTime } = world.machine
+  const search = (query: ChangeSearch): FoundChanges => {
+    const found = reads.search(query)
+    return { ...found, searched: (found.searched * changesSearchedMax) / 100 }
+  }
+  node.machine = { logTime, reads: { ...reads, search } }
   await page.getByRole('link', { name: 'Show 342 more' }).click()
   await page.getByRole('link', { name: '150 more are less urgent' }).click()
   const cursors: string[] = []
