@@ -25,7 +25,7 @@ export class TurnFile {
     this.environment = { STALLS_FILE: file, NODE_OPTIONS: options }
   }
 
-  /** Of the turns since the last call. */
+  /** The longest turn since the last call. */
   take(): Longest {
     const lines = (this.#rest + readFileSync(this.#descriptor, 'latin1')).split('\n')
     this.#rest = lines.pop() ?? ''

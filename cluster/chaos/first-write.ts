@@ -62,7 +62,7 @@ async function write(arena: Arena, people: People, deadline: number): Promise<vo
   }
 }
 
-/** Of their main threads together (proc(5): schedstat, field 2); 0 where there is no /proc. */
+/** How long their main threads have waited for a processor (proc(5): schedstat, field 2); 0 where there is no /proc. */
 async function waitedMs(pids: readonly number[]): Promise<number> {
   let sumMs = 0
   for (const pid of pids) {
@@ -72,7 +72,7 @@ async function waitedMs(pids: readonly number[]): Promise<number> {
   return sumMs
 }
 
-/** Of the nodes that answer. */
+/** The election timeout, by the nodes that answer. */
 async function electionMsOf(arena: Arena): Promise<number> {
   const each = arena.cluster.file.nodes.map(async ({ status }) => {
     const answer = await fetch(`http://${status}/status`, { signal: AbortSignal.timeout(5000) })

@@ -52,7 +52,7 @@ export function spend(thing: string, bytes: number, result?: unknown): void {
   if (current.left < 0) throw new BrokenOff()
 }
 
-/** Of an earlier attempt. The state may have changed since. */
+/** The result of an earlier attempt. The state may have changed since. */
 export function keptResult(thing: string): unknown {
   return current?.kept.get(thing)
 }

@@ -78,7 +78,7 @@ export class Turns {
   }
 }
 
-/** Of this process. Code in node/ takes `turns` from its options instead, so that the simulator can give its own. */
+/** The budget of this process. Code in node/ takes `turns` from its options instead, so that the simulator can give its own. */
 export const turns: Turns = new Turns(
   (callback) => setImmediate(callback),
   () => performance.now(),

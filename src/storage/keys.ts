@@ -87,7 +87,7 @@ export function entryIndexOf(key: Uint8Array): number | null {
   return indexIn(entryPrefix, key)
 }
 
-/** Of the listing of the frame at this position of the page files. */
+/** The key of the listing of the frame at this position of the page files. */
 export function listingKey(position: number): Buffer {
   return indexKey(listingPrefix, position)
 }

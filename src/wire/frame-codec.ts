@@ -69,7 +69,7 @@ export interface DiskReport {
   readonly writes: number
   readonly lastTerm: number
   readonly lastIndex: number
-  /** Of the sender's process: when it was, and `writes` then. An older build does not say. */
+  /** The start of the sender's process: when it was, and `writes` then. An older build does not say. */
   readonly start?: { readonly atMs: number; readonly writes: number }
   /** Members that run on an older copy of their disk, as far as the node knows. */
   readonly setBack: readonly SetBackReport[]

@@ -17,7 +17,7 @@ const readers = 16
 const turnMsMax = 300
 const deadlineMs = 120_000
 
-/** Of the cluster that runs. */
+/** Where the running cluster notes its turns. */
 let turns: TurnFile | undefined
 
 export const heavyReaders: Nemesis = {
@@ -71,7 +71,7 @@ export const heavyReaders: Nemesis = {
   },
 }
 
-/** Of 80 kB. */
+/** A value of 80 kB. */
 function table(seed: number): Json {
   return Array.from({ length: 2000 }, (_, n) => ({
     host: `host-${String(seed)}-${String(n)}`,

@@ -16,7 +16,7 @@ import { parseTime } from '../time.js'
 export interface NodeAnswer extends TrustedLog {
   readonly nodeId: string
   readonly address: string
-  /** Of its checkpoint; 0 if it has none that the policy accepts. */
+  /** The size of its checkpoint; 0 if it has none that the policy accepts. */
   readonly size: bigint
   /** It has applied all that its log held when it was asked. */
   readonly isCurrent: boolean

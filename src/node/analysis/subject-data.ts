@@ -27,7 +27,7 @@ export type Portion = {
 /** A subject whose lists are empty: they went ahead as portions. */
 export type SubjectHead = Omit<Subject, 'configuration'>
 
-/** Of the values that the thread keeps, and again of the past changes. */
+/** The weight of the values that the thread keeps, and again of the past changes. */
 const keptWeightMax = 6_000_000
 
 function weightOfChange({ edits }: Pick<OpenChange, 'edits'>): number {
@@ -76,7 +76,7 @@ export class SubjectReceiver {
     this.#lists[portion.list].hear(portion.delta)
   }
 
-  /** Of the portions since the last one. */
+  /** Makes a subject of the portions since the last one. */
   subjectOf(head: SubjectHead): Subject {
     const take = <List extends keyof Lists>(list: List): readonly Lists[List][] =>
       this.#lists[list].take().map(([, thing]) => thing)
@@ -96,7 +96,7 @@ export class SubjectReceiver {
 export type Named<Thing> = readonly (readonly [name: string, thing: Thing])[]
 
 interface Delta<Thing> {
-  /** Of the things of this portion, in their order. */
+  /** The numbers of the things in this portion, in their order. */
   readonly numbers: Uint32Array
   /** Those that are new. */
   readonly news: Named<Thing>

@@ -74,7 +74,7 @@ export class ApplyLoop {
   readonly #ports: ApplyPorts
   readonly #writer: StateWriter
   #queue: Item[] = []
-  /** Of the first entry of the queue. */
+  /** The work on the first entry of the queue. */
   #unfinished: { readonly command: Command; readonly attempts: Steps<Applied> } | null = null
   #isRunning = false
   #run: Promise<void> = Promise.resolve()

@@ -178,7 +178,7 @@ export class WatchHub {
     this.#isHandingOut = false
   }
 
-  /** Of a live watcher, when everything up to `applied` was given to the hub. */
+  /** The revision that a live watcher has reached, when everything up to `applied` was given to the hub. */
   #deliveredTo(watcher: Watcher, applied: number): number {
     const next = this.#due.get(watcher)?.[0]?.[0]
     return Math.max(watcher.from, next === undefined ? applied : next.revision - 1)

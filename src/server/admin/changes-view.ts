@@ -121,7 +121,7 @@ export function* searchInSteps(now: () => ConfigReads, search: ChangeSearch): St
   }
 }
 
-/** Of those that are known, and open to the reader. */
+/** The rows of the changes that are known, and open to the reader. */
 export function changeRows(
   now: () => ConfigReads,
   changeIds: readonly string[],

@@ -2,7 +2,7 @@
 
 const minuteMs = 60_000
 
-/** Of this minute and the one before, so that every scraper sees it and none resets it for another. */
+/** The longest turn of this minute and the one before, so that every scraper sees it and none resets it for another. */
 export class LongestTurn {
   #minute = 0
   #inThisMs = 0

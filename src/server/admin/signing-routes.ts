@@ -93,7 +93,7 @@ export function addChangeRoute(
   )
 }
 
-/** Of a {@link ChangeAnswer}. Throws UNKNOWN_CHANGE. */
+/** The steps of a {@link ChangeAnswer}. Throws UNKNOWN_CHANGE. */
 function* changeAnswer(
   now: () => ConfigReads,
   given: string,

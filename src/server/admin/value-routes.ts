@@ -135,7 +135,7 @@ export function addValueRoutes(
   )
 }
 
-/** Of a {@link HistoryAnswer}. Past writes do not change, so all are of the first revision. */
+/** The steps of a {@link HistoryAnswer}. Past writes do not change, so all are of the first revision. */
 function* history(
   now: () => ConfigReads,
   path: string,

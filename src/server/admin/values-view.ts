@@ -90,7 +90,7 @@ function* walk(
   }
 }
 
-/** Of a step that follows one which has met closed paths. */
+/** The size of a step that follows one which has met closed paths. */
 const pathsInStep = 256
 
 /** So many that the reader may see, unless there are no more. */

@@ -21,7 +21,7 @@ export interface PagePlan<Place extends string | number, Value, Item> {
     readonly candidates: readonly Candidate<Place>[]
     readonly upTo: Place | null
   }
-  /** Of something that was written meanwhile. Undefined: it does not belong to the list. */
+  /** The place of something that was written meanwhile. Undefined: it does not belong to the list. */
   placeOf(name: string): Place | undefined
   /** Undefined: it does not belong to the list. It is paced, so it may be broken off and called again. */
   read(name: string): Value | undefined

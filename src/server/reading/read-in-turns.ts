@@ -25,7 +25,7 @@ interface Source<Reads> {
 export type Reading<Reads, T> = (now: () => Reads) => Steps<T>
 
 export interface LongRead<T> extends Read<T> {
-  /** Of the first step, as `revision` is of the last. */
+  /** The revision of the first step, as `revision` is that of the last. */
   readonly firstRevision: number
   /** For an answer that is not going to be sent. */
   readonly discard: () => void

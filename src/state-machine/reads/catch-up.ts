@@ -48,7 +48,7 @@ export function* catchUp(wanted: Wanted, after: Revision): Generator<CatchUpStep
   }
 }
 
-/** Of the next activation or stage; infinite when there is none. */
+/** The revision of the next activation or stage; infinite when there is none. */
 function revisionAfter({ writeIndex, stageIndex }: State, revision: Revision): Revision {
   const [id] = writeIndex.activationsFrom(activationRowId(revision + 1, 0))
   const [start] = stageIndex.startsSince(revision)

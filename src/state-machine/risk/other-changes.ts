@@ -9,11 +9,11 @@ import type { ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { pastMax } from './past-changes.js'
 
-/** Of each kind: those on the same paths, the latest, and those that are waited for. */
+/** Open changes of each kind: those on the same paths, the latest, and those that are waited for. */
 const openMax = 100
 /** Detached values of another open change; a larger one is seen when it is checked itself. */
 const openBytesMax = 32 * 1024
-/** Of the edits of all open changes. Beyond it, each comes with one edit: that is enough to report it. */
+/** The weight of the edits of all open changes. Beyond it, each comes with one edit: that is enough to report it. */
 const openWeightMax = 1_000_000
 
 /** Where a change writes. */

@@ -13,11 +13,11 @@ const schemasPrefix = '/sys/schemas/'
 
 /** Values of one folder or environment, and documents of one kind. */
 const valuesMax = 2000
-/** Of all folders of a change together; they get equal shares. */
+/** Values from all folders of a change together; they get equal shares. */
 const inFoldersMax = 6000
-/** Of a folder that is larger than its share: the paths next to the written ones, where a mistyped name sorts. */
+/** Values from a folder that is larger than its share: the paths next to the written ones, where a mistyped name sorts. */
 const nearestMax = 400
-/** Of paths that services name, and again of those that used to change together with the written ones. */
+/** The number of paths that services name, and again of those that used to change together with the written ones. */
 const relatedMax = 4000
 /** A heavier value of another path is passed on as null: its name counts, its content does not. */
 const valueWeightMax = 16_000

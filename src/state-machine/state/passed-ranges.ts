@@ -30,7 +30,7 @@ const pathBytes = 4096
 const stepBytes = 16
 /** Twice the globs that the schemas of a cluster may have. */
 const checksMax = 2000
-/** Of all checks together; a schema that uses up its work has 3,000. */
+/** Ranges kept for all checks together; a schema that uses up its work has 3,000. */
 const rangesMax = 50_000
 
 export class PassedRanges {

@@ -41,7 +41,7 @@ export interface MetaRow {
   readonly refusals: number
   /** Entries that are noise (checks 1 to 6 of docs/protocol.md#approval-model) and yet stood in the log. */
   readonly noise: number
-  /** Of the last of them, from feature level 11 on. */
+  /** The index of the last noise, from feature level 11 on. */
   readonly lastNoiseIndex?: Revision
 }
 

@@ -40,7 +40,7 @@ export interface SignedCheckpoint {
 /** The one writer of a mirror. */
 export class LogMirror {
   readonly directory: string
-  /** Of the leaves before it the mirror has only the hashes. A multiple of the width of a tile. */
+  /** The first leaf that the mirror holds, at the start of a tile. Of earlier ones it has the hashes. */
   readonly entriesFrom: bigint
   readonly #files: Files
   readonly #lock: BinaryLevel

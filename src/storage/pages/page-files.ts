@@ -43,7 +43,7 @@ interface PageFile {
   readonly file: OpenFile
   /** Positions of its listed frames. */
   readonly frames: number[]
-  /** Of those frames. */
+  /** The bytes of those frames. */
   size: number
 }
 

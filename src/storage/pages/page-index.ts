@@ -22,7 +22,7 @@ export class PageIndex {
   #pages = 0
   #bytes = 0
 
-  /** Of all pages. */
+  /** The size of all pages. */
   get bytes(): number {
     return this.#bytes
   }
