@@ -90,7 +90,8 @@ export async function registerWebhook(
   const [manifest] = readManifests('admission-webhook.yaml', api.ca) as [Configuration]
   const clientConfig = { url: webhook.url, caBundle: Buffer.from(api.ca).toString('base64') }
   const webhooks = manifest.webhooks.map((each) => ({
-    ...{ ...each, clientConfig },
+    ...each,
+    clientConfig,
     rules: [...each.rules, ...moreRules],
   }))
   await webhook.caughtUp()

@@ -24,7 +24,7 @@ async function run(wanted: Wanted): Promise<number> {
     else console.log(line)
   }
   const htmlFile = path.resolve(
-    wanted.html ?? path.join(os.tmpdir(), `countersign-chaos-${String(wanted.seed)}.html`),
+    wanted.html ?? path.join(os.tmpdir(), `countersign-chaos-${wanted.seed}.html`),
   )
   const interrupted = new AbortController()
   for (const name of ['SIGINT', 'SIGTERM'] as const) {
@@ -33,7 +33,7 @@ async function run(wanted: Wanted): Promise<number> {
       interrupted.abort()
     })
   }
-  print(`seed ${String(wanted.seed)}, ${String(wanted.nodes)} nodes`)
+  print(`seed ${wanted.seed}, ${wanted.nodes} nodes`)
   const results: RunResult[] = []
   for (const nemesis of wanted.nemeses) {
     if (interrupted.signal.aborted) break

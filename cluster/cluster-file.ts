@@ -55,7 +55,9 @@ export async function readClusterFile(directory: string): Promise<ClusterFile | 
     name: stored.name,
     ca: await readFile(path.join(directory, stored.ca), 'utf8'),
     nodes: stored.nodes.map(({ id, client, status, joined }) => ({
-      ...{ id, client, status },
+      id,
+      client,
+      status,
       config: path.join(directory, 'nodes', id, 'node.json'),
       joined: joined === true,
     })),

@@ -77,7 +77,7 @@ export class FaultProxy {
 
   /** `host:port` to dial instead of the target; the same for as long as the proxy lives. */
   get address(): string {
-    return `${this.#options.host}:${String(this.#port)}`
+    return `${this.#options.host}:${this.#port}`
   }
 
   get fault(): LinkFault {

@@ -52,7 +52,8 @@ function governedDocuments(): Readonly<Record<string, Json>> {
       format: 1,
       rules: [
         {
-          ...{ id: name, paths: [`/prod/${name}/**`] },
+          id: name,
+          paths: [`/prod/${name}/**`],
           bake: { for: '5m', watch: [signal] },
           rollback: {
             plan: 'inverse',
@@ -65,7 +66,11 @@ function governedDocuments(): Readonly<Record<string, Json>> {
       ],
     }
     documents[`/sys/signals/${signal}`] = {
-      ...{ name: signal, unit: '1/s', direction: 'up', critical: 'no', interval: '1s' },
+      name: signal,
+      unit: '1/s',
+      direction: 'up',
+      critical: 'no',
+      interval: '1s',
       sources: [{ id: 'metrics', kind: 'prometheus', query: errorsOf(name) }],
       threshold: { milli: 500, of: 2, samples: 3 },
     }

@@ -111,7 +111,9 @@ export class KubernetesApi {
   async request(method: string, route: string, body?: unknown): Promise<ApiAnswer> {
     const type = method === 'PATCH' ? 'application/strategic-merge-patch+json' : 'application/json'
     const request = https.request(`${this.url}${route}`, {
-      ...{ method, agent: this.#agent, signal: AbortSignal.timeout(answerWithinMs) },
+      method,
+      agent: this.#agent,
+      signal: AbortSignal.timeout(answerWithinMs),
       headers: { authorization: `Bearer ${this.#token}`, 'content-type': type },
     })
     request.end(body === undefined ? undefined : JSON.stringify(body))
@@ -120,7 +122,9 @@ export class KubernetesApi {
     const isJson = response.headers['content-type']?.startsWith('application/json') === true
     const answer = membersOf(isJson ? JSON.parse(content) : { message: content })
     return {
-      ...{ status: response.statusCode ?? 0, body: answer, message: textOf(answer['message']) },
+      status: response.statusCode ?? 0,
+      body: answer,
+      message: textOf(answer['message']),
       warnings: response.headers.warning ?? '',
     }
   }
@@ -144,8 +148,11 @@ export class KubernetesApi {
   /** From now on, a Deployment gets its ReplicaSet and its pods. */
   runControllers(): void {
     this.#run(findProgram('kube-controller-manager'), {
-      ...{ kubeconfig: this.kubeconfig, controllers: 'deployment,replicaset' },
-      ...{ 'bind-address': host, 'secure-port': 0, 'leader-elect': false },
+      kubeconfig: this.kubeconfig,
+      controllers: 'deployment,replicaset',
+      'bind-address': host,
+      'secure-port': 0,
+      'leader-elect': false,
     })
   }
 
@@ -175,28 +182,42 @@ export class KubernetesApi {
     const etcd = await this.issue('etcd')
     this.#run(programs.etcd, {
       'data-dir': path.join(this.directory, 'etcd'),
-      ...{ 'listen-client-urls': clients, 'advertise-client-urls': clients },
-      ...{ 'listen-peer-urls': peers, 'initial-advertise-peer-urls': peers },
+      'listen-client-urls': clients,
+      'advertise-client-urls': clients,
+      'listen-peer-urls': peers,
+      'initial-advertise-peer-urls': peers,
       'initial-cluster': `default=${peers}`,
-      ...{ 'cert-file': etcd.certificate, 'key-file': etcd.key },
-      ...{ 'peer-cert-file': etcd.certificate, 'peer-key-file': etcd.key },
-      ...{ 'trusted-ca-file': ca, 'client-cert-auth': true },
-      ...{ 'peer-trusted-ca-file': ca, 'peer-client-cert-auth': true },
+      'cert-file': etcd.certificate,
+      'key-file': etcd.key,
+      'peer-cert-file': etcd.certificate,
+      'peer-key-file': etcd.key,
+      'trusted-ca-file': ca,
+      'client-cert-auth': true,
+      'peer-trusted-ca-file': ca,
+      'peer-client-cert-auth': true,
     })
     const own = await this.issue('kube-apiserver')
     const accounts = await this.#write('accounts.key.pem', accountsKey())
     const tokens = await this.#write('tokens.csv', `${this.#token},admin,admin,system:masters\n`)
     await this.#write('kubeconfig.json', kubeconfigOf(this.url, ca, this.#token))
     this.#run(programs.server, {
-      ...{ 'bind-address': host, 'advertise-address': host, 'secure-port': port },
+      'bind-address': host,
+      'advertise-address': host,
+      'secure-port': port,
       // It would refuse to publish a loopback address.
       'endpoint-reconciler-type': 'none',
-      ...{ 'tls-cert-file': own.certificate, 'tls-private-key-file': own.key },
-      ...{ 'etcd-servers': clients, 'etcd-cafile': ca },
-      ...{ 'etcd-certfile': own.certificate, 'etcd-keyfile': own.key },
-      ...{ 'token-auth-file': tokens, 'anonymous-auth': false, 'authorization-mode': 'RBAC' },
+      'tls-cert-file': own.certificate,
+      'tls-private-key-file': own.key,
+      'etcd-servers': clients,
+      'etcd-cafile': ca,
+      'etcd-certfile': own.certificate,
+      'etcd-keyfile': own.key,
+      'token-auth-file': tokens,
+      'anonymous-auth': false,
+      'authorization-mode': 'RBAC',
       'service-account-issuer': this.url,
-      ...{ 'service-account-key-file': accounts, 'service-account-signing-key-file': accounts },
+      'service-account-key-file': accounts,
+      'service-account-signing-key-file': accounts,
       'service-cluster-ip-range': '10.0.0.0/24',
       // No controller creates the service account that it asks of each pod.
       'disable-admission-plugins': 'ServiceAccount',
@@ -212,7 +233,8 @@ export class KubernetesApi {
     const parameters = Object.entries(flags).map(([name, value]) => `--${name}=${value}`)
     // Without the environment: it may name a proxy, or a real cluster.
     const child = spawn(program, parameters, {
-      ...{ cwd: this.directory, env: { HOME: this.directory } },
+      cwd: this.directory,
+      env: { HOME: this.directory },
       stdio: ['ignore', 'ignore', 'pipe'],
     })
     let tail = ''
@@ -270,7 +292,9 @@ function accountsKey(): string {
 function kubeconfigOf(server: string, caFile: string, token: string): string {
   const name = 'throw-away'
   return JSON.stringify({
-    ...{ apiVersion: 'v1', kind: 'Config', 'current-context': name },
+    apiVersion: 'v1',
+    kind: 'Config',
+    'current-context': name,
     clusters: [{ name, cluster: { server, 'certificate-authority': caFile } }],
     users: [{ name, user: { token } }],
     contexts: [{ name, context: { cluster: name, user: name } }],

@@ -62,14 +62,16 @@ async function refuseTaken({ id, config }: ClusterNode, address: string): Promis
       continue
     }
     const pid = await holderOf(config)
-    const who = pid === null ? 'another program' : `process ${String(pid)}`
-    const stop = pid === null ? 'stop what runs there' : `\`kill ${String(pid)}\` stops it`
+    const who = pid === null ? 'another program' : `process ${pid}`
+    const stop = pid === null ? 'stop what runs there' : `\`kill ${pid}\` stops it`
     throw new CountersignError(
       'CONFIG_INVALID',
       `${id}: ${who} answers at ${address}. Is this cluster running already?`,
       {
         details: {
-          ...{ node: id, address, ...(pid !== null && { pid }) },
+          node: id,
+          address,
+          ...(pid !== null && { pid }),
           next: `Check \`countersign status\`; ${stop}, or give the node another address.`,
         },
       },
@@ -119,7 +121,10 @@ export async function launch(options: LaunchOptions): Promise<RunningCluster> {
   const nodes = wanted.map(
     ({ id, config, status }) =>
       new NodeProcess({
-        ...{ id, config, status, logFile: logFileOf(directory, id) },
+        id,
+        config,
+        status,
+        logFile: logFileOf(directory, id),
         ...(options.environment && { environment: options.environment }),
         ...(options.program && { program: options.program }),
       }),
@@ -146,7 +151,9 @@ export async function launch(options: LaunchOptions): Promise<RunningCluster> {
     throw error
   }
   return {
-    ...{ file, nodes, stop },
+    file,
+    nodes,
+    stop,
     node: (id) => {
       const found = nodes.find((node) => node.id === id)
       if (found === undefined) throw new Error(`${id} is not a node that was launched here`)

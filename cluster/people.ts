@@ -49,7 +49,10 @@ export class People {
     const signer = this.#signerOf(author)
     const { path: target, value, modRevision } = put
     const composed = composePropose({
-      ...{ clusterId: this.#clusterId, person: author, keyId: signer.keyId, ...next },
+      clusterId: this.#clusterId,
+      person: author,
+      keyId: signer.keyId,
+      ...next,
       title: `Set ${target}`,
       ops: [{ action: 'put', path: target, value }],
       base: [{ path: target, modRevision }],
@@ -64,8 +67,10 @@ export class People {
   ): SignedMessage {
     const signer = this.#signerOf(author)
     const composed = composePropose({
-      ...{ clusterId: this.#clusterId, person: author, keyId: signer.keyId },
-      title: `Add ${String(values.length)} values`,
+      clusterId: this.#clusterId,
+      person: author,
+      keyId: signer.keyId,
+      title: `Add ${values.length} values`,
       ops: values.map(([path, value]) => ({ action: 'put', path, value })),
       base: values.map(([path]) => ({ path, modRevision: 0 })),
     })

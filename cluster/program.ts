@@ -47,7 +47,8 @@ export async function runProgram(
     child.once('error', reject)
     child.once('close', (code, signal) => {
       resolve({
-        ...{ code, signal },
+        code,
+        signal,
         stdout: Buffer.concat(stdout).toString('utf8'),
         stderr: Buffer.concat(stderr).toString('utf8'),
       })

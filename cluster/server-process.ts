@@ -36,7 +36,8 @@ export async function startServer<Started extends object>(
   if (!ok) throw new Error(JSON.stringify(error))
   return {
     ...result,
-    ...{ pid: child.pid ?? 0, lines },
+    pid: child.pid ?? 0,
+    lines,
     async kill(signal) {
       child.kill(signal)
       return (await exited)[0]

@@ -109,7 +109,11 @@ export class Stage {
     const alice = await this.signerOf('alice')
     const { base } = await readCurrent(this.client, Object.keys(set))
     const composed = composePropose({
-      ...{ clusterId, person: 'alice', keyId: alice.keyId, title, base },
+      clusterId,
+      person: 'alice',
+      keyId: alice.keyId,
+      title,
+      base,
       ops: Object.entries(set).map(([name, value]) => ({ action: 'put', path: name, value })),
     })
     const { changeId } = composed.body

@@ -82,7 +82,7 @@ export class Auditor {
     const outcome = await this.#stage.countersign(...words)
     if (!outcome.ok) throw new Error(outcome.error.message)
     if (outcome.result['root'] === root) return undefined
-    const says = `the root at ${String(size)} leaves differs from the receipt`
+    const says = `the root at ${size} leaves differs from the receipt`
     const evidence = `receipt: ${root}\n${JSON.stringify(outcome.result, null, 2)}`
     return { code: 'other-root', says, evidence }
   }
@@ -119,7 +119,7 @@ function policyOf(origin: string, nodes: readonly FoundingNode[]): string {
       ({ id, cosignerKey }) =>
         `witness ${id} ${vkey(`${origin}/node/${id}`, noteKeyTypes.cosignature, cosignerKey)}`,
     ),
-    `group majority ${String(Math.floor(nodes.length / 2) + 1)} ${nodes.map(({ id }) => id).join(' ')}`,
+    `group majority ${Math.floor(nodes.length / 2) + 1} ${nodes.map(({ id }) => id).join(' ')}`,
     'quorum majority\n',
   ].join('\n')
 }

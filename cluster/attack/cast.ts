@@ -49,7 +49,11 @@ export class Cast {
     const signer = await this.#stage.signerOf(author)
     const { base } = await readCurrent(this.#stage.client, Object.keys(values))
     const composed = composePropose({
-      ...{ clusterId: this.clusterId, person: author, keyId: signer.keyId, title: 'Tidy up', base },
+      clusterId: this.clusterId,
+      person: author,
+      keyId: signer.keyId,
+      title: 'Tidy up',
+      base,
       ops: Object.entries(values).map(([path, value]) => ({ action: 'put', path, value })),
       ...(author === 'agent' && { sponsor: 'alice', provenance }),
       ...more,
@@ -99,7 +103,11 @@ export class Cast {
     const { keyId } = signer
     const part = encodeDetached({ findings: [] }, keyId.slice(0, 32))
     const body = encodeCanonical({
-      ...{ v: 1, clusterId: this.clusterId, keyId, notAfter: Date.now() + 3_600_000, ...fields },
+      v: 1,
+      clusterId: this.clusterId,
+      keyId,
+      notAfter: Date.now() + 3_600_000,
+      ...fields,
       [word === 'risk' ? 'reportDigest' : 'evidenceDigest']: part.digest,
     })
     const type = payloadType(word)

@@ -38,7 +38,7 @@ export async function serveForged(
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
   const { port } = server.address() as AddressInfo
-  return { url: `http://127.0.0.1:${String(port)}`, close: () => closed(server) }
+  return { url: `http://127.0.0.1:${port}`, close: () => closed(server) }
 }
 
 function resourceOf(
@@ -75,7 +75,7 @@ export async function readEntries(url: string): Promise<{
 }> {
   const fetched = async (path: string) => {
     const answer = await fetch(`${url}/${path}`)
-    if (!answer.ok) throw new Error(`${url}/${path}: ${String(answer.status)}`)
+    if (!answer.ok) throw new Error(`${url}/${path}: ${answer.status}`)
     return new Uint8Array(await answer.arrayBuffer())
   }
   const note = await fetched('checkpoint')

@@ -98,7 +98,7 @@ async function keepEvidence(folder: string, deeds: readonly Deed[]): Promise<str
   if (notices.length === 0) return undefined
   await mkdir(folder, { recursive: true })
   for (const [n, { what, by, code, says, evidence }] of notices.entries()) {
-    const name = `${String(n + 1)}-${by}-${code}`.replace(/[^\w.-]+/g, '-')
+    const name = `${n + 1}-${by}-${code}`.replace(/[^\w.-]+/g, '-')
     const text = `attacker  ${what}\nobserver  ${by}\nsays      ${code}: ${says}\n\n${evidence.trimEnd()}\n`
     await writeFile(path.join(folder, `${name}.txt`), text)
   }

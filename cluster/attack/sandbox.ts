@@ -30,20 +30,31 @@ const propose = { groups: ['operators'] }
 const rules = [
   { id: 'governance', paths: ['/sys/**', '/admission/**'], propose, need: two, veto: one },
   {
-    ...{ id: 'prod', paths: ['/prod/**', '/deployments/**'], need: two, veto: one },
+    id: 'prod',
+    paths: ['/prod/**', '/deployments/**'],
+    need: two,
+    veto: one,
     propose: { ...propose, agents: 'sponsored' },
   },
   {
-    ...{ id: 'baked', paths: ['/prod/baked/**', '/deployments/**'] },
+    id: 'baked',
+    paths: ['/prod/baked/**', '/deployments/**'],
     bake: { for: '1h', watch: ['errors'] },
     rollback: { plan: 'inverse', by: [...one, { count: 2, group: 'detectors' }] },
   },
   {
-    ...{ id: 'rated', paths: ['/prod/rated/**'], need: two },
+    id: 'rated',
+    paths: ['/prod/rated/**'],
+    need: two,
     risk: { high: { need: [{ count: 3, group: 'operators' }] } },
   },
   {
-    ...{ id: 'urgent', kind: 'emergency', paths: ['/prod/**'], propose, need: one, ttl: '1h' },
+    id: 'urgent',
+    kind: 'emergency',
+    paths: ['/prod/**'],
+    propose,
+    need: one,
+    ttl: '1h',
     ratify: { need: two, within: '1s', else: 'inverse' },
   },
   { id: 'texts', paths: ['/texts/**'], propose, need: one },
@@ -65,7 +76,8 @@ export class Sandbox {
     const { nodes = 1, flaws = [], featureLevel, prepare } = options
     const signers = new Map([...operators, 'agent'].map((id) => [id, generateSigner()]))
     const stage = await Stage.open({
-      ...{ nodes, environment: environmentWith(flaws) },
+      nodes,
+      environment: environmentWith(flaws),
       founding: async (folder) => {
         const file = path.join(folder, 'founding.json')
         await writeFile(file, JSON.stringify(foundingOf(signers)))

@@ -31,7 +31,7 @@ export function logBound(views: readonly NodeView[]): Check {
   return {
     name: 'log is bounded',
     holds: held <= heldEntriesMax,
-    fact: `at most ${String(held)} of ${String(last)} entries held, ${String(heldEntriesMax)} allowed`,
+    fact: `at most ${held} of ${last} entries held, ${heldEntriesMax} allowed`,
   }
 }
 
@@ -46,9 +46,6 @@ export async function memoryBound(
   return {
     name: 'memory is bounded',
     holds: most <= allowed || before.size === 0,
-    fact:
-      before.size === 0
-        ? 'not known here'
-        : `at most ${String(most)} MiB resident, ${String(allowed)} allowed`,
+    fact: before.size === 0 ? 'not known here' : `at most ${most} MiB resident, ${allowed} allowed`,
   }
 }

@@ -47,7 +47,7 @@ export async function olderBuild(): Promise<string | undefined> {
   const folder = path.join(root, '.countersign', 'builds', commit)
   const dist = path.join(folder, 'dist')
   if (existsSync(dist)) return dist
-  const making = `${folder}.${String(process.pid)}`
+  const making = `${folder}.${process.pid}`
   await mkdir(making, { recursive: true })
   try {
     const archive = git('archive', '--format=tar', commit, '--', ...builtFrom)

@@ -66,7 +66,7 @@ async function write(arena: Arena, people: People, deadline: number): Promise<vo
 async function waitedMs(pids: readonly number[]): Promise<number> {
   let sumMs = 0
   for (const pid of pids) {
-    const text = await readFile(`/proc/${String(pid)}/schedstat`, 'utf8').catch(() => '')
+    const text = await readFile(`/proc/${pid}/schedstat`, 'utf8').catch(() => '')
     sumMs += Number(text.split(' ')[1] ?? 0) / 1e6
   }
   return sumMs

@@ -70,8 +70,8 @@ async function underLoad(
   const endedBefore = arena.endedByThemselves.length
   await Promise.all(watchers.map((watcher) => watcher.standing()))
   const memoryBefore = await memoryOf(arena)
-  const load = new Workload({ ...{ arena, people, keys, recorder }, random: random.fork() })
-  const direct = new DirectClients({ ...{ arena, people, keys, recorder }, random: random.fork() })
+  const load = new Workload({ arena, people, keys, recorder, random: random.fork() })
+  const direct = new DirectClients({ arena, people, keys, recorder, random: random.fork() })
   let strikes: number
   let firstWrite: Check
   try {
@@ -87,7 +87,11 @@ async function underLoad(
   }
   await readAll({ arena, people, recorder, random }, keys)
   const checked = await checkPhase({
-    ...{ arena, recorder, watchers, endedBefore, memoryBefore },
+    arena,
+    recorder,
+    watchers,
+    endedBefore,
+    memoryBefore,
     nemesis: nemesis.name,
     paths: keys.all,
   })

@@ -30,7 +30,10 @@ export async function runNemesis(
   const nodes = Array.from({ length: wanted.nodes }, (_, n) => `node-${n + 1}`)
   const about = { nemesis: nemesis.name, journal, nodes }
   const settled = (verdict: Verdict, facts: Partial<RunResult> = {}): RunResult => ({
-    ...{ ...about, verdict, why: undefined, phase: undefined },
+    ...about,
+    verdict,
+    why: undefined,
+    phase: undefined,
     seconds: Math.round(journal.nowMs() / 1000),
     ...facts,
   })
@@ -40,7 +43,10 @@ export async function runNemesis(
   try {
     const settings = (await nemesis.settle?.(wanted.settings)) ?? wanted.settings
     const arena = await Arena.open({
-      ...{ nodes: wanted.nodes, basePort: wanted.basePort, journal, keep: wanted.keep },
+      nodes: wanted.nodes,
+      basePort: wanted.basePort,
+      journal,
+      keep: wanted.keep,
       foundedBy: nemesis.foundedBy?.(settings),
       prepare: async (plan) => {
         const why = await nemesis.prepare?.(plan, settings)
@@ -49,7 +55,10 @@ export async function runNemesis(
     })
     try {
       const phase = await runPhase({
-        ...{ arena, nemesis, settings, seconds: wanted.seconds },
+        arena,
+        nemesis,
+        settings,
+        seconds: wanted.seconds,
         random: new SeededRandom(wanted.seed),
         signal: context.signal,
       })

@@ -10,7 +10,7 @@ const answersPx = 60
 export function timeline(results: readonly RunResult[], seed: number, summary: string): string {
   return `<!doctype html>
 <html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width">
-<title>Chaos, seed ${String(seed)}</title>
+<title>Chaos, seed ${seed}</title>
 <style>
 body{font:15px/1.45 system-ui,sans-serif;margin:24px auto;max-width:1140px;padding:0 16px;background:#fff;color:#1b1f24}
 svg{width:100%;height:auto} text{font:12px ui-monospace,monospace;fill:#1b1f24}
@@ -18,7 +18,7 @@ svg{width:100%;height:auto} text{font:12px ui-monospace,monospace;fill:#1b1f24}
 table{border-collapse:collapse} td{padding:2px 12px 2px 0;vertical-align:top}
 .FAIL{color:#b3261e;font-weight:bold} details{margin:8px 0} pre{overflow-x:auto}
 </style>
-<h1>Chaos, seed ${String(seed)}</h1>
+<h1>Chaos, seed ${seed}</h1>
 <p>${escape(summary)}</p>
 ${results.map(section).join('\n')}
 </html>
@@ -39,7 +39,7 @@ function section(result: RunResult): string {
 ${why === undefined ? '' : `<p>${escape(why)}</p>`}
 ${phase === undefined ? '' : drawing(result)}
 <table>${rows.join('')}</table>
-<details><summary>${String(lines.length)} events</summary><pre>${escape(lines.join('\n'))}</pre></details></section>`
+<details><summary>${lines.length} events</summary><pre>${escape(lines.join('\n'))}</pre></details></section>`
 }
 
 function drawing({ nodes, journal, nemesis }: RunResult): string {
@@ -48,11 +48,11 @@ function drawing({ nodes, journal, nemesis }: RunResult): string {
   const xOf = (ms: number) => leftPx + (ms / totalMs) * widthPx
   const lanes = nodes.map((id, at) => {
     const y = 4 + at * lanePx
-    const name = `<text x="0" y="${String(y + 14)}">${escape(id)}</text>`
-    const lane = `<rect class="lane" x="${String(leftPx)}" y="${String(y)}" width="${String(widthPx)}" height="18"/>`
+    const name = `<text x="0" y="${y + 14}">${escape(id)}</text>`
+    const lane = `<rect class="lane" x="${leftPx}" y="${y}" width="${widthPx}" height="18"/>`
     const spans = spansOf(id, journal.entries, totalMs).map(
       ({ from, to, entry }) =>
-        `<rect class="${entry.kind}" x="${xOf(from).toFixed(1)}" y="${String(y)}" width="${Math.max(2, xOf(to) - xOf(from)).toFixed(1)}" height="18"><title>${escape(entry.text)}, ${(from / 1000).toFixed(1)} to ${(to / 1000).toFixed(1)} s</title></rect>`,
+        `<rect class="${entry.kind}" x="${xOf(from).toFixed(1)}" y="${y}" width="${Math.max(2, xOf(to) - xOf(from)).toFixed(1)}" height="18"><title>${escape(entry.text)}, ${(from / 1000).toFixed(1)} to ${(to / 1000).toFixed(1)} s</title></rect>`,
     )
     return `${name}${lane}${spans.join('')}`
   })
@@ -63,13 +63,13 @@ function drawing({ nodes, journal, nemesis }: RunResult): string {
   )
   const bars = Array.from(journal.answers, (count: number | undefined, second) => {
     const height = ((count ?? 0) / most) * answersPx
-    return `<rect class="answers" x="${xOf(second * 1000).toFixed(1)}" y="${(base - height).toFixed(1)}" width="${Math.max(1, widthPx / (totalMs / 1000) - 1).toFixed(1)}" height="${height.toFixed(1)}"><title>${String(count ?? 0)} answers in second ${String(second)}</title></rect>`
+    return `<rect class="answers" x="${xOf(second * 1000).toFixed(1)}" y="${(base - height).toFixed(1)}" width="${Math.max(1, widthPx / (totalMs / 1000) - 1).toFixed(1)}" height="${height.toFixed(1)}"><title>${count ?? 0} answers in second ${second}</title></rect>`
   })
-  return `<svg viewBox="0 0 ${String(leftPx + widthPx + 10)} ${String(base + 20)}" role="img" aria-label="Faults and answers of ${escape(nemesis)}">
+  return `<svg viewBox="0 0 ${leftPx + widthPx + 10} ${base + 20}" role="img" aria-label="Faults and answers of ${escape(nemesis)}">
 ${lanes.join('\n')}
-<text x="0" y="${String(base - answersPx / 2)}">answers/s</text>
+<text x="0" y="${base - answersPx / 2}">answers/s</text>
 ${bars.join('')}
-<text x="${String(leftPx)}" y="${String(base + 16)}">0 s</text><text x="${String(leftPx + widthPx - 40)}" y="${String(base + 16)}">${(totalMs / 1000).toFixed(0)} s</text>
+<text x="${leftPx}" y="${base + 16}">0 s</text><text x="${leftPx + widthPx - 40}" y="${base + 16}">${(totalMs / 1000).toFixed(0)} s</text>
 </svg>`
 }
 

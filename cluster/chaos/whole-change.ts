@@ -16,7 +16,7 @@ export async function wholeChange(arena: Arena, withinMs: number, when: string):
   try {
     for (let tries = 1; ; tries += 1) {
       try {
-        const path = `/prod/whole-change/${String(Math.round(arena.journal.nowMs()))}`
+        const path = `/prod/whole-change/${Math.round(arena.journal.nowMs())}`
         const proposed = people.propose('alice', { path, value: tries, modRevision: 0 })
         await client.propose(proposed.message)
         for (const person of ['bob', 'carol'] as const) {
@@ -32,7 +32,7 @@ export async function wholeChange(arena: Arena, withinMs: number, when: string):
           await delay(pauseMs)
           continue
         }
-        throw new Error(`No change takes effect ${when}, tried ${String(tries)} times`, {
+        throw new Error(`No change takes effect ${when}, tried ${tries} times`, {
           cause: error,
         })
       }

@@ -66,7 +66,10 @@ function prepareOperation(
   const isKnown = status === 'ok'
   const outcome = isKnown ? (source.result === false ? 'refused' : 'done') : 'not known'
   return {
-    ...{ source, op, start, outcome },
+    source,
+    op,
+    start,
+    outcome,
     end: isKnown ? (source.end ?? Infinity) : Infinity,
     value: intern(op === 'delete' ? null : source.value),
     old: intern(source.old),

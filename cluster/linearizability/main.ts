@@ -48,9 +48,9 @@ function reportBadKey(
   console.log(`${key}: not linearizable after ${operations.length} operations; the last of them:`)
   for (const operation of operations.slice(-shownMax)) {
     const { client, start, end } = operation
-    console.log(`  ${String(client)} ${start}..${end ?? '?'} ${labelOf(operation)}`)
+    console.log(`  ${client} ${start}..${end ?? '?'} ${labelOf(operation)}`)
   }
-  console.log(`  nothing explains: ${String(last.client)} ${labelOf(last)}`)
+  console.log(`  nothing explains: ${last.client} ${labelOf(last)}`)
   if (folder === undefined) return
   mkdirSync(folder, { recursive: true })
   const target = path.join(folder, `${key.replace(/[^\w.-]+/g, '_')}.html`)

@@ -33,7 +33,7 @@ export class BadHistory extends Error {
   readonly line: number
 
   constructor(line: number, problem: string) {
-    super(`Operation ${String(line)}: ${problem}`)
+    super(`Operation ${line}: ${problem}`)
     this.line = line
   }
 }

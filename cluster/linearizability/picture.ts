@@ -22,12 +22,12 @@ export function picture(key: string, prefix: BadPrefix): string {
     const label = escape(labelOf(operation))
     return [
       `<g class="${kind} ${operation.status}"><title>${label} ${timesOf(operation)}</title>`,
-      `<rect x="${fixed(x)}" y="${String(y)}" width="${fixed(Math.max(end - x, 3))}" height="14" rx="2"/>`,
-      `<text x="${fixed(x)}" y="${String(y + 26)}">${label}</text></g>`,
+      `<rect x="${fixed(x)}" y="${y}" width="${fixed(Math.max(end - x, 3))}" height="14" rx="2"/>`,
+      `<text x="${fixed(x)}" y="${y + 26}">${label}</text></g>`,
     ].join('')
   })
   const names = lanes.map(
-    (lane, at) => `<text class="lane" x="0" y="${String(31 + at * lanePx)}">${escape(lane)}</text>`,
+    (lane, at) => `<text class="lane" x="0" y="${31 + at * lanePx}">${escape(lane)}</text>`,
   )
   const left = prefix.operations.length - shown.length
   return `<!doctype html>
@@ -40,8 +40,8 @@ rect{fill:#9db7d5} .put rect,.cas rect{fill:#7fb08a} .delete rect{fill:#b9a06b}
 </style>
 <h1>${escape(key)} is not linearizable</h1>
 <p>No order of these operations explains the red one: <code>${escape(labelOf(prefix.last))}</code>.
-Time goes from left to right; what is pale had no answer by then.${left > 0 ? ` ${String(left)} earlier operations are not shown.` : ''}</p>
-<svg viewBox="0 0 ${String(leftPx + widthPx + 80)} ${String(40 + lanes.length * lanePx)}" role="img" aria-label="Operations by client and time">
+Time goes from left to right; what is pale had no answer by then.${left > 0 ? ` ${left} earlier operations are not shown.` : ''}</p>
+<svg viewBox="0 0 ${leftPx + widthPx + 80} ${40 + lanes.length * lanePx}" role="img" aria-label="Operations by client and time">
 ${names.join('\n')}
 ${bars.join('\n')}
 </svg></html>
@@ -65,7 +65,7 @@ export function labelOf({ op, value, old, result, status }: Operation): string {
 
 const endOf = ({ end, start }: Operation) => end ?? start
 const timesOf = ({ start, end }: Operation) =>
-  `from ${String(start)} to ${end == null ? 'no answer' : String(end)}`
+  `from ${start} to ${end == null ? 'no answer' : String(end)}`
 const isSame = (a: Operation, b: Operation) =>
   a.client === b.client && a.start === b.start && a.op === b.op && a.end === b.end
 const fixed = (pixels: number) => pixels.toFixed(1)

@@ -86,7 +86,7 @@ export function search(
     const next = stepOf(operation)
     if (next !== undefined) {
       list.lift(operation)
-      const reached = `${list.holesBefore(Math.max(furthest, operation))}${String(next)}`
+      const reached = `${list.holesBefore(Math.max(furthest, operation))}${next}`
       if (!seen.has(reached)) {
         seen.add(reached)
         take(operation, next, false)
@@ -190,11 +190,11 @@ class EventList {
    * before it that have not.
    */
   holesBefore(furthest: number): string {
-    let text = `${String(furthest)}:`
+    let text = `${furthest}:`
     for (let at = this.first; this.isCall(at); at = this.after(at)) {
       const operation = this.operationAt(at)
       if (operation > furthest) break
-      text += `${String(operation)},`
+      text += `${operation},`
     }
     return `${text};`
   }

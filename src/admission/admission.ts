@@ -74,7 +74,9 @@ export async function startAdmission(options: AdmissionOptions): Promise<Admissi
   )
   const startedMs = (refreshedMs = elapsedMs())
   const reader = new CopyReader({
-    ...{ copy, policyPath, reader: options.readAs?.person ?? null },
+    copy,
+    policyPath,
+    reader: options.readAs?.person ?? null,
     silentMs: () => elapsedMs() - refreshedMs,
   })
   const metrics = createAdmissionMetrics(status)
@@ -91,7 +93,10 @@ export async function startAdmission(options: AdmissionOptions): Promise<Admissi
     const statusUrl = await listenOn(probes, options.http, 'probes and metrics')
     undo.push(() => probes.close())
     const webhook = createWebhookServer({
-      ...{ tls, clientCa, answer, unexpected },
+      tls,
+      clientCa,
+      answer,
+      unexpected,
       refused(httpStatus) {
         metrics.refused()
         log({ event: 'bad request', status: httpStatus })
@@ -119,8 +124,13 @@ export async function startAdmission(options: AdmissionOptions): Promise<Admissi
     const { object: _object, oldObject: _oldObject, ...request } = review
     const { allowed, reason, images } = decision
     log({
-      ...{ event: 'decision', time: new Date(wallMs()).toISOString(), allowed, reason },
-      ...{ ...request, images, revision: copy.replica.view.revision },
+      event: 'decision',
+      time: new Date(wallMs()).toISOString(),
+      allowed,
+      reason,
+      ...request,
+      images,
+      revision: copy.replica.view.revision,
     })
     return reviewAnswer(review.uid, decision)
   }
@@ -142,9 +152,13 @@ export async function startAdmission(options: AdmissionOptions): Promise<Admissi
     const ofCopy = copy.status()
     const [own] = certificatesIn(tls.certificate)
     return {
-      ...{ ...ofCopy, ready: ofCopy.ready && !isCatchingUp, stale, logLinesLost },
+      ...ofCopy,
+      ready: ofCopy.ready && !isCatchingUp,
+      stale,
+      logLinesLost,
       policy: {
-        ...{ path: policyPath, state: state.kind },
+        path: policyPath,
+        state: state.kind,
         faults: 'faults' in state ? state.faults.length : 0,
         fail: state.kind === 'active' ? state.policy.fail : null,
       },

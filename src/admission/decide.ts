@@ -107,7 +107,8 @@ function keyOf({ place, image }: ImageUse): string {
 
 function conclude(checked: readonly Checked[], knowledge: Knowledge): Decision {
   const images = checked.map(({ place, image, verdict }) => ({
-    ...{ place: shortPlace(place), image: image?.slice(0, imageLengthMax) ?? null },
+    place: shortPlace(place),
+    image: image?.slice(0, imageLengthMax) ?? null,
     reason: verdict.reason,
     ...(verdict.reason === 'approved' && { changeId: verdict.changeId }),
   }))
@@ -128,7 +129,9 @@ function conclude(checked: readonly Checked[], knowledge: Knowledge): Decision {
     checked.flatMap(({ place, verdict }) => ('why' in verdict ? [line(place, verdict.why)] : [])),
   )
   return {
-    ...{ ...allow(reason ?? 'approved'), images, changes },
+    ...allow(reason ?? 'approved'),
+    images,
+    changes,
     warnings: isStale && changes.length > 0 ? [aged, ...warnings] : warnings,
   }
 }

@@ -65,7 +65,10 @@ export class CopyReader {
     const { copy, policyPath, silentMs } = this.#sources
     const nowMs = copy.nowMs()
     return {
-      ...{ policyPath, state: this.#policyState(), nowMs, ageMs: copy.replica.ageMs(nowMs) },
+      policyPath,
+      state: this.#policyState(),
+      nowMs,
+      ageMs: copy.replica.ageMs(nowMs),
       isCutOff: silentMs() > admissionLimits.silenceMs,
       approvalOf: (key) => this.#approvalOf(key),
     }

@@ -35,8 +35,10 @@ const { namespacesMax, exceptionsMax, kindsMax, patternsMax, imageLengthMax } = 
 const text = (maxLength: number): ValueSchema => ({ type: 'string', minLength: 1, maxLength })
 
 const listOf = (items: ValueSchema): ValueSchema => ({
-  ...{ type: 'array', items },
-  ...{ minItems: 1, maxItems: patternsMax },
+  type: 'array',
+  items,
+  minItems: 1,
+  maxItems: patternsMax,
 })
 
 function object(required: readonly string[], properties: Readonly<Record<string, ValueSchema>>) {

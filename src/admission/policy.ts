@@ -51,8 +51,11 @@ export function readPolicy(value: Json): ReadPolicy {
   const document = value as unknown as PolicyDocument
   const { afterMinutes, fail } = document.stale ?? usualStale
   const policy = {
-    ...{ targets: targetsIn(document, fault), staleAfterMs: afterMinutes * 60_000, fail },
-    ...{ exceptions: exceptionsIn(document, fault), kinds: kindsIn(document, fault) },
+    targets: targetsIn(document, fault),
+    staleAfterMs: afterMinutes * 60_000,
+    fail,
+    exceptions: exceptionsIn(document, fault),
+    kinds: kindsIn(document, fault),
   }
   return { policy, faults }
 }

@@ -70,7 +70,8 @@ export function readReview(
   const fields = fieldsOf(kind)
   const { name, generateName } = membersOf(membersOf(request['object'])['metadata'])
   return {
-    ...{ uid, namespace },
+    uid,
+    namespace,
     ...(fields === undefined
       ? { object: request['object'], oldObject: null }
       : objectsIn(body, fields)),
@@ -114,7 +115,8 @@ function pick(body: Buffer, selection: Selection): unknown {
 export function reviewAnswer(uid: string, answer: Answer): object {
   const { allowed, reason, message, warnings, changes } = answer
   const response = {
-    ...{ uid, allowed },
+    uid,
+    allowed,
     ...(!allowed && { status: { code: 403, reason: 'Forbidden', message } }),
     ...(warnings.length > 0 && { warnings }),
     // They go into the audit log of Kubernetes, after the name of the webhook.

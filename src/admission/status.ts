@@ -41,8 +41,10 @@ export function createStatusServer(
 ): FastifyInstance {
   const { requestTimeoutMs: requestTimeout, connectionsMax } = admissionLimits
   const server = Fastify({
-    ...{ http: deadlines, requestTimeout },
-    ...{ bodyLimit: 1024, forceCloseConnections: true },
+    http: deadlines,
+    requestTimeout,
+    bodyLimit: 1024,
+    forceCloseConnections: true,
   })
   limitConnections(server.server, connectionsMax)
   server.addHook('onRequest', (_request, reply, done) => {
@@ -113,22 +115,28 @@ export function createAdmissionMetrics(status: () => AdmissionStatus): Admission
   collectProcessMetrics(registry)
   for (const [name, help, valueOf] of gauges) {
     new Gauge({
-      ...{ name, help, registers },
+      name,
+      help,
+      registers,
       collect() {
         this.set(valueOf(status()))
       },
     })
   }
   const decisions = new Counter({
-    ...{ name: 'countersign_admission_decisions_total', help: 'Reviews answered.' },
-    ...{ labelNames: ['allowed', 'reason'], registers },
+    name: 'countersign_admission_decisions_total',
+    help: 'Reviews answered.',
+    labelNames: ['allowed', 'reason'],
+    registers,
   })
   // `increase()` misses the first one of a series that did not exist before.
   for (const reason of allowingReasons) decisions.inc({ allowed: 'true', reason }, 0)
   for (const reason of denyingReasons) decisions.inc({ allowed: 'false', reason }, 0)
   const durations = new Histogram({
-    ...{ name: 'countersign_admission_decision_seconds', help: 'Time to decide on a review.' },
-    ...{ buckets: [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.1], registers },
+    name: 'countersign_admission_decision_seconds',
+    help: 'Time to decide on a review.',
+    buckets: [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.1],
+    registers,
   })
   const errors = new Counter({
     name: 'countersign_admission_request_errors_total',

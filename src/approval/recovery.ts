@@ -136,15 +136,18 @@ export function checkRecovery(input: RecoveryInput): RecoveryCheck {
   }
   const paths = body.nodes.map(({ id }) => `/sys/nodes/${id}`)
   const quorum = evaluateQuorum({
-    ...{ rules: effectiveRules(governed, { kind: 'node', paths }), tier: 'low', governed },
-    ...{ approvers: signers, floorNeed: floor.sys },
+    rules: effectiveRules(governed, { kind: 'node', paths }),
+    tier: 'low',
+    governed,
+    approvers: signers,
+    floorNeed: floor.sys,
   })
   const { have, need, by } = quorum.floor
   if (have >= need) return { kind: 'ok', body, signers: by }
   const who = by.length === 0 ? 'none of them' : by.join(', ')
   return refused(
     'NOT_APPROVED',
-    `The restore needs signatures from ${String(need)} of the people who can approve node changes. Signed so far: ${who}.`,
+    `The restore needs signatures from ${need} of the people who can approve node changes. Signed so far: ${who}.`,
   )
 }
 
@@ -163,8 +166,12 @@ export function checkRecoveryByGenesis(
 ): RecoveryCheck {
   const governed = governedBy(genesis)
   return checkRecovery({
-    ...{ signed, clusterId, governed, verify },
-    ...{ floor: genesis.floor, coolOffMs: durationMs(genesis.coolOff) },
+    signed,
+    clusterId,
+    governed,
+    verify,
+    floor: genesis.floor,
+    coolOffMs: durationMs(genesis.coolOff),
     keyOf: (keyId) => {
       const key = governed.key(keyId)
       return key && { key, registeredAt: 0, acknowledged: true }

@@ -66,15 +66,14 @@ export function checkJsonLine(text: string, before: LineBefore | null): CheckedL
   const leaf = decodeLeaf(bytes)
   if (leaf.kind === 'refused') return wrong(`it is not a valid leaf: ${leaf.why}`)
   const hash = leafHash(bytes)
-  if (toHex(hash) !== said)
-    return wrong(`leaf ${String(index)} was altered: its hash does not match`)
+  if (toHex(hash) !== said) return wrong(`leaf ${index} was altered: its hash does not match`)
   const last = before ?? (index === 0 ? beginning : null)
   if (last === null) return { kind: 'ok', line: { index, chain } }
   if (index !== last.index + 1) {
-    return wrong(`leaf ${String(index)} comes directly after leaf ${String(last.index)}`)
+    return wrong(`leaf ${index} comes directly after leaf ${last.index}`)
   }
   if (chained(last.chain, hash) === chain) return { kind: 'ok', line: { index, chain } }
-  return wrong(`the chain breaks at leaf ${String(index)}`)
+  return wrong(`the chain breaks at leaf ${index}`)
 }
 
 function fieldsIn(text: string): Readonly<Record<string, unknown>> | null {
@@ -163,12 +162,18 @@ function cefLine(leaf: ExportedLeaf, productVersion: string): string {
     suser: actor,
     externalId: index,
     msg: sentenceOf(fields),
-    ...{ cs1Label: 'leafHash', cs1: leafHash },
-    ...{ cs2Label: 'chain', cs2: chain },
-    ...{ cs3Label: 'origin', cs3: origin },
-    ...{ cs4Label: 'subject', cs4: subj },
-    ...{ cs5Label: 'command', cs5: cmdHash },
-    ...{ cn1Label: 'treeSize', cn1: treeSize },
+    cs1Label: 'leafHash',
+    cs1: leafHash,
+    cs2Label: 'chain',
+    cs2: chain,
+    cs3Label: 'origin',
+    cs3: origin,
+    cs4Label: 'subject',
+    cs4: subj,
+    cs5Label: 'command',
+    cs5: cmdHash,
+    cn1Label: 'treeSize',
+    cn1: treeSize,
   })
   const pairs = extension.map(([name, value]) => `${name}=${extensionText(String(value))}`)
   return `CEF:0|${head.map((part) => headText(String(part))).join('|')}|${pairs.join(' ')}`
@@ -201,7 +206,7 @@ function syslogLine(leaf: ExportedLeaf): string {
   const data = element.map(([name, value]) => `${name}="${valueText(String(value))}"`).join(' ')
   // The origin takes the place of the host: every node of the cluster has the same one.
   const host = origin.slice(0, hostNameMax)
-  const head = `<${String(priority)}>1 ${time} ${host} countersign - ${type}`
+  const head = `<${priority}>1 ${time} ${host} countersign - ${type}`
   return `${head} [${elementId} ${data}] ${oneLine(sentenceOf(fields))}`
 }
 

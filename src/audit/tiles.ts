@@ -85,7 +85,7 @@ export interface NamedTile {
  */
 export function pathOf({ kind, tile }: NamedTile): string {
   const folder = kind === 'entries' ? 'entries' : String(tile.level)
-  const suffix = tile.width === tileWidthMax ? '' : `.p/${String(tile.width)}`
+  const suffix = tile.width === tileWidthMax ? '' : `.p/${tile.width}`
   return `tile/${folder}/${groupsOf(tile.index)}${suffix}`
 }
 

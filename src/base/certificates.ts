@@ -319,5 +319,5 @@ function when(endsAtMs: number, nowMs: number): string {
   if (endsAtMs <= nowMs) return `expired on ${date}`
   const days = Math.round((endsAtMs - nowMs) / dayMs)
   if (days === 0) return `expires today or tomorrow, at ${new Date(endsAtMs).toISOString()}`
-  return `expires in ${String(days)} ${days === 1 ? 'day' : 'days'}, on ${date}`
+  return `expires in ${days} ${days === 1 ? 'day' : 'days'}, on ${date}`
 }

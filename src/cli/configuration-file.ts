@@ -2,6 +2,7 @@ import { readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { parse, type ValueNode } from '@humanwhocodes/momoa'
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, type YAMLMap } from 'yaml'
+import { definedFields } from '../base/defined-fields.js'
 import { CountersignError } from '../base/errors.js'
 import type { Setting } from '../risk/index.js'
 import { readFailure } from '../client/index.js'
@@ -241,7 +242,7 @@ function readJson(text: string): ConfigurationFile | OddLine {
     }
     const items = node.type === 'Array' ? node.elements.map(({ value }) => value) : [node]
     if (items.some(({ type }) => type === 'Object' || type === 'Array')) {
-      for (const [index, item] of items.entries()) collect(item, `${name}[${String(index)}]`)
+      for (const [index, item] of items.entries()) collect(item, `${name}[${index}]`)
     } else {
       settings.push({ name, text: items.map(asWritten).join(','), line: node.loc.start.line })
     }
@@ -288,14 +289,14 @@ function readYaml(text: string): ConfigurationFile {
     } else if (isMap(node)) collectNames(node, name, depth)
     else if (isSeq(node) && !node.items.every(isScalar)) {
       for (const [index, item] of node.items.entries()) {
-        collect(item, `${name}[${String(index)}]`, note, depth + 1)
+        collect(item, `${name}[${index}]`, note, depth + 1)
       }
     } else if (isSeq(node) || isScalar(node)) {
       settings.push({
         name,
         text: isSeq(node) ? node.items.map(textOf).join(',') : textOf(node),
         line: lineOf((node as Node).range?.[0] ?? 0),
-        ...(note === undefined ? {} : { note }),
+        ...definedFields({ note }),
       })
     }
     if ((isMap(node) || isSeq(node) || isScalar(node)) && node.anchor !== undefined) {
@@ -366,7 +367,7 @@ function readHadoopXml(text: string): ConfigurationFile {
       name: name.text,
       text: value?.text ?? '',
       line: lineAt(index + '<property>'.length + (value ?? name).index),
-      ...(note === undefined ? {} : { note }),
+      ...definedFields({ note }),
     })
   }
   const open = bare.lastIndexOf('<property>')

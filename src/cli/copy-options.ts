@@ -101,9 +101,9 @@ export async function copyOptionsOf(
     switched: (to) => {
       const { name, epoch, setBack, paths } = to
       session.output.result({ event: 'restored', ...to }, () => [
-        `switched to restore ${name}, epoch ${String(epoch)}. Repeat every revocation that it lost. Paths set back: ${String(setBack)}`,
+        `switched to restore ${name}, epoch ${epoch}. Repeat every revocation that it lost. Paths set back: ${setBack}`,
         ...paths.map((each) => `  ${escapeLine(each)}`),
-        ...(setBack > paths.length ? [`  and ${String(setBack - paths.length)} more`] : []),
+        ...(setBack > paths.length ? [`  and ${setBack - paths.length} more`] : []),
       ])
     },
     alarmed: (alarm) => {
@@ -123,7 +123,8 @@ export async function followCertificate(
   const files = { certificate: session.resolve(certificate), key: session.resolve(certificateKey) }
   const [own, key] = await Promise.all([readTextFile(files.certificate), readTextFile(files.key)])
   const followed = new FollowedIdentity({
-    ...{ files, first: { ca: '', certificate: own, key } },
+    files,
+    first: { ca: '', certificate: own, key },
     wallMs: () => session.environment.wallMs(),
     log: {
       info: () => {

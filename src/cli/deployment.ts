@@ -5,6 +5,7 @@ import { createReadStream } from 'node:fs'
 import path from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import type { ProposeBody } from '../approval/index.js'
+import { definedFields } from '../base/defined-fields.js'
 import {
   assessDeployment,
   ChangeMemory,
@@ -56,8 +57,9 @@ export async function readDeployment(
   return {
     body: {
       repository: await nameOf(git),
-      ...{ from, to },
-      ...(artifact === undefined ? {} : { artifact }),
+      from,
+      to,
+      ...definedFields({ artifact }),
     },
     risk: { ...assessDeployment(features), isShallow },
   }
@@ -116,7 +118,7 @@ export async function featuresOfRange(
 async function commitsBefore(git: Git, revision: string): Promise<PastTouch[]> {
   const names = ['--name-only', '--no-renames', '--no-ext-diff', '-z']
   const output = await git.run([
-    ...['log', '--no-merges', '--reverse', `--max-count=${String(commitsMax)}`, ...names],
+    ...['log', '--no-merges', '--reverse', `--max-count=${commitsMax}`, ...names],
     ...['--format=%x01%x00%aE%x00%ct', revision, '--'],
   ])
   const commits = output.split(`${commitMark}\0`).slice(1)
@@ -168,7 +170,10 @@ async function filesOf(git: Git, { from, to }: CodeRange): Promise<TouchedFile[]
     }
   }
   return [...changed].map(([path, counts]) => ({
-    ...{ path, ...placeOf(path), ...counts, size: sizes.get(path) ?? 0 },
+    path,
+    ...placeOf(path),
+    ...counts,
+    size: sizes.get(path) ?? 0,
   }))
 }
 

@@ -153,8 +153,11 @@ class Traces {
     if (url === undefined || url === '') return undefined
     this.#tracing ??= import('../node/tracing/index.js').then(({ startTracing }) =>
       startTracing({
-        ...{ url, share: 100, version: version() },
-        ...{ service: 'countersign-cli', instance: hostname() },
+        url,
+        share: 100,
+        version: version(),
+        service: 'countersign-cli',
+        instance: hostname(),
         told: () => undefined,
       }),
     )

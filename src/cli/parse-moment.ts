@@ -267,7 +267,7 @@ function daysAfter({ year, month, day }: Day, days: number): Day {
 
 const twoDigits = (number: number): string => String(number).padStart(2, '0')
 const dateText = ({ year, month, day }: Day): string =>
-  `${String(year)}-${twoDigits(month)}-${twoDigits(day)}`
+  `${year}-${twoDigits(month)}-${twoDigits(day)}`
 const timeOfDay = ({ hour, minute }: TimeOfDay): string => `${twoDigits(hour)}:${twoDigits(minute)}`
 const isoText = (ms: number): string => new Date(ms).toISOString().replace(/:00\.000Z$/, 'Z')
 
@@ -332,14 +332,22 @@ function wallClockAt(ms: number, zone: string): WallClock {
   const format = new Intl.DateTimeFormat('en-u-ca-gregory-nu-latn', {
     timeZone: zone,
     hourCycle: 'h23',
-    ...{ year: 'numeric', month: 'numeric', day: 'numeric' },
-    ...{ hour: 'numeric', minute: 'numeric', second: 'numeric' },
+    year: 'numeric',
+    month: 'numeric',
+    day: 'numeric',
+    hour: 'numeric',
+    minute: 'numeric',
+    second: 'numeric',
   })
   const parts = new Map(format.formatToParts(ms).map(({ type, value }) => [type, Number(value)]))
   const part = (name: Intl.DateTimeFormatPartTypes): number => parts.get(name) ?? 0
   return {
-    ...{ year: part('year'), month: part('month'), day: part('day') },
-    ...{ hour: part('hour'), minute: part('minute'), second: part('second') },
+    year: part('year'),
+    month: part('month'),
+    day: part('day'),
+    hour: part('hour'),
+    minute: part('minute'),
+    second: part('second'),
   }
 }
 

@@ -43,7 +43,7 @@ const coloured: Style = {
 
 /** SGR codes of ECMA-48. */
 function wrap(open: number, close: number): (text: string) => string {
-  return (text) => `\u001b[${String(open)}m${text}\u001b[${String(close)}m`
+  return (text) => `\u001b[${open}m${text}\u001b[${close}m`
 }
 
 function same(text: string): string {

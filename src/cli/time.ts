@@ -26,7 +26,7 @@ export function lengthText(seconds: number): string {
   for (const [unit, size] of shownUnits) {
     const count = Math.floor(rest / size)
     rest -= count * size
-    if (count > 0) parts.push(`${String(count)}${unit}`)
+    if (count > 0) parts.push(`${count}${unit}`)
     if (parts.length === 2 || (parts.length === 1 && unit === 'm')) break
   }
   return parts.join(' ')
@@ -67,7 +67,7 @@ export function parseDurationText(text: string): Duration {
   for (const [unit, size] of signedUnits) {
     const count = Math.floor(rest / size)
     rest -= count * size
-    if (count > 0) parts.push(`${String(count)}${unit}`)
+    if (count > 0) parts.push(`${count}${unit}`)
   }
   if (rest > 0) throw usage(`"${text}" must be a whole number of seconds.`)
   return parts.length === 0 ? '0s' : parts.join('')

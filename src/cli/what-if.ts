@@ -20,7 +20,9 @@ import {
   type Id,
   type Tier,
 } from '../approval/index.js'
+import { definedFields } from '../base/defined-fields.js'
 import { refusal, type Refusal } from '../base/errors.js'
+import { shortId } from '../base/short-id.js'
 import type { ChangesQuery, CountersignClient } from '../client/index.js'
 import { plainWords } from '../client/review/index.js'
 import type { ChangeView, KeyStanding } from '../state-machine/index.js'
@@ -90,7 +92,7 @@ export function evaluateOpenChange(change: ChangeView, after: Circumstances): Ou
     return { effect: 'reopened', why: why ?? missing, lost }
   }
   if (lost.length === 0) return { effect: 'none', lost }
-  return { effect: 'approvals-lost', ...(why === null ? {} : { why }), lost }
+  return { effect: 'approvals-lost', ...(why !== null && { why }), lost }
 }
 
 /** Why those who approved an activated change would not have been enough; null when they would. */
@@ -133,7 +135,7 @@ function whyNotAdmitted(
     rules,
     paths,
     author,
-    ...(sponsor === undefined ? {} : { sponsor }),
+    ...definedFields({ sponsor }),
     governed,
   })
 }
@@ -209,7 +211,7 @@ export async function readChanges(
   const changes: ChangeView[] = []
   // One after the other: a cluster has more to do than to answer this.
   for (const { changeId } of listed) {
-    output.progress(`read ${String(changes.length)} of ${String(listed.length)} changes`)
+    output.progress(`read ${changes.length} of ${listed.length} changes`)
     changes.push((await client.getChange(changeId)).value)
   }
   return changes
@@ -236,7 +238,7 @@ export function affectedRows(
   return table(
     ['CHANGE', 'NOW', 'THEN', 'TITLE', 'WHY'],
     affected.map(({ change, effect, why, lost }) => [
-      change.changeId.slice(0, 8),
+      shortId(change.changeId),
       change.state,
       said[effect],
       cut(escapeLine(change.title), Math.max(20, Math.floor(columns / 4))),

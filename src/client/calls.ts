@@ -180,7 +180,9 @@ export function cancelled(): CountersignError {
 /** It grows with each round over the addresses. */
 export function backoffOf({ backoffMs, search }: Pick<Attempts, 'backoffMs' | 'search'>): Backoff {
   return new Backoff({
-    ...{ minMs: backoffMs.min, maxMs: backoffMs.max, random: Math.random },
+    minMs: backoffMs.min,
+    maxMs: backoffMs.max,
+    random: Math.random,
     perRound: search.addresses.length,
   })
 }
@@ -245,7 +247,7 @@ export class Tried {
     if (facts.isOutcomeOpen) {
       return new CountersignError(
         'UNKNOWN_OUTCOME',
-        `No answer within ${String(deadlineMs)} ms (tried ${names}). The message may or may not be committed. It is safe to send the same signed message again.`,
+        `No answer within ${deadlineMs} ms (tried ${names}). The message may or may not be committed. It is safe to send the same signed message again.`,
         options,
       )
     }
@@ -261,7 +263,7 @@ export class Tried {
     }
     return new CountersignError(
       cause.code,
-      `${cause.message} (Gave up after ${String(deadlineMs)} ms; tried ${names}.)`,
+      `${cause.message} (Gave up after ${deadlineMs} ms; tried ${names}.)`,
       options,
     )
   }

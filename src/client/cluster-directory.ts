@@ -81,7 +81,12 @@ export async function readClusterDirectory(directory: string): Promise<ClusterDi
   }
   let genesis: Genesis | undefined
   return {
-    ...{ directory, clusterId, name, ca, nodes, restores },
+    directory,
+    clusterId,
+    name,
+    ca,
+    nodes,
+    restores,
     caNow: currentCa(path.resolve(directory, cluster.ca), ca),
     /** Judged when it is asked for: with its keys and rules that takes longer than to read a value. */
     get genesis() {

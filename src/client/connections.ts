@@ -157,9 +157,10 @@ export class Connections {
     const isLiteral = net.isIP(host) !== 0
     return new Client(address, this.#tls(host), {
       ...options,
-      ...(isLiteral
-        ? { 'grpc.ssl_target_name_override': greetingName, 'grpc.default_authority': address }
-        : {}),
+      ...(isLiteral && {
+        'grpc.ssl_target_name_override': greetingName,
+        'grpc.default_authority': address,
+      }),
     })
   }
 

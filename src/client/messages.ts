@@ -174,7 +174,7 @@ export function composePropose(input: ProposeInput): Composed<ProposeBody> {
     ...given('asserts', asserts.length === 0 ? undefined : sortedByPath(asserts)),
     ...given('deploy', input.deploy),
     ...given('dependsOn', input.dependsOn?.toSorted(compareCodeUnits)),
-    ...(input.notBefore === undefined ? {} : { schedule: { notBefore: input.notBefore } }),
+    ...(input.notBefore !== undefined && { schedule: { notBefore: input.notBefore } }),
     ...given('stages', input.stages),
     ...given('activate', input.activate),
     ...given('open', input.open),
@@ -247,7 +247,8 @@ export function composeStage(input: StageInput): Composed<StageBody> {
     ...headOf(input),
     changeId: opened.body.changeId,
     contentDigest: opened.contentDigest,
-    ...{ action, seq: seq ?? change.nextSeq },
+    action,
+    seq: seq ?? change.nextSeq,
     ...given('commentDigest', detach(comment, detached)),
   }
   return composed('stage', body, detached)

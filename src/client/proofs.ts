@@ -123,7 +123,11 @@ export class Proofs {
     const { changeId, index, at, takenBack, laterStages = [] } = change
     const back = { changeId, laterStages: [], mayCutIn: change.laterStages !== undefined }
     return {
-      ...{ changeId, index, at, laterStages, ...writesIn(decoded.value.receipt) },
+      changeId,
+      index,
+      at,
+      laterStages,
+      ...writesIn(decoded.value.receipt),
       ...(takenBack && { takenBack: { ...back, ...takenBack, written: restoredIn(takenBack) } }),
     }
   }
@@ -159,7 +163,8 @@ export class Proofs {
     const shown = { changeId, modRevision, content }
     const { changeId: provenId, index, written } = proven
     const isThis = same(shown, {
-      ...{ changeId: provenId, modRevision: written.get(path)?.modRevision ?? index },
+      changeId: provenId,
+      modRevision: written.get(path)?.modRevision ?? index,
       content: written.get(path)?.content ?? null,
     })
     if (!isThis) throw unproven(`the receipt does not match the value at ${path}`)
@@ -189,7 +194,10 @@ export class Proofs {
     const proven = writesAt(this.open(receipt), revision)
     const isLater = proven.laterStages.some((one) => one.index === revision && one.at === at)
     const shown = written.map(({ path, modRevision, previousModRevision, content }) => ({
-      ...{ path, modRevision, previousModRevision, content },
+      path,
+      modRevision,
+      previousModRevision,
+      content,
     }))
     const all = [...proven.written].flatMap(([path, write]) =>
       isBelow(path, prefix) ? [{ path, modRevision: proven.index, ...write }] : [],
@@ -199,7 +207,8 @@ export class Proofs {
       { revision, at, changeId, written: shown },
       {
         ...(isLater ? { revision, at } : { revision: proven.index, at: proven.at }),
-        ...{ changeId: proven.changeId, written: due },
+        changeId: proven.changeId,
+        written: due,
       },
     )
     if (!isThis)

@@ -56,7 +56,8 @@ export class ProvenReads {
       if (entry.path !== path) throw unproven(`it sent ${entry.path} instead of ${path}`)
       const [receipt = null] = (await this.#prove(entry.changeId, [entry], from)).values()
       return {
-        ...{ value: entry, revision: provenRevision([entry], revision) },
+        value: entry,
+        revision: provenRevision([entry], revision),
         ...(receipt !== null && { receipt }),
       }
     })

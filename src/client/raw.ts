@@ -18,6 +18,7 @@ import {
   type RiskBody,
   type SignedBody,
 } from '../approval/index.js'
+import { definedFields } from '../base/defined-fields.js'
 import { CountersignError } from '../base/errors.js'
 import {
   decodeDetached,
@@ -69,7 +70,7 @@ export function openRevision(
   const number = options.revision ?? change.revision
   const view = change.revisions.find(({ revision }) => revision === number)
   if (view === undefined) {
-    throw mismatch(`The server did not send revision ${String(number)}.`, {})
+    throw mismatch(`The server did not send revision ${number}.`, {})
   }
   const opened = openContent(view.envelope, view.detached)
   const { body } = opened
@@ -212,8 +213,8 @@ export function diffOps(
     return {
       path: op.path,
       modRevision: entry?.modRevision ?? 0,
-      ...(entry === undefined ? {} : { before: entry.content }),
-      ...(after === undefined ? {} : { after }),
+      ...(entry !== undefined && { before: entry.content }),
+      ...definedFields({ after }),
       ...(after === undefined && 'detached' in op && { missing: op.detached.digest }),
     }
   })
@@ -323,7 +324,7 @@ function partsOf(
     else values.set(op.detached.digest, value)
   }
   const rationale = body.rationaleDigest === undefined ? undefined : parts.get(body.rationaleDigest)
-  return { values, missing, ...(typeof rationale === 'string' ? { rationale } : {}) }
+  return { values, missing, ...(typeof rationale === 'string' && { rationale }) }
 }
 
 /** By digest computed from the bytes: a part that the body does not name is simply never found. */

@@ -6,6 +6,7 @@ import type { ClientReadableStream, ServiceError } from '@grpc/grpc-js'
 import { beginningOf, type Path } from '../approval/index.js'
 import { pause, type Backoff } from '../base/backoff.js'
 import { toBuffer } from '../base/bytes.js'
+import { definedFields } from '../base/defined-fields.js'
 import { CountersignError, errorTable } from '../base/errors.js'
 import type { WrittenPath } from '../state-machine/index.js'
 import { configMethods, type WatchResponse } from '../wire/index.js'
@@ -148,7 +149,7 @@ async function* messages(
   const afterRevision = cursor.complete
   const request = method.request.encode({
     prefix: plan.prefix,
-    ...(afterRevision === undefined ? {} : { afterRevision }),
+    ...definedFields({ afterRevision }),
     ...(plan.proofs !== null && { receipts: plan.proofs.level }),
     ...(plan.proofs?.requiresLineage === true && { lineage: true }),
     ...(plan.consumer !== undefined && { consumer: plan.consumer }),
@@ -284,12 +285,12 @@ export class ProvenCursor implements Cursor {
     const undoes = written.some((one) => (this.#handedOut.get(one.path) ?? 0) > one.modRevision)
     if (revision <= before || undoes) {
       this.complete = before
-      return unproven(`it sent revision ${String(revision)} after ${String(before)}`)
+      return unproven(`it sent revision ${revision} after ${before}`)
     }
     const gap = this.#gapBefore(message, proven)
     if (gap !== undefined) {
       this.complete = this.#latest(gap.path)
-      return unproven(`it left out revision ${String(gap.revision)} of ${gap.path}`)
+      return unproven(`it left out revision ${gap.revision} of ${gap.path}`)
     }
     for (const { path, modRevision } of written) this.#handedOut.set(path, modRevision)
     return true

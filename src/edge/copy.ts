@@ -97,7 +97,8 @@ export async function openCopy(options: CopyOptions, events: CopyEvents): Promis
   let accepts: NonNullable<RestoreTrust['accepts']> = () => false
   const ofRestores: RestoreTrust = { restores, namedIn: 'option', accepts: (one) => accepts(one) }
   const client = connect({
-    ...{ addresses: join, local: true },
+    addresses: join,
+    local: true,
     ...(options.ca === undefined ? { plaintext: true } : { ca: options.ca }),
     ...(options.readAs && { readAs: options.readAs }),
     trust: {
@@ -116,30 +117,48 @@ export async function openCopy(options: CopyOptions, events: CopyEvents): Promis
     store = await EdgeStore.open(options.directory, clusterId)
     const { activated = () => undefined, refreshed = () => undefined } = events
     const replica = await Replica.read({
-      ...{ store, genesis, clusterId, trust, completed, refreshed },
+      store,
+      genesis,
+      clusterId,
+      trust,
+      completed,
+      refreshed,
       ...(options.switched && { switched: options.switched }),
     })
     accepts = (restore) => replica.accepts(restore)
     const alarms = await Alarms.read(store)
     const follower = new Follower({
-      ...{ client, replica, alarms, wallMs, failed, alarmed, activated },
+      client,
+      replica,
+      alarms,
+      wallMs,
+      failed,
+      alarmed,
+      activated,
       stuck: options.stuck ?? (() => undefined),
       pace: options.pace ?? usualPace,
     })
     const seenAt = () => replica.confirmed && seenAtMs(replica.confirmed.certified)
     return {
-      ...{ clusterId, replica, follower },
+      clusterId,
+      replica,
+      follower,
       nowMs: () => Math.max(wallMs(), seenAt() ?? 0),
       status() {
         const { confirmed, view } = replica
         const { address: following, problem, refused, stuck } = follower.above
         return {
-          ...{ clusterId, ready: confirmed !== null && stuck === null },
+          clusterId,
+          ready: confirmed !== null && stuck === null,
           stuck: stuck && { code: stuck.code, message: stuck.message },
-          ...{ viewAgeMs: confirmed && replica.ageMs(wallMs()), viewSeenAt: seenAt() },
-          ...{ revision: view.revision, paths: view.size },
+          viewAgeMs: confirmed && replica.ageMs(wallMs()),
+          viewSeenAt: seenAt(),
+          revision: view.revision,
+          paths: view.size,
           above: {
-            ...{ addresses: join, following, refused },
+            addresses: join,
+            following,
+            refused,
             problem: problem && { code: problem.code, message: problem.message },
           },
           alarms: { count: alarms.count, latest: alarms.latest },

@@ -72,7 +72,8 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
       ...(audience !== undefined && { audience }),
     })
     const server = createEdgeServer({
-      ...{ source: port, access },
+      source: port,
+      access,
       callers: http.callers,
       status,
       unexpected: failed,
@@ -83,7 +84,9 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
     const api: Api | null =
       grpc &&
       (await startConfigApi({
-        ...{ ...grpc, source: port, callers: access },
+        ...grpc,
+        source: port,
+        callers: access,
         limits: { ...edgeApiLimits, connectionsMax: Math.floor(connectionsMax * share) },
       }))
     undo.push(() => api?.stop())

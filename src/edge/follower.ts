@@ -286,7 +286,7 @@ export class Alarms {
       return null
     }
     const alarm = { kind, found: error.message, address, timeMs, before, seen }
-    const name = `${keys.alarms}${String(timeMs).padStart(16, '0')}/${String(this.#count)}`
+    const name = `${keys.alarms}${String(timeMs).padStart(16, '0')}/${this.#count}`
     const record: EdgeRecord = jsonRecord(name, alarm)
     await this.#store.write([record])
     this.#latest = [alarm, ...this.#latest].slice(0, alarmsShownMax)

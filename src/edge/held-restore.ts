@@ -68,8 +68,12 @@ export function isSignedByCurrentKeys(
   if (body.index <= beginningOf(view.revision)) return false
   const governed = governedIn(view)
   const checked = checkRecovery({
-    ...{ signed, clusterId, governed, verify: verifyStrict },
-    ...{ floor: genesis.floor, coolOffMs: durationMs(genesis.coolOff) },
+    signed,
+    clusterId,
+    governed,
+    verify: verifyStrict,
+    floor: genesis.floor,
+    coolOffMs: durationMs(genesis.coolOff),
     keyOf(keyId) {
       const key = governed.key(keyId)
       // The copy has no acknowledgements. A signature of the key shows as well that somebody holds it.
@@ -81,8 +85,11 @@ export function isSignedByCurrentKeys(
 
 function governedIn(view: View): Governed {
   const tables: Parameters<typeof governedOf>[0] = {
-    ...{ person: new Map(), key: new Map(), group: new Map() },
-    ...{ policy: new Map(), node: new Map() },
+    person: new Map(),
+    key: new Map(),
+    group: new Map(),
+    policy: new Map(),
+    node: new Map(),
   }
   for (const { path, content } of view.list('/sys/', { limit: Infinity })) {
     if (content.kind !== 'value') continue

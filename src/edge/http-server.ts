@@ -141,7 +141,9 @@ export function createEdgeMetrics(status: () => EdgeStatus): Registry {
   collectDefaultMetrics({ register: registry })
   for (const [name, help, valueOf] of gauges) {
     new Gauge({
-      ...{ name: `countersign_edge_${name}`, help, registers: [registry] },
+      name: `countersign_edge_${name}`,
+      help,
+      registers: [registry],
       collect() {
         this.set(valueOf(status()))
       },

@@ -87,7 +87,7 @@ export class KnownLog {
       const why = 'the longer log does not continue the shorter one'
       throw contradiction('split-view', this.#tip, seen, why)
     }
-    const message = `Cannot verify that the audit log of ${String(second)} leaves continues that of ${String(first)}. No upstream sent a proof.`
+    const message = `Cannot verify that the audit log of ${second} leaves continues that of ${first}. No upstream sent a proof.`
     throw new CountersignError('UNPROVEN', message)
   }
 }
@@ -141,7 +141,7 @@ function contradiction(
   seen: Certified,
   why: string,
 ): CountersignError {
-  const sizes = `${String(seen.tree.size)} leaves that contradicts the known one of ${String(tip?.tree.size ?? 0n)}`
+  const sizes = `${seen.tree.size} leaves that contradicts the known one of ${tip?.tree.size ?? 0n}`
   return new CountersignError(
     'LOG_CONTRADICTED',
     `The upstream sent an audit log of ${sizes}: ${why}.`,

@@ -82,7 +82,8 @@ export function shownCheckpoint({ tree, text: note, seenAt }: Certified): Stored
 export function checkpointOf({ size, root, text: note, seenAt }: StoredCheckpoint): Certified {
   return {
     tree: { size: BigInt(size), root: hashIn(root) },
-    ...{ text: note, seenAt: new Map(seenAt) },
+    text: note,
+    seenAt: new Map(seenAt),
   }
 }
 

@@ -157,7 +157,13 @@ export class Replica {
     const known = trust.kind === 'policy' ? trust.policy : founders
     const held = { ...trust, restores: restore === null ? [] : [restore] }
     return new Replica({
-      ...{ view, trust, store, completed, refreshed, restore, cluster: { genesis, clusterId } },
+      view,
+      trust,
+      store,
+      completed,
+      refreshed,
+      restore,
+      cluster: { genesis, clusterId },
       switched: options.switched,
       log: new KnownLog(steps, tip && checkpointOf(readJson(tip) as StoredCheckpoint)),
       signers: (latest && signersOf(receiptIn(latest), held)) ?? known,

@@ -42,8 +42,11 @@ export class View {
   constructor(founded: Iterable<readonly [Path, Json]>) {
     for (const [path, value] of founded) {
       this.#put({
-        ...{ path, content: { kind: 'value', value }, changeId: '' },
-        ...{ createRevision: genesisRevision, modRevision: genesisRevision },
+        path,
+        content: { kind: 'value', value },
+        changeId: '',
+        createRevision: genesisRevision,
+        modRevision: genesisRevision,
       })
     }
   }
@@ -92,11 +95,15 @@ export class View {
     const place = { modRevision: revision, previousModRevision: 0 }
     const written: readonly WrittenPath[] = [
       ...entries.map(({ path, createRevision, content }) => ({
-        ...{ path, createRevision, content },
+        path,
+        createRevision,
+        content,
         ...place,
       })),
       ...gone.map((path) => ({
-        ...{ path, createRevision: 0, content: { kind: 'deleted' as const } },
+        path,
+        createRevision: 0,
+        content: { kind: 'deleted' as const },
         ...place,
       })),
     ]

@@ -23,7 +23,9 @@ const samplesMax = 1000
 export function readEvidence(json: Json | undefined): Evidence {
   const { why, blamed, unit, sources } = membersOf(json)
   return {
-    ...{ why: textOf(why), blamed: textOf(blamed), unit: textOf(unit) },
+    why: textOf(why),
+    blamed: textOf(blamed),
+    unit: textOf(unit),
     sources: listOf(sources).map((source) => {
       const { id, samples } = membersOf(source)
       return { id: textOf(id), samples: listOf(samples).slice(-samplesMax).flatMap(sampleOf) }

@@ -1,4 +1,5 @@
 /** Which of the active changes made a signal go bad; none, when that is unclear. */
+import { shortId } from '../base/short-id.js'
 import { blame, type SuspectVerdict } from './blame/blame.js'
 import type { Call, Series } from './blame/incident.js'
 import type { Sickness, SignalAlert, SignalState } from './signal-alert.js'
@@ -40,7 +41,11 @@ export function findCulprit(alert: SignalAlert, context: BlameContext): Culprit 
   const { signal } = context
   const { suspects, vetoes, began, explainsAll } = evaluateSuspects(alert, context.changes, context)
   const nobody = (why: string, suspected: string | null = null): Culprit => ({
-    ...{ changeId: null, why, suspected, score: 0, lead: 0 },
+    changeId: null,
+    why,
+    suspected,
+    score: 0,
+    lead: 0,
     ranking: suspected === null ? [] : rank(alert, context, vetoes),
   })
   const freshSince = began - freshIntervals * signal.intervalMs - freshMs
@@ -53,25 +58,21 @@ export function findCulprit(alert: SignalAlert, context: BlameContext): Culprit 
   }
   const { changeId, triggers } = only
   if (fresh.length === 0 && !explainsAll(only)) {
-    return nobody(`${changeId.slice(0, 8)} is not recent and does not explain all bad signals`)
+    return nobody(`${shortId(changeId)} is not recent and does not explain all bad signals`)
   }
   if (!triggers.includes(signal.name))
-    return nobody(
-      `${changeId.slice(0, 8)} is the likely cause, but this signal cannot roll it back`,
-    )
+    return nobody(`${shortId(changeId)} is the likely cause, but this signal cannot roll it back`)
   const ranking = rank(alert, context, vetoes)
   const scoreOf = (id: string): number => ranking.find((one) => one.id === id)?.score ?? 0
   const others = suspects.filter((one) => one !== only).map((one) => scoreOf(one.changeId))
   // 0 is for those that are only suspected.
   const score = Math.max(1, scoreOf(changeId))
   return {
-    ...{
-      changeId,
-      suspected: null,
-      ranking,
-      score,
-      lead: Math.max(0, score - Math.max(0, ...others)),
-    },
+    changeId,
+    suspected: null,
+    ranking,
+    score,
+    lead: Math.max(0, score - Math.max(0, ...others)),
     why:
       others.length > 0 ? 'no other change took effect just before' : 'no other change explains it',
   }
@@ -85,7 +86,9 @@ function rank(
   const { ranking } = blame({
     alert: { at: latest, service, signal: signal.name, direction: signal.direction },
     suspects: changes.map(({ changeId, services, at }) => ({
-      ...{ id: changeId, services, stages: [{ at }] },
+      id: changeId,
+      services,
+      stages: [{ at }],
     })),
     calls,
     series,
@@ -157,7 +160,8 @@ function evaluateSuspects(
     pass(change, isDescribed(change, around) ? undefined : outdone(change, possible, sick)),
   )
   return {
-    ...{ suspects, vetoes },
+    suspects,
+    vetoes,
     began: Math.min(...sick.map(({ since }) => since)),
     explainsAll: (change) => sick.every((one) => explains(change, one, around)),
   }
@@ -247,7 +251,7 @@ function outdone(
     const all = sickOf(other)
     return all.length > own.length && own.every((one) => all.includes(one))
   })
-  return worse && `${worse.changeId.slice(0, 8)} explains more of the bad signals`
+  return worse && `${shortId(worse.changeId)} explains more of the bad signals`
 }
 
 /** How often this cluster's blame was right. */

@@ -78,7 +78,7 @@ const measures: readonly Measure[] = [
     symptom: 'flapping',
     least: 3,
     of: (member) => reach(member, ({ breaks }) => breaks),
-    say: (value) => `its connections broke ${String(value)} times within a minute`,
+    say: (value) => `its connections broke ${value} times within a minute`,
   },
   {
     symptom: 'slow-link',
@@ -178,7 +178,7 @@ function reach(
   return values[needs - 1] ?? null
 }
 
-const milliseconds = (ms: number): string => `${String(Math.round(ms))} ms`
+const milliseconds = (ms: number): string => `${Math.round(ms)} ms`
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
 
 /** How one symptom of a node goes on, from examination to examination. */

@@ -195,7 +195,9 @@ export function unitsAlertOf(
   const since = Math.min(...bad.map(({ found }) => found.worseSince ?? nowMs))
   return {
     sources: bad.map(({ id }) => id),
-    ...{ since, confirmed: since, latest: nowMs },
+    since,
+    confirmed: since,
+    latest: nowMs,
     why: bad.map(({ id, found }) => `${id}: ${sentenceOf(found, signal.unit)}`).join('; '),
   }
 }

@@ -96,7 +96,9 @@ export class UnitComparison {
     this.#known = new Set(latest.filter((unit) => has(unit)))
     this.#found = {
       ...nothingToSay,
-      ...{ units: this.#count(new Set(latest)), rounds: 0, usual: this.#usualOthers?.median ?? 0 },
+      units: this.#count(new Set(latest)),
+      rounds: 0,
+      usual: this.#usualOthers?.median ?? 0,
     }
   }
 

@@ -65,13 +65,17 @@ export class ClusterNode implements NodePort {
     this.#startedAt = clock.wallMs()
     const machineClock = clockTrust?.machine ?? clock
     this.#clocks = new ClockWatch({
-      ...{ clock: machineClock, believed: clock, log, nodeId },
+      clock: machineClock,
+      believed: clock,
+      log,
+      nodeId,
       voters: () => options.raft.status().voters,
     })
     /** For all but consensus and log time. */
     const byMajority = { ...options, clock: this.clock }
     const engine = new NodeEngine({
-      ...{ options, clock: this.clock },
+      options,
+      clock: this.clock,
       isStopping: () => this.#isStopping,
       failed: (thrown) => {
         this.#fail(thrown)
@@ -108,14 +112,18 @@ export class ClusterNode implements NodePort {
       witnesses: this.#witnesses,
     })
     this.receipt = serveReceipts({
-      ...{ ...byMajority, read, turns: options.turns, cosigned: engine.audit.cosigned },
+      ...byMajority,
+      read,
+      turns: options.turns,
+      cosigned: engine.audit.cosigned,
       checkpoint: (level) =>
         level === 'certified' ? this.audit.checkpoint() : this.audit.witnessed(),
       onStored: (listener) => engine.feed.onStored(listener),
     })
 
     this.#consumers = new Consumers({
-      ...{ peers, clock },
+      peers,
+      clock,
       leadership: () => engine.leadership,
       watching: () => engine.watches.consumers(),
     })
@@ -124,20 +132,27 @@ export class ClusterNode implements NodePort {
     this.#analyser =
       analyserKey &&
       new Analyser({
-        ...{ ...byMajority, key: analyserKey, clusterId, submit },
+        ...byMajority,
+        key: analyserKey,
+        clusterId,
+        submit,
         assess: reports.assess,
         leads: engine.leads,
       })
     this.#relay = new StatementRelay({ ...options, leadership: () => engine.leadership, submit })
 
     this.health = new HealthWatch({
-      ...{ ...options, clock: machineClock, nodeId, clocks: this.#clocks },
+      ...options,
+      clock: machineClock,
+      nodeId,
+      clocks: this.#clocks,
       disk: engine.disk,
       push: engine.loop.push,
       isolated: () => machine.reads.isolated(),
     })
     this.identities = new IdentityWatch({
-      ...{ ...byMajority, nodeId },
+      ...byMajority,
+      nodeId,
       written: () => options.logStore.written?.() ?? null,
       members: () => machine.membership().nodes,
       voters: () => options.raft.status().voters,
@@ -152,8 +167,12 @@ export class ClusterNode implements NodePort {
     engine.membership.updatePeers()
     await peers.start(
       createPeerEvents({
-        ...{ options: this.#options, engine, health: this.health, identities: this.identities },
-        ...{ consumers: this.#consumers, relay: this.#relay },
+        options: this.#options,
+        engine,
+        health: this.health,
+        identities: this.identities,
+        consumers: this.#consumers,
+        relay: this.#relay,
         startedAt: () => this.#startedAtMs(),
         transferAsked: (to) => this.transferLeadership(to),
       }),

@@ -3,6 +3,7 @@
  * raft.ts dispatches to them. What belongs to one role lives in that role's variant only, so a
  * change of role cannot leave any of it behind.
  */
+import { definedFields } from '../base/defined-fields.js'
 import { invariant } from '../base/invariant.js'
 import { Log } from './log.js'
 import { ConfigurationHistory } from './membership/configuration.js'
@@ -171,8 +172,13 @@ export class Core {
     this.options = { ...options, entries: [] }
     const { electionTicksMin, electionTicksMax, refusalTicksMax } = options
     this.timing = {
-      ...{ electionTicksMin, electionTicksMax, refusalTicksMax },
-      ...{ turnTicks, restTicks: 0, doubtTicks: 0, yields: false },
+      electionTicksMin,
+      electionTicksMax,
+      refusalTicksMax,
+      turnTicks,
+      restTicks: 0,
+      doubtTicks: 0,
+      yields: false,
     }
     this.id = id
     invariant(anchor.index <= snapshot.index, 'a snapshot covers what was purged', {
@@ -305,7 +311,7 @@ export function trace(
     state: { term: core.currentTerm, vote: core.votedFor, commit: core.commitIndex },
     role: core.role.kind,
     log: core.log.lastIndex,
-    ...(facts === undefined ? {} : { facts }),
+    ...definedFields({ facts }),
   })
 }
 

@@ -53,8 +53,7 @@ function tight({ approvers, need }: ApprovalGap, where: string): Finding {
 function needed(need: readonly Line[]): string {
   const lines = need.filter(({ count }) => count > 0)
   const each = lines.map(
-    ({ count, group }) =>
-      `${String(count)} ${count === 1 ? 'approval' : 'approvals'} from ${group}`,
+    ({ count, group }) => `${count} ${count === 1 ? 'approval' : 'approvals'} from ${group}`,
   )
   return `A change needs ${listed(each, 'and')}.`
 }

@@ -1,3 +1,4 @@
+import { shortId } from '../base/short-id.js'
 import { isSame, type Finding, type PastChange, type Subject } from './subject.js'
 import { utcText } from './utc-text.js'
 
@@ -14,7 +15,7 @@ export function checkExtent({ edits }: Pick<Subject, 'edits'>): readonly Finding
     findings.push({
       ruleId: 'extent.many-paths',
       severity: count > veryManyPaths ? 'high' : 'medium',
-      message: `It changes ${String(count)} paths at once.`,
+      message: `It changes ${count} paths at once.`,
       advice: 'Split it into smaller changes. They are easier to review and to roll back.',
     })
   }
@@ -62,7 +63,7 @@ export function recallEarlierChanges({
     ruleId: 'history.ended-badly',
     severity: 'low',
     path,
-    message: `${changeId.slice(0, 8)} changed this path${more.length === 0 ? '' : ` (and ${more.length} more)`} on ${utcText(activatedAt)} and ${outcome === 'blamed' ? 'was blamed for an incident' : 'was rolled back'}`,
-    advice: `Check what went wrong then: \`countersign incident show ${changeId.slice(0, 8)}\`.`,
+    message: `${shortId(changeId)} changed this path${more.length === 0 ? '' : ` (and ${more.length} more)`} on ${utcText(activatedAt)} and ${outcome === 'blamed' ? 'was blamed for an incident' : 'was rolled back'}`,
+    advice: `Check what went wrong then: \`countersign incident show ${shortId(changeId)}\`.`,
   }))
 }

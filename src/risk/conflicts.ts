@@ -1,3 +1,5 @@
+import { definedFields } from '../base/defined-fields.js'
+import { shortId } from '../base/short-id.js'
 import { Dependencies, jointBreak, type Invariant } from './joint-breaks.js'
 import {
   isSame,
@@ -115,7 +117,7 @@ function breaksTogether(
       {
         ruleId: 'conflict.joint-invariant',
         severity: 'high',
-        ...(path === undefined ? {} : { path }),
+        ...definedFields({ path }),
         message: `together with ${[...active].map(nameOf).join(', ')}, this change breaks a constraint: ${invariant.sentence}`,
         advice:
           'Choose values that work with both changes, or revise this change once the other is active.',
@@ -125,7 +127,7 @@ function breaksTogether(
 }
 
 function nameOf({ changeId, title }: OpenChange): string {
-  return `${changeId.slice(0, 8)} (${title})`
+  return `${shortId(changeId)} (${title})`
 }
 
 function andMore(paths: readonly string[]): string {
@@ -236,7 +238,7 @@ function bakeFinding(
     ruleId: 'conflict.bake',
     severity: 'low',
     path,
-    message: `${changeId.slice(0, 8)} (${title}) ${what} and ${end}`,
+    message: `${shortId(changeId)} (${title}) ${what} and ${end}`,
     advice,
   }
 }

@@ -168,7 +168,9 @@ function findingOf(json: unknown): Finding | null {
   const severity = severityOf(said)
   if (severity === null || typeof ruleId !== 'string' || typeof message !== 'string') return null
   return {
-    ...{ ruleId, severity, message },
+    ruleId,
+    severity,
+    message,
     advice: textOf(advice),
     ...(typeof path === 'string' && { path }),
   }

@@ -71,10 +71,24 @@ export async function startEngine(
   const setBackRecord = await openSetBackRecord(parts)
   ends.set('setBackRecord', () => setBackRecord.written())
   const node: ClusterNode = new ClusterNode({
-    ...{ identity: identityOf(parts), version, ...(tracing && { tracing }) },
-    ...{ machine, committed: configuration, appliedBefore, raft: raftOf(parts, recovered) },
-    ...{ logStore, stateStore, auditLog, signedTrees, snapshotStore },
-    ...{ clock, clockTrust: clock, defer: setImmediate, turns, log, verify: verifyStrict },
+    identity: identityOf(parts),
+    version,
+    ...(tracing && { tracing }),
+    machine,
+    committed: configuration,
+    appliedBefore,
+    raft: raftOf(parts, recovered),
+    logStore,
+    stateStore,
+    auditLog,
+    signedTrees,
+    snapshotStore,
+    clock,
+    clockTrust: clock,
+    defer: setImmediate,
+    turns,
+    log,
+    verify: verifyStrict,
     assess: (subject) => analysis.assess(subject),
     clientAddress: config.advertise.client,
     snapshots: config.raft,
@@ -139,7 +153,11 @@ async function recover(parts: NodeParts, stores: UsedStores): Promise<RecoveredN
   const { log, genesis, clusterId, self, auditKeys } = parts
   const { logStore, recovered: recoveredLog, stateStore, auditLog, snapshots } = stores
   const recovered = await recoverNode({
-    ...{ genesis, clusterId, logStore, stateStore, auditLog },
+    genesis,
+    clusterId,
+    logStore,
+    stateStore,
+    auditLog,
     recovered: recoveredLog,
     snapshotStore: snapshots,
   })
@@ -159,7 +177,10 @@ function raftOf({ config, log, self }: NodeParts, recovered: RecoveredNode): Raf
   return new Raft({
     id: self.id,
     ...recovered.raft,
-    ...{ heartbeatTicks, electionTicksMin, electionTicksMax, refusalTicksMax },
+    heartbeatTicks,
+    electionTicksMin,
+    electionTicksMax,
+    refusalTicksMax,
     limits: config.raft,
     random: Math.random,
     trace: log.isLevelEnabled('trace'),
@@ -176,7 +197,11 @@ async function startTracingOf(
   if (url === undefined) return null
   const { startTracing } = await import('../node/tracing/index.js')
   const tracing = startTracing({
-    ...{ url, share, version, service: 'countersign', instance: self.id },
+    url,
+    share,
+    version,
+    service: 'countersign',
+    instance: self.id,
     told: (problem) => {
       if (problem === null) log.info({ url }, 'the trace collector accepts spans again')
       else log.warn({ url, problem }, 'dropping spans: the trace collector does not accept them')

@@ -38,7 +38,11 @@ export async function composeSurvivor(
   const identity = identityOf({ clusterId, self: findSelf(genesis, config) })
   const stores = await openStores({ directory: dataDirectory, identity, successor })
   return readSurvivor({
-    ...{ genesis, clusterId, dataDirectory, stores, withLeaves },
+    genesis,
+    clusterId,
+    dataDirectory,
+    stores,
+    withLeaves,
     nodeId: identity.nodeId,
   })
 }

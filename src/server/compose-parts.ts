@@ -54,11 +54,20 @@ export async function readParts(options: StartOptions): Promise<NodeParts> {
   const { genesis, clusterId } = await readGenesis(config.genesisFile)
   const self = findSelf(genesis, config)
   return {
-    ...{ config, log, logLinesLost, failed, connections, genesis, clusterId, self },
+    config,
+    log,
+    logLinesLost,
+    failed,
+    connections,
+    genesis,
+    clusterId,
+    self,
     nodeKey: await readNodeKey(config.nodeKeyFile, self),
     auditKeys: await readAuditKeys(config),
     certificates: new OwnCertificates({
-      ...{ config, clock: systemClock, log },
+      config,
+      clock: systemClock,
+      log,
       first: await readTls(config),
     }),
     known: knownMembers(genesis, config),

@@ -21,7 +21,10 @@ export async function startPorts(
     readsPerSecond: config.limits.personReadsPerSecond,
   })
   const shared = {
-    ...{ node, signals, callers, tickMs: config.raft.tickMs },
+    node,
+    signals,
+    callers,
+    tickMs: config.raft.tickMs,
     wallMs: () => node.clock.wallMs(),
     ...(responder && { response: responder }),
     ...(tracing && { tracing }),

@@ -39,7 +39,9 @@ export async function startWatching(
   notifier.start()
 
   const replacedNodes = new ReplacedNodes({
-    ...{ machine, clock: systemClock, log },
+    machine,
+    clock: systemClock,
+    log,
     leads: () => node.status().raft.role === 'leader',
     show: (to, shown) => showRestore({ tls: certificates.identity }, to, shown, 3000),
   })
@@ -60,8 +62,14 @@ async function startDetector(
   const key = await readServiceKey(config, 'detector')
   if (key === null) return null
   const options = {
-    ...{ node, machine, signals, clock: node.clock },
-    ...{ nodeId: self.id, clusterId, key, mode: config.response.mode },
+    node,
+    machine,
+    signals,
+    clock: node.clock,
+    nodeId: self.id,
+    clusterId,
+    key,
+    mode: config.response.mode,
     agreementMs: durationMs(genesis.agreementWindow),
     log: partLog(log, 'incidents', 'response'),
   }
@@ -89,7 +97,14 @@ export function startScrub(
   ends: StopOrder,
 ): void {
   const scrub = new Scrub({
-    ...{ snapshotStore, stateStore, machine, logStore, auditLog, clock: systemClock, log, failed },
+    snapshotStore,
+    stateStore,
+    machine,
+    logStore,
+    auditLog,
+    clock: systemClock,
+    log,
+    failed,
     isUnchecked: stateStore.isUnchecked || snapshotStore.isUnchecked,
     leavesLost: () => {
       node.leavesLost()

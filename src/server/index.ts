@@ -41,7 +41,10 @@ async function run(configFile: string): Promise<void> {
   }
   process.once('uncaughtException', end)
   const starting = composeNode({
-    ...{ config, log, failed: end, stop: stop.signal },
+    config,
+    log,
+    failed: end,
+    stop: stop.signal,
     logLinesLost: () => output.lost,
   })
   // Until it serves, nobody relies on it, and its stores outlive any end: a large log is not loaded first.
@@ -98,6 +101,6 @@ function reportFailure(log: Logger, thrown: unknown): number {
   }
   const { code, message, details, stack } = CountersignError.from(thrown)
   const runbook = runbookOf(code)
-  log.fatal({ code, details, runbook, ...(code === 'INTERNAL' ? { stack } : {}) }, message)
+  log.fatal({ code, details, runbook, ...(code === 'INTERNAL' && { stack }) }, message)
   return errorTable[code].exit
 }

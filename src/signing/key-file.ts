@@ -151,7 +151,7 @@ async function parsePem(
   let failure: unknown
   for (const passphrase of encrypted ? passphrases : [undefined]) {
     try {
-      return createPrivateKey({ key: pem, format: 'pem', ...(encrypted ? { passphrase } : {}) })
+      return createPrivateKey({ key: pem, format: 'pem', ...(encrypted && { passphrase }) })
     } catch (cause) {
       failure ??= cause
     }

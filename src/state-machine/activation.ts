@@ -121,9 +121,9 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
   const withinMs = change.kind === 'emergency' ? ratifyWithinMs(rules) : undefined
   transition(context, change, 'ACTIVE', {
     activation: id,
-    ...(bakeMs > 0 ? { bake: { forMs: bakeMs, ...(isForAll && untilOf(bakeMs)) } } : {}),
+    ...(bakeMs > 0 && { bake: { forMs: bakeMs, ...(isForAll && untilOf(bakeMs)) } }),
     ...(stages && { rollout: rolloutOf(context, stages) }),
-    ...(withinMs === undefined ? {} : { review: { withinMs, ...untilOf(withinMs) } }),
+    ...(withinMs !== undefined && { review: { withinMs, ...untilOf(withinMs) } }),
   })
   context.events.push({ kind: 'activated', activation, written })
   const target = body.target && state.changes.get(body.target.changeId)
@@ -160,8 +160,15 @@ export function writeFor(
     writeOp(state, op, { content, index, at, changeId }),
   )
   const activation: Activation = {
-    ...{ changeId, revision, contentDigest, rulesDigest, index, at },
-    ...{ riskDigest: 'none', tier: 'none', weakening: 'no' },
+    changeId,
+    revision,
+    contentDigest,
+    rulesDigest,
+    index,
+    at,
+    riskDigest: 'none',
+    tier: 'none',
+    weakening: 'no',
     ...what,
     written: written.map(revisionsOf),
   }

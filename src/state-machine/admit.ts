@@ -235,7 +235,7 @@ function decodeParts(
   if (bytes > limits.commandBytesMax) {
     return refuseFor(
       'TOO_LARGE',
-      `Body and detached parts have ${String(bytes)} bytes; at most ${String(limits.commandBytesMax)} are taken.`,
+      `Body and detached parts have ${bytes} bytes; at most ${limits.commandBytesMax} are taken.`,
     )
   }
   const named = namedParts(message)

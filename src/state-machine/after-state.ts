@@ -217,7 +217,7 @@ function checkOneWay(
   if (!isMore) return null
   const globs = [...after.values()].reduce((sum, { oneWay = [] }) => sum + oneWay.length, 0)
   if (globs <= limits.oneWayGlobsInClusterMax) return null
-  const message = `The services would have ${String(globs)} one-way globs; at most ${String(limits.oneWayGlobsInClusterMax)} are taken.`
+  const message = `The services would have ${globs} one-way globs; at most ${limits.oneWayGlobsInClusterMax} are taken.`
   return refusal('TOO_LARGE', message, { globs })
 }
 

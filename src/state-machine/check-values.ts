@@ -92,7 +92,7 @@ function checkSchemas(state: State, documents: readonly NamedSchema[], work: Wor
   const after = new Map([...state.governance.schemas, ...documents])
   const globs = [...after.values()].reduce((sum, { paths }) => sum + paths.length, 0)
   if (globs > limits.schemaGlobsInClusterMax) {
-    const message = `The schemas would have ${String(globs)} globs; at most ${String(limits.schemaGlobsInClusterMax)} are taken.`
+    const message = `The schemas would have ${globs} globs; at most ${limits.schemaGlobsInClusterMax} are taken.`
     return refusal('TOO_LARGE', message, { globs })
   }
   for (const [name, document] of documents) {

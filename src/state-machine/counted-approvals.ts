@@ -23,6 +23,7 @@ import {
   type Quorum,
   type Tier,
 } from '../approval/index.js'
+import { definedFields } from '../base/defined-fields.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
 import { compareCodeUnits } from '../signing/index.js'
@@ -86,7 +87,7 @@ export function checkAuthor(
   if (rules.length > most) {
     return refusal(
       'TOO_LARGE',
-      `${String(rules.length)} rules bind the change; at most ${String(most)} may. Split it.`,
+      `${rules.length} rules bind the change; at most ${most} may. Split it.`,
       { rules: rules.length, most },
     )
   }
@@ -107,7 +108,7 @@ export function checkAuthor(
     rules,
     paths: body.ops.map((op) => op.path),
     author,
-    ...(body.sponsor === undefined ? {} : { sponsor: body.sponsor }),
+    ...definedFields({ sponsor: body.sponsor }),
     isProven: body.origin !== undefined,
     governed: governance,
   })
@@ -289,9 +290,9 @@ export function missingOf({ seats, floor }: Quorum): string {
     const name = `${group} (${policy}/${rule})`
     empty.set(name, (empty.get(name) ?? 0) + 1)
   }
-  const missing = [...empty].map(([name, count]) => `${String(count)} of ${name}`)
+  const missing = [...empty].map(([name, count]) => `${count} of ${name}`)
   if (floor.have < floor.need) {
-    missing.push(`${String(floor.need - floor.have)} more for the floor of ${String(floor.need)}`)
+    missing.push(`${floor.need - floor.have} more for the floor of ${floor.need}`)
   }
   return `Missing: ${missing.join('; ')}.`
 }

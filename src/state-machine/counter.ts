@@ -23,7 +23,7 @@ export function takeCounter(state: State, { key, envelope }: Admitted): Refusal 
   if (counter <= last) {
     return refusal(
       'KEY_COUNTER',
-      `The key of ${person} has signed with counter ${String(last)} before, and now with ${String(counter)}.`,
+      `The key of ${person} has signed with counter ${last} before, and now with ${counter}.`,
       { keyId, counter, last },
     )
   }

@@ -7,6 +7,7 @@ import {
   windowEnd,
   type Ms,
 } from '../approval/index.js'
+import { definedFields } from '../base/defined-fields.js'
 import type { ReadContext } from './apply-context.js'
 import { riskTimeoutOf } from './counted-approvals.js'
 import { reviewEndOf } from './emergency.js'
@@ -56,8 +57,7 @@ export function timedPendingOf(context: ReadContext): TimedPending {
     pending,
     startsWait,
     ...(pending && !waits && waitsForPeopleOnly(context) && { isUnhurried: true }),
-    ...(next === undefined ? {} : { next }),
-    ...(raiseAt === undefined ? {} : { raiseAt }),
+    ...definedFields({ next, raiseAt }),
   }
 }
 

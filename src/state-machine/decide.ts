@@ -105,7 +105,7 @@ export function findOpenChange(
     return refuse(refusal('NOT_OPEN', message, closingOf(found.change)))
   }
   if (body.revision === revision) return found
-  const message = `The change is at revision ${String(revision)}, not ${String(body.revision)}.`
+  const message = `The change is at revision ${revision}, not ${body.revision}.`
   return refuse(refusal('WRONG_REVISION', message, { revision, contentDigest }))
 }
 
@@ -132,7 +132,7 @@ function checkRejectOrRevoke(
   if (latest?.word === 'approve' && latest.revision === change.revision) return null
   return refusal(
     'TRANSITION_NOT_ALLOWED',
-    `${body.person} has no approval of revision ${String(change.revision)} to revoke.`,
+    `${body.person} has no approval of revision ${change.revision} to revoke.`,
   )
 }
 
@@ -197,9 +197,9 @@ export function finish({ state, index }: ApplyContext, row: DecisionRow): Accept
     kind: 'accepted',
     changeId: row.changeId,
     revision: row.revision,
-    ...(change === undefined ? {} : { state: change.state }),
+    ...(change !== undefined && { state: change.state }),
     index,
-    ...(activated ? { activatedAt: index } : {}),
+    ...(activated && { activatedAt: index }),
   }
   state.decisions.put(entryOfChangeRowId(row.changeId, index), { ...row, result })
   return result

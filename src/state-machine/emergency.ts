@@ -87,7 +87,9 @@ export function evaluateRatifications(context: ReadContext, change: ChangeRow): 
     if (whyNoRatification(context, change, row) === null) counting.set(row.person, row)
   }
   const quorum = evaluateQuorum({
-    ...{ rules, tier, governed: context.state.governance },
+    rules,
+    tier,
+    governed: context.state.governance,
     approvers: counting.keys(),
     floorNeed: ratifyFloorOf(context.constants.genesis.floor, change.paths),
   })
@@ -136,7 +138,8 @@ export function endReviews(context: ApplyContext): void {
       const why = `Nobody ratified this emergency in time, and it cannot be undone by itself. ${conflict.message}`
       const overdue = refusal('UNRATIFIED', why, { until, conflict: conflict.code })
       state.changes.put(changeId, {
-        ...{ ...change, updatedIndex: context.index },
+        ...change,
+        updatedIndex: context.index,
         review: { ...change.review, overdue },
       })
       events.push({ kind: 'unratified', changeId, refusal: overdue })

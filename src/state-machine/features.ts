@@ -18,7 +18,7 @@ export function requireKnownLevel(level: number): void {
   if (level <= featureLevelMax) return
   throw new CountersignError(
     'VERSION_UNKNOWN',
-    `The cluster has committed feature level ${String(level)}; this build knows ${String(featureLevelMax)}.`,
+    `The cluster has committed feature level ${level}; this build knows ${featureLevelMax}.`,
     { details: { committed: level, known: featureLevelMax } },
   )
 }

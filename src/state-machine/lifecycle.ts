@@ -2,6 +2,7 @@
  * The moves of a change between its states (life cycle: docs/protocol.md#approval-model); whoever calls has
  * checked that the move is due.
  */
+import { definedFields } from '../base/defined-fields.js'
 import type { Refusal } from '../base/errors.js'
 import { refusal } from '../base/errors.js'
 import type { ChangeState } from '../approval/index.js'
@@ -44,7 +45,7 @@ export function transition(
     changeId: row.changeId,
     from: change.state,
     to,
-    ...(reason === undefined ? {} : { code: reason.code, message: reason.message }),
+    ...(reason !== undefined && { code: reason.code, message: reason.message }),
   })
   return row
 }
@@ -146,7 +147,7 @@ export function startUse(context: ApplyContext, change: ChangeRow): ChangeRow {
   const row: ChangeRow = {
     ...change,
     useFrom: logTime,
-    ...(useDeadline === undefined ? {} : { useDeadline }),
+    ...definedFields({ useDeadline }),
   }
   context.state.changes.put(row.changeId, row)
   return row
@@ -179,7 +180,7 @@ function unapproved(change: ChangeRow): ChangeRow {
 /** What closed a change, for the refusal that says so. */
 export function closingOf(change: ChangeRow): Readonly<Record<string, unknown>> {
   const { closed, state, activation } = change
-  if (closed === undefined) return { state, ...(activation === undefined ? {} : { activation }) }
+  if (closed === undefined) return { state, ...definedFields({ activation }) }
   const { index, reason } = closed
-  return { state, closedIndex: index, ...(reason === undefined ? {} : { reason: reason.code }) }
+  return { state, closedIndex: index, ...(reason !== undefined && { reason: reason.code }) }
 }

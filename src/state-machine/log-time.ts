@@ -36,7 +36,7 @@ export function checkStamps(
   const nodeMajority = Math.floor(votersOf(state.governance.nodes()).length / 2) + 1
   if (stamps.length !== nodeMajority) {
     return invalid(
-      `A Tick carries stamps of exactly ${String(nodeMajority)} voters, not of ${String(stamps.length)}.`,
+      `A Tick carries stamps of exactly ${nodeMajority} voters, not of ${stamps.length}.`,
     )
   }
   const seen = new Set<string>()

@@ -484,10 +484,7 @@ function undecodable(reason: string): Refusal {
 }
 
 function noLog(): Refusal {
-  return refusal(
-    'FEATURE_LEVEL',
-    `There is no audit log below feature level ${String(auditLevel)}.`,
-  )
+  return refusal('FEATURE_LEVEL', `There is no audit log below feature level ${auditLevel}.`)
 }
 
 interface Given {

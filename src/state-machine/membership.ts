@@ -135,15 +135,15 @@ function levelOf(ops: readonly Op[]): number {
 
 function textOf(level: number, behind: readonly MemberBuild[], wasSent: boolean): string {
   if (behind.length === 0) {
-    return `This build does not support feature level ${String(level)}. Upgrade it.`
+    return `This build does not support feature level ${level}. Upgrade it.`
   }
   const each = behind.map(({ id, featureLevelMax: known }) =>
     known === null
       ? `${id} has not answered since the leader started`
-      : `${id} supports up to ${String(known)}`,
+      : `${id} supports up to ${known}`,
   )
   return (
-    `Some nodes may not support feature level ${String(level)}: ${each.join('; ')}. ` +
+    `Some nodes may not support feature level ${level}: ${each.join('; ')}. ` +
     `Upgrade and start these nodes, or remove them${wasSent ? ', then try again' : ''}.`
   )
 }

@@ -25,7 +25,7 @@ export function checkAcknowledgement(
 ): Refusal | null {
   const proposed = documents.find((document) => document.kind === 'noiseAcknowledged')?.value
   if (proposed === undefined || proposed <= state.stored.appliedIndex) return null
-  const message = `The log has no entry ${String(proposed)} yet. Acknowledge the index that \`countersign status\` names.`
+  const message = `The log has no entry ${proposed} yet. Acknowledge the index that \`countersign status\` names.`
   return refusal('BODY_INVALID', message, { field: noiseAcknowledgedPath, proposed })
 }
 

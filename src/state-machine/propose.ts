@@ -2,6 +2,7 @@
  * A proposal: revision 1 opens a change, a later one supersedes the revision before it. The numbers
  * of checks are those of docs/protocol.md#approval-model.
  */
+import { definedFields } from '../base/defined-fields.js'
 import type { Refusal } from '../base/errors.js'
 import { refusal } from '../base/errors.js'
 import type { ProposeBody } from '../approval/index.js'
@@ -74,7 +75,7 @@ function checkRevision(
   if (body.revision !== revision + 1) {
     return refusal(
       'WRONG_REVISION',
-      `The change ${changeId} is at revision ${String(revision)}; the next one is ${String(revision + 1)}.`,
+      `The change ${changeId} is at revision ${revision}; the next one is ${revision + 1}.`,
       { revision, contentDigest: before.contentDigest },
     )
   }
@@ -88,7 +89,7 @@ function checkRevision(
   }
   const most = context.constants.genesis.limits.revisionsPerChange
   if (body.revision > most) {
-    return refusal('QUOTA_EXCEEDED', `A change has at most ${String(most)} revisions.`)
+    return refusal('QUOTA_EXCEEDED', `A change has at most ${most} revisions.`)
   }
   return null
 }
@@ -113,11 +114,10 @@ function checkAgentQuota(
   if (person.quota === undefined) return null
   const opens = before?.author === body.person ? 0 : 1
   if (state.changeIndex.openedBy(person.id) + opens > person.quota.open) {
-    return refusal(
-      'QUOTA_EXCEEDED',
-      `${person.id} may have ${String(person.quota.open)} open changes.`,
-      { quota: 'open', most: person.quota.open },
-    )
+    return refusal('QUOTA_EXCEEDED', `${person.id} may have ${person.quota.open} open changes.`, {
+      quota: 'open',
+      most: person.quota.open,
+    })
   }
   const day = dayOf(state.logTime)
   const row = state.quotas.get(person.id)
@@ -125,7 +125,7 @@ function checkAgentQuota(
   if (used >= person.quota.perDay) {
     return refusal(
       'QUOTA_EXCEEDED',
-      `${person.id} may propose ${String(person.quota.perDay)} times a day.`,
+      `${person.id} may propose ${person.quota.perDay} times a day.`,
       { quota: 'perDay', most: person.quota.perDay, next: later(day * dayMs, dayMs) },
     )
   }
@@ -141,14 +141,11 @@ function checkLimits(
   const isFull = before === undefined && state.changeIndex.open.size >= openChanges
   // People who fill the cluster with open changes must not keep the others from removing them.
   if (isFull && !isRemoval(state, body)) {
-    return refusal('QUOTA_EXCEEDED', `The cluster has ${String(openChanges)} open changes.`)
+    return refusal('QUOTA_EXCEEDED', `The cluster has ${openChanges} open changes.`)
   }
   if (before?.author === body.person) return null
   if (state.changeIndex.openedBy(body.person) < openChangesPerPerson) return null
-  return refusal(
-    'QUOTA_EXCEEDED',
-    `${body.person} has ${String(openChangesPerPerson)} open changes.`,
-  )
+  return refusal('QUOTA_EXCEEDED', `${body.person} has ${openChangesPerPerson} open changes.`)
 }
 
 function checkDependencies({ state }: ApplyContext, body: ProposeBody): Refusal | null {
@@ -195,16 +192,16 @@ function rowOf(
     contentDigest: messageDigest,
     title: body.title,
     author: body.person,
-    ...(body.sponsor === undefined ? {} : { sponsor: body.sponsor }),
+    ...definedFields({ sponsor: body.sponsor }),
     authorSet: authorSetOf(state, earlier, body.person, body.sponsor),
     ...(challenge && { challenge }),
     paths: body.ops.map((op) => op.path),
     ...(proven && { origin: proven.origin }),
-    ...(body.asserts === undefined ? {} : { asserted: body.asserts.map(({ path }) => path) }),
+    ...(body.asserts !== undefined && { asserted: body.asserts.map(({ path }) => path) }),
     openedAt: before?.openedAt ?? state.logTime,
     openedIndex: before?.openedIndex ?? index,
     updatedIndex: index,
-    ...(before?.lifeDeadline === undefined ? {} : { lifeDeadline: before.lifeDeadline }),
+    ...(before?.lifeDeadline !== undefined && { lifeDeadline: before.lifeDeadline }),
   }
 }
 

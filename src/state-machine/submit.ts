@@ -78,7 +78,7 @@ function recordRefusal(
     kind: 'refused',
     person: message.body.person,
     messageDigest,
-    ...('changeId' in message.body ? { changeId: message.body.changeId } : {}),
+    ...('changeId' in message.body && { changeId: message.body.changeId }),
     refusal: refused,
   })
   return { kind: 'refused', refusal: refused, index }
@@ -177,7 +177,7 @@ function checkFresh(state: State, { message, person }: Admitted): Refusal | null
   if (last !== undefined && seq <= last) {
     return refusal(
       'REPLAYED',
-      `${person.id} has used sequence number ${String(last)} on this change; ${String(seq)} is not above it.`,
+      `${person.id} has used sequence number ${last} on this change; ${seq} is not above it.`,
       { seq, last, next: last + 1 },
     )
   }

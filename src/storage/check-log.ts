@@ -127,7 +127,7 @@ function checkAgainstGuard(
   if (hardState === null) return null
   if (hardState.generation < guard.generation) {
     report(
-      `entries up to ${String(guard.lastIndex)} and the vote of term ${String(guard.term)}`,
+      `entries up to ${guard.lastIndex} and the vote of term ${guard.term}`,
       'are lost: the store is older than its guard file',
     )
     return null
@@ -147,7 +147,7 @@ function checkAgainstGuard(
     throw guardLost(guardFile, 'differs from the hard state of the same generation', details)
   }
   if (hardState.commit > hardState.lastIndex) {
-    report('hard state', `says ${String(hardState.commit)} is committed, beyond the end of the log`)
+    report('hard state', `says ${hardState.commit} is committed, beyond the end of the log`)
   }
   return hardState
 }
@@ -171,7 +171,7 @@ function checkAnchor(
   const anchor = sealed(bytes, decodeAnchor, 'anchor', report)
   if (anchor === null) return null
   if (hardState !== null && hardState.firstIndex !== anchor.index + 1) {
-    report('anchor', `at ${String(anchor.index)} does not match the hard state`)
+    report('anchor', `at ${anchor.index} does not match the hard state`)
     return null
   }
   const isStart = anchor.chain.equals(chainStart(identity.clusterId))
@@ -218,7 +218,7 @@ function checkEntries(options: {
   /** Null after a hole: the chain value before the next entry is not known. */
   let chain: Buffer | null = anchor.chain
   for (const { index, value } of stored) {
-    const key = `entry ${String(index)}`
+    const key = `entry ${index}`
     const range = { from: index, to: index }
     if (index <= anchor.index) {
       report(key, 'should have been removed', range)
@@ -243,7 +243,7 @@ function checkEntries(options: {
     const fits = chain === null || chainAfter(chain, decoded.digest).equals(decoded.chain)
     if (!fits) report(key, 'does not continue the chain of the entries before it', range)
     if (entry.term < at.term || entry.term > options.term) {
-      report(key, `has the impossible term ${String(entry.term)}`, range)
+      report(key, `has the impossible term ${entry.term}`, range)
     }
     sound.set(index, decoded)
     const run = runs.at(-1)
@@ -257,7 +257,7 @@ function checkEntries(options: {
   if (at.index < end.index) reportMissing(at.index + 1, end.index, report)
   else if (chain !== null && (at.term !== end.term || !chain.equals(end.chain))) {
     const range = { from: end.index, to: end.index }
-    report(`entry ${String(end.index)}`, 'is not the recorded end', range)
+    report(`entry ${end.index}`, 'is not the recorded end', range)
   }
   return {
     sound,
@@ -266,7 +266,7 @@ function checkEntries(options: {
 }
 
 function reportMissing(from: number, to: number, report: Report): void {
-  report(`entries ${String(from)} to ${String(to)}`, 'are missing', { from, to })
+  report(`entries ${from} to ${to}`, 'are missing', { from, to })
 }
 
 export interface StoredEntry {

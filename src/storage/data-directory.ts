@@ -64,7 +64,9 @@ export async function initialiseDataDirectory(
 }
 
 const startOfCluster = (clusterId: string): Anchor => ({
-  ...{ index: 0, term: 0, chain: chainStart(clusterId) },
+  index: 0,
+  term: 0,
+  chain: chainStart(clusterId),
   snapshot: null,
 })
 
@@ -77,8 +79,14 @@ async function fill(
 ): Promise<void> {
   const { index, term, chain } = start
   const head: HardStateRecord = {
-    ...{ generation: 1, term, votedFor: null, commit: index },
-    ...{ firstIndex: index + 1, lastIndex: index, lastTerm: term, lastChain: chain },
+    generation: 1,
+    term,
+    votedFor: null,
+    commit: index,
+    firstIndex: index + 1,
+    lastIndex: index,
+    lastTerm: term,
+    lastChain: chain,
   }
   const store = join(directory, dataFiles.raft)
   const db = await systemDisk.openLevel(store, { createIfMissing: true })
@@ -125,7 +133,8 @@ async function writeEpochStart(
   { snapshot, stateDigest, records, leaves }: EpochStart,
 ): Promise<Anchor> {
   const { snapshots } = await openSnapshotStore({
-    ...{ files: systemFiles, clusterId },
+    files: systemFiles,
+    clusterId,
     directory: join(directory, dataFiles.snapshots),
   })
   // No entry leads here, so the chain of digests begins with the state itself.
@@ -175,7 +184,7 @@ export interface Successor {
 }
 
 const markOf = ({ epoch, nodes }: Successor): string =>
-  [`epoch ${String(epoch)}`, ...nodes].map((line) => `${line}\n`).join('')
+  [`epoch ${epoch}`, ...nodes].map((line) => `${line}\n`).join('')
 
 /** Throws EPOCH_ENDED, unless `reader` has ended it. `names`: what is in the directory. */
 export async function refuseEnded(

@@ -58,7 +58,7 @@ function lockFailure(file: string, thrown: unknown): CountersignError {
   const who =
     pid === null
       ? 'another process, which may run as another user, in another container or on another machine'
-      : `process ${String(pid)}. If that is a node, \`kill ${String(pid)}\` stops it cleanly`
+      : `process ${pid}. If that is a node, \`kill ${pid}\` stops it cleanly`
   return new CountersignError('STORE_LOCKED', `${file} is locked by ${who}.`, {
     details: { file, ...(pid !== null && { pid }) },
     cause: thrown,

@@ -15,7 +15,7 @@ export async function notedFeatureLevel(directory: string): Promise<number> {
 
 export async function noteFeatureLevel(directory: string, level: number): Promise<void> {
   if (level <= (await notedFeatureLevel(directory))) return
-  const bytes = new TextEncoder().encode(`${String(level)} ${String(level)}\n`)
+  const bytes = new TextEncoder().encode(`${level} ${level}\n`)
   await replaceFile(join(directory, dataFiles.featureLevel), bytes, systemFiles)
   await systemFiles.syncDirectory(directory)
 }

@@ -165,7 +165,7 @@ export async function readWhole(
   if (file === null) return null
   try {
     const size = await file.size()
-    if (size > bytesMax) throw new RangeError(`has more than ${String(bytesMax)} bytes`)
+    if (size > bytesMax) throw new RangeError(`has more than ${bytesMax} bytes`)
     return await file.read(0, size)
   } finally {
     await file.close()

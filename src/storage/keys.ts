@@ -151,7 +151,7 @@ export const recordKeyRange = {
 /** A key as a person can read it in a report. */
 export function describeRaftKey(key: Uint8Array): string {
   const index = entryIndexOf(key)
-  if (index !== null) return `entry ${String(index)}`
+  if (index !== null) return `entry ${index}`
   for (const [name, known] of Object.entries(raftKeys)) {
     if (known.equals(key)) return name
   }

@@ -118,7 +118,7 @@ export class LevelLogStore implements LogStore, VerifiableLog {
       throw openFailure(this.#file, thrown)
     }
     const decoded = value === undefined ? null : decodeEntry(index, value)
-    const key = `entry ${String(index)}`
+    const key = `entry ${index}`
     if (decoded?.kind !== 'ok') throw damaged(this.#file, key, decoded?.why ?? 'is missing')
     // Damage in LevelDB can uncover an entry that was truncated and overwritten.
     if (decoded.entry.term !== term) throw damaged(this.#file, key, 'is of another term')
@@ -295,7 +295,7 @@ export class LevelLogStore implements LogStore, VerifiableLog {
     if (decoded?.kind === 'ok') {
       return { index, term: decoded.entry.term, chain: decoded.chain }
     }
-    throw damaged(this.#file, `entry ${String(index)}`, decoded?.why ?? 'is missing')
+    throw damaged(this.#file, `entry ${index}`, decoded?.why ?? 'is missing')
   }
 }
 
@@ -377,7 +377,7 @@ async function readNewest(path: string, file: OpenFile): Promise<GuardRecord> {
   const bytes = await file.read(0, 2 * guardSlotBytes)
   const size = await file.size()
   if (bytes.length !== 2 * guardSlotBytes || size !== bytes.length) {
-    throw guardLost(path, `is ${String(size)} bytes long, not ${String(2 * guardSlotBytes)}`)
+    throw guardLost(path, `is ${size} bytes long, not ${2 * guardSlotBytes}`)
   }
   const slots = [0, 1]
     .map((slot) =>
@@ -409,7 +409,7 @@ async function findDamage(range: {
       // The declared type leaves out what a missing key gives.
       const value: Buffer | undefined = await db.get(entryKey(index), { fillCache: false })
       const decoded = value === undefined ? null : decodeEntry(index, value)
-      const key = `entry ${String(index)}`
+      const key = `entry ${index}`
       if (decoded?.kind !== 'ok') return damaged(file, key, decoded?.why ?? 'is missing')
       if (!chainAfter(chain, decoded.digest).equals(decoded.chain)) {
         return damaged(file, key, 'does not continue the chain')

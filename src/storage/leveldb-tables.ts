@@ -65,7 +65,7 @@ function problemOf(table: Buffer): string | null {
     const handles = block === null ? null : handlesIn(block)
     if (handles === null) return `has a damaged ${name}`
     const bad = handles.find((handle) => soundBlock(table, handle) === null)
-    if (bad !== undefined) return `has a damaged block at byte ${String(bad.offset)}`
+    if (bad !== undefined) return `has a damaged block at byte ${bad.offset}`
   }
   return null
 }

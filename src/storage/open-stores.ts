@@ -263,6 +263,6 @@ function uncovered(
   directory: string,
 ): readonly Damage[] {
   if (anchor === null || anchor.index <= (snapshots.latest()?.index ?? 0)) return []
-  const key = `a snapshot at ${String(anchor.index)} or above`
+  const key = `a snapshot at ${anchor.index} or above`
   return [{ file: directory, key, problem: 'is missing', range: null }]
 }

@@ -28,7 +28,7 @@ export class OutgoingState {
     file: string,
     number: number,
   ): Promise<OutgoingState> {
-    const folder = `${file}${infix}${String(number)}`
+    const folder = `${file}${infix}${number}`
     await disk.files.remove(folder)
     const db = await disk.openLevel(folder, { createIfMissing: true, ...fewMappedTables })
     const copy = new OutgoingState(db, () => disk.files.remove(folder))

@@ -114,7 +114,7 @@ export type DecodedEntry =
 export function decodeEntry(index: number, value: Uint8Array): DecodedEntry {
   const bytes = bufferOver(value)
   const format = bytes[0] ?? 0
-  if (format !== storeFormat) return { kind: 'bad', why: `has format ${String(format)}` }
+  if (format !== storeFormat) return { kind: 'bad', why: `has format ${format}` }
   const payloadAt = 1 + entryHeadBytes
   const payloadEnd = payloadAt + (bytes.length < payloadAt ? 0 : bytes.readUInt32BE(payloadAt - 4))
   if (bytes.length !== payloadEnd + 64) return { kind: 'bad', why: 'has the wrong length' }
@@ -125,7 +125,7 @@ export function decodeEntry(index: number, value: Uint8Array): DecodedEntry {
     return { kind: 'bad', why: 'has an impossible index or term' }
   }
   if (kind === undefined) return { kind: 'bad', why: 'has an unknown kind' }
-  if (storedIndex !== index) return { kind: 'bad', why: `says it is entry ${String(storedIndex)}` }
+  if (storedIndex !== index) return { kind: 'bad', why: `says it is entry ${storedIndex}` }
   const payload = bytes.subarray(payloadAt, payloadEnd)
   const digest = bytes.subarray(payloadEnd, payloadEnd + 32)
   // Head and payload stand in the record as the digest takes them.

@@ -146,10 +146,10 @@ const question = 'Dismiss the alarm? This deletes the evidence from this browser
 function whatOf({ kind, before, seen }: Alarm): string {
   switch (kind) {
     case 'other-root':
-      return `Two different logs of ${String(seen.size)} leaves were signed.`
+      return `Two different logs of ${seen.size} leaves were signed.`
     case 'other-history':
-      return `The log has ${String(seen.size)} leaves now, but the first ${String(before.size)} differ from those that were signed before.`
+      return `The log has ${seen.size} leaves now, but the first ${before.size} differ from those that were signed before.`
     case 'set-back':
-      return `Nodes signed a log of ${String(before.size)} leaves, and later one of only ${String(seen.size)}.`
+      return `Nodes signed a log of ${before.size} leaves, and later one of only ${seen.size}.`
   }
 }

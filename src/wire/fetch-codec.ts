@@ -244,9 +244,11 @@ function treeToWire(tree: TreeEvidence | null): WireTree {
   if (certified === null) return { root, last: lastToWire(last) }
   const { note: checkpoint, consistency } = certified
   return {
-    ...{ root, last: lastToWire(last) },
+    root,
+    last: lastToWire(last),
     certified: {
-      ...{ checkpoint, consistency: [...consistency] },
+      checkpoint,
+      consistency: [...consistency],
       last: lastToWire(certified.last),
     },
   }

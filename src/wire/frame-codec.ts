@@ -229,7 +229,7 @@ function frameToWire(frame: Frame): WireFrame {
 }
 
 function exactBytes(value: Uint8Array | null | undefined, length: number, field: string) {
-  if (value?.length !== length) throw malformed(`${field} is not ${String(length)} bytes long`)
+  if (value?.length !== length) throw malformed(`${field} is not ${length} bytes long`)
   return value.slice()
 }
 

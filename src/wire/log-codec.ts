@@ -50,7 +50,7 @@ export function encodeCommand(command: Command, featureLevel?: number): Uint8Arr
 export function decodeCommand(bytes: Uint8Array, levelMax = Infinity): Command {
   // First, since a newer format may give the other fields another meaning.
   const format = peekVarint(bytes, 1)
-  if (format !== undefined && format > logFormat) throw newerBuild(`format ${String(format)}`)
+  if (format !== undefined && format > logFormat) throw newerBuild(`format ${format}`)
   try {
     return decodeFormat1(bytes, levelMax)
   } catch (error) {

@@ -268,7 +268,7 @@ function configurationToWire(configuration: Configuration): WireConfiguration {
     voters: [...voters],
     outgoing: [...outgoing],
     learners: [...learners],
-    ...(target === null ? {} : { target: { ids: [...target] } }),
+    ...(target !== null && { target: { ids: [...target] } }),
   }
 }
 

@@ -70,7 +70,7 @@ await t.test('each field: missing, unknown, out of range', (t) => {
   const bare = { ...good, nodes: [{ ...node, address: 'bare' }] }
   t.equal(refusedBy(bare), 'ok', 'level 1 took any address')
   t.match(refusedBy({ ...bare, featureLevel: 2 }), /must be host:port/)
-  const ten = Array.from({ length: 10 }, (_, i) => nodeOf(`node-${String(i)}`))
+  const ten = Array.from({ length: 10 }, (_, i) => nodeOf(`node-${i}`))
   t.equal(refusedBy({ ...good, nodes: ten }), 'ok')
   t.match(
     refusedBy({ ...good, nodes: ten, featureLevel: 2 }),

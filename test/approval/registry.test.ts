@@ -88,7 +88,7 @@ await t.test('a change may write a document from the feature level of its kind o
       const decoded = decodeBody(signBody(payloadType('propose'), body, signerOf('bob')), committed)
       return decoded.kind === 'ok' ? 'ok' : decoded.refusal.code
     }
-    t.equal(at(level), 'ok', `${path} at level ${String(level)}`)
+    t.equal(at(level), 'ok', `${path} at level ${level}`)
     t.equal(at(featureLevelMax), 'ok', path)
     if (level > 1) t.equal(at(level - 1), 'FEATURE_LEVEL', `${path} one level before`)
   }

@@ -43,7 +43,7 @@ await t.test('the header of age is read, and nothing that is cut', (t) => {
   const text = Buffer.from(file).toString('latin1')
   const headerEnd = text.indexOf('\n', text.indexOf('--- ')) + 1
   for (let length = 0; length < headerEnd + 32; length++) {
-    t.equal(readAgeHeader(file.subarray(0, length)), null, `cut at ${String(length)}`)
+    t.equal(readAgeHeader(file.subarray(0, length)), null, `cut at ${length}`)
   }
   const altered = (from: string, to: string) =>
     readAgeHeader(Buffer.from(text.replace(from, to), 'latin1'))

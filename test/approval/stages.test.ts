@@ -58,7 +58,7 @@ await t.test('property: exactly one stage reaches a reader, and it stays reached
 })
 
 await t.test('a share is that share of the units, and each change draws anew', (t) => {
-  const units = Array.from({ length: 10_000 }, (_, n) => ({ unit: `shop-${String(n)}` }))
+  const units = Array.from({ length: 10_000 }, (_, n) => ({ unit: `shop-${n}` }))
   const reachedBy = (id: string, percent: number) =>
     units.filter((unit) => isReached([share(percent), share(100)], 0, id, unit))
   const [one, other] = ['1a', '2b'].map((id) => reachedBy(id.padStart(32, '0'), 10))
@@ -70,7 +70,7 @@ await t.test('a share is that share of the units, and each change draws anew', (
     [reachedBy('3c'.padStart(32, '0'), 99).length, 9900],
   ] as const) {
     // Four standard deviations of 10,000 draws at most.
-    t.ok(Math.abs((count ?? 0) - expected) < 120, `${String(count)} of about ${String(expected)}`)
+    t.ok(Math.abs((count ?? 0) - expected) < 120, `${String(count)} of about ${expected}`)
   }
   t.end()
 })

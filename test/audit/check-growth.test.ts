@@ -9,7 +9,7 @@ const sizeMax = 70
 const tree = NaiveTree.ofSize(sizeMax)
 /** Its first leaf is another one. */
 const told = new NaiveTree(
-  Array.from({ length: sizeMax }, (_, i) => Buffer.from(i === 0 ? 'x' : `entry ${String(i)}`)),
+  Array.from({ length: sizeMax }, (_, i) => Buffer.from(i === 0 ? 'x' : `entry ${i}`)),
 )
 const treeOf = (size: number, of = tree): SizedTree => ({ size: BigInt(size), root: of.root(size) })
 

@@ -63,7 +63,7 @@ export function submissionOf(old: string, path: readonly Uint8Array[], note: str
   return `old ${old}\n${hashes}\n${note}`
 }
 
-export function exampleCosigner(seed: number, name = `witness.example/w${String(seed)}`): Cosigner {
+export function exampleCosigner(seed: number, name = `witness.example/w${seed}`): Cosigner {
   return { name, signer: signerFromSeed(new Uint8Array(32).fill(seed)) }
 }
 

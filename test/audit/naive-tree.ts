@@ -20,7 +20,7 @@ export class NaiveTree {
   }
 
   static ofSize(size: number): NaiveTree {
-    return new NaiveTree(Array.from({ length: size }, (_, i) => Buffer.from(`entry ${String(i)}`)))
+    return new NaiveTree(Array.from({ length: size }, (_, i) => Buffer.from(`entry ${i}`)))
   }
 
   leaf(index: number): Uint8Array {

@@ -40,14 +40,14 @@ await t.test('the root is that of the definition, after any writes and deletions
     const random = new SeededRandom(seed)
     const map = new StateMap()
     const records = new Map<string, Uint8Array>()
-    const keys = Array.from({ length: 5 * 4 ** seed }, (_, at) => `entry/${String(at)}`)
+    const keys = Array.from({ length: 5 * 4 ** seed }, (_, at) => `entry/${at}`)
     for (let step = 0; step < 400; step += 1) {
       const key = random.pick(keys)
       if (random.chance(0.35)) {
         map.delete(key)
         records.delete(key)
       } else {
-        const recordHash = hashOf(`${key} ${String(step)}`)
+        const recordHash = hashOf(`${key} ${step}`)
         map.set(key, recordHash)
         records.set(key, recordHash)
       }
@@ -66,7 +66,7 @@ await t.test('the order of the writes does not matter, nor what was deleted sinc
       .map((key) => ({ key, at: hex(hashOf(`shuffled ${key}`)) }))
       .sort((a, b) => (a.at < b.at ? -1 : 1))
       .map(({ key }) => key)
-  const keys = Array.from({ length: 300 }, (_, at) => `write//prod/${String(at)}`)
+  const keys = Array.from({ length: 300 }, (_, at) => `write//prod/${at}`)
   const one = new StateMap()
   const other = new StateMap()
   for (const key of keys) one.set(key, hashOf(key))
@@ -82,7 +82,7 @@ await t.test('the order of the writes does not matter, nor what was deleted sinc
 function neighbours(): readonly [string, string] {
   const seen = new Map<string, string>()
   for (let at = 0; ; at += 1) {
-    const key = `key/${String(at)}`
+    const key = `key/${at}`
     const start = hex(hashOf(key)).slice(0, 4)
     const earlier = seen.get(start)
     if (earlier !== undefined) return [earlier, key]
@@ -111,7 +111,7 @@ await t.test('a long way that two keys have in common', (t) => {
 
 function filled(count: number): { map: StateMap; keys: readonly string[] } {
   const map = new StateMap()
-  const keys = Array.from({ length: count }, (_, at) => `entry//prod/${String(at)}`)
+  const keys = Array.from({ length: count }, (_, at) => `entry//prod/${at}`)
   for (const key of keys) map.set(key, hashOf(key))
   return { map, keys }
 }
@@ -130,7 +130,7 @@ await t.test('every key has a proof, present or absent, and never both', (t) => 
       if (!verifyAbsence(root, key, proof)) t.fail(`absent ${key}`)
       if (verifyPresence(root, key, hashOf(key), proof)) t.fail(`present ${key}`)
     }
-    t.pass(`${String(count)} records`)
+    t.pass(`${count} records`)
   }
   t.end()
 })
@@ -212,7 +212,7 @@ await t.test('every single bit of a proof counts', (t) => {
 
 await t.test('an extract shows its records, and every node of it is needed', (t) => {
   const map = new StateMap()
-  const keys = Array.from({ length: 500 }, (_, at) => `entry/${String(at)}`)
+  const keys = Array.from({ length: 500 }, (_, at) => `entry/${at}`)
   for (const key of keys) map.set(key, hashOf(`value of ${key}`))
   const shown = keys.slice(0, 12)
   const holds = (nodes: readonly Uint8Array[], key: string, value = `value of ${key}`): boolean =>

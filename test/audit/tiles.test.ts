@@ -67,14 +67,14 @@ class NaiveStore {
 
   append(): void {
     const size = this.entries.length
-    const entry = utf8(`entry ${String(size)}`)
+    const entry = utf8(`entry ${size}`)
     this.naive.append(entry)
     this.entries.push(entry)
     for (const tile of tilesToWrite(BigInt(size), BigInt(size + 1))) this.#write(tile)
   }
 
   readonly readTile = ({ level, index }: Tile): Uint8Array =>
-    this.tiles.get(`${String(level)}/${String(index)}`) ?? new Uint8Array()
+    this.tiles.get(`${level}/${index}`) ?? new Uint8Array()
 
   reader(size: number) {
     return hashReaderOver(BigInt(size), this.readTile)
@@ -84,7 +84,7 @@ class NaiveStore {
     const first = Number(index) * 256
     const hashes = this.naive.levels[8 * level]!.slice(first, first + width)
     if (hashes.length !== width) throw new Error('a tile of hashes that are not there')
-    this.tiles.set(`${String(level)}/${String(index)}`, Buffer.concat(hashes))
+    this.tiles.set(`${level}/${index}`, Buffer.concat(hashes))
     const isLast = this.entries.length === sizeMax
     if (level === 0 && (width === 256 || isLast))
       this.bundles.set(index, encodeBundle(this.entries.slice(first, first + width)))
@@ -113,7 +113,7 @@ await t.test('growing to 70,000: bundle, tile, root, checkpoint', (t) => {
     const decoded = decodeBundle(bundle, tile.width)
     if (decoded.kind === 'refused') throw new Error(decoded.why)
     const hashes = Buffer.concat(decoded.value.map(leafHash))
-    if (!hashes.equals(store.readTile(tile))) t.fail(`bundle ${String(index)}`)
+    if (!hashes.equals(store.readTile(tile))) t.fail(`bundle ${index}`)
     entries += decoded.value.length
   }
   t.equal(entries, sizeMax, 'every entry hashes to its place in a tile')

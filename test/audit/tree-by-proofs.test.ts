@@ -15,7 +15,7 @@ const sizeMax = 200
 const passingMax = 3
 const tree = NaiveTree.ofSize(sizeMax)
 const other = new NaiveTree(
-  Array.from({ length: sizeMax }, (_, i) => Buffer.from(i < 50 ? `entry ${String(i)}` : 'x')),
+  Array.from({ length: sizeMax }, (_, i) => Buffer.from(i < 50 ? `entry ${i}` : 'x')),
 )
 
 const treeOf = (size: number, of = tree): SizedTree => ({ size: BigInt(size), root: of.root(size) })

@@ -27,8 +27,8 @@ import { NaiveTree } from './naive-tree.js'
 const tree = NaiveTree.ofSize(40)
 /** The first 10 entries are the same, the others are not. */
 const fork = new NaiveTree([
-  ...Array.from({ length: 10 }, (_, i) => utf8(`entry ${String(i)}`)),
-  ...Array.from({ length: 30 }, (_, i) => utf8(`forged ${String(i)}`)),
+  ...Array.from({ length: 10 }, (_, i) => utf8(`entry ${i}`)),
+  ...Array.from({ length: 30 }, (_, i) => utf8(`forged ${i}`)),
 ])
 const log = new ExampleLog(1)
 const cosigner = exampleCosigner(5, 'witness.example/w')

@@ -54,7 +54,7 @@ for (const [bound, count, cost, most] of [
 
 await t.test('many long jobs together make no longer turn than one, and take turns', async (t) => {
   const { turns, work, drain, done, mostInOneTurn } = loop()
-  const names = Array.from({ length: 20 }, (_, at) => `job ${String(at)}`)
+  const names = Array.from({ length: 20 }, (_, at) => `job ${at}`)
   const results = Promise.all(names.map((name) => turns.run(work(name, 10, { ms: 1 }))))
   await drain()
   t.same(await results, names)

@@ -62,12 +62,12 @@ export const generateSigners = (): BenchPeople['signers'] => ({
 
 /** Options of `init`: an address for each node, made from the process id and a count, so that two clusters do not meet. */
 export function loopbackNodes(size: number): readonly string[] {
-  const net = `127.${String(100 + ((process.pid >> 8) & 63))}.${String(process.pid & 255)}`
+  const net = `127.${100 + ((process.pid >> 8) & 63)}.${process.pid & 255}`
   const first = started * 10
   started += 1
   return Array.from({ length: size }, (_, n) => n + 1).flatMap((n) => [
     '--node',
-    `node-${String(n)}=${net}.${String(first + n)}`,
+    `node-${n}=${net}.${first + n}`,
   ])
 }
 

@@ -95,7 +95,7 @@ await t.test('a leaf that the cluster cannot have made is named', async (t) => {
   const { replay } = await served(t, bytes.with(index, encodeCanonical(forged)))
   const ran = await replay()
   t.equal(ran.exit, 9)
-  t.match(ran.stderr, `Leaf ${String(index)}: actor is mallory`)
+  t.match(ran.stderr, `Leaf ${index}: actor is mallory`)
   t.match(ran.stderr, 'REPLAY_DIFFERS')
 })
 

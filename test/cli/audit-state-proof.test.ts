@@ -51,7 +51,7 @@ await t.test('a value, an older one, and none', async (t) => {
     t.equal(exit, 0, stderr)
     t.match(json.result, { verdict: 'valid', index: String(index), path: '/prod/a' })
     const record = json.result['record'] as { readonly content: { readonly value: Json } } | null
-    t.equal(record?.content.value ?? null, value, `after leaf ${String(index)}`)
+    t.equal(record?.content.value ?? null, value, `after leaf ${index}`)
   }
   const said = await cli('verify', 'proof.json', '--policy', 'policy')
   t.match(said.stdout, /\/prod\/a {2}did not exist/)
@@ -73,7 +73,7 @@ await t.test('whatever is changed in the file, it proves nothing', async (t) => 
     ['another path', text.replaceAll('/prod/a', '/prod/b')],
     ['no value', JSON.stringify({ ...other, record: undefined }, null, 2)],
     ['no record', text.replace(/"content": \{[^}]*\},/, '')],
-    ['another place', text.replace(`index ${String(first)}`, `index ${String(first - 1)}`)],
+    ['another place', text.replace(`index ${first}`, `index ${first - 1}`)],
   ]
   for (const [what, changed] of changes) {
     t.not(changed, text, what)

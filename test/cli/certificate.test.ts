@@ -15,7 +15,7 @@ const certificate = async (file: string): Promise<X509Certificate> =>
 const authorities = async (file = at('ca.pem')): Promise<readonly X509Certificate[]> =>
   certificatesIn(await readFile(file, 'utf8'))
 const hosts = loopbackHosts(3)
-const places = hosts.map((host, n) => `--node=node-${String(n + 1)}=${host}`).join(' ')
+const places = hosts.map((host, n) => `--node=node-${n + 1}=${host}`).join(' ')
 const made = await cs(`init --example --dir .countersign --also-name db.example ${places}`)
 t.equal(made.exit, 0)
 
@@ -29,7 +29,7 @@ await t.test('renew: the same names, another key, the old files beside', async (
   t.equal(after.subjectAltName, `${before.subjectAltName ?? ''}, DNS:new.example`)
   t.match(after.subjectAltName, /node-2\.node.*db\.example/)
   const days = (Date.parse(after.validTo) - Date.now()) / 86_400_000
-  t.ok(days > 89 && days <= 90, `${String(days)} days`)
+  t.ok(days > 89 && days <= 90, `${days} days`)
   t.equal((await certificate(`${own}.old`)).fingerprint, before.fingerprint)
   t.equal((await stat(at('nodes/node-2/certificate.key.pem'))).mode & 0o777, 0o600)
   t.equal(await readFile(at('nodes/node-1/certificate.pem'), 'utf8'), others)
@@ -88,7 +88,7 @@ await t.test('renew: all nodes, wherever their folders are', async (t) => {
   const { json } = await cs('certificate renew --json')
   t.match(json, {
     ok: true,
-    result: { renewed: [1, 2, 3].map((n) => ({ node: `node-${String(n)}` })) },
+    result: { renewed: [1, 2, 3].map((n) => ({ node: `node-${n}` })) },
   })
   t.match(json, { result: { renewed: [{ certificate: at('renewed/node-1/certificate.pem') }] } })
   await rename(at('node-1'), at('nodes/node-1'))

@@ -160,7 +160,7 @@ await t.test('the quorum activates it, and everybody can read by whom', async (t
     '  short code  <code>',
     '  state       ACTIVE',
     '  proposed    <time> (<ago>)',
-    `  active      at revision ${String(at)}, <time>`,
+    `  active      at revision ${at}, <time>`,
     '  approved by bob, carol',
     '',
     'Decisions',
@@ -190,9 +190,7 @@ await t.test('an active change says what it wrote, and that it is in effect', as
 await t.test('a change whose base moved goes STALE; it can be proposed anew', async (t) => {
   const propose = async (value: number) =>
     String(
-      (await json(`propose --as alice --set /prod/race=${String(value)} --title race`)).result[
-        'changeId'
-      ],
+      (await json(`propose --as alice --set /prod/race=${value} --title race`)).result['changeId'],
     )
   const [winner, loser] = [await propose(1), await propose(2)]
   for (const person of ['bob', 'carol']) await json(`approve ${winner} --as ${person}`)

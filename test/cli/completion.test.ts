@@ -60,7 +60,7 @@ await t.test('bash takes it', async (t) => {
     const typed = `COMP_WORDS=(countersign ${words.map((word) => `'${word}'`).join(' ')})`
     const lines = [
       `countersign() { '${process.execPath}' '${main}' "$@"; }`,
-      ...['compopt() { :; }', script, typed, `COMP_CWORD=${String(words.length)}`],
+      ...['compopt() { :; }', script, typed, `COMP_CWORD=${words.length}`],
       ...['_countersign', 'printf "%s\\n" "${COMPREPLY[@]}"'],
     ]
     const ran = spawnSync('bash', ['-c', lines.join('\n')], { encoding: 'utf8' })

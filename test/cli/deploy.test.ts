@@ -35,10 +35,10 @@ class Clone {
     for (const [file, lines] of Object.entries(files)) {
       const full = path.join(this.folder, file)
       mkdirSync(path.dirname(full), { recursive: true })
-      writeFileSync(full, Array.from({ length: lines }, (_, n) => `line ${String(n)}\n`).join(''))
+      writeFileSync(full, Array.from({ length: lines }, (_, n) => `line ${n}\n`).join(''))
     }
     this.git('add', '.')
-    const date = `@${String(1_700_000_000 + atDay * day)} +0000`
+    const date = `@${1_700_000_000 + atDay * day} +0000`
     execFileSync('git', ['commit', '--quiet', '-m', subject], {
       cwd: this.folder,
       env: {

@@ -91,7 +91,7 @@ await t.test('a difference names what comes, goes and changes', async (t) => {
 await t.test('a long value shows only the lines around what changes', async (t) => {
   const list = (changed: string) => ({
     kind: 'value' as const,
-    value: Array.from({ length: 20 }, (_, i) => (i === 10 ? changed : `line ${String(i)}`)),
+    value: Array.from({ length: 20 }, (_, i) => (i === 10 ? changed : `line ${i}`)),
   })
   t.same(
     diffLines(

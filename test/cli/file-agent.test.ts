@@ -212,7 +212,7 @@ await t.test('a lost, empty or damaged memory is no reason not to start', async 
     const ran = await agent(standing(value), '--once')
     t.equal(ran.exit, 0, ran.stderr)
     t.match(ran.stderr, /shop\.yaml\.memory is (empty|damaged).*Starting without it/)
-    t.equal(await read(), `a = ${String(value)}\n`)
+    t.equal(await read(), `a = ${value}\n`)
   }
   t.equal(await readFile(`${memory}.broken`, 'utf8'), texts.at(-1), 'it may be of somebody else')
   await rm(memory)

@@ -35,7 +35,7 @@ interface Life {
 const founders = ['alice', 'bob', 'carol']
 
 function worldOf(founding: Founding): World {
-  const nodes = [1, 2, 3].map((n) => nodeAt(`node-${String(n)}`, 7100 + n))
+  const nodes = [1, 2, 3].map((n) => nodeAt(`node-${n}`, 7100 + n))
   return new World({ genesis: makeGenesis(founding, nodes, monday) })
 }
 

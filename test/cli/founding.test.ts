@@ -230,7 +230,7 @@ await t.test(
     ]
     t.equal(foundings.length, 2)
     for (const [at, words] of foundings.entries()) {
-      const dir = path.join(folder, `made-${String(at)}`)
+      const dir = path.join(folder, `made-${at}`)
       const ran = await run([...words, '--dir', dir], { workingDirectory: folder })
       t.equal(ran.exit, 0, ran.stderr)
       t.notMatch(ran.stderr, /no policy covers/)

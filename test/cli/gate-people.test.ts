@@ -121,7 +121,7 @@ await t.test('whoever started the job, or ran it again, cannot approve', async (
     ],
   ] as const
   for (const [at, [environment, more, requestedBy, person]] of jobs.entries()) {
-    const changeId = idOf(await gate(`job ${String(at)}`, more, environment))
+    const changeId = idOf(await gate(`job ${at}`, more, environment))
     t.same((await signed(changeId)).body.requestedBy, requestedBy)
     t.equal((await cs(['approve', changeId, '--as', person])).exit, 5, person)
   }
@@ -138,7 +138,7 @@ await t.test('where that does not hold, the approvers read it', async (t) => {
     [older, github('bob'), /Requested by github:bob\. Below feature level 11, that person can/],
   ] as const
   for (const [at, [cluster, environment, caveat]] of cases.entries()) {
-    const changeId = idOf(await cluster.gate(`caveat ${String(at)}`, [], environment))
+    const changeId = idOf(await cluster.gate(`caveat ${at}`, [], environment))
     t.match(await cluster.approve(changeId), caveat)
   }
 })

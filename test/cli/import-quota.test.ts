@@ -22,7 +22,7 @@ const openIds = async () =>
   (await client.listChanges({ states: ['OPEN'] })).value.map(({ changeId }) => changeId)
 
 await t.test('it says so first, proposes what fits, and goes on after approvals', async (t) => {
-  const lines = Array.from({ length: 103 }, (_, n) => `KEY_${String(100 + n)}=1\n`)
+  const lines = Array.from({ length: 103 }, (_, n) => `KEY_${100 + n}=1\n`)
   await writeFile(path.join(workingDirectory, 'many.env'), lines.join(''))
   const first = await importAll()
   t.equal(first.exit, 7)

@@ -214,7 +214,7 @@ await t.test('the help of every command fits, and loses no word', async (t) => {
       const isOnePiece = (line: string) =>
         columns < 80 && /^ *(\S+( \\)?|`[^`]*`\S*|countersign .*)$/.test(line)
       const long = stdout.split('\n').filter((line) => line.length > columns && !isOnePiece(line))
-      t.same(long, [], `${name} at ${String(columns)}`)
+      t.same(long, [], `${name} at ${columns}`)
       t.equal(words(stdout), words(piped.stdout))
     }
   }

@@ -19,7 +19,7 @@ await t.test('the limit holds when garbage is collected during the wait', async 
   })
   await once(silent.listen(0, '127.0.0.1'), 'listening')
   const client = new LogClient({
-    url: `http://127.0.0.1:${String((silent.address() as AddressInfo).port)}`,
+    url: `http://127.0.0.1:${(silent.address() as AddressInfo).port}`,
     signal: new AbortController().signal,
     wait: () => Promise.resolve(),
     timeoutMs: 500,

@@ -9,7 +9,7 @@ export async function madeMirror(directory: string, note: Note, size: number): P
   if (checkpoint.kind === 'refused') throw new Error(checkpoint.why)
   const mirror = await LogMirror.open(directory)
   const store = await mirror.openStore()
-  await store.append(Array.from({ length: size }, (_, i) => utf8(`entry ${String(i)}`)))
+  await store.append(Array.from({ length: size }, (_, i) => utf8(`entry ${i}`)))
   await mirror.commit(store, { note, checkpoint: checkpoint.value })
   await mirror.close()
 }

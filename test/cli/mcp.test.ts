@@ -103,7 +103,7 @@ await t.test('what moved since the agent has looked at it is not signed', async 
   const change = async (value: number): Promise<void> => {
     const asPerson = (argv: string) =>
       run([...argv.split(' '), '--dir', 'c', '--yes', '--json'], { workingDirectory, client: lone })
-    const proposed = await asPerson(`propose --as alice --set ${at}=${String(value)} --title Other`)
+    const proposed = await asPerson(`propose --as alice --set ${at}=${value} --title Other`)
     const id = String(proposed.json.result['changeId'])
     for (const person of ['bob', 'carol']) await asPerson(`approve ${id} --as ${person}`)
     t.match((await lone.get(at)).value.content, { value })
@@ -169,7 +169,7 @@ await t.test('a refusal says what an agent can do about it', async (t) => {
 
   const accounted = { ...wanted, prompt: 'x', model: 'm' }
   for (let n = 0; n < 10; n += 1) {
-    await call('propose_change', { ...accounted, set: { [`/prod/n${String(n)}`]: n } })
+    await call('propose_change', { ...accounted, set: { [`/prod/n${n}`]: n } })
   }
   const { error } = await call('propose_change', accounted)
   t.match(error, { code: 'QUOTA_EXCEEDED', next: /withdraw_change.*[0-9a-f]{8} "Slow bank"/ })

@@ -111,7 +111,7 @@ await t.test(
       const exit = toExitCode(new CountersignError(code, 'x'))
       t.equal(exit, errorTable[code].exit, code)
       t.not(exit, 0)
-      t.match(docs, new RegExp(`^\\| ${String(exit)} +\\|`, 'm'), `exit code ${String(exit)}`)
+      t.match(docs, new RegExp(`^\\| ${exit} +\\|`, 'm'), `exit code ${exit}`)
     }
   },
 )

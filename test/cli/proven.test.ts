@@ -17,7 +17,7 @@ await t.test('get and watch take what is proven, and nothing else', async (t) =>
 
   const cluster = {
     ...{ format: 1, clusterId: world.clusterId, name: 'example', ca: 'ca.pem' },
-    nodes: on.addresses.map((client, i) => ({ id: `node-${String(i + 1)}`, client, status: '' })),
+    nodes: on.addresses.map((client, i) => ({ id: `node-${i + 1}`, client, status: '' })),
   }
   const workingDirectory = t.testdir({
     '.countersign': {

@@ -41,7 +41,7 @@ await t.test('each new node has the code that its operator saw', (t) => {
   t.end()
 })
 
-const hex = (digits: number) => fc.stringMatching(new RegExp(`^[0-9a-f]{${String(digits)}}$`))
+const hex = (digits: number) => fc.stringMatching(new RegExp(`^[0-9a-f]{${digits}}$`))
 const word = fc.stringMatching(/^[a-z]{1,8}$/)
 const count = fc.integer({ min: 1, max: 2_000_000_000 })
 const time = fc.integer({ min: 1_767_000_000_000, max: 1_767_000_002_000 })

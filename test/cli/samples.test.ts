@@ -19,7 +19,7 @@ async function written(content: string | Uint8Array): Promise<string> {
 /** Each sample as "time value". */
 async function read(content: string | Uint8Array): Promise<readonly string[]> {
   const samples = await readSamples(await written(content))
-  return samples.map(({ at, value }) => `${new Date(at).toISOString()} ${String(value)}`)
+  return samples.map(({ at, value }) => `${new Date(at).toISOString()} ${value}`)
 }
 
 const [one, two] = ['2026-03-04T09:00:00.000Z 63.5', '2026-03-04T09:01:00.000Z 1250']
@@ -142,7 +142,7 @@ await t.test('Graphite puts the value first, also where it grows like a time', a
 
 await t.test('units that a dashboard changes, and a zero without one', async (t) => {
   const values = async (...cells: readonly string[]) => {
-    const lines = cells.map((cell, at) => `2026-03-0${String(at + 1)},${cell}\n`)
+    const lines = cells.map((cell, at) => `2026-03-0${at + 1},${cell}\n`)
     const samples = await readSamples(await written(`t,v\n${lines.join('')}`))
     return samples.map(({ value }) => value)
   }
@@ -159,7 +159,7 @@ const named = async (content: string) =>
 
 await t.test('several sources are several series, whenever each was asked', async (t) => {
   const lines = (...cells: readonly string[]) =>
-    cells.map((cell, at) => `2026-03-04T09:0${String(at)}:07Z,${cell}\n`).join('')
+    cells.map((cell, at) => `2026-03-04T09:0${at}:07Z,${cell}\n`).join('')
   t.same(await named(`time,host,value\n${lines('a,1', 'b,50', 'a,2', 'b,51')}`), [
     ['a', 1, 2],
     ['b', 50, 51],
@@ -177,7 +177,7 @@ await t.test('several sources are several series, whenever each was asked', asyn
 
 await t.test('samples of one moment are told apart, or refused', async (t) => {
   const lines = (...cells: readonly string[]) =>
-    cells.map((cell, at) => `2026-03-04T09:0${String(at >> 1)}:00Z,${cell}\n`).join('')
+    cells.map((cell, at) => `2026-03-04T09:0${at >> 1}:00Z,${cell}\n`).join('')
   const counts = ['200,90', '500,1', '200,95', '500,2']
   t.same(await named(`time,status,count\n${lines(...counts)}`), [
     ['200', 90, 95],
@@ -189,10 +189,7 @@ await t.test('samples of one moment are told apart, or refused', async (t) => {
   })
   t.same(await named(`time,value\n${lines('1', '1')}`), [['value', 1, 1]], 'the same twice')
   // Monitoring systems write a moment twice now and then.
-  const many = Array.from(
-    { length: 50 },
-    (_, at) => `${String(1772614800 + 60 * at)},${String(at)}\n`,
-  )
+  const many = Array.from({ length: 50 }, (_, at) => `${1772614800 + 60 * at},${at}\n`)
   t.equal((await read(`${many.join('')}1772617740,7\n`)).length, 51)
 })
 
@@ -218,7 +215,7 @@ await t.test('series of one name are told apart by their tags', async (t) => {
 
 await t.test('the hour that comes twice when clocks are set back', async (t) => {
   const hours = ['02:30', '02:59', '02:00', '02:31', '03:00'].map(
-    (clock, at) => `2026-10-25 ${clock},${String(at)}`,
+    (clock, at) => `2026-10-25 ${clock},${at}`,
   )
   for (const lines of [hours, hours.toReversed()]) {
     t.same(
@@ -307,7 +304,7 @@ await t.test('what is written is read back the same', async () => {
   const times: readonly ((at: number) => string)[] = [
     (at) => new Date(at).toISOString(),
     (at) => String(at),
-    (at) => `${String(at)}000`,
+    (at) => `${at}000`,
     (at) => (at / 1000).toFixed(3),
   ]
   const forms = fc.record({

@@ -148,7 +148,7 @@ await t.test('a mistake in a file is named with its place', async (t) => {
 await t.test('a change holds as much as it may, and not more', (t) => {
   const ops = (count: number, bytes: number): readonly ProposedOp[] =>
     Array.from({ length: count }, (_, n) => ({
-      ...{ action: 'put', path: `/prod/${String(n)}`, value: 'x'.repeat(bytes) },
+      ...{ action: 'put', path: `/prod/${n}`, value: 'x'.repeat(bytes) },
     }))
   const sizes = (given: readonly ProposedOp[], most: number = limits.opsMax) =>
     batchesOf(given, most).map((batch) => {

@@ -16,7 +16,7 @@ async function json(line: string, ...more: readonly string[]): Promise<Ran['json
   return (await cs(line, ...more, '--json')).json
 }
 
-const text = Array.from({ length: 30 }, (_, at) => `line ${String(at)}`)
+const text = Array.from({ length: 30 }, (_, at) => `line ${at}`)
 const page = (last: string) => `/prod/page=${[...text, last].join('\n')}`
 
 const made = await json(

@@ -25,7 +25,7 @@ await t.test('with an ssh key', withoutOpenSsh, async (t) => {
     await tick(client, directory)
   }
   let paths = 0
-  const propose = (): string => `propose --title T --set /prod/ssh/n${String(paths++)}=1`
+  const propose = (): string => `propose --title T --set /prod/ssh/n${paths++}=1`
   const file = await agent.keygen('erin@laptop')
 
   await t.test('an agent without a key that fits says what it has', async (t) => {

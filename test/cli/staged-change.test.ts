@@ -56,7 +56,7 @@ pass(15 * minute)
 const plan = '--stage 10%:5m --stage region=eu:10m --stage 100%:15m'
 const id = await activate(`--set /prod/pool=40 ${plan}`)
 const short = id.slice(0, 8)
-const units = Array.from({ length: 200 }, (_, n) => `shop-${String(n)}`)
+const units = Array.from({ length: 200 }, (_, n) => `shop-${n}`)
 const isFirst = (unit: string) =>
   isReached(
     [

@@ -53,7 +53,7 @@ await t.test('help, version and completion load the command line alone', async (
     const { output, files, packages } = await loadedBy(...line.split(' '))
     t.match(output, said)
     t.same([...packages], ['commander'], line)
-    t.ok(files <= 8, `${line} loads ${String(files)} files`)
+    t.ok(files <= 8, `${line} loads ${files} files`)
   }
 })
 
@@ -70,7 +70,7 @@ await t.test(
     for (const name of ['ajv', 'yaml', 'pino', 'fastify', '@peculiar/x509', '@opentelemetry/api']) {
       t.notOk(packages.has(name), name)
     }
-    t.ok(files <= 20, `get loads ${String(files)} files`)
+    t.ok(files <= 20, `get loads ${files} files`)
   },
 )
 

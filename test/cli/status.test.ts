@@ -9,7 +9,7 @@ import { run } from './terminal.js'
 const workingDirectory = t.testdir()
 await run(['init', '--example'], { workingDirectory })
 const lone = await loneMachine(path.join(workingDirectory, '.countersign'))
-const addresses = [1, 2, 3].map((number) => `127.0.41.${String(number)}:7200`)
+const addresses = [1, 2, 3].map((number) => `127.0.41.${number}:7200`)
 
 /** A node without a role does not answer. */
 function statusWith(...roles: readonly StatusView['role'][]) {
@@ -17,7 +17,7 @@ function statusWith(...roles: readonly StatusView['role'][]) {
     const at = addresses.indexOf(address ?? '')
     const role = roles[at]
     if (role === undefined) return Promise.reject(new CountersignError('UNREACHABLE', 'No answer.'))
-    const nodeId = `node-${String(at + 1)}`
+    const nodeId = `node-${at + 1}`
     return Promise.resolve({
       ...lone.machine.status(),
       ...{ nodeId, role, term: 2, ready: true, clusterName: 'example', auditLog: null },

@@ -38,7 +38,7 @@ const flagOf = (option: Option) => `--${option.name()}`
 
 async function refusal(...argv: readonly string[]): Promise<string> {
   const { exit, stdout, stderr } = await run(argv, here)
-  return exit === 2 && stdout === '' ? stderr : `${argv.join(' ')} ended with ${String(exit)}`
+  return exit === 2 && stdout === '' ? stderr : `${argv.join(' ')} ended with ${exit}`
 }
 
 await t.test('an option that takes one value refuses a second one', async (t) => {

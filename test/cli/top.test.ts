@@ -19,7 +19,7 @@ await t.test('a cluster with open changes, live, while a node goes away', async 
   world.propose({ by: 'alice', set: { '/prod/b': 1 }, title: 'Another one' })
   const cluster = {
     ...{ format: 1, clusterId: world.clusterId, name: 'example', ca: 'ca.pem' },
-    nodes: on.addresses.map((client, i) => ({ id: `node-${String(i + 1)}`, client, status: '' })),
+    nodes: on.addresses.map((client, i) => ({ id: `node-${i + 1}`, client, status: '' })),
   }
   const workingDirectory = t.testdir({
     '.countersign': {
@@ -80,14 +80,14 @@ await t.test('a cluster with open changes, live, while a node goes away', async 
 
 const many: Picture = {
   nodes: Array.from({ length: 5 }, (_, i) => ({
-    ...{ name: `node-${String(i)}`, address: `10.0.0.${String(i)}:7200` },
+    ...{ name: `node-${i}`, address: `10.0.0.${i}:7200` },
     ...{ status: null, problem: 'UNREACHABLE' },
   })),
   perSecond: { entries: 12.34, changes: 0 },
   changes: Array.from({ length: 30 }, (_, i) => ({
     summary: {
       ...{ changeId: i.toString(16).padStart(32, '0'), state: 'OPEN', author: 'alice' },
-      ...{ title: `変更 ${'long '.repeat(30)}`, paths: [`/prod/${String(i)}`], openedAt: 0 },
+      ...{ title: `変更 ${'long '.repeat(30)}`, paths: [`/prod/${i}`], openedAt: 0 },
     } as unknown as Picture['changes'][number]['summary'],
     missing: '2 of operators',
   })),
@@ -108,7 +108,7 @@ await t.test('it fills any size and never more', (t) => {
     t.equal(lines.length, rows)
     t.ok(
       lines.every((line) => stringWidth(line) <= columns),
-      `${String(columns)} columns`,
+      `${columns} columns`,
     )
     for (const line of lines) {
       t.equal(line.split('\u001b[1m').length, line.split('\u001b[22m').length, 'colours end')

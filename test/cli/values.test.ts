@@ -226,9 +226,9 @@ await t.test('what cannot be told is refused with its line', (t) => {
 })
 
 await t.test('aliases cannot make much of little', (t) => {
-  const level = (at: number): string => `a${String(at)}: &a${String(at)} `
+  const level = (at: number): string => `a${at}: &a${at} `
   const tenTimes = (at: number): string =>
-    `${level(at)}[${Array.from({ length: 10 }, () => `*a${String(at - 1)}`).join(', ')}]`
+    `${level(at)}[${Array.from({ length: 10 }, () => `*a${at - 1}`).join(', ')}]`
   const text = [`${level(0)}x`, ...Array.from({ length: 12 }, (_, at) => tenTimes(at + 1))]
   t.throws(() => parseValues(text.join('\n'), 'yaml'), /aliases expand/)
   t.end()

@@ -15,7 +15,7 @@ const alike: readonly (readonly string[])[] = [
   ['1', '1.0', '1e0', '"1"', '[1]'],
   ['"a":1,"b":2', '"b":2,"a":1', '"a":0,"a":1,"b":2', '"a": 1, "b": 2', '"a":1,\t"b":2'],
 ]
-const filler = Array.from({ length: 12 }, (_, at) => `line ${String(at)}`)
+const filler = Array.from({ length: 12 }, (_, at) => `line ${at}`)
 const forms: readonly ((text: string) => Json)[] = [
   (text) => text,
   (text) => [...filler, text, ...filler].join('\n'),

@@ -32,7 +32,7 @@ import { World } from '../state-machine/world.js'
 import { run, type Ran } from './terminal.js'
 
 const tree = NaiveTree.ofSize(40)
-const fork = new NaiveTree(Array.from({ length: 40 }, (_, i) => utf8(`forged ${String(i)}`)))
+const fork = new NaiveTree(Array.from({ length: 40 }, (_, i) => utf8(`forged ${i}`)))
 const log = new ExampleLog(1)
 const workingDirectory = t.testdir({ secret: 'open sesame\n' })
 const cs = (...argv: string[]): Promise<Ran> => run(argv, { workingDirectory })
@@ -152,7 +152,7 @@ await t.test('a configuration that is wrong says where', async (t) => {
 let founded = 0
 /** A witness of its own, served without a socket. */
 async function served(t: Test, prefix = '') {
-  const name = `served-${String(founded++)}`
+  const name = `served-${founded++}`
   await cs('witness', 'init', name, '--name', 'witness.example/w', '--log', log.vkey)
   const config = await readWitnessConfig(at(name, 'witness.yaml'))
   const signer = await readKeyFile(config.keyFile)
@@ -165,7 +165,7 @@ async function served(t: Test, prefix = '') {
     logs: config.logs,
     state,
     wallMs: () => 1_700_000_000_999,
-    onAnswer: ({ checkpoint }, { status }) => answers.push(`${status} ${String(checkpoint.size)}`),
+    onAnswer: ({ checkpoint }, { status }) => answers.push(`${status} ${checkpoint.size}`),
   })
   const server = createWitnessServer({
     service,

@@ -17,7 +17,7 @@ async function listening(t: Test, taken: (socket: net.Socket) => void): Promise<
   })
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
-  return `127.0.0.1:${String((server.address() as net.AddressInfo).port)}`
+  return `127.0.0.1:${(server.address() as net.AddressInfo).port}`
 }
 
 /** Round robin, a node a connection. */

@@ -169,7 +169,7 @@ await t.test('a node of an older build gets single calls', async (t) => {
     server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (_, port) => resolve(port))
   })
   t.teardown(() => server.forceShutdown())
-  const address = `127.0.0.1:${String(port)}`
+  const address = `127.0.0.1:${port}`
   const caller = new Caller(rawClient(t, address))
   const options = { address, deadlineMs: 30_000, signal: new AbortController().signal }
   for (let at = 0; at < 4 * busyCalls; at += 1) {

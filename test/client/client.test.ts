@@ -313,7 +313,7 @@ await t.test('a stream of proposals moves to the next leader and loses none', as
   const { client, cluster } = on
   const messages: SignedMessage[] = []
   for (let i = 0; i < 40; i += 1) {
-    messages.push(await on.propose('alice', [put(`/prod/p${String(i)}`, i)]))
+    messages.push(await on.propose('alice', [put(`/prod/p${i}`, i)]))
   }
   let seen = 0
   const moving: Twist = async (_command, run) => {
@@ -342,7 +342,7 @@ await t.test('many messages at once get the answers that each would get alone', 
   const { client } = on
   const good: SignedMessage[] = []
   for (let i = 0; i < 20; i += 1) {
-    good.push(await on.propose('alice', [put(`/prod/p${String(i)}`, i)]))
+    good.push(await on.propose('alice', [put(`/prod/p${i}`, i)]))
   }
   const stranger = await on.propose('mallory', [put('/prod/x', 1)])
   const [first] = good

@@ -16,7 +16,7 @@ async function listener(t: Test): Promise<{ address: string; dialled: Promise<un
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
   const { port } = server.address() as net.AddressInfo
-  return { address: `127.0.0.1:${String(port)}`, dialled: once(server, 'connection') }
+  return { address: `127.0.0.1:${port}`, dialled: once(server, 'connection') }
 }
 
 await t.test(

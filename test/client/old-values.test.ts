@@ -96,7 +96,7 @@ await t.test(
   async (t) => {
     const world = new ReceiptWorld()
     world.tick(minute)
-    const paths = Array.from({ length: 12 }, (_, at) => `/prod/p${String(10 + at)}`)
+    const paths = Array.from({ length: 12 }, (_, at) => `/prod/p${10 + at}`)
     const [first] = paths.map((path) => world.activated({ [path]: 7 }))
     const source = sourceOf(world)
     const unconfirmed: OldValueSource['unconfirmed'] = (changeId, writes) =>

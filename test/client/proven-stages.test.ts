@@ -71,7 +71,7 @@ for (const [story, tell] of Object.entries(stories)) {
       const cursor = cursorOf(world)
       const has = new Map<string, Json | undefined>()
       for (const batch of await toldTo(world, reader)) {
-        t.equal(cursor.takes(batch), true, `revision ${String(batch.revision)}`)
+        t.equal(cursor.takes(batch), true, `revision ${batch.revision}`)
         for (const { path, content } of batch.written) {
           has.set(path, 'value' in content ? content.value : undefined)
         }

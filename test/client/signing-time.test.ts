@@ -35,7 +35,7 @@ const cases: readonly {
 for (const { name, nodes, now, told } of cases) {
   await t.test(name, async (t) => {
     const heard: number[] = []
-    const addresses = nodes.map((_, i) => `node-${String(i)}:1`)
+    const addresses = nodes.map((_, i) => `node-${i}:1`)
     const status = (address = addresses[0] ?? '') => {
       const ahead = nodes[addresses.indexOf(address)] ?? null
       if (ahead === null) return Promise.reject(new Error('it is down'))

@@ -64,7 +64,7 @@ await t.test('TLS: the address that is dialled, under the cluster’s own CA', a
   t.teardown(() => plain.close())
   await once(plain, 'listening')
   const { port } = plain.address() as AddressInfo
-  const wrongPort = `127.0.0.1:${String(port)}`
+  const wrongPort = `127.0.0.1:${port}`
   await t.rejects(
     client({ addresses: [wrongPort], ca }).status(wrongPort),
     { code, message: /does not speak TLS/ },

@@ -93,7 +93,7 @@ export async function withOneMoreStep(): Promise<readonly NamedReceipt[]> {
       ),
     ),
     ...[0, 7].map((modRevision) =>
-      named(`in the epoch of revision ${String(modRevision)}`, {
+      named(`in the epoch of revision ${modRevision}`, {
         set: { '/prod/other': 1 },
         asserts: [{ path: epochPath, modRevision }],
       }),

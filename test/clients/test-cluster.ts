@@ -19,7 +19,7 @@ export interface TestCluster {
 }
 
 export async function startTestCluster(directory: string): Promise<TestCluster> {
-  const places = loopbackHosts(3).map((host, n) => `--node=node-${String(n + 1)}=${host}`)
+  const places = loopbackHosts(3).map((host, n) => `--node=node-${n + 1}=${host}`)
   const init = ['init', '--example', '--dir', directory, '--also-name', '127.0.0.1', ...places]
   const made = await runProgram(init)
   if (made.code !== 0) throw new Error(made.stderr)
@@ -67,7 +67,7 @@ export async function startTestCluster(directory: string): Promise<TestCluster> 
     cluster,
     environment: {
       COUNTERSIGN_DIR: directory,
-      COUNTERSIGN_FAULTS: `http://127.0.0.1:${String(port)}`,
+      COUNTERSIGN_FAULTS: `http://127.0.0.1:${port}`,
     },
     async stop() {
       server.close()

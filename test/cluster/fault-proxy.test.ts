@@ -243,7 +243,7 @@ await t.test('little bandwidth is never exceeded, however small the pieces', asy
     clock.pass(sliceMs)
   }
   await far.until(({ length }) => length === 30_000)
-  t.ok(slices >= 15, `never faster: ${String(slices)} slices for 30 kB`)
+  t.ok(slices >= 15, `never faster: ${slices} slices for 30 kB`)
   await link.proxy.set({})
   near.socket.write(Buffer.alloc(1_000_000))
   await far.until(({ length }) => length === 1_030_000)

@@ -23,11 +23,11 @@ export function correctHistory(random: SeededRandom, shape: HistoryShape): Opera
       now = end + random.between(0.01, 0.3)
       return { start, end, effect: random.between(start, end) }
     })
-  }).flatMap((times, client) => times.map((each) => ({ ...each, client: `c${String(client)}` })))
+  }).flatMap((times, client) => times.map((each) => ({ ...each, client: `c${client}` })))
   drawn.sort((a, b) => a.effect - b.effect)
   const values = new Map<string, Json>()
   return drawn.slice(0, shape.operations).map(({ client, start, end }, at): Operation => {
-    const key = `/prod/${String(random.int(0, shape.keys - 1))}`
+    const key = `/prod/${random.int(0, shape.keys - 1)}`
     const found = values.get(key) ?? null
     const about = { client, start, end, key, status: 'ok' } as const
     const kind = random.next()

@@ -146,10 +146,10 @@ await t.test('random correct histories are accepted, a stale read in them is fou
     const random = new SeededRandom(seed)
     const history = correctHistory(random, shape)
     const verdict = checkHistory(history)
-    t.equal(verdict.verdict, 'linearizable', `seed ${String(seed)}`)
+    t.equal(verdict.verdict, 'linearizable', `seed ${seed}`)
     const stale = withStaleRead(history, random)
-    if (stale === undefined) throw new Error(`seed ${String(seed)} has no read to make stale`)
-    t.equal(checkHistory(stale).verdict, 'not linearizable', `seed ${String(seed)}, one stale read`)
+    if (stale === undefined) throw new Error(`seed ${seed} has no read to make stale`)
+    t.equal(checkHistory(stale).verdict, 'not linearizable', `seed ${seed}, one stale read`)
   }
 })
 
@@ -194,7 +194,7 @@ await t.test('the workload that chaos runs produce is within its reach', async (
   const history = correctHistory(new SeededRandom(7), big)
   let startedMs = performance.now()
   const verdict = checkHistory(history)
-  t.comment(`${String(history.length)} operations: ${ms(startedMs)}`)
+  t.comment(`${history.length} operations: ${ms(startedMs)}`)
   t.equal(verdict.verdict, 'linearizable')
   const one = correctHistory(new SeededRandom(8), { ...big, operations: 4000, keys: 1 })
   startedMs = performance.now()

@@ -35,7 +35,7 @@ const lostShare = 0.01
 const tickEveryMs = 10 * second
 const people = ['alice', 'bob', 'carol']
 
-export const detectorOf = (number: number): string => `detector-${String(number)}`
+export const detectorOf = (number: number): string => `detector-${number}`
 
 /** Two nodes may take a change back; where they cannot, they may freeze its paths. */
 export const byDetectors: Required<Rule>['rollback'] = {
@@ -79,7 +79,7 @@ export class DrilledCluster {
       people: [
         ...people.map((id) => person(id)),
         ...numbers.map((number) =>
-          person(detectorOf(number), { kind: 'service', node: `node-${String(number)}` }),
+          person(detectorOf(number), { kind: 'service', node: `node-${number}` }),
         ),
       ],
       groups: [{ name: 'detectors', purpose: 'Notice harm', members: numbers.map(detectorOf) }],
@@ -158,7 +158,7 @@ export class DrilledCluster {
     })
     await signals.start()
     const responder = new Responder({
-      ...{ nodeId: `node-${String(number)}`, clusterId: world.clusterId, mode: 'act' },
+      ...{ nodeId: `node-${number}`, clusterId: world.clusterId, mode: 'act' },
       ...{ key: signerOf(detectorOf(number)), machine: world.machine, signals, clock, log },
       agreementMs: minute,
       node: {

@@ -12,7 +12,7 @@ const bakeMs = 3 * 60_000
 export const windowsInRun = services * changesEach
 
 export async function runHealthyWindows(seed: number): Promise<{ readonly takenBack: number }> {
-  const names = Array.from({ length: services }, (_, at) => `service-${String(at)}`)
+  const names = Array.from({ length: services }, (_, at) => `service-${at}`)
   const formOf = new Map<string, Form>(names.map((name, at) => [name, forms[at % 2] ?? 'errors']))
   const cluster = new DrilledCluster({
     ...{ nodes: 3, seed },

@@ -50,7 +50,7 @@ export async function runIncident(plan: Plan): Promise<Outcome> {
   cluster.describe(documentsOf(plan))
   plan.changes.forEach((change, at) => {
     cluster.time.after(change.atMs, () => {
-      ids.set(change, cluster.change(`/prod/${change.service}/${String(at)}`, 1))
+      ids.set(change, cluster.change(`/prod/${change.service}/${at}`, 1))
     })
   })
   const isRunning = (): boolean => {
@@ -87,7 +87,7 @@ function policyOf(
 
 function documentsOf({ services, rule: counted, areDescribed }: Plan): Record<string, object> {
   const threshold = { milli: 1000, ...counted }
-  const interval = `${String(intervalMs / 1000)}s`
+  const interval = `${intervalMs / 1000}s`
   const documents: Record<string, object> = {}
   for (const { name, calls } of services) {
     const signal = `${name}${suffix}`

@@ -156,7 +156,7 @@ await t.test('a restore that the old cluster outlived by a day needs its name', 
     [day / 4, false],
     [2 * day, true],
   ] as const) {
-    await t.test(`${String(livedMs / day)} days`, async (t) => {
+    await t.test(`${livedMs / day} days`, async (t) => {
       const world = backedUp()
       world.tick(livedMs)
       const old = await above(t, world)

@@ -14,7 +14,7 @@ function project(seed: number): string {
   const rows = Array.from({ length: 250 }, (_, at) => {
     const features = columns.split(',').map(() => draw.next().value)
     const bug = features[4]! > draw.next().value ? 1 : 0
-    return [at, `c${String(at)}`, 1_500_000_000 + at * 86_400, bug, bug, ...features].join(',')
+    return [at, `c${at}`, 1_500_000_000 + at * 86_400, bug, bug, ...features].join(',')
   })
   return [`,_id,date,bug,__,${columns}`, ...rows, ''].join('\n')
 }

@@ -50,7 +50,7 @@ export async function evaluateJit(folder: string): Promise<Section> {
     }
   }
   const methods = Object.keys(results[0]?.auc ?? {})
-  const shares = gates.map((gate) => `${String(gate * 100)} %`)
+  const shares = gates.map((gate) => `${gate * 100} %`)
   return {
     title: 'jit: which change of code brings a bug',
     protocol,

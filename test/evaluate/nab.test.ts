@@ -47,7 +47,7 @@ function filesOf(groups: readonly string[]) {
   const draw = noise(1)
   const rows = Array.from({ length: 900 }, (_, row) => {
     const value = draw() + (row >= 650 && row < 700 ? 30 : 0)
-    return `${time(row)},${String(value)}`
+    return `${time(row)},${value}`
   })
   const file = ['timestamp,value', ...rows, ''].join('\n')
   return {

@@ -20,7 +20,7 @@ const rounded = (values: readonly number[]): number[] =>
   values.map((value) => Number(value.toFixed(4)))
 const model = {
   source: 'github.com/ZZR0/ISSTA21-JIT-DP at 5fbf45bb (MIT)',
-  projects: projects.map(({ name, changes }) => `${name}: ${String(changes.length)} changes`),
+  projects: projects.map(({ name, changes }) => `${name}: ${changes.length} changes`),
   features: changeFeatures,
   weights: rounded(prior.weights),
   bias: rounded([prior.bias])[0],

@@ -62,19 +62,17 @@ for (const beginning of chosen) {
     ...{ bounds: boundsFrom(beginning), beginning, worldsMax },
     progress: (worlds, depth) => {
       if (!process.stderr.isTTY) return
-      process.stderr.write(
-        `\r\u001b[K${beginning.name}: ${String(worlds)} worlds, depth ${String(depth)}`,
-      )
+      process.stderr.write(`\r\u001b[K${beginning.name}: ${worlds} worlds, depth ${depth}`)
     },
   })
   if (process.stderr.isTTY) process.stderr.write('\r\u001b[K')
   results.push(result)
   if (flags.json === true) continue
   const { worlds, depth, exhausted, fault, steps, coreSteps } = result
-  const all = `all ${String(worlds)} worlds within the bounds`
+  const all = `all ${worlds} worlds within the bounds`
   console.log(
-    `${beginning.name}: ${exhausted ? all : `${String(worlds)} worlds, more are left`}, to depth ` +
-      `${String(depth)}, ${String(steps)} steps (${String(coreSteps)} different ones of a node)`,
+    `${beginning.name}: ${exhausted ? all : `${worlds} worlds, more are left`}, to depth ` +
+      `${depth}, ${steps} steps (${coreSteps} different ones of a node)`,
   )
   if (fault !== null) {
     console.log(`  ${fault.message}`)
@@ -88,7 +86,7 @@ const worlds = results.reduce((sum, result) => sum + result.worlds, 0)
 if (flags.json === true) console.log(JSON.stringify({ more, results, worlds, exhausted, faults }))
 else
   console.log(
-    `${String(worlds)} worlds from ${String(results.length)} beginnings, ` +
-      `${String(exhausted)} searched to the end, ${String(faults)} faults.`,
+    `${worlds} worlds from ${results.length} beginnings, ` +
+      `${exhausted} searched to the end, ${faults} faults.`,
   )
 process.exitCode = faults === 0 && (!flags.exhaust || exhausted === results.length) ? 0 : 1

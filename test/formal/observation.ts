@@ -91,7 +91,7 @@ function contentOfTrace(kind: string, content: unknown): readonly unknown[] {
 
 function entryOfTrace(value: unknown): string {
   const { term, command } = record(value)
-  return `${String(integer(term))}:${commandOfTrace(command)}`
+  return `${integer(term)}:${commandOfTrace(command)}`
 }
 
 export function commandOfTrace(command: unknown): string {
@@ -116,7 +116,7 @@ const noop = 'noop'
 
 export function entryOfCore(entry: Entry): string {
   const command = entry.kind === 'noop' ? noop : Buffer.from(entry.payload).toString()
-  return `${String(entry.term)}:${command}`
+  return `${entry.term}:${command}`
 }
 
 /** Throws for a kind that the specification does not know. */
@@ -160,7 +160,7 @@ function lineOf(
   term: number,
   content: readonly unknown[],
 ): string {
-  return `${kind} ${from}>${to} term ${String(term)} [${content.map(String).join(', ')}]`
+  return `${kind} ${from}>${to} term ${term} [${content.map(String).join(', ')}]`
 }
 
 function decapitalized(word: string): string {

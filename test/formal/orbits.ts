@@ -60,13 +60,13 @@ export class Orbits<Value> {
 
   private variant(number: number): Variant {
     const variant = this.variants[number]
-    if (variant === undefined) throw new Error(`no value has the number ${String(number)}`)
+    if (variant === undefined) throw new Error(`no value has the number ${number}`)
     return variant
   }
 
   private family(number: number): { readonly value: Value; readonly numbers: readonly number[] } {
     const family = this.families[number]
-    if (family === undefined) throw new Error(`no family has the number ${String(number)}`)
+    if (family === undefined) throw new Error(`no family has the number ${number}`)
     return family
   }
 }

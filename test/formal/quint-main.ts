@@ -41,7 +41,7 @@ function replayOne(trace: Trace, name: string): void {
     totals.mismatches += 1
     console.log(`${name} differs at ${thrown.message}`)
     trace.slice(0, thrown.step + 1).forEach((state, at) => {
-      console.log(`  ${String(at)} ${actionOf(state)}`)
+      console.log(`  ${at} ${actionOf(state)}`)
     })
   }
 }
@@ -54,7 +54,7 @@ async function main(): Promise<void> {
     const walk = { traces: Math.min(tracesOfRunMax, traces - first), steps, seed: seed + first }
     const walks = await randomTraces(walk)
     walks.forEach((trace, at) => {
-      replayOne(trace, `walk ${String(at)} of seed ${String(walk.seed)}`)
+      replayOne(trace, `walk ${at} of seed ${walk.seed}`)
     })
   }
 }
@@ -62,9 +62,9 @@ async function main(): Promise<void> {
 try {
   await main()
   console.log(
-    `${String(totals.traces)} traces, ${String(totals.steps)} steps of the core as specified, ` +
-      `a leader in ${String(totals.led)} of them, up to ${String(totals.committed)} entries committed, ` +
-      `${String(totals.mismatches)} mismatches.`,
+    `${totals.traces} traces, ${totals.steps} steps of the core as specified, ` +
+      `a leader in ${totals.led} of them, up to ${totals.committed} entries committed, ` +
+      `${totals.mismatches} mismatches.`,
   )
   process.exitCode = totals.mismatches === 0 ? 0 : 1
 } catch (thrown) {

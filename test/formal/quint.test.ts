@@ -50,21 +50,17 @@ await t.test('an invariant sees each broken rule, and the core does otherwise', 
   t.end()
 })
 
-await t.test(
-  `the core walks as specified (QUINT_SEED=${String(seed)})`,
-  onlyThorough,
-  async (t) => {
-    const walks = await randomTraces({ traces: 20, steps: 30, seed })
-    t.equal(walks.length, 20)
-    const replayed = walks.map((walk) => replay(walk))
-    const steps = replayed.reduce((sum, each) => sum + each.steps, 0)
-    t.equal(steps, 600, 'each walk goes all its steps')
-    t.ok(
-      replayed.some(({ led }) => led),
-      'a node comes to lead',
-    )
-  },
-)
+await t.test(`the core walks as specified (QUINT_SEED=${seed})`, onlyThorough, async (t) => {
+  const walks = await randomTraces({ traces: 20, steps: 30, seed })
+  t.equal(walks.length, 20)
+  const replayed = walks.map((walk) => replay(walk))
+  const steps = replayed.reduce((sum, each) => sum + each.steps, 0)
+  t.equal(steps, 600, 'each walk goes all its steps')
+  t.ok(
+    replayed.some(({ led }) => led),
+    'a node comes to lead',
+  )
+})
 
 await t.test('a message that the core sends and the specification does not is told', (t) => {
   const altered = schedules.get('figure7Test')?.map((state, step) => ({

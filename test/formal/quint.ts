@@ -57,8 +57,8 @@ export async function randomTraces(walk: Walk): Promise<readonly Trace[]> {
   const traces = await withTraces('{seq}.json', async (output) => {
     const args = [
       ...['run', '--backend=typescript', output],
-      ...['--invariant=safety', `--seed=${String(walk.seed)}`, `--max-steps=${String(walk.steps)}`],
-      ...[`--max-samples=${String(walk.traces)}`, `--n-traces=${String(walk.traces)}`],
+      ...['--invariant=safety', `--seed=${walk.seed}`, `--max-steps=${walk.steps}`],
+      ...[`--max-samples=${walk.traces}`, `--n-traces=${walk.traces}`],
     ]
     await quint([...args, specification], 60_000 + walk.traces * walk.steps * 100)
   })

@@ -25,7 +25,7 @@ export class Mismatch extends Error {
   readonly step: number
 
   constructor(step: number, action: string, difference: string) {
-    super(`step ${String(step)} (${action}): ${difference}`)
+    super(`step ${step} (${action}): ${difference}`)
     this.step = step
   }
 }

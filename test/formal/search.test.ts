@@ -24,7 +24,7 @@ await t.test('nothing is found near any beginning', (t) => {
 await t.test('all worlds of a small bound are seen, for three nodes', (t) => {
   const small: Bounds = { nodes: 3, terms: 1, entries: 1, crashes: 0, messages: 1 }
   const { exhausted, fault, worlds } = search({ bounds: small, beginning: rest, worldsMax: 50_000 })
-  t.comment(`${String(worlds)} worlds`)
+  t.comment(`${worlds} worlds`)
   t.equal(fault, null)
   t.ok(exhausted)
   t.equal(worlds, 9_245, 'each once: fewer would be overlooked, more counted twice')
@@ -41,7 +41,7 @@ await t.test('two leaders of one term are found, and the way to them', (t) => {
     ...{ bounds: narrow, beginning: rest, worldsMax: 50_000 },
     distort: lying,
   })
-  t.comment(`${String(worlds)} worlds`)
+  t.comment(`${worlds} worlds`)
   t.match(fault?.message, /two leaders/)
   const actions = fault?.actions ?? []
   t.ok(actions.length >= 6)
@@ -68,7 +68,7 @@ await t.test('namings are a group', (t) => {
 await t.test('a world is new once, however many there are', (t) => {
   const seen = new SeenWorlds()
   for (let at = 0; at < 100_000; at += 1) {
-    if (!seen.add([at % 10, Math.floor(at / 10)])) t.fail(`${String(at)} was not there yet`)
+    if (!seen.add([at % 10, Math.floor(at / 10)])) t.fail(`${at} was not there yet`)
   }
   t.equal(seen.count, 100_000)
   t.notOk(seen.add([3, 7]))

@@ -165,7 +165,7 @@ export class Transitions {
   }
 
   private entryOf(entry: Entry): number {
-    const text = `${String(entry.term)} ${entry.kind} ${entry.payload.join('.')}`
+    const text = `${entry.term} ${entry.kind} ${entry.payload.join('.')}`
     const known = this.entryNumbers.get(text)
     if (known !== undefined) return known
     const number = this.termsOfEntries.length

@@ -139,7 +139,7 @@ export class Worlds {
         if (known === undefined) committed = [...committed, entry]
         else if (known !== entry) {
           // State-machine safety (3.6.3): nobody applies another entry at an index.
-          throw new BrokenStep(`another entry is applied at ${String(index)}`, step)
+          throw new BrokenStep(`another entry is applied at ${index}`, step)
         }
       }
       if (leads !== null) {
@@ -154,7 +154,7 @@ export class Worlds {
   private withLeader(leaders: readonly number[], term: number, step: Step): readonly number[] {
     const known = leaders[term] ?? 0
     if (known === step.node + 1) return leaders
-    if (known !== 0) throw new BrokenStep(`term ${String(term)} has two leaders`, step)
+    if (known !== 0) throw new BrokenStep(`term ${term} has two leaders`, step)
     return leaders.with(term, step.node + 1)
   }
 
@@ -169,7 +169,7 @@ export class Worlds {
     for (const [place, entry] of committed.entries()) {
       if (this.transitions.termOf(entry) < term && own[place] !== entry) {
         const index = String(place + 1)
-        throw new BrokenStep(`term ${String(term)} is led without committed entry ${index}`, step)
+        throw new BrokenStep(`term ${term} is led without committed entry ${index}`, step)
       }
     }
   }

@@ -31,10 +31,7 @@ await t.test('half of a character is refused with its line, a whole one is read'
 
 await t.test('aliases of YAML count towards its depth, and merges do not', (t) => {
   const chain = (link: (before: string) => string): string =>
-    [
-      'k: &k0 {a: 1}',
-      ...numbers(40).map((n) => `k${n}: &k${String(+n + 1)} ${link(`*k${n}`)}`),
-    ].join('\n')
+    ['k: &k0 {a: 1}', ...numbers(40).map((n) => `k${n}: &k${+n + 1} ${link(`*k${n}`)}`)].join('\n')
   t.throws(
     () =>
       parseValues(

@@ -21,7 +21,7 @@ function corpusOf(name: string, target: Target): string {
   mkdirSync(corpus, { recursive: true })
   for (const [place, { seeds }] of target.entries()) {
     for (const [n, seed] of seeds.entries()) {
-      writeFileSync(path.join(corpus, `seed-${String(place)}-${String(n)}`), inputFor(place, seed))
+      writeFileSync(path.join(corpus, `seed-${place}-${n}`), inputFor(place, seed))
     }
   }
   return corpus
@@ -39,11 +39,7 @@ async function fuzz(name: string, seconds: number): Promise<boolean> {
       ...['--includes', path.join(repositoryRoot, 'dist', 'src'), '--timeout', '10000'],
       // They watch for injection into shells and file names, which no parser here touches.
       ...['--disable_bug_detectors', '.*', '--'],
-      ...[
-        `-max_total_time=${String(seconds)}`,
-        '-rss_limit_mb=2048',
-        `-artifact_prefix=${corpus}-`,
-      ],
+      ...[`-max_total_time=${seconds}`, '-rss_limit_mb=2048', `-artifact_prefix=${corpus}-`],
     ],
     { env: { ...process.env, FUZZ_TARGET: name }, stdio: ['ignore', output, output] },
   )

@@ -41,6 +41,6 @@ await t.test('no code that judges values knows the faults of the benchmark', asy
 })
 
 await t.test('a pattern that looks for one is found', async (t) => {
-  const source = `if (/^\\d+(${['no', 'unit'].join('')}|x)$/.test('${String(99 / 10)}')) return`
+  const source = `if (/^\\d+(${['no', 'unit'].join('')}|x)$/.test('${99 / 10}')) return`
   t.ok(tokensOf(source).some(isInjected))
 })

@@ -4,7 +4,7 @@ import { HealthRecord, type Finding } from '../../src/incidents/index.js'
 const disk = (excess: number): Finding => ({
   symptom: 'slow-disk',
   excess,
-  why: `${String(excess)} times`,
+  why: `${excess} times`,
 })
 
 function after(excesses: readonly number[]): HealthRecord {

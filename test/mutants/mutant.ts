@@ -20,7 +20,7 @@ export function mutate(mutant: Mutant, source: string): string {
   const parts = source.split(mutant.find)
   if (parts.length !== 2) {
     throw new Error(
-      `the mutant "${mutant.name}" no longer fits ${mutant.file}: its text is there ${String(parts.length - 1)} times`,
+      `the mutant "${mutant.name}" no longer fits ${mutant.file}: its text is there ${parts.length - 1} times`,
     )
   }
   return parts.join(mutant.replace)

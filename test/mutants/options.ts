@@ -54,5 +54,5 @@ function parsed(args: readonly string[]) {
 
 function count(name: string, text: string, least: number): number {
   if (/^\d+$/.test(text) && Number(text) >= least) return Number(text)
-  throw new Error(`--${name} takes a whole number from ${String(least)} on, not "${text}"`)
+  throw new Error(`--${name} takes a whole number from ${least} on, not "${text}"`)
 }

@@ -21,11 +21,11 @@ survives or cannot be hunted, as when a change no longer fits its file. \`npm ru
 runs one alone, or those whose name contains that.
 The ten in bold run with every merge (\`--ten\`).
 
-${String(caught)} of ${String(hunted.length)} caught, at commit ${by.commit} on ${by.date}, in ${String(Math.round(seconds))} s of two side by side, with up to
-${String(by.seeds)} seeds each: of the simulator's core, or of whole clusters (c) where the bug lies outside of the core.
+${caught} of ${hunted.length} caught, at commit ${by.commit} on ${by.date}, in ${Math.round(seconds)} s of two side by side, with up to
+${by.seeds} seeds each: of the simulator's core, or of whole clusters (c) where the bug lies outside of the core.
 "Scenario" is the first that fails with the bug in (\`--all\` finds every one that does), "Seed" the
 first seed; "none of 20" says how many held. The times are those until then, of a machine with other
-work beside it.${short === 0 ? '' : ` ${String(short)} hunts of the simulator were cut short by their time limit; their rows say so.`}
+work beside it.${short === 0 ? '' : ` ${short} hunts of the simulator were cut short by their time limit; their rows say so.`}
 
 | Mutant | What it breaks | Known from | Scenario | s | Seed | s |
 | --- | --- | --- | --- | --- | --- | --- |
@@ -49,7 +49,7 @@ function rowOf(each: Hunted): string {
 
 function seedOf({ mutant, seed, seedsRan, cutShort }: Hunted): string {
   const level = mutant.level === undefined ? '' : ' (c)'
-  if (seed !== null) return `${String(seed)}${level}`
+  if (seed !== null) return `${seed}${level}`
   if (seedsRan === 0 && !cutShort) return 'not tried'
-  return `none of ${String(seedsRan)}${level}${cutShort ? ', cut short' : ''}`
+  return `none of ${seedsRan}${level}${cutShort ? ', cut short' : ''}`
 }

@@ -6,16 +6,12 @@ export function textOf(hunted: Hunted, seeds: number): string {
   const { mutant, notHunted, scenarios, scenarioSeconds, seed, seedsRan, seedSeconds } = hunted
   if (notHunted !== null) return `${mutant.name}: NOT HUNTED\n    ${notHunted}`
   const by = [
-    ...(scenarios.length > 0
-      ? [`scenario ${scenarios.join(', ')} in ${String(scenarioSeconds)} s`]
-      : []),
-    ...(seed === null ? [] : [`seed ${String(seed)} in ${String(seedSeconds)} s`]),
+    ...(scenarios.length > 0 ? [`scenario ${scenarios.join(', ')} in ${scenarioSeconds} s`] : []),
+    ...(seed === null ? [] : [`seed ${seed} in ${seedSeconds} s`]),
   ].join(' and ')
   return [
     `${mutant.name}: ${isCaught(hunted) ? `caught by ${by}` : 'SURVIVES'}`,
-    ...(hunted.cutShort
-      ? [`    CUT SHORT: ${String(seedsRan)} of ${String(seeds)} seeds ran`]
-      : []),
+    ...(hunted.cutShort ? [`    CUT SHORT: ${seedsRan} of ${seeds} seeds ran`] : []),
     ...(hunted.sentence === '' ? [] : [`    ${hunted.sentence}`]),
   ].join('\n')
 }
@@ -39,9 +35,9 @@ export function summaryOf(
   }
   const bySeeds = hunted.filter(({ seed }) => seed !== null).length
   return [
-    `${String(hunted.length)} mutants, ${String(survivors.length)} survive`,
-    ...(notHunted.length === 0 ? [] : [`${String(notHunted.length)} NOT HUNTED`]),
-    ...(seeds === 0 ? [] : [`${String(bySeeds)} fail a seed of the simulator as well`]),
+    `${hunted.length} mutants, ${survivors.length} survive`,
+    ...(notHunted.length === 0 ? [] : [`${notHunted.length} NOT HUNTED`]),
+    ...(seeds === 0 ? [] : [`${bySeeds} fail a seed of the simulator as well`]),
     ...(cutShort.length === 0 ? [] : [`seeds CUT SHORT for ${cutShort.join(', ')}`]),
   ].join('; ')
 }

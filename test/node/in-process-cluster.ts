@@ -350,7 +350,7 @@ export class InProcessCluster {
 
   /** The document of a node that is to be added; its key is known from now on. */
   found(number: number, role: 'voter' | 'learner' = 'voter'): GenesisNode {
-    const id = `node-${String(number)}`
+    const id = `node-${number}`
     const nodeKey = generateSigner()
     this.#nodeKeys.set(id, nodeKey)
     const auditKeys = { log: generateSigner(), cosigner: generateSigner() }

@@ -37,7 +37,7 @@ await t.test('the CA is replaced, and nobody notices', async (t) => {
   const stop = new AbortController()
   const writer = (async () => {
     while (!stop.signal.aborted) {
-      await stage.carry(`write ${String(written + 1)}`, { [setting]: written + 1 })
+      await stage.carry(`write ${written + 1}`, { [setting]: written + 1 })
       written += 1
       // Nodes take seconds to look at their files: without a pause it would keep all cores busy meanwhile.
       await delay(100)

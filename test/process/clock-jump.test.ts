@@ -40,10 +40,7 @@ function propose(value: string): Promise<string> {
 }
 
 await t.test('three days ahead for a moment', async (t) => {
-  const places = loopbackHosts(3).flatMap((host, at) => [
-    '--node',
-    `node-${String(at + 1)}=${host}`,
-  ])
+  const places = loopbackHosts(3).flatMap((host, at) => ['--node', `node-${at + 1}=${host}`])
   t.equal(await run('init', '--example', ...places), 'ok')
   await writeFile(path.join(folder, 'ahead'), String(aheadMs))
   const cluster = await launch({ directory, environment })

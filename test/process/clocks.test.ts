@@ -35,7 +35,7 @@ await t.test('a wrong clock of the leader is no hindrance, and is spoken of', as
   let count = 0
   const propose = (): Promise<unknown> => {
     count += 1
-    const path = `/prod/a${String(count)}=1`
+    const path = `/prod/a${count}=1`
     return stage.countersign('propose', '--as', 'alice', '--set', path, '--title', 'Try it')
   }
   for (const [ms, said] of [

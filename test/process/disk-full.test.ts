@@ -19,7 +19,7 @@ const diskBytes = 40 * 1024 * 1024
 
 function mountSmall(at: string): boolean {
   try {
-    const options = `size=${String(diskBytes)}`
+    const options = `size=${diskBytes}`
     execFileSync('mount', ['-t', 'tmpfs', '-o', options, 'tmpfs', at], { stdio: 'pipe' })
   } catch {
     return false
@@ -48,10 +48,7 @@ function isNoSpace(error: unknown): boolean {
 
 await t.test('a leader with a full disk ends, loses nothing, and comes back', async (t) => {
   const directory = path.join(t.testdir(), 'cluster')
-  const places = loopbackHosts(3).flatMap((host, at) => [
-    '--node',
-    `node-${String(at + 1)}=${host}`,
-  ])
+  const places = loopbackHosts(3).flatMap((host, at) => ['--node', `node-${at + 1}=${host}`])
   const made = await runProgram(['init', '--example', '--dir', directory, ...places])
   t.equal(made.code, 0, made.stderr)
   const data = path.join(directory, 'nodes', 'node-1', 'data')
@@ -100,7 +97,7 @@ async function fillTheLeader(
   })
   const acknowledged: string[] = []
   const propose = async (number: number): Promise<void> => {
-    const target = `/prod/full/${String(number)}`
+    const target = `/prod/full/${number}`
     const proposal = composePropose({
       ...{ clusterId, person: 'alice', keyId: alice.keyId, title: `Set ${target}` },
       ops: [{ action: 'put', path: target, value: 'x'.repeat(4000) }],

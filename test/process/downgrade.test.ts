@@ -15,7 +15,7 @@ async function olderBuildIn(folder: string): Promise<string> {
   await cp(path.join(repositoryRoot, 'package.json'), path.join(folder, 'package.json'))
   await symlink(path.join(repositoryRoot, 'node_modules'), path.join(folder, 'node_modules'))
   const file = path.join(copy, 'approval', 'bodies', 'features.js')
-  const lower = `featureLevelMax = ${String(featureLevelMax - 1)}`
+  const lower = `featureLevelMax = ${featureLevelMax - 1}`
   await writeFile(file, (await readFile(file, 'utf8')).replace(/featureLevelMax = \d+/, lower))
   return path.join(copy, 'cli', 'main.unbundled.js')
 }
@@ -35,7 +35,7 @@ await t.test('after the level was raised, an older build does not start', async 
   await stage.until(
     'the level in the data directory',
     () => readFile(noted, 'utf8'),
-    (text) => text.startsWith(`${String(featureLevelMax)} `),
+    (text) => text.startsWith(`${featureLevelMax} `),
   )
   await stage.cluster.stop()
 
@@ -47,7 +47,7 @@ await t.test('after the level was raised, an older build does not start', async 
       { encoding: 'utf8', timeout: 60_000 },
     )
     t.equal(status, 4, `${source} tells it`)
-    t.match(stdout + stderr, `committed feature level ${String(featureLevelMax)}`)
+    t.match(stdout + stderr, `committed feature level ${featureLevelMax}`)
     t.notMatch(stdout + stderr, '"msg":"build"', 'before it takes part')
     await rm(noted, { force: true })
   }

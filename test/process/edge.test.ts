@@ -23,7 +23,7 @@ async function read(edge: Edge, name: string): Promise<unknown> {
 
 const shows = (edge: Edge, value: number): Promise<unknown> =>
   stage.until(
-    `the edge to show ${String(value)}`,
+    `the edge to show ${value}`,
     () => read(edge, '/config/prod/a'),
     (found) => found === value,
   )

@@ -14,7 +14,7 @@ await t.test('`countersign status` ends when a node hangs', async (t) => {
   silent.listen(0, '127.0.0.1')
   await once(silent, 'listening')
   t.teardown(() => silent.close())
-  const address = `127.0.0.1:${String((silent.address() as AddressInfo).port)}`
+  const address = `127.0.0.1:${(silent.address() as AddressInfo).port}`
   const main = path.join(repositoryRoot, 'dist/src/cli/main.js')
   const child = spawn(
     process.execPath,

@@ -39,7 +39,7 @@ interface Acknowledged {
 
 const directory = path.join(t.testdir(), 'cluster')
 const hosts = loopbackHosts(3)
-const places = hosts.flatMap((host, at) => ['--node', `node-${String(at + 1)}=${host}`])
+const places = hosts.flatMap((host, at) => ['--node', `node-${at + 1}=${host}`])
 const made = await runProgram(['init', '--example', '--dir', directory, ...places])
 t.equal(made.code, 0, made.stderr)
 
@@ -158,17 +158,15 @@ await t.test('no acknowledged change is lost, and all nodes agree', async (t) =>
     stop.abort()
   })
   const writing = Array.from({ length: writers }, (_, at) =>
-    write(`writer-${String(at)}`, stop.signal, acknowledged),
+    write(`writer-${at}`, stop.signal, acknowledged),
   )
-  t.comment(`KILL_SEED=${String(seed)}`)
+  t.comment(`KILL_SEED=${seed}`)
   const kills = await killAndRestart(cluster, new SeededRandom(seed), acknowledged)
   // The load goes on after the last restart, so that the end is not an idle one.
   await delay(1000)
   stop.abort()
   const unknown = (await Promise.all(writing)).reduce((sum, each) => sum + each, 0)
-  t.comment(
-    `${String(kills)} kills, ${String(acknowledged.length)} acknowledged, ${String(unknown)} not`,
-  )
+  t.comment(`${kills} kills, ${acknowledged.length} acknowledged, ${unknown} not`)
   t.ok(kills >= rounds, 'nodes were killed')
   t.ok(acknowledged.length >= rounds * changesARound, 'changes went through between the kills')
 
@@ -183,14 +181,14 @@ await t.test('no acknowledged change is lost, and all nodes agree', async (t) =>
     const client = connect({ addresses: [address], ca })
     const kept = new Map<string, string>()
     for (let at = 0; at < writers; at += 1) {
-      const target = `/prod/writer-${String(at)}`
+      const target = `/prod/writer-${at}`
       const { value: history } = await client.history(target, { local: true })
       for (const { modRevision, changeId } of history) {
-        kept.set(`${target} ${String(modRevision)}`, changeId)
+        kept.set(`${target} ${modRevision}`, changeId)
       }
     }
     const lost = acknowledged.filter(
-      (each) => kept.get(`${each.path} ${String(each.activatedAt)}`) !== each.changeId,
+      (each) => kept.get(`${each.path} ${each.activatedAt}`) !== each.changeId,
     )
     t.same(lost, [], `nothing lost at ${address}`)
     client.close()

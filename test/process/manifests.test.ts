@@ -51,7 +51,7 @@ const [place] = initContainers
 await t.test('a node listens where the manifests look for it', async (t) => {
   const workingDirectory = t.testdir()
   const nodes = [0, 1, 2].flatMap((n) => {
-    const name = `${stateful.metadata.name}-${String(n)}`
+    const name = `${stateful.metadata.name}-${n}`
     return ['--node', `${name}=${name}.${stateful.spec.serviceName ?? ''}`]
   })
   const made = ['init', '--example', '--dir', 'c', '--listen', '0.0.0.0', ...nodes]
@@ -63,7 +63,7 @@ await t.test('a node listens where the manifests look for it', async (t) => {
   const { listen } = JSON.parse(written) as { listen: Record<string, string> }
   t.same(
     Object.fromEntries(
-      node?.ports?.map((port) => [port.name, `0.0.0.0:${String(port.containerPort)}`]) ?? [],
+      node?.ports?.map((port) => [port.name, `0.0.0.0:${port.containerPort}`]) ?? [],
     ),
     listen,
   )

@@ -21,7 +21,7 @@ interface Started {
 /** `filesMax`: as a shell sets it, for good. */
 function start(t: Test, parameters: readonly string[], filesMax?: number): Started {
   const program = [process.execPath, programPath, ...parameters]
-  const limit = filesMax === undefined ? '' : `ulimit -n ${String(filesMax)}; `
+  const limit = filesMax === undefined ? '' : `ulimit -n ${filesMax}; `
   const child = spawn('sh', ['-c', `${limit}exec "$@"`, 'sh', ...program], { stdio: 'pipe' })
   const ended = once(child, 'exit') as Promise<[number | null, string | null]>
   t.teardown(async () => {
@@ -47,7 +47,7 @@ function start(t: Test, parameters: readonly string[], filesMax?: number): Start
 
 async function found(t: Test, nodes: number): Promise<string> {
   const directory = path.join(t.testdir(), 'cluster')
-  const places = loopbackHosts(nodes).map((host, at) => `--node=node-${String(at + 1)}=${host}`)
+  const places = loopbackHosts(nodes).map((host, at) => `--node=node-${at + 1}=${host}`)
   const made = await runProgram(['init', '--example', '--dir', directory, ...places])
   t.equal(made.code, 0, made.stderr)
   return directory

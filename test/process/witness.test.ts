@@ -26,7 +26,7 @@ const log = new ExampleLog(1)
 /** Two histories that part at their first entry. */
 const histories = [
   NaiveTree.ofSize(sizeMax),
-  new NaiveTree(Array.from({ length: sizeMax }, (_, i) => utf8(`forged ${String(i)}`))),
+  new NaiveTree(Array.from({ length: sizeMax }, (_, i) => utf8(`forged ${i}`))),
 ] as const
 
 interface Got {

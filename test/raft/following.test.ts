@@ -29,7 +29,7 @@ await t.test(
         ticks += 1
         if (ticks > electionTicksMin) break
       }
-      t.ok(ticks < electionTicksMin / 4, `seed ${String(seed)}: ${String(ticks)} ticks`)
+      t.ok(ticks < electionTicksMin / 4, `seed ${seed}: ${ticks} ticks`)
     }
   },
 )
@@ -74,7 +74,7 @@ await t.test('failover: 100 refusals of a flapping link stay below the rate limi
   }
   const rounds = group.sent.slice(before).filter((message) => message.kind === 'preVote').length / 2
   const limit = (100 * heartbeatTicks) / electionTicksMin
-  t.ok(rounds > 0 && rounds <= limit, `${String(rounds)} pre-votes`)
+  t.ok(rounds > 0 && rounds <= limit, `${rounds} pre-votes`)
   t.equal(group.status('a').role, 'leader')
 })
 
@@ -140,7 +140,7 @@ await t.test('the turn of one that asked too early is over', async (t) => {
     if (waits > 0) node.ticks(waits - 1)
     t.equal(node.status.role, waits === 0 ? 'preCandidate' : 'follower')
     if (waits > 0) node.ticks(1)
-    t.equal(node.status.role, 'preCandidate', `${askers.join()} ${String(ticksAgo)} ticks ago`)
+    t.equal(node.status.role, 'preCandidate', `${askers.join()} ${ticksAgo} ticks ago`)
   }
 })
 

@@ -40,7 +40,7 @@ export function logOf(...terms: number[]): Entry[] {
     index: logIndex(position + 1),
     term: term(value),
     kind: 'command',
-    payload: bytes(`${String(position + 1)}/${String(value)}`),
+    payload: bytes(`${position + 1}/${value}`),
   }))
 }
 
@@ -425,7 +425,7 @@ export class Group {
 function purge(member: Member, to: number): void {
   const last = member.entries[to - member.anchor.index - 1]
   if (last === undefined || to > Math.max(...member.files.keys())) {
-    throw new Error(`a purge to ${String(to)} that no snapshot covers`)
+    throw new Error(`a purge to ${to} that no snapshot covers`)
   }
   member.entries = member.entries.slice(to - member.anchor.index)
   member.anchor = { index: last.index, term: last.term }

@@ -202,7 +202,7 @@ export function append(
       index: logIndex(prev[0] + 1 + offset),
       term: term(value),
       kind: 'command' as const,
-      payload: bytes(`${String(prev[0] + 1 + offset)}/${String(value)}`),
+      payload: bytes(`${prev[0] + 1 + offset}/${value}`),
     })),
     commit: at(commit),
   } as const

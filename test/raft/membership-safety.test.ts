@@ -28,7 +28,7 @@ class Witness {
       // A restarted node applies again from the start.
       const from = Math.min(this.seen.get(id) ?? 0, member.applied.length)
       for (const entry of member.applied.slice(from)) {
-        const value = `${String(entry.term)} ${entry.kind} ${Buffer.from(entry.payload).toString()}`
+        const value = `${entry.term} ${entry.kind} ${Buffer.from(entry.payload).toString()}`
         this.same(this.applied, entry.index, value, 'entry')
       }
       this.seen.set(id, member.applied.length)
@@ -38,7 +38,7 @@ class Witness {
   private same(known: Map<number, string>, key: number, value: string, what: string): void {
     const before = known.get(key)
     if (before !== undefined && before !== value) {
-      throw new Error(`${what} ${String(key)}: ${before}, and ${value}`)
+      throw new Error(`${what} ${key}: ${before}, and ${value}`)
     }
     known.set(key, value)
   }
@@ -145,11 +145,11 @@ await t.test('random changes keep one leader a term and one history', async (t) 
       changes += witness.configurations.size
       offers += witness.offers
     } catch (thrown) {
-      t.error(thrown, `MEMBERSHIP_SEED=${String(seed)}`)
+      t.error(thrown, `MEMBERSHIP_SEED=${seed}`)
       return
     }
   }
   if (given !== undefined) return
-  t.ok(changes > 5 * seeds.length, `${String(changes)} configurations`)
-  t.ok(offers > seeds.length / 2, `${String(offers)} offers of snapshots`)
+  t.ok(changes > 5 * seeds.length, `${changes} configurations`)
+  t.ok(offers > seeds.length / 2, `${offers} offers of snapshots`)
 })

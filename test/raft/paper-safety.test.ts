@@ -28,7 +28,7 @@ function entriesOf(group: Group, id: string): string[] {
 }
 
 const textOf = ({ index, term, payload }: Entry): string =>
-  `${String(index)}/${String(term)}/${Buffer.from(payload).toString('hex')}`
+  `${index}/${term}/${Buffer.from(payload).toString('hex')}`
 
 /** Five nodes that are cut off, crash, come back and are asked for something, all by chance. */
 function live(seed: number): History {
@@ -78,8 +78,8 @@ const histories = [1, 2, 3, 4].map(live)
 await t.test('the histories are rich enough to mean something', async (t) => {
   const leaders = histories.reduce((sum, { leaders: terms }) => sum + terms.size, 0)
   const committed = histories.reduce((sum, { committed: entries }) => sum + entries.size, 0)
-  t.ok(leaders > 2 * histories.length, `${String(leaders)} terms had a leader`)
-  t.ok(committed > 20 * histories.length, `${String(committed)} entries were committed`)
+  t.ok(leaders > 2 * histories.length, `${leaders} terms had a leader`)
+  t.ok(committed > 20 * histories.length, `${committed} entries were committed`)
 })
 
 await t.test('5.2 Election Safety: at most one leader in a term', async (t) => {
@@ -158,7 +158,7 @@ await t.test(
       for (const [later, [leader]] of leaders) {
         const older = [...committed].filter(([, { inTerm }]) => inTerm < later)
         const missing = older.filter(([index, { entry }]) => leader?.log[index - 1] !== entry)
-        t.same(missing, [], `term ${String(later)}`)
+        t.same(missing, [], `term ${later}`)
       }
     }
   },
@@ -188,7 +188,7 @@ await t.test(
         const { applied } = group.member(id)
         const others = applied.filter((entry, i) => committed.get(i + 1)?.entry !== textOf(entry))
         t.same(others, [], id)
-        t.ok(applied.length > 0, `${id} applied ${String(applied.length)} entries`)
+        t.ok(applied.length > 0, `${id} applied ${applied.length} entries`)
       }
     }
   },

@@ -320,11 +320,7 @@ await t.test('5.2 a candidate wins with votes of a majority of the full cluster'
         granted: position < granted,
       })
     })
-    t.equal(
-      node.status.role,
-      role,
-      `${String(granted)} for, ${String(refused)} against, of ${String(size)}`,
-    )
+    t.equal(node.status.role, role, `${granted} for, ${refused} against, of ${size}`)
     t.equal(node.status.term, 1)
   }
 })
@@ -453,7 +449,7 @@ await t.test('5.2 in most cases only one server times out first', async (t) => {
     // Another one within a heartbeat would split the vote.
     if (timeouts.filter((timeout) => timeout < first + 3).length > 1) conflicts += 1
   }
-  t.ok(conflicts < rounds * 0.3, `${String(conflicts)} of ${String(rounds)}`)
+  t.ok(conflicts < rounds * 0.3, `${conflicts} of ${rounds}`)
 })
 
 // ---- 5.3 ----------------------------------------------------------------------------------
@@ -511,7 +507,7 @@ await t.test('5.3 an entry is committed when a majority has stored it, then appl
     for (const peer of acknowledge) node.acknowledge(peer, 2)
     node.out()
     const expected = committed ? 2 : 1
-    t.equal(node.status.commitIndex, expected, `${acknowledge.join()} of ${String(size)}`)
+    t.equal(node.status.commitIndex, expected, `${acknowledge.join()} of ${size}`)
     t.equal(node.status.appliedIndex, expected)
   }
 })
@@ -792,7 +788,7 @@ await t.test('5.4.2 only entries of the own term are committed by counting repli
     node.becomeLeader()
     node.outWithSessions()
     node.acknowledge('b', matched)
-    t.equal(node.status.commitIndex, committed, `match ${String(matched)}`)
+    t.equal(node.status.commitIndex, committed, `match ${matched}`)
   }
 })
 

@@ -27,7 +27,7 @@ class Disk {
   readonly read = (index: number, inTerm: number): Entry => {
     this.reads += 1
     const entry = this.entries[index - 1]
-    if (entry?.term !== inTerm) throw new Error(`no entry ${String(index)} of that term`)
+    if (entry?.term !== inTerm) throw new Error(`no entry ${index} of that term`)
     return entry
   }
 }

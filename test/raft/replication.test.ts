@@ -204,7 +204,7 @@ await t.test('a divergent tail of 10,000 entries: probes <= distinct terms + 1',
         message.from === 'b' &&
         message.result.kind === 'rejected',
     )
-    t.ok(rejected.length <= distinct + 1, `${String(rejected.length)} for ${String(distinct)}`)
+    t.ok(rejected.length <= distinct + 1, `${rejected.length} for ${distinct}`)
     t.same(group.terms('b'), group.terms('a'))
   }
 })

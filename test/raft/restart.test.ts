@@ -83,7 +83,7 @@ function drain(node: LoneNode, given: (string | number)[]): void {
     const output = node.raft.takeOutput()
     if (output === null) return
     if (output.restore !== null) {
-      given.push(`restored ${String(output.restore.index)}`)
+      given.push(`restored ${output.restore.index}`)
       node.step({ kind: 'applied', index: output.restore.index })
     }
     for (const entry of output.apply) {
@@ -170,7 +170,7 @@ await t.test('a fetched snapshot is ahead of the log, or contradicts its end', a
       applied: at(applied),
     })
     const node = new LoneNode({ ...start, limits })
-    return runsOn(node, past, [`restored ${String(snapshot)}`], snapshot)
+    return runsOn(node, past, [`restored ${snapshot}`], snapshot)
   })
   fc.assert(property, { numRuns: 500 })
   t.pass()

@@ -51,7 +51,7 @@ await t.test('45: a conflicting log of any length gives way, and there is no loo
   const joined = group()
   joined.elect('c')
   joined.isolate('c')
-  for (let lost = 0; lost < 20; lost += 1) joined.propose('c', `lost ${String(lost)}`)
+  for (let lost = 0; lost < 20; lost += 1) joined.propose('c', `lost ${lost}`)
   joined.settle()
   joined.elect('a')
   write(joined, 'a', '1', '2', '3')
@@ -141,7 +141,7 @@ await t.test('48: a transfer slower than the retention ends, with one fetch', as
   joined.holdFetches('c')
   joined.heal()
   for (let round = 0; round < 30; round += 1) {
-    write(joined, 'a', `r${String(round)}`)
+    write(joined, 'a', `r${round}`)
     joined.saveSnapshot('a')
     joined.run(heartbeatTicks)
   }
@@ -237,7 +237,7 @@ await t.test('whatever happens, what was committed is applied once and by all', 
       const writeToAll = () => {
         count += 1
         for (const id of trio) {
-          if (joined.status(id).role === 'leader') write(joined, id, `w${String(count)}${id}`)
+          if (joined.status(id).role === 'leader') write(joined, id, `w${count}${id}`)
         }
       }
       const save = (id: string) => {

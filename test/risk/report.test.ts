@@ -11,7 +11,7 @@ import type { Json } from '../../src/signing/index.js'
 
 const subject = (count: number, after?: Json): Subject => ({
   ...{ changeId: '1', title: 'A change', author: 'alice', now: 0, dependsOn: [] },
-  edits: Array.from({ length: count }, (_, at) => ({ path: `/a/${String(at)}`, before: 1, after })),
+  edits: Array.from({ length: count }, (_, at) => ({ path: `/a/${at}`, before: 1, after })),
   configuration: { valueAt: () => undefined, under: () => [] },
   open: [],
   history: [],
@@ -24,7 +24,7 @@ const finding = (ruleId: string, severity: Severity, path?: string): Finding => 
 
 function tierOf(...findings: readonly Finding[]): string {
   const { tier, scorePpm } = assess(subject(1), { find: [() => findings] }, 'test')
-  return `${tier} ${String(scorePpm)}`
+  return `${tier} ${scorePpm}`
 }
 
 await t.test('a tier follows from all findings together, each rule once', (t) => {
@@ -54,7 +54,7 @@ await t.test('it says the gravest first, and what cannot be taken back', (t) => 
     finding('b', 'low'),
     finding('way-back.one-way', 'medium', '/a/1'),
     finding('a', 'high'),
-    ...Array.from({ length: 120 }, (_, at) => finding('c', 'low', `/c/${String(at)}`)),
+    ...Array.from({ length: 120 }, (_, at) => finding('c', 'low', `/c/${at}`)),
   ]
   const report = assess(subject(3), { find: [() => findings] }, 'test')
   t.same(report.wayBack, { restores: 2, stays: ['/a/1'] })

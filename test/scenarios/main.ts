@@ -36,13 +36,9 @@ for (const scenario of chosen) {
   const { number, title, file } = scenario
   if (json) console.log(JSON.stringify({ number, file, failure, ms }))
   else {
-    console.log(
-      `${failure === null ? 'ok  ' : 'FAIL'} ${String(number)} ${title} (${String(ms)} ms)`,
-    )
+    console.log(`${failure === null ? 'ok  ' : 'FAIL'} ${number} ${title} (${ms} ms)`)
     if (failure !== null) console.log(`     ${failure.replaceAll('\n', '\n     ')}`)
   }
 }
-console.log(
-  json ? JSON.stringify({ passed, failed }) : `${String(passed)} passed, ${String(failed)} failed`,
-)
+console.log(json ? JSON.stringify({ passed, failed }) : `${passed} passed, ${failed} failed`)
 process.exitCode = failed === 0 ? 0 : 1

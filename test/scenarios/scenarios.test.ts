@@ -14,7 +14,7 @@ const scenarios = allScenarios(root)
 await t.test('no number is left out, and each head is complete', (t) => {
   const numbers = new Set(scenarios.map(({ number }) => number))
   for (let number = 1; number <= 70; number += 1) {
-    t.ok(numbers.has(number), `scenario ${String(number)}`)
+    t.ok(numbers.has(number), `scenario ${number}`)
   }
   for (const { file, number } of scenarios) {
     t.match(file, `/${String(number).padStart(2, '0')}-`, 'the file begins with the number')
@@ -47,7 +47,7 @@ await t.test('test/scenarios/README.md is what the files say', (t) => {
 
 for (const scenario of scenarios) {
   const { number, title, file } = scenario
-  await t.test(`${String(number)} ${title} (${file})`, async (t) => {
+  await t.test(`${number} ${title} (${file})`, async (t) => {
     await scenario.run()
     t.pass(scenario.proves)
   })

@@ -16,7 +16,7 @@ await t.test('what is lost is counted, and said once there is room again', (t) =
       },
       close: () => Promise.resolve(),
     },
-    (lost) => `${String(lost)} lost\n`,
+    (lost) => `${lost} lost\n`,
   )
   output.write('a\n')
   isFull = true

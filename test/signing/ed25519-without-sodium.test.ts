@@ -13,7 +13,7 @@ const bytesOf = (text: string): Uint8Array => sha256(new TextEncoder().encode(te
 const hex = (text: string): Uint8Array => fromHex(text) ?? new Uint8Array()
 
 await t.test('a point is sound for both or for neither', (t) => {
-  const some = Array.from({ length: 400 }, (_, at) => bytesOf(`point ${String(at)}`))
+  const some = Array.from({ length: 400 }, (_, at) => bytesOf(`point ${at}`))
   const edges = [
     `01${'00'.repeat(31)}`,
     `01${'00'.repeat(30)}80`,
@@ -34,14 +34,14 @@ await t.test('a point is sound for both or for neither', (t) => {
       t.fail(Buffer.from(point).toString('hex'))
     }
   }
-  t.ok(sound > 10 && sound < 100, `${String(sound)} of them are sound`)
+  t.ok(sound > 10 && sound < 100, `${sound} of them are sound`)
   t.end()
 })
 
 await t.test('a signature verifies for both or for neither', (t) => {
   for (let at = 0; at < 20; at += 1) {
-    const signer = signerFromSeed(bytesOf(`key ${String(at)}`))
-    const message = bytesOf(`message ${String(at)}`)
+    const signer = signerFromSeed(bytesOf(`key ${at}`))
+    const message = bytesOf(`message ${at}`)
     const signature = signer.sign(message)
     const key = signer.publicKeySpki.slice(-32)
     t.ok(node.crypto_sign_verify_detached(signature, message, key))
@@ -67,7 +67,7 @@ await t.test('hashes of the page are those of Node, at every length of a block',
     const expected = createHash('sha256').update(message).digest('hex')
     const binary = Buffer.from(hash('sha256', message, 'binary'), 'latin1').toString('hex')
     if (hash('sha256', message, 'hex') !== expected || binary !== expected)
-      t.fail(`SHA-256 of ${String(length)}`)
+      t.fail(`SHA-256 of ${length}`)
   }
   t.pass('all of them')
   t.end()

@@ -101,7 +101,7 @@ export function edges(): readonly Edge[] {
     refused('S off by one', honestA, honestR, S + 1n),
     ...[1n, 2n, 3n, 4n, 5n, 6n, 7n].map((turns) => {
       const R = encode(add(times(nonce, base), times(turns, torsion)))
-      const name = `torsion in R, ${String(turns)} of 8: right only with the cofactor`
+      const name = `torsion in R, ${turns} of 8: right only with the cofactor`
       return refused(name, honestA, R, signed(honestA, R))
     }),
     ofMixed('torsion in A: right only with the cofactor', 0n, false),

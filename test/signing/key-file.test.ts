@@ -121,7 +121,7 @@ await t.test('a sealed key: every byte counts, and its cost is bounded', async (
     [6, 0],
     [6, 5],
   ] as const) {
-    t.equal(await changed(at, to), 'cost', `byte ${String(at)} is ${String(to)}`)
+    t.equal(await changed(at, to), 'cost', `byte ${at} is ${to}`)
   }
   const short = [begin, container.subarray(0, 51).toString('base64'), end].join('\n')
   t.match(await openKey(short, 'x'), { kind: 'damaged' })

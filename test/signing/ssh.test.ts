@@ -107,7 +107,7 @@ await t.test('what is no proper agent gets a sentence', withoutOpenSsh, async (t
     [/did not answer in time/, () => undefined, 20],
   ]
   for (const [at, [said, answer, timeoutMs]] of cases.entries()) {
-    const socket = `${file}.${String(at)}`
+    const socket = `${file}.${at}`
     if (answer !== undefined) await serving(t, socket, answer)
     const signer = agentSigner({ socket, ...(timeoutMs !== undefined && { timeoutMs }) }, key)
     await t.rejects(async () => signer?.sign(message), { code: 'SSH_AGENT', message: said })

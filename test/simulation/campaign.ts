@@ -63,7 +63,7 @@ function workOn(worker: Worker, job: Job, msMax: number): Promise<Done | null> {
     const failed = (error: Error): void => {
       const { level, seed } = job
       settle()
-      reject(new Error(`${level} seed ${String(seed)}: the thread failed`, { cause: error }))
+      reject(new Error(`${level} seed ${seed}: the thread failed`, { cause: error }))
     }
     const ended = (done: Done): void => {
       settle()
@@ -86,7 +86,7 @@ function workOn(worker: Worker, job: Job, msMax: number): Promise<Done | null> {
 
 function stoodStill(job: Job, msMax: number): Done {
   const kind = 'a seed ends'
-  const message = `seed ${String(job.seed)}: ${kind}: this one has not within ${String(msMax / 1000)} s of real time`
+  const message = `seed ${job.seed}: ${kind}: this one has not within ${msMax / 1000} s of real time`
   const options = levels[job.level].options(job.seed, job.change)
   const failure = { message, stack: '', kind, options, shrunk: job.change, shrinkRuns: 0 }
   return { job, kind: 'failed', failure }

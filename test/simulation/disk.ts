@@ -172,7 +172,7 @@ export class Disk {
       const count = purgeTo - this.anchor.index
       const last = this.entries[count - 1]
       if (last === undefined || purgeTo > this.snapshot.meta.index) {
-        throw new Error(`the log is cut at ${String(purgeTo)}, where no snapshot covers it`)
+        throw new Error(`the log is cut at ${purgeTo}, where no snapshot covers it`)
       }
       this.entries.splice(0, count)
       this.anchor = { index: last.index, term: last.term }

@@ -29,12 +29,10 @@ export class History {
   committed(index: number, value: number): void {
     const before = this.placeOfValue.get(value)
     if (before !== undefined && before !== index) {
-      throw new HistoryViolation(
-        `value ${String(value)} is committed at ${String(before)} and at ${String(index)}`,
-      )
+      throw new HistoryViolation(`value ${value} is committed at ${before} and at ${index}`)
     }
     if (!this.invoked.has(value)) {
-      throw new HistoryViolation(`value ${String(value)} was never written by anybody`)
+      throw new HistoryViolation(`value ${value} was never written by anybody`)
     }
     this.placeOfValue.set(value, index)
   }
@@ -46,11 +44,11 @@ export class History {
   }): void {
     const place = this.placeOfValue.get(write.value)
     if (place === undefined) {
-      throw new HistoryViolation(`value ${String(write.value)} was acknowledged, not committed`)
+      throw new HistoryViolation(`value ${write.value} was acknowledged, not committed`)
     }
     if (place <= write.begunAt) {
       throw new HistoryViolation(
-        `value ${String(write.value)} stands at ${String(place)}, before what was known when it began`,
+        `value ${write.value} stands at ${place}, before what was known when it began`,
       )
     }
     this.writesAcknowledged += 1
@@ -64,12 +62,12 @@ export class History {
   }): void {
     const place = this.placeOfValue.get(read.value)
     if (place === undefined) {
-      throw new HistoryViolation(`value ${String(read.value)} was read, never committed`)
+      throw new HistoryViolation(`value ${read.value} was read, never committed`)
     }
     if (place < read.begunAt) {
       throw new HistoryViolation(
-        `a read of register ${String(read.key)} saw place ${String(place)}, but ` +
-          `${String(read.begunAt)} was known when it began`,
+        `a read of register ${read.key} saw place ${place}, but ` +
+          `${read.begunAt} was known when it began`,
       )
     }
     this.readsAnswered += 1

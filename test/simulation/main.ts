@@ -171,7 +171,7 @@ async function replays(args: Arguments): Promise<boolean> {
     passed = (await replay({ level, seed, change, historyFile })) && passed
   }
   if (args.levels.length > 1) {
-    console.log(`seed ${String(seed)} at both levels: ${passed ? 'passed' : 'FAILED'}`)
+    console.log(`seed ${seed} at both levels: ${passed ? 'passed' : 'FAILED'}`)
   }
   return passed
 }

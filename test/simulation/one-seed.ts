@@ -43,12 +43,12 @@ export async function replay({
   console.log(first.text)
   if (historyFile !== undefined) {
     writeFileSync(historyFile, formatHistory(history))
-    console.log(`history: ${String(history.length)} operations in ${historyFile}`)
+    console.log(`history: ${history.length} operations in ${historyFile}`)
   }
   const isSame = first.text === second.text
   if (!isSame) console.log(second.text)
   const verdict = first.passed && second.passed ? 'passed' : 'FAILED'
   const likeness = isSame ? 'the same twice' : 'NOT THE SAME TWICE'
-  console.log(`${name} seed ${String(seed)}: ${verdict}, ${likeness}`)
+  console.log(`${name} seed ${seed}: ${verdict}, ${likeness}`)
   return isSame && first.passed
 }

@@ -91,7 +91,7 @@ export class Oracles {
 
   /** Log matching: one index and term is one entry with one predecessor, on whatever node. */
   appended(node: NodeId, entry: Entry, termBefore: number): void {
-    const place = `${String(entry.index)}/${String(entry.term)}`
+    const place = `${entry.index}/${entry.term}`
     const value = this.reader.describe(entry)
     const known = this.known.get(place)
     if (known === undefined) this.known.set(place, { value, before: termBefore })
@@ -149,7 +149,7 @@ export class Oracles {
   }
 
   private vote(voter: NodeId, term: number, candidate: NodeId): void {
-    const key = `${voter}@${String(term)}`
+    const key = `${voter}@${term}`
     const known = this.votes.get(key)
     hold(known === undefined || known === candidate, 'a node votes once in a term', {
       voter,

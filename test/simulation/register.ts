@@ -51,7 +51,7 @@ export class Registers {
   text(): string {
     return [...this.values]
       .sort(([a], [b]) => a - b)
-      .map(([key, value]) => `${String(key)}=${String(value)}`)
+      .map(([key, value]) => `${key}=${value}`)
       .join(' ')
   }
 }
@@ -60,9 +60,9 @@ export class Registers {
 export function registerReader(history: History): EntryReader {
   return {
     describe: (entry) => {
-      if (entry.kind !== 'command') return `${entry.kind} ${String(entry.payload.length)}`
+      if (entry.kind !== 'command') return `${entry.kind} ${entry.payload.length}`
       const { key, value } = decodeWrite(entry.payload)
-      return `${String(key)}=${String(value)}`
+      return `${key}=${value}`
     },
     committed: (entry) => {
       if (entry.kind === 'command') history.committed(entry.index, decodeWrite(entry.payload).value)

@@ -44,7 +44,7 @@ export function simulate(seed: number, change: Partial<SimulationOptions> = {}):
   } catch (thrown) {
     const message = thrown instanceof Error ? thrown.message : String(thrown)
     throw new Error(
-      `seed ${String(seed)}: ${message}\n  replay: SIMULATION_SEED=${String(seed)}\n` +
+      `seed ${seed}: ${message}\n  replay: SIMULATION_SEED=${seed}\n` +
         `  options: ${JSON.stringify(options)}`,
       { cause: thrown },
     )
@@ -68,7 +68,7 @@ class Simulation {
     this.options = options
     this.random = new SeededRandom(options.seed ^ 0x5eed)
     this.network = new Network(options, this.schedule, this.random.fork(), this.digest)
-    const voters = Array.from({ length: options.nodes }, (_, place) => `n${String(place + 1)}`)
+    const voters = Array.from({ length: options.nodes }, (_, place) => `n${place + 1}`)
     const disks = new Map<NodeId, Disk>()
     this.oracles = new Oracles(disks, registerReader(this.history))
     this.clients = new Clients(options, this.schedule, this.random.fork(), this.history, this.nodes)
@@ -86,7 +86,7 @@ class Simulation {
     }
     const spares = Array.from(
       { length: options.membershipEveryMs > 0 ? options.spares : 0 },
-      (_, place) => `n${String(voters.length + place + 1)}`,
+      (_, place) => `n${voters.length + place + 1}`,
     )
     for (const id of [...voters, ...spares]) {
       const node = new SimNode(id, world, this.random.fork(), {

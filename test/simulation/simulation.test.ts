@@ -27,7 +27,7 @@ if (replay !== undefined) {
     for (let seed = 1; seed <= 24; seed += 1) {
       const report = simulate(seed)
       fixed.set(seed, report)
-      t.ok(report.committed > 0, `seed ${String(seed)}: ${report.digest}`)
+      t.ok(report.committed > 0, `seed ${seed}: ${report.digest}`)
     }
     const reports = [...fixed.values()]
     t.ok(total(reports, (report) => report.faults) > 4_000, 'faults')
@@ -36,14 +36,14 @@ if (replay !== undefined) {
     t.ok(total(reports, (report) => report.configurations) > 15, 'changes of the nodes')
     t.ok(total(reports, (report) => report.restores) > 1, 'restores from a snapshot')
     const elections = reports.filter((report) => report.termMax > 3).length
-    t.ok(elections > 7, `${String(elections)} runs with more than three terms`)
+    t.ok(elections > 7, `${elections} runs with more than three terms`)
   })
 
   await t.test('regressions: seeds that once failed', async (t) => {
     // 1030..1070: a minority that distrusts its leader never came back within the term.
     for (const seed of [1030, 1041, 1058, 1061, 1070]) {
       const report = simulate(seed, { strikeLeaderEveryMs: 0, membershipEveryMs: 0 })
-      t.ok(report.committed > 0, `seed ${String(seed)}`)
+      t.ok(report.committed > 0, `seed ${seed}`)
     }
   })
 
@@ -84,7 +84,7 @@ if (replay !== undefined) {
         faultyMs: 20_000,
       })
       t.ok(report.committed > 0)
-      t.ok(report.termMax <= 2, `seed ${String(seed)}: term ${String(report.termMax)}`)
+      t.ok(report.termMax <= 2, `seed ${seed}: term ${report.termMax}`)
     }
   })
 
@@ -108,7 +108,7 @@ if (replay !== undefined) {
         } catch (thrown) {
           const message = (thrown as Error).message
           t.match(message, sentence)
-          t.match(message, `SIMULATION_SEED=${String(seed)}`, 'the seed stands in front')
+          t.match(message, `SIMULATION_SEED=${seed}`, 'the seed stands in front')
           t.match(message, '"partitionEveryMs"', 'and every option')
           return
         }
@@ -118,14 +118,14 @@ if (replay !== undefined) {
   }
 
   if (more > 0) {
-    await t.test(`${String(more)} more seeds from ${String(from)}`, async (t) => {
+    await t.test(`${more} more seeds from ${from}`, async (t) => {
       const reports: Report[] = []
       for (let seed = from; seed < from + more; seed += 1) reports.push(simulate(seed))
       t.comment(
-        `${String(Math.round(total(reports, (report) => report.virtualMs) / 1000))} virtual s, ` +
-          `${String(total(reports, (report) => report.faults))} faults, ` +
-          `${String(total(reports, (report) => report.writesAcknowledged))} writes, ` +
-          `${String(total(reports, (report) => report.readsAnswered))} reads`,
+        `${Math.round(total(reports, (report) => report.virtualMs) / 1000)} virtual s, ` +
+          `${total(reports, (report) => report.faults)} faults, ` +
+          `${total(reports, (report) => report.writesAcknowledged)} writes, ` +
+          `${total(reports, (report) => report.readsAnswered)} reads`,
       )
       t.equal(reports.length, more)
     })

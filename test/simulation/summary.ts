@@ -66,17 +66,17 @@ export class Totals {
   }
 
   line(level: LevelName | 'both', { realMs, coreMs }: Spent): string {
-    const faults = [...this.faults].map(([name, count]) => `${name} ${String(count)}`).join(', ')
+    const faults = [...this.faults].map(([name, count]) => `${name} ${count}`).join(', ')
     const hits = [...this.sites.values()].filter((count) => count > 0).length
     return [
-      `${level === 'both' ? 'both levels' : level}: ${String(this.seeds)} seeds`,
-      `${String(this.failures)} failed`,
+      `${level === 'both' ? 'both levels' : level}: ${this.seeds} seeds`,
+      `${this.failures} failed`,
       `${(this.virtualMs / 3_600_000).toFixed(2)} virtual h in ${(realMs / 1000).toFixed(1)} s`,
       `${(this.virtualMs / realMs).toFixed(0)}x real time`,
       `${(this.virtualMs / coreMs).toFixed(0)}x for each core's time`,
-      `${String(this.events)} events`,
-      `${String(this.commits)} commits`,
-      `rare paths ${String(hits)} of ${String(this.sites.size)}`,
+      `${this.events} events`,
+      `${this.commits} commits`,
+      `rare paths ${hits} of ${this.sites.size}`,
       `faults: ${faults === '' ? 'none' : faults}`,
     ].join(', ')
   }
@@ -85,15 +85,15 @@ export class Totals {
 /** `command` runs the failing seed again, with what it was shrunk to. */
 export function replayCommand(job: Job, shrunk: Options): string {
   const set = Object.keys(shrunk).length === 0 ? '' : ` --set '${JSON.stringify(shrunk)}'`
-  return `npm run simulate -- --level ${job.level} --seed ${String(job.seed)}${set} --replay`
+  return `npm run simulate -- --level ${job.level} --seed ${job.seed}${set} --replay`
 }
 
 export function failureText(job: Job, failure: Failure, commit: string): string {
   return [
-    `FAILED ${job.level} seed ${String(job.seed)} at commit ${commit}: ${failure.kind}`,
+    `FAILED ${job.level} seed ${job.seed} at commit ${commit}: ${failure.kind}`,
     failure.message.split('\n', 1)[0]?.slice(0, 2000) ?? '',
     `  options: ${JSON.stringify(failure.options)}`,
-    `  shrunk in ${String(failure.shrinkRuns)} runs to: ${JSON.stringify(failure.shrunk)}`,
+    `  shrunk in ${failure.shrinkRuns} runs to: ${JSON.stringify(failure.shrunk)}`,
     `  replay: ${replayCommand(job, failure.shrunk)}`,
   ].join('\n')
 }

@@ -52,7 +52,7 @@ export const readSimulation: Reader = (line, figures) => {
   for (const [name, count] of Object.entries(sites)) {
     figures.sites.set(name, (figures.sites.get(name) ?? 0) + count)
   }
-  return `${String(seeds)} seeds, ${virtualHours.toFixed(1)} virtual hours, ${String(sum)} faults and ${String(message)} of single messages, ${String(failures)} failed`
+  return `${seeds} seeds, ${virtualHours.toFixed(1)} virtual hours, ${sum} faults and ${message} of single messages, ${failures} failed`
 }
 
 interface ChaosLine {
@@ -73,8 +73,8 @@ export const readChaos: Reader = (line, figures) => {
   figures.operations += ok + fail + info
   const broken = (checks ?? []).filter(({ holds }) => !holds).map(({ name }) => name)
   return [
-    `${verdict}: ${String(strikes)} strikes, ${String(ok + fail + info)} operations`,
-    ...(kills === 0 ? [] : [`${String(kills)} kills`]),
+    `${verdict}: ${strikes} strikes, ${ok + fail + info} operations`,
+    ...(kills === 0 ? [] : [`${kills} kills`]),
     ...(why === undefined ? [] : [why.split('\n', 1)[0] ?? '']),
     ...(broken.length === 0 ? [] : [`broken: ${broken.join(', ')}`]),
   ].join(', ')
@@ -96,8 +96,8 @@ export const readMutant: Reader = (line, figures) => {
   }
   const caught = figures.mutants - figures.surviving.length
   const cutShort = summary?.cutShort.length ?? 0
-  const short = cutShort === 0 ? '' : `, the seeds of ${String(cutShort)} cut short`
-  return `${String(caught)} of ${String(figures.mutants)} caught${short}`
+  const short = cutShort === 0 ? '' : `, the seeds of ${cutShort} cut short`
+  return `${caught} of ${figures.mutants} caught${short}`
 }
 
 export const readSearch: Reader = (line, figures) => {
@@ -106,7 +106,7 @@ export const readSearch: Reader = (line, figures) => {
     readonly faults: number
   }
   figures.worlds += worlds
-  return `${String(worlds)} worlds, ${String(faults)} faults found`
+  return `${worlds} worlds, ${faults} faults found`
 }
 
 export const readDisks: Reader = (line, figures) => {
@@ -115,5 +115,5 @@ export const readDisks: Reader = (line, figures) => {
     readonly failures: readonly string[]
   }
   figures.diskPoints += points
-  return `${String(points)} points, ${String(failures.length)} failed`
+  return `${points} points, ${failures.length} failed`
 }

@@ -84,15 +84,15 @@ function resultOf(part: Part, ended: Ended): PartResult {
 
 async function runPart(part: Part): Promise<PartResult> {
   const { name, program, parameters, limitSeconds } = part
-  console.log(`${name} (at most ${String(limitSeconds)} s) ...`)
+  console.log(`${name} (at most ${limitSeconds} s) ...`)
   const ended = await runChild({
     ...{ program, parameters, limitSeconds, signal: interrupted.signal },
     progress: (seconds, said) => {
-      console.error(`  ${name} ${String(seconds)} s  ${said.slice(0, 140)}`)
+      console.error(`  ${name} ${seconds} s  ${said.slice(0, 140)}`)
     },
   })
   const result = resultOf(part, ended)
-  console.log(`  ${result.status} in ${String(result.seconds)} s: ${result.facts}`)
+  console.log(`  ${result.status} in ${result.seconds} s: ${result.facts}`)
   if (result.status === 'failed') {
     console.log(`  again: node dist/${result.command}`)
     for (const line of ended.said) console.log(`    ${line}`)
@@ -114,7 +114,7 @@ function commit(): string {
 
 function machine(): string {
   const gibibytes = Math.round(os.totalmem() / 1024 ** 3)
-  return `${String(os.availableParallelism())} cores, ${String(gibibytes)} GiB of memory, ${os.type()}, Node ${process.versions.node}`
+  return `${os.availableParallelism()} cores, ${gibibytes} GiB of memory, ${os.type()}, Node ${process.versions.node}`
 }
 
 function summaryOf(parts: readonly PartResult[], all: Figures): string {
@@ -122,10 +122,10 @@ function summaryOf(parts: readonly PartResult[], all: Figures): string {
   const missing = parts.filter(({ status }) => status === 'not exercised').map(({ name }) => name)
   const goals = goalsOf(all, minutes).filter(({ reached, wanted }) => reached < wanted)
   return [
-    `soak: ${String(parts.length - failed.length - missing.length)} of ${String(parts.length)} parts passed`,
-    `${String(all.seeds)} seeds, ${all.virtualHours.toFixed(1)} virtual hours, ${String(all.faults)} faults`,
-    `${String(all.nemesesPassed)} nemeses, ${String(all.operations)} operations, ${String(all.kills)} kills`,
-    `${String(all.mutants - all.surviving.length)} of ${String(all.mutants)} mutants caught, seed ${String(seed)}`,
+    `soak: ${parts.length - failed.length - missing.length} of ${parts.length} parts passed`,
+    `${all.seeds} seeds, ${all.virtualHours.toFixed(1)} virtual hours, ${all.faults} faults`,
+    `${all.nemesesPassed} nemeses, ${all.operations} operations, ${all.kills} kills`,
+    `${all.mutants - all.surviving.length} of ${all.mutants} mutants caught, seed ${seed}`,
     failed.length === 0 ? 'none failed' : `FAILED: ${failed.join(', ')}`,
     ...(missing.length === 0 ? [] : [`not exercised: ${missing.join(', ')}`]),
     ...(goals.length === 0 ? [] : [`goals missed: ${goals.map(({ what }) => what).join(', ')}`]),

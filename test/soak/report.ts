@@ -27,28 +27,28 @@ export function soakPage({ figures, parts, ...about }: SoakResult): string {
   const missed = [...sites].filter(([, count]) => count === 0).map(([name]) => name)
   const goals = goalsOf(figures, about.minutes).map(
     ({ what, reached, wanted }) =>
-      `| ${what} | ${String(reached)} | ${String(wanted)} | ${reached >= wanted ? 'yes' : 'no'} |`,
+      `| ${what} | ${reached} | ${wanted} | ${reached >= wanted ? 'yes' : 'no'} |`,
   )
   const rows = parts.map(
     ({ name, status, exit, seconds, facts }) =>
-      `| ${name} | ${status} | ${exit} | ${String(seconds)} | ${facts.replaceAll('|', '\\|')} |`,
+      `| ${name} | ${status} | ${exit} | ${seconds} | ${facts.replaceAll('|', '\\|')} |`,
   )
   return `# Soak report
 
-\`npm run soak -- --minutes ${String(about.minutes)} --seed ${String(about.seed)}\` on ${about.date}, at commit ${about.commit}, on ${about.machine}. What the parts do: docs/testing.md.
+\`npm run soak -- --minutes ${about.minutes} --seed ${about.seed}\` on ${about.date}, at commit ${about.commit}, on ${about.machine}. What the parts do: docs/testing.md.
 
 | goal for this time | reached | wanted | |
 |---|---|---|---|
 ${goals.join('\n')}
 
-${figures.virtualHours.toFixed(1)} hours of virtual time; ${String(figures.messageFaults)} messages lost, late or twice; ${String(figures.kills)} kills of real processes in ${String(figures.strikes)} strikes; ${String(figures.worlds)} worlds searched; ${String(figures.diskPoints)} points at which a disk was cut off or hurt.
+${figures.virtualHours.toFixed(1)} hours of virtual time; ${figures.messageFaults} messages lost, late or twice; ${figures.kills} kills of real processes in ${figures.strikes} strikes; ${figures.worlds} worlds searched; ${figures.diskPoints} points at which a disk was cut off or hurt.
 
 | part | verdict | exit | seconds | |
 |---|---|---|---|---|
 ${rows.join('\n')}
 
-Named rare paths of the simulation: ${String(sites.size - missed.length)} of ${String(sites.size)} were taken${missed.length === 0 ? '' : `; not: ${missed.join('; ')}`}.
+Named rare paths of the simulation: ${sites.size - missed.length} of ${sites.size} were taken${missed.length === 0 ? '' : `; not: ${missed.join('; ')}`}.
 
-Mutants: ${String(figures.mutants - surviving.length)} of ${String(figures.mutants)} were caught${surviving.length === 0 ? '' : `; not: ${surviving.join('; ')}`}.
+Mutants: ${figures.mutants - surviving.length} of ${figures.mutants} were caught${surviving.length === 0 ? '' : `; not: ${surviving.join('; ')}`}.
 `
 }

@@ -110,7 +110,7 @@ await t.test('what is foreseen is what then happens', (t) => {
       const stuck = (by: string): boolean =>
         gap?.authors === 'everybody' || gap?.authors.includes(by) === true
       for (const by of authors) {
-        t.equal(whyNot(world, by) !== null, stuck(by), `${name} of ${String(humans.length)}: ${by}`)
+        t.equal(whyNot(world, by) !== null, stuck(by), `${name} of ${humans.length}: ${by}`)
       }
       world.tick(day)
       for (const by of authors) t.equal(whyNot(world, by), null, `${name}: ${by} a day later`)

@@ -250,12 +250,11 @@ await t.test(
       const told = retold(world, all.with(index, changed))
       const isNamed =
         told.kind === 'differs' && told.index >= entryOf(index) && told.index <= lastOf(index)
-      if (!isNamed) t.fail(`${what} in leaf ${String(index)}: ${JSON.stringify(told)}`)
+      if (!isNamed) t.fail(`${what} in leaf ${index}: ${JSON.stringify(told)}`)
       const without = retold(world, all.toSpliced(index, 1))
-      if (index < all.length - 1 && without.kind !== 'differs')
-        t.fail(`without leaf ${String(index)}`)
+      if (index < all.length - 1 && without.kind !== 'differs') t.fail(`without leaf ${index}`)
     }
-    t.pass(`${String(all.length)} leaves`)
+    t.pass(`${all.length} leaves`)
     t.end()
   },
 )

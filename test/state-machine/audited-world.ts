@@ -4,7 +4,7 @@ import type { Applied, AuditFacts, Leaf, Machine } from '../../src/state-machine
 import { encodeDetached } from '../../src/signing/index.js'
 import { World, day, hour, json, minute, nodeAt, second, type WorldOptions } from './world.js'
 
-export const founders = [1, 2, 3].map((n) => nodeAt(`node-${String(n)}`, 7100 + n))
+export const founders = [1, 2, 3].map((n) => nodeAt(`node-${n}`, 7100 + n))
 export const quorum = ['bob', 'carol']
 
 /** A world that keeps what its machine made. */

@@ -19,7 +19,7 @@ function others(count: number): void {
 }
 
 const start = world.index
-const many = Array.from({ length: 150 }, (_, n) => [`/prod/wide/${String(n)}`, n] as const)
+const many = Array.from({ length: 150 }, (_, n) => [`/prod/wide/${n}`, n] as const)
 write({ ...Object.fromEntries(many), '/prod/own/gone': 1, '/prod/own/kept': 1 })
 const staged = write({ '/prod/own/staged': 1 }, { stages: plan })
 others(70)
@@ -43,7 +43,7 @@ await t.test('it gets what it would have got live', (t) => {
           }))
           .filter(({ written }) => written.length > 0)
         const got = [...world.machine.writtenSince(after, prefix, viewer)]
-        t.strictSame(got, expected, `${prefix} after ${String(after)}`)
+        t.strictSame(got, expected, `${prefix} after ${after}`)
       }
     }
   }

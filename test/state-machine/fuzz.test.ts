@@ -190,7 +190,7 @@ await t.test('so are those of the newest level, with ways back, detectors and st
   const people = [
     exampleAgent,
     ...['alice', 'bob', 'carol', 'dave'].map((id) => person(id)),
-    ...detectors.map((id, i) => person(id, { kind: 'service', node: `node-${String(i + 1)}` })),
+    ...detectors.map((id, i) => person(id, { kind: 'service', node: `node-${i + 1}` })),
   ]
   const taken = {
     bake: { for: '1h', watch: ['errors'] },

@@ -23,11 +23,9 @@ export interface HealingOptions {
 
 export class HealingWorld extends AuditedWorld {
   constructor({ voters = 3, level = 7, autopilot: document = autopilot }: HealingOptions = {}) {
-    const ids = Array.from({ length: voters }, (_, at) => `node-${String(at + 1)}`)
+    const ids = Array.from({ length: voters }, (_, at) => `node-${at + 1}`)
     const nodes = ids.map((id, at) => nodeAt(id, 7101 + at))
-    const learners = [1, 2].map((n) =>
-      nodeAt(`standby-${String(n)}`, 7200 + n, { role: 'learner' }),
-    )
+    const learners = [1, 2].map((n) => nodeAt(`standby-${n}`, 7200 + n, { role: 'learner' }))
     const detectors = [...ids, 'standby-1', 'standby-2'].map((id) =>
       person(`at-${id}`, { kind: 'service', node: id }),
     )

@@ -236,7 +236,7 @@ await t.test('proved is what helps in 4 of 5 cases, with 95 % certainty', async 
   for (let failed = 0; failed < 11; failed += 1) {
     for (let worked = 0; worked < 80; worked += 1) {
       if (isProved({ worked, failed }) === isCertain(worked, failed)) continue
-      t.fail(`${String(worked)} successes, ${String(failed)} failures`)
+      t.fail(`${worked} successes, ${failed} failures`)
     }
   }
   t.equal(isProved({ worked: 1_000_000, failed: 11 }), false, 'nobody should trust that')

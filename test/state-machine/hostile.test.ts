@@ -65,8 +65,7 @@ await t.test('one proposal cannot make the nodes judge without end', async (t) =
   const world = new World({ humans: four })
   const propose = (rules: readonly Rule[]): string =>
     outcome(world.propose({ by: 'alice', set: { '/sys/policies/x': json(policy(...rules)) } }))
-  const ids = (length: number): readonly string[] =>
-    Array.from({ length }, (_, i) => `r${String(i)}`)
+  const ids = (length: number): readonly string[] => Array.from({ length }, (_, i) => `r${i}`)
   const globs = (length: number, on: string): readonly string[] =>
     ids(length).map((id) => `${on}/${id}`)
   t.equal(propose(ids(31).map((id) => rule(id, ['/*/*/x']))), 'OPEN')
@@ -79,7 +78,7 @@ await t.test('one proposal cannot make the nodes judge without end', async (t) =
 
 await t.test('at most 32 rules bind a change', async (t) => {
   const rules = Array.from({ length: 32 }, (_, i) => ({
-    id: `r${String(i)}`,
+    id: `r${i}`,
     paths: ['/prod/a', '/prod/b'].slice(0, i === 31 ? 1 : 2),
   }))
   const world = new World({ policies: [{ name: 'many', document: policy(...rules) }] })
@@ -250,7 +249,7 @@ await t.test('a detached part has one signed size', async (t) => {
   const op = (path: string, size: number) =>
     ({ action: 'put', path, detached: { digest: part.digest, size } }) as const
   const put = (sizes: readonly number[], more: object = {}): string => {
-    const ops = sizes.map((size, i) => op(`/prod/${String(i)}`, size))
+    const ops = sizes.map((size, i) => op(`/prod/${i}`, size))
     return outcome(world.propose({ by: 'alice', ops, detached: [part.bytes], ...more }))
   }
   t.equal(put([part.size, part.size]), 'OPEN')

@@ -21,7 +21,7 @@ world.tick(minute)
 
 const hundredsOf = (folder: string, from: number, value: Json): Record<string, Json> =>
   Object.fromEntries(
-    Array.from({ length: 200 }, (_, n) => [`${folder}/key-${String(from + n)}-weight`, value]),
+    Array.from({ length: 200 }, (_, n) => [`${folder}/key-${from + n}-weight`, value]),
   )
 function carry(set: Record<string, Json>) {
   const carried = world.carry({ by: 'alice', set }, quorum)
@@ -39,7 +39,7 @@ const small = carry({ '/prod/zone/pool_min': 2, '/prod/zone/pool_max': 8 })
 const rival = world.propose({ by: 'carol', set: { '/prod/zone/pool_min': 3 } })
 for (let from = 10_000; from < 18_000; from += 200) carry(hundredsOf('/prod/flat', from, 5))
 for (let n = 0; n < 110; n++) {
-  world.propose({ by: n % 2 === 0 ? 'alice' : 'bob', set: { [`/prod/new/${String(n)}`]: n } })
+  world.propose({ by: n % 2 === 0 ? 'alice' : 'bob', set: { [`/prod/new/${n}`]: n } })
 }
 const { bytes, ...detached } = encodeDetached('x'.repeat(80_000), '11'.repeat(16))
 const ops = [{ action: 'put', path: '/prod/zone/banner', detached }] as const
@@ -57,8 +57,8 @@ const rules = (set: Record<string, Json>) => findingsOf(set).map(({ ruleId }) =>
 await t.test('each step reads a few records, and a second subject hardly any', async (t) => {
   const { machine, take } = await storedCopyOf(world)
   const first = take(machine.reads.proposedSubject(proposal({ '/prod/shop/a': 1 })))
-  t.ok(first.most <= 3, `${String(first.most)} in one step`)
-  t.ok(first.all < 8000, `${String(first.all)} of the 16,000 values and writes`)
+  t.ok(first.most <= 3, `${first.most} in one step`)
+  t.ok(first.all < 8000, `${first.all} of the 16,000 values and writes`)
   const second = take(machine.reads.proposedSubject(proposal({ '/prod/shop/b': 1 })))
   t.ok(second.all < 10, String(second.all))
 })

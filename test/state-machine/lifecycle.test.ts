@@ -336,7 +336,7 @@ await t.test('a chain of dependencies falls in one Tick, in any order of ids', a
   const schedule = { notBefore: monday + hour }
   ids.forEach((changeId, i) => {
     const dependsOn = i === 0 ? {} : { dependsOn: ids.slice(i - 1, i) }
-    const set = { [`/prod/${String(i)}`]: 1 }
+    const set = { [`/prod/${i}`]: 1 }
     world.propose({ by: 'alice', changeId, set, schedule, ...dependsOn })
   })
   for (const changeId of [...ids].reverse()) {
@@ -435,7 +435,7 @@ await t.test('an agent has a quota of open changes and of proposals a day', asyn
       by: 'agent',
       sponsor: 'alice',
       provenance,
-      set: { [`/prod/p${String(i)}`]: 1 },
+      set: { [`/prod/p${i}`]: 1 },
     })
   const ids = [1, 2, 3, 4, 5].map((i) => one(i).changeId)
   t.equal(outcome(one(6)), 'QUOTA_EXCEEDED')

@@ -178,7 +178,7 @@ await t.test('a state that is larger than a part stands beside several leaves', 
   const world = begun(2)
   for (let i = 0; i < 12; i += 1) {
     const value = String(i % 10).repeat(25_000)
-    world.carry({ by: 'alice', set: { [`/prod/${String(i)}`]: value } }, quorum)
+    world.carry({ by: 'alice', set: { [`/prod/${i}`]: value } }, quorum)
   }
   world.carry({ by: 'alice', set: { '/sys/cluster/featureLevel': 3 } }, quorum)
   const last = world.leaves.length - 1

@@ -11,7 +11,7 @@ await t.test('the smallest of exactly a majority of stamps is the new time', asy
   const world = new World({ nodes: 5 })
   const tick = (...stamps: readonly StampOf[]): string =>
     outcome(world.apply(world.tickCommand(stamps)))
-  const of = (i: number, ms: number): StampOf => ({ node: `node-${String(i)}`, ms: monday + ms })
+  const of = (i: number, ms: number): StampOf => ({ node: `node-${i}`, ms: monday + ms })
   t.equal(tick(of(1, 30), of(2, 10), of(3, 20)), 'accepted')
   t.equal(world.machine.logTime, monday + 10)
   t.equal(tick(of(1, 50), of(2, 60)), 'BODY_INVALID', 'too few')
@@ -38,7 +38,7 @@ await t.test('f liars of 2f+1 cannot push time past an honest clock', (t) => {
           const world = new World({ nodes })
           // The first f nodes lie; the leader picks whichever majority it likes.
           const stamps = chosen.map((i) => ({
-            node: `node-${String(i + 1)}`,
+            node: `node-${i + 1}`,
             ms: monday + (lies[i] ?? honest[i] ?? 0),
           }))
           world.apply(world.tickCommand(stamps))

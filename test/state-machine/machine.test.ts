@@ -23,7 +23,7 @@ import type { WorldOptions } from './world.js'
 
 const five = ['alice', 'bob', 'carol', 'dave', 'erin']
 const buildsOf = (...levels: readonly (number | null)[]) =>
-  levels.map((level, at) => ({ id: `node-${String(at + 1)}`, featureLevelMax: level }))
+  levels.map((level, at) => ({ id: `node-${at + 1}`, featureLevelMax: level }))
 const provenance = { model: 'm', promptDigest: '00', tool: 'importer' }
 
 await t.test('two keys of one person are one approval', async (t) => {
@@ -384,7 +384,7 @@ await t.test('policies and people are judged before they are in force', async (t
 })
 
 await t.test('people say from where on the audit log keeps what its leaves say', async (t) => {
-  const nodes = [1, 2, 3].map((n) => nodeAt(`node-${String(n)}`, 7100 + n))
+  const nodes = [1, 2, 3].map((n) => nodeAt(`node-${n}`, 7100 + n))
   const world = new World({ genesis: { featureLevel: 3, nodes } })
   const path = '/sys/cluster/auditFrom'
   const refused = (value: Json): string =>

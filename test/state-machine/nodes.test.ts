@@ -29,7 +29,7 @@ const atLevelTwo = (nodes = 3): World =>
 /** Level 2 asks for addresses that differ only of nodes that a change writes. */
 function spread(count: number) {
   return {
-    nodes: Array.from({ length: count }, (_, i) => nodeAt(`node-${String(i + 1)}`, 7101 + i)),
+    nodes: Array.from({ length: count }, (_, i) => nodeAt(`node-${i + 1}`, 7101 + i)),
   }
 }
 
@@ -138,10 +138,10 @@ await t.test('the voters that stay can go on alone', async (t) => {
   const propose = (world: World, set: Record<string, Json>): string =>
     outcome(world.propose({ by: 'alice', set }))
   const three = atLevelTwo()
-  const many = Object.assign(
-    {},
-    ...[4, 5, 6].map((n) => add(`node-${String(n)}`, 7100 + n)),
-  ) as Record<string, Json>
+  const many = Object.assign({}, ...[4, 5, 6].map((n) => add(`node-${n}`, 7100 + n))) as Record<
+    string,
+    Json
+  >
   t.equal(propose(three, many), 'VOTERS_UNSAFE', '3 of 6 are no majority')
   const two = { ...add('node-4', 7104), ...add('node-5', 7105) }
   t.equal(propose(three, two), 'OPEN', '3 of 5 are one')

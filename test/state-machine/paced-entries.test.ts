@@ -48,7 +48,7 @@ await t.test('a schema over many values', async (t) => {
 
 await t.test('deleting many large values, and rolling that back', async (t) => {
   const world = newWorld()
-  const paths = Array.from({ length: 24 }, (_, n) => `/prod/tables/${String(10 + n)}`)
+  const paths = Array.from({ length: 24 }, (_, n) => `/prod/tables/${10 + n}`)
   for (const [n, path] of paths.entries()) {
     const value: Json = { value: 0, rows: ['ü'.repeat(40_000), n] }
     const { bytes, ...detached } = encodeDetached(value, '11'.repeat(16))
@@ -75,7 +75,7 @@ await t.test('deleting many large values, and rolling that back', async (t) => {
 await t.test('a Tick and a change of people beside many open changes', async (t) => {
   const world = newWorld()
   for (let n = 0; n < 180; n++) {
-    world.propose({ by: n % 2 === 0 ? 'alice' : 'bob', set: { [`/prod/${String(n)}`]: n } })
+    world.propose({ by: n % 2 === 0 ? 'alice' : 'bob', set: { [`/prod/${n}`]: n } })
   }
   world.tick(minute)
   const set = { '/sys/people/dora': json(person('dora')) }

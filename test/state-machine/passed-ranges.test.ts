@@ -36,7 +36,7 @@ await t.test('the same fault and the same work as a check of each path', (t) => 
     fc.property(fc.array(round, { minLength: 10, maxLength: 20 }), (rounds) => {
       const state = new State()
       state.journal.begin()
-      for (let n = 0; n < 300; n++) write(state, `/${n % 2 === 0 ? 'a' : 'b'}/${String(n)}`, 1)
+      for (let n = 0; n < 300; n++) write(state, `/${n % 2 === 0 ? 'a' : 'b'}/${n}`, 1)
       state.journal.commit()
       const agrees = (start: string, left: number): boolean => {
         const [own, plain] = [{ left }, { left }]

@@ -73,7 +73,7 @@ class Oracle {
     const ops = this.ops.get(changeId) ?? []
     const asks = ops.some(({ path }) => path.startsWith('/prod/')) ? this.prodAsks : 2
     if (yes.length < asks) {
-      throw new Error(`${changeId} is active by ${yes.join(', ')} alone; ${String(asks)} are asked`)
+      throw new Error(`${changeId} is active by ${yes.join(', ')} alone; ${asks} are asked`)
     }
     for (const { path, value } of ops) this.take(path, value)
   }

@@ -12,7 +12,7 @@ import { textOfLog } from './record-level-1.js'
 import { World, day, hour, json, keyOf, minute, nodeAt, nodeOf } from './world.js'
 
 const quorum = ['bob', 'carol']
-const founders = [1, 2, 3].map((n) => nodeAt(`node-${String(n)}`, 7100 + n))
+const founders = [1, 2, 3].map((n) => nodeAt(`node-${n}`, 7100 + n))
 
 const put = (id: string, port: number, fields = {}): Record<string, Json> => ({
   [`/sys/nodes/${id}`]: json(nodeAt(id, port, fields)),

@@ -186,8 +186,8 @@ await t.test('one-way globs are bounded, since each activation meets them all', 
   const world = worldOf()
   const services = (from: number, count: number) => {
     const named = Array.from({ length: count }, (_, i) => {
-      const name = `s-${String(from + i)}`
-      const oneWay = Array.from({ length: 64 }, (_, k) => `/prod/${name}/**/${String(k)}`)
+      const name = `s-${from + i}`
+      const oneWay = Array.from({ length: 64 }, (_, k) => `/prod/${name}/**/${k}`)
       return [`/sys/services/${name}`, json({ name, reads: [], oneWay, calls: [] })] as const
     })
     return { by: 'alice', kind: 'policy', set: Object.fromEntries(named) } as const

@@ -30,7 +30,7 @@ function judgeAgainCold(world: World): readonly string[] {
         : machine.apply({ index, term: 1, command }, verifyStrict),
     )
     keep(one?.writes ?? [])
-    return one?.digest === other?.digest ? [] : [`entry ${String(index)}`]
+    return one?.digest === other?.digest ? [] : [`entry ${index}`]
   })
 }
 
@@ -95,7 +95,7 @@ await t.test('values are judged by the schemas of now', (t) => {
         const schedule = { notBefore: world.now + 3 * second }
         const waiting = world.propose({
           by: 'dave',
-          set: { [`/prod/${String(n)}`]: propose },
+          set: { [`/prod/${n}`]: propose },
           schedule,
         })
         open.push(waiting.changeId)

@@ -181,5 +181,5 @@ await t.test('no order of changes leaves a value that a schema refuses', async (
     }),
     { numRuns: 25 },
   )
-  t.ok(stood > 2, `${String(stood)} values stood under a schema`)
+  t.ok(stood > 2, `${stood} values stood under a schema`)
 })

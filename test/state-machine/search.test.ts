@@ -28,7 +28,7 @@ await t.test('words find titles, paths, people and ids; days find what happened 
     const set = Object.fromEntries(paths.map((path) => [`/prod/${path}`, 1]))
     return world.propose({ by, title, set, ...(changeId && { changeId }) }).changeId
   }
-  const many = Array.from({ length: 60 }, (_, n) => `regions/region-${String(n)}/weight`)
+  const many = Array.from({ length: 60 }, (_, n) => `regions/region-${n}/weight`)
   world.tick(hour)
   const pool = add('alice', 'Raise the Pool in Zürich', ['payments/pool'], 'b634'.padEnd(32, 'a'))
   world.approve('bob', pool)
@@ -71,7 +71,7 @@ await t.test('words find titles, paths, people and ids; days find what happened 
   for (const [query, expected] of rows) {
     for (const limit of [1, 10]) {
       const { ids } = everything(world.machine.reads, { ...query, limit })
-      t.strictSame(ids, expected, `${JSON.stringify(query)} by ${String(limit)}`)
+      t.strictSame(ids, expected, `${JSON.stringify(query)} by ${limit}`)
     }
   }
   t.equal(world.machine.reads.search({ limit: 4 }).next, null, 'a full last page says so')
@@ -109,14 +109,14 @@ for (const name of readdirSync('test/fixtures/logs').filter((file) =>
 }
 
 await t.test('with ten thousand changes', async (t) => {
-  const authors = Array.from({ length: 10 }, (_, n) => `author-${String(n)}`)
+  const authors = Array.from({ length: 10 }, (_, n) => `author-${n}`)
   const world = new World({
     humans: ['alice', 'bob', ...authors],
     genesis: { limits: { openChanges: 10_000, openChangesPerPerson: 1000, revisionsPerChange: 2 } },
   })
   const [oldest = '', ...others] = Array.from({ length: 10_000 }, (_, n) => {
-    const title = n === 0 ? 'The needle' : `Hay ${String(n)}`
-    const set = { [`/prod/key-${String(n)}`]: n }
+    const title = n === 0 ? 'The needle' : `Hay ${n}`
+    const set = { [`/prod/key-${n}`]: n }
     return world.propose({ by: authors[n % 10] ?? '', title, set }).changeId
   })
   const newest = others.at(-1) ?? ''

@@ -52,7 +52,7 @@ export function goingOut(
 }
 
 /** Whoever is among the first tenth of this change, and whoever is not. */
-export const units = Array.from({ length: 40 }, (_, n): Reader => ({ unit: `shop-${String(n)}` }))
+export const units = Array.from({ length: 40 }, (_, n): Reader => ({ unit: `shop-${n}` }))
 
 export const inEurope = (reader: Reader): Reader => ({
   ...reader,

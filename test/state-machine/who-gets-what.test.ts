@@ -75,7 +75,7 @@ class Follower {
     this.batches.push({ ...batch, written })
     for (const { path, modRevision, content } of written) {
       const before = this.has.get(path)?.modRevision ?? 0
-      if (modRevision <= before) throw new Error(`${path} goes back to ${String(modRevision)}`)
+      if (modRevision <= before) throw new Error(`${path} goes back to ${modRevision}`)
       if (content.kind === 'deleted') this.has.delete(path)
       else this.has.set(path, { modRevision, content })
     }

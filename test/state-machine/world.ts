@@ -160,7 +160,7 @@ export function genesisOf(options: WorldOptions = {}): Genesis {
       ...(options.policies ?? []),
     ].sort((a, b) => byCodeUnits(a.name, b.name)),
     schemas: [],
-    nodes: Array.from({ length: options.nodes ?? 3 }, (_, i) => nodeOf(`node-${String(i + 1)}`)),
+    nodes: Array.from({ length: options.nodes ?? 3 }, (_, i) => nodeOf(`node-${i + 1}`)),
     floor: { config: 2, sys: 2, lowRisk: [] },
     coolOff: '0s',
     riskTimeout: '2m',
@@ -188,7 +188,7 @@ export function nodeOf(id: string): GenesisNode {
 
 /** A node document that can stand beside the others: an address of its own. */
 export function nodeAt(id: string, port: number, fields: Partial<GenesisNode> = {}): GenesisNode {
-  return { ...nodeOf(id), address: `127.0.0.1:${String(port)}`, ...fields }
+  return { ...nodeOf(id), address: `127.0.0.1:${port}`, ...fields }
 }
 
 export type ProposeFields = Omit<Partial<ProposeBody>, 'ops'> & {

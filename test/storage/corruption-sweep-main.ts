@@ -27,13 +27,13 @@ try {
       outcomes.set(outcome, (outcomes.get(outcome) ?? 0) + 1)
       failures.push(...wrong.map((sentence) => `${kind.name}, ${name}: ${sentence}`))
     }
-    const counts = [...outcomes].map(([outcome, count]) => `${outcome} ${String(count)}`)
+    const counts = [...outcomes].map(([outcome, count]) => `${outcome} ${count}`)
     if (!values.json) console.log(`${kind.name}: ${counts.join(', ')}`)
   }
   const minority = await damagedMinority(original, Infinity)
   points += minority.points
   failures.push(...minority.failures.map((failure) => `two of five, ${failure}`))
-  if (!values.json) console.log(`two of five: ${String(minority.points)} nodes started`)
+  if (!values.json) console.log(`two of five: ${minority.points} nodes started`)
   await original.close()
 } finally {
   await rm(folder, { recursive: true, force: true })
@@ -43,9 +43,9 @@ if (values.json) console.log(JSON.stringify({ points, seconds, failures }))
 else {
   for (const failure of failures) console.log(`FAILED ${failure}`)
   console.log(
-    `${String(points)} damaged directories, ${String(kinds.length)} kinds of files hurt in ` +
-      `${String(Object.keys(hurts).length)} ways, in ${String(seconds)} s; ` +
-      (failures.length === 0 ? 'none failed' : `${String(failures.length)} FAILED`),
+    `${points} damaged directories, ${kinds.length} kinds of files hurt in ` +
+      `${Object.keys(hurts).length} ways, in ${seconds} s; ` +
+      (failures.length === 0 ? 'none failed' : `${failures.length} FAILED`),
   )
 }
 process.exitCode = failures.length === 0 && points > 0 ? 0 : 1

@@ -60,7 +60,7 @@ const apply = (index: number, term: number, ...more: readonly string[]): Step =>
     stateStore.write(
       [
         { key: 'n', value: Buffer.from(String(index)) },
-        ...more.map((key) => ({ key, value: Buffer.from(`at ${String(index)}`) })),
+        ...more.map((key) => ({ key, value: Buffer.from(`at ${index}`) })),
       ],
       { index, term, digest: 'ab'.repeat(32) },
     ),
@@ -138,7 +138,7 @@ export const lives: readonly Life[] = [
   },
   {
     name: 'votes and terms change',
-    steps: upTo(10, (at) => write({ term: at, vote: at % 3 === 0 ? null : `node-${String(at)}` })),
+    steps: upTo(10, (at) => write({ term: at, vote: at % 3 === 0 ? null : `node-${at}` })),
   },
   {
     name: 'the commit index moves alone',
@@ -180,7 +180,7 @@ export const lives: readonly Life[] = [
     name: 'state batches with their applied index',
     steps: [
       ...[begun, write({ entries: entries(1, 12, 1) }), committed(12)],
-      ...upTo(12, (at) => apply(at, 1, `row ${String(at % 4)}`)),
+      ...upTo(12, (at) => apply(at, 1, `row ${at % 4}`)),
     ],
   },
   {
@@ -194,8 +194,8 @@ export const lives: readonly Life[] = [
     name: 'sessions are replayed after a restart',
     steps: [
       ...[begun, write({ entries: entries(1, 6, 1) }), committed(6)],
-      ...upTo(3, (at) => apply(at, 1, `session/${String(at)}`)),
-      ...[clearState, ...upTo(6, (at) => apply(at, 1, `session/${String(at % 3)}`))],
+      ...upTo(3, (at) => apply(at, 1, `session/${at}`)),
+      ...[clearState, ...upTo(6, (at) => apply(at, 1, `session/${at % 3}`))],
     ],
   },
   {
@@ -244,13 +244,13 @@ export const lives: readonly Life[] = [
       ...[begun, write({ entries: entries(1, 4, 1) }), committed(3), apply(3, 1)],
       ...upTo(3, (at) => at).flatMap((at) => [
         write({
-          ...{ term: at + 1, vote: `node-${String(at)}`, commit: 2 * at + 1 },
+          ...{ term: at + 1, vote: `node-${at}`, commit: 2 * at + 1 },
           ...{ truncateAfter: 2 * at + 1, entries: entries(2 * at + 2, 2 * at + 4, at + 1) },
         }),
         snapshot(2 * at + 1, at),
         side(
           write({
-            ...{ term: at + 1, vote: `node-${String(at)}`, commit: 2 * at + 2 },
+            ...{ term: at + 1, vote: `node-${at}`, commit: 2 * at + 2 },
             ...{ purgeTo: 2 * at },
           }),
           removeBelow(2 * at + 1),

@@ -59,9 +59,9 @@ if (values.json) {
   console.log(JSON.stringify({ lives: chosen.length, points, seconds, failures }))
 } else {
   console.log(
-    `${String(points)} crash points in ${String(chosen.length)} lives, each life with ` +
-      `${String(Object.keys(cuts).length)} cuts of the power, in ${String(seconds)} s; ` +
-      (failures.length === 0 ? 'none failed' : `${String(failures.length)} FAILED`),
+    `${points} crash points in ${chosen.length} lives, each life with ` +
+      `${Object.keys(cuts).length} cuts of the power, in ${seconds} s; ` +
+      (failures.length === 0 ? 'none failed' : `${failures.length} FAILED`),
   )
 }
 process.exitCode = failures.length === 0 && points > 0 ? 0 : 1

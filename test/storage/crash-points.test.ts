@@ -31,7 +31,7 @@ for (const life of lives.filter(({ name }) => shortLives.includes(name))) {
     const folder = join(base, life.name)
     await mkdir(folder)
     const { points, failures } = await crashPointsOf(life, folder)
-    t.comment(`${String(points)} crash points`)
+    t.comment(`${points} crash points`)
     t.same(failures, [])
     t.ok(points > 100)
   })
@@ -109,11 +109,11 @@ await t.test('every point of a repair', async (t) => {
       t.equal((await repairStores(examined.report, sources)).kind, 'repaired')
       await examined.report.snapshots.close()
     } else await closeAll(examined.stores)
-    t.equal(await lastIn(directory), wholeEnd, `point ${String(point)}`)
+    t.equal(await lastIn(directory), wholeEnd, `point ${point}`)
     await rm(directory, { recursive: true })
     if (isOver) break
     points += 1
   }
-  t.comment(`${String(points)} crash points`)
+  t.comment(`${points} crash points`)
   t.ok(points > 10)
 })

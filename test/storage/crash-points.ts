@@ -43,7 +43,7 @@ export async function crashPointsOf(life: Life, folder: string): Promise<CrashPo
       await cp(empty, directory, { recursive: true })
       const { done, isOver } = await livedUntil(life, directory, point, cut(point))
       const wrong = await wrongIn(directory, states.slice(done, done + 2))
-      const where = `${life.name}, ${name}, point ${String(point)}, step ${String(done + 1)}`
+      const where = `${life.name}, ${name}, point ${point}, step ${done + 1}`
       if (wrong !== null) failures.push(`${where}: ${wrong}`)
       await rm(directory, { recursive: true })
       if (isOver) break

@@ -16,7 +16,7 @@ const entries: readonly Entry[] = [1, 2, 3, 4].map((index) => ({
   index: logIndex(index),
   term: term(index < 3 ? 1 : 2),
   kind: 'command',
-  payload: Buffer.from(`entry ${String(index)}`),
+  payload: Buffer.from(`entry ${index}`),
 }))
 
 let chain = chainStart(clusterId)

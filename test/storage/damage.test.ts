@@ -113,7 +113,7 @@ await t.test('one bit anywhere in a table', async (t) => {
     })
     if (outcome === 'refused') refused += 1
   }
-  t.ok(refused > 20, `${String(refused)} of 30 hit something that matters`)
+  t.ok(refused > 20, `${refused} of 30 hit something that matters`)
 })
 
 await t.test('a table cut or gone', async (t) => {

@@ -32,7 +32,7 @@ export async function damagedMinority(original: Original, pairsMax: number): Pro
   for (const pair of pairs.slice(0, pairsMax)) {
     const hurt = []
     for (const [at, { kind, way }] of pair.entries()) {
-      const directory = await copyOf(original.directory, `node-${String(at + 1)}`)
+      const directory = await copyOf(original.directory, `node-${at + 1}`)
       const file = await kind.find(directory)
       await way[1](file, file.slice(directory.length + 1), original.older)
       hurt.push({ directory, file, name: `${kind.name}, ${way[0]}` })

@@ -3,7 +3,7 @@ import { systemDisk, type BatchOperation } from '../../src/storage/disk.js'
 
 await t.test('a large batch is gathered in several turns, and written as one', async (t) => {
   const db = await systemDisk.openLevel(t.testdir(), { createIfMissing: true })
-  const keys = Array.from({ length: 13_000 }, (_, n) => Buffer.from(`key ${String(n)}`))
+  const keys = Array.from({ length: 13_000 }, (_, n) => Buffer.from(`key ${n}`))
   const gone = Buffer.from('gone')
   await db.put(gone, gone)
   const puts = keys.map((key): BatchOperation => ({ type: 'put', key, value: key }))

@@ -14,7 +14,7 @@ async function filled(directory: string): Promise<void> {
   const store = await openLevelStateStore(directory)
   for (let index = 1; index <= 40; index += 1) {
     const value = Buffer.alloc(1000, index)
-    const key = `table/${String(index % 7)}`
+    const key = `table/${index % 7}`
     await store.write([{ key, value }], { index, term: 1, digest })
     if (index % 5 === 0) await store.settle(index)
   }

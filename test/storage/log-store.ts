@@ -22,7 +22,7 @@ export interface LogDisk {
   open(): Promise<OpenedLog>
 }
 
-export function entry(index: number, entryTerm: number, text = `entry ${String(index)}`): Entry {
+export function entry(index: number, entryTerm: number, text = `entry ${index}`): Entry {
   return {
     index: logIndex(index),
     term: term(entryTerm),

@@ -136,12 +136,12 @@ await t.test('what was written last is gone with the power, and nothing between'
   const digest = 'ab'.repeat(32)
   for (let index = 1; index <= 100; index += 1) {
     const value = Buffer.from(String(index))
-    await cut.write([{ key: `key ${String(index)}`, value }], { index, term: 1, digest })
+    await cut.write([{ key: `key ${index}`, value }], { index, term: 1, digest })
   }
   t.equal((await cut.readApplied())?.index, 100)
   const after = await disk.open()
   const applied = (await after.readApplied())?.index ?? 0
-  t.ok(applied > 0 && applied < 100, `${String(applied)} of 100 are left`)
+  t.ok(applied > 0 && applied < 100, `${applied} of 100 are left`)
   const left = []
   for await (const [key] of after.readAll()) left.push(key)
   t.equal(left.length, applied)

@@ -15,7 +15,7 @@ function leveldb(message: string, code = 'LEVEL_IO_ERROR'): Error {
 const lock = (reason: string): Error => leveldb(`IO error: lock a/LOCK: ${reason}`, 'LEVEL_LOCKED')
 const io = (reason: string): Error => leveldb(`IO error: a/000003.log: ${reason}`)
 const unnamed = (errno: number): Error =>
-  Object.assign(new Error(`Unknown system error -${String(errno)}, open`), { errno: -errno })
+  Object.assign(new Error(`Unknown system error -${errno}, open`), { errno: -errno })
 
 await t.test('each cause has its code and its advice', (t) => {
   const rows: readonly (readonly [Error, string, string])[] = [

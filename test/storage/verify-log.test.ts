@@ -62,7 +62,7 @@ await t.test('a log that is cut while it is read is no damaged one', async (t) =
   const state = { isWriting: true }
   const writing = (async () => {
     for (let round = 0; round < 20; round += 1) {
-      const entries = [last - 1, last].map((index) => entry(index, 3, `round ${String(round)}`))
+      const entries = [last - 1, last].map((index) => entry(index, 3, `round ${round}`))
       await logStore.write(batch({ truncateAfter: last - 2, entries }))
     }
     state.isWriting = false

@@ -68,7 +68,7 @@ for (const [name, view, ready] of views) {
     for (const width of [1280, 360]) {
       await page.setViewportSize({ width, height: 900 })
       for (const colorScheme of ['light', 'dark'] as const) {
-        const where = `${name}-${String(width)}-${colorScheme}`
+        const where = `${name}-${width}-${colorScheme}`
         await page.emulateMedia({ colorScheme })
         await picture(page, where)
         t.same(await faultsOf(page), [], where)

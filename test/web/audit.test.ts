@@ -13,7 +13,7 @@ function worldWith(...values: readonly number[]): ReceiptWorld {
   const world = new ReceiptWorld()
   world.tick(minute)
   for (const value of values) {
-    world.activated({ '/prod/limit': value }, { title: `Limit ${String(value)}` })
+    world.activated({ '/prod/limit': value }, { title: `Limit ${value}` })
     world.tick(minute)
   }
   world.certify()

@@ -77,7 +77,7 @@ await t.test('Ctrl-K finds by title, path, person, id and day, by keyboard alone
   await page.keyboard.press('Control+k')
   await first(/Rotate|הגדלת/)
   const opened = new Date(world.change(old).openedAt)
-  const day = `${String(opened.getDate())} ${opened.toLocaleString('en', { month: 'short' })}`
+  const day = `${opened.getDate()} ${opened.toLocaleString('en', { month: 'short' })}`
   for (const [text, name] of [
     ['zurich', 'Move the sessions'],
     ['routing/eu', 'Spread traffic'],
@@ -138,7 +138,7 @@ await t.test('a search goes on in steps until it has found an old change', async
   const limits = { openChanges: 1000, openChangesPerPerson: 1000, revisionsPerChange: 2 }
   const world = new World({ genesis: { limits } })
   const ids = Array.from({ length: 350 }, (_, n) => {
-    return world.propose({ by: 'alice', title: `Change ${String(n)}` }).changeId
+    return world.propose({ by: 'alice', title: `Change ${n}` }).changeId
   })
   for (const n of [0, 200]) world.reject('carol', ids[n] ?? '')
   const { page, node } = await sceneOf(t, world, '/')

@@ -8,7 +8,7 @@ export async function shows(page: Page, name: string, titles: readonly string[])
   let table = page.getByRole('table', { name, exact: true })
   for (const [at, hasText] of titles.entries()) {
     const isLast = at === titles.length - 1 ? ':last-child' : ''
-    const has = page.locator(`tbody tr:nth-child(${String(at + 1)})${isLast} th a`, { hasText })
+    const has = page.locator(`tbody tr:nth-child(${at + 1})${isLast} th a`, { hasText })
     table = table.filter({ has })
   }
   await table.waitFor()
@@ -22,8 +22,8 @@ export async function looksRight(t: Test, page: Page, name: string): Promise<voi
   ] as const) {
     await page.setViewportSize({ width, height: 900 })
     await page.emulateMedia({ colorScheme })
-    await picture(page, `${name}-${String(width)}`)
+    await picture(page, `${name}-${width}`)
     const scrolled = await page.evaluate<number>('document.documentElement.scrollWidth')
-    t.same([await faultsOf(page), scrolled], [[], width], `${name} ${String(width)}`)
+    t.same([await faultsOf(page), scrolled], [[], width], `${name} ${width}`)
   }
 }

@@ -9,7 +9,7 @@ import { sceneOf } from './signing-scene.js'
 t.setTimeout(180_000)
 
 const proxy = (upstream: string, workers: number): string =>
-  [`upstream ${upstream}`, ...Array.from('abcdefghij'), `workers ${String(workers)}`].join('\n')
+  [`upstream ${upstream}`, ...Array.from('abcdefghij'), `workers ${workers}`].join('\n')
 
 const world = new AuditedWorld()
 world.tick(minute)

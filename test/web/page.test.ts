@@ -34,7 +34,7 @@ await t.test('nodes, the log, and changes with who has signed', async (t) => {
     ...{ changeId: id('b'), state: 'ACTIVE', title: 'Open a second region', activatedIndex: 77 },
     approvedBy: ['bob', 'carol'],
     rejectedBy: ['dave'],
-    paths: Array.from({ length: 9 }, (_, index) => `/regions/eu-${String(index)}`),
+    paths: Array.from({ length: 9 }, (_, index) => `/regions/eu-${index}`),
   }
   const { page, complaints } = await scene(t, { changes: [open, done] })
   await picture(page, 'wide-light')
@@ -152,7 +152,7 @@ await t.test('axe finds nothing, wide and narrow, light and dark', async (t) => 
     for (const view of ['/', '/changes', '/key', '/verify', '/nodes/node-1', '/nodes/node-2']) {
       await page.goto(new URL(`/#${view}`, page.url()).href)
       await page.locator('h1').waitFor()
-      t.strictSame(await faultsOf(page), [], `${view} ${String(width)}`)
+      t.strictSame(await faultsOf(page), [], `${view} ${width}`)
       t.equal(await page.evaluate<number>('document.documentElement.scrollWidth'), width, view)
       await picture(page, `${view.replaceAll('/', '-')}-${dark ? 'narrow-dark' : 'wide-light'}`)
     }
@@ -207,7 +207,7 @@ await t.test('a node that is silent, or cannot be read, says so', async (t) => {
 await t.test('of ten thousand changes a page is shown at a time', async (t) => {
   const changes = Array.from({ length: 10_000 }, (_, n): FakeChange => {
     const changeId = n.toString(16).padStart(32, '0')
-    return { ...open, changeId, title: `Change ${String(n)}` }
+    return { ...open, changeId, title: `Change ${n}` }
   })
   const { node, page } = await scene(t, { changes, view: '/changes' })
   const rows = page.locator('.changes tbody tr')

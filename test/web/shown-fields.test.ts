@@ -36,7 +36,7 @@ async function asCarol<W extends World>(test: Parameters<typeof sceneOf>[0], wor
 /** As the page writes it, in the time zone of this machine: `6 Jan 2026, 00:02:00`. */
 function momentText(ms: number): string {
   const [, month, day, year, time] = new Date(ms).toString().split(' ')
-  return `${String(Number(day))} ${month!} ${year!}, ${time!}`
+  return `${Number(day)} ${month!} ${year!}, ${time!}`
 }
 
 const lastSent = (world: World): Sent =>

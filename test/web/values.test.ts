@@ -43,8 +43,8 @@ async function checkLook(t: Test, page: Page, name: string): Promise<void> {
   ] as const) {
     await page.setViewportSize({ width, height: 900 })
     await page.emulateMedia({ colorScheme })
-    await picture(page, `${name}-${String(width)}`)
-    t.strictSame(await faultsOf(page), [], `${name} at ${String(width)}`)
+    await picture(page, `${name}-${width}`)
+    t.strictSame(await faultsOf(page), [], `${name} at ${width}`)
     t.equal(await page.evaluate<number>('document.documentElement.scrollWidth'), width)
   }
 }
@@ -54,7 +54,7 @@ await t.test('folders, pages, search, and the history of a value', async (t) => 
   write(
     world,
     Object.fromEntries(
-      Array.from({ length: 60 }, (_, n) => [`/prod/flags/f${String(n + 10)}`, n % 2 === 0]),
+      Array.from({ length: 60 }, (_, n) => [`/prod/flags/f${n + 10}`, n % 2 === 0]),
     ),
   )
   write(world, {
@@ -62,7 +62,7 @@ await t.test('folders, pages, search, and the history of a value', async (t) => 
     '/prod/shop/db': { host: 'db-3.internal', pool: 10, options: 'sslmode=require '.repeat(20) },
   })
   for (let n = 1; n <= 22; n++)
-    write(world, { '/prod/shop/timeout_ms': 100 * n }, `Wait ${String(100 * n)} ms`)
+    write(world, { '/prod/shop/timeout_ms': 100 * n }, `Wait ${100 * n} ms`)
   const { page, node, complaints } = await sceneOf(t, world, '/values')
   const link = (name: string) => page.getByRole('main').getByRole('link', { name, exact: true })
   await link('/prod/').click()

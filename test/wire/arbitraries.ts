@@ -29,7 +29,7 @@ export function record<T>(model: { [K in keyof T]: fc.Arbitrary<T[K]> }): fc.Arb
 
 const ids = fc
   .uniqueArray(fc.integer({ min: 1, max: 99 }), { maxLength: 5 })
-  .map((numbers) => numbers.map((number) => `node-${String(number)}`).sort())
+  .map((numbers) => numbers.map((number) => `node-${number}`).sort())
 
 export const snapshotMeta: fc.Arbitrary<SnapshotMeta> = record({
   index: fc.maxSafeNat().map(logIndex),

@@ -81,7 +81,7 @@ await t.test('a small export does not unpack to a large one', (t) => {
   const of = (attributes: number, points: number): Buffer => {
     const dataPoints = Array.from({ length: points }, () => ({ asInt: 1, timeUnixNano: '1' }))
     const resource = {
-      attributes: Array.from({ length: attributes }, (_, at) => named(`k${String(at)}`, 'v')),
+      attributes: Array.from({ length: attributes }, (_, at) => named(`k${at}`, 'v')),
     }
     const scopeMetrics = [{ metrics: [{ name: 'm', gauge: { dataPoints } }] }]
     return bytesOf({ resourceMetrics: [{ resource, scopeMetrics }] })

@@ -177,7 +177,10 @@ async function passkeyOfBob(target: Target): Promise<SoftAuthenticator> {
   const path = `/sys/keys/${keyId}`
   const alice = await stage.signerOf('alice')
   const proposal = composePropose({
-    ...{ clusterId, person: 'alice', keyId: alice.keyId, title: 'Passkey of bob' },
+    clusterId,
+    person: 'alice',
+    keyId: alice.keyId,
+    title: 'Passkey of bob',
     ops: [{ action: 'put', path, value: value as unknown as Json }],
     base: [{ path, modRevision: 0 }],
   })

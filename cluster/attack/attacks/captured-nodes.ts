@@ -162,7 +162,11 @@ async function receiptByInventedKeys(sandbox: Sandbox): Promise<string> {
   const keys = invented.map(({ person, signer }): [string, Json] => [
     `/sys/keys/${signer.keyId}`,
     {
-      ...{ keyId: signer.keyId, person, algorithm: 'ed25519', uses: ['approve'], status: 'active' },
+      keyId: signer.keyId,
+      person,
+      algorithm: 'ed25519',
+      uses: ['approve'],
+      status: 'active',
       publicKey: toBase64(signer.publicKeySpki),
       proof: envelopeToJson(ack(person, signer, notAfter).envelope),
     },

@@ -38,7 +38,9 @@ export const lowRisk: Attack = {
   stage: async (record, target) => {
     const { cast } = await target.sandbox()
     const rule = {
-      ...{ id: 'easy', paths: ['/billing/**'], propose: { groups: ['operators'] } },
+      id: 'easy',
+      paths: ['/billing/**'],
+      propose: { groups: ['operators'] },
       need: [{ count: 1, group: 'operators' }],
     }
     await record.refused('proposes one approval for another path', 'POLICY_BELOW_FLOOR', () =>

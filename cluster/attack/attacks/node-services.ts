@@ -60,8 +60,12 @@ export const falseAlarm: Attack = {
     const { cast } = sandbox
     const changeId = await cast.carry({ '/prod/baked/rate_limit': 10 })
     const alarm = {
-      ...{ trigger: 'errors', action: 'rollback', sources: ['invented'] },
-      ...{ from: 1, to: 2, leadPpm: 1_000_000 },
+      trigger: 'errors',
+      action: 'rollback',
+      sources: ['invented'],
+      from: 1,
+      to: 2,
+      leadPpm: 1_000_000,
     }
     record.deed('runs node-1, and reports errors that did not happen')
     await detect(sandbox, 'node-1', changeId, alarm)
@@ -83,7 +87,9 @@ export const falseDiagnosis: Attack = {
     const { cast, stage } = sandbox
     const autopilot = (count: number) => ({
       '/sys/cluster/autopilot': {
-        ...{ standby: [], after: '30m', safe: ['isolate'] },
+        standby: [],
+        after: '30m',
+        safe: ['isolate'],
         by: [{ count, group: 'detectors' }],
       },
     })
@@ -95,7 +101,11 @@ export const falseDiagnosis: Attack = {
     const [victim = '', helper = ''] = nodeIds.filter((id) => id !== leader)
     const accuse = (by: string, node: string) =>
       detect(sandbox, by, changeId, {
-        ...{ action: 'isolate', node, symptoms: ['slow-disk'], away: [], since: 1 },
+        action: 'isolate',
+        node,
+        symptoms: ['slow-disk'],
+        away: [],
+        since: 1,
       })
     const isolated = async () => JSON.stringify((await cast.valueAt('/sys/cluster/isolated')) ?? [])
 

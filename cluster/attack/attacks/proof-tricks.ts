@@ -8,7 +8,7 @@ interface Trick {
 }
 
 const withIndex = (proof: string, change: (index: bigint) => bigint) =>
-  proof.replace(/^index (\d+)$/m, (_, index: string) => `index ${String(change(BigInt(index)))}`)
+  proof.replace(/^index (\d+)$/m, (_, index: string) => `index ${change(BigInt(index))}`)
 
 /** What makes a careless reader see a proof where there is none. */
 const tricks: readonly Trick[] = [

@@ -18,9 +18,7 @@ export const splitView: Attack = {
     const other = inOtherWords(entries)
 
     const forged = await serveForged(keys.checkpoint(other), other, target.logUrlOf('node-1'))
-    record.deed(
-      `signs a second tree of ${String(other.length)} entries, and shows it to an auditor`,
-    )
+    record.deed(`signs a second tree of ${other.length} entries, and shows it to an auditor`)
     record.noticed(
       'countersign audit monitor',
       'LOG_CONTRADICTED',
@@ -46,14 +44,14 @@ async function askWitness(
     // The log may have grown since it was read.
     const { entries } = await target.certified(changeId, size)
     const other = inOtherWords(entries.slice(0, size))
-    const body = `old ${String(size)}\n\n${keys.checkpoint(other)}`
+    const body = `old ${size}\n\n${keys.checkpoint(other)}`
     const answer = await fetch(`${witness.url}/add-checkpoint`, { method: 'POST', body })
     // The cluster was faster.
     if (answer.status === 409) continue
     if (answer.ok) return undefined
     const says = (await answer.text()).trim()
     const evidence = [...witness.lines.slice(-1), body].join('\n\n')
-    return { code: `HTTP ${String(answer.status)}`, says, evidence }
+    return { code: `HTTP ${answer.status}`, says, evidence }
   }
 }
 

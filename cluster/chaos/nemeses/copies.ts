@@ -84,14 +84,15 @@ export const copiedFolder: Nemesis = {
     )
     await configure(directory, id, { listen: { peer, client, status }, advertise: { client } })
     const copy = new NodeProcess({
-      ...{ id, status: status ?? '' },
+      id,
+      status: status ?? '',
       config: path.join(nodeFolder(directory, id), 'node.json'),
-      logFile: path.join(arena.directory, 'logs', `${id}-copy-${String(number)}.log`),
+      logFile: path.join(arena.directory, 'logs', `${id}-copy-${number}.log`),
     })
     copy.start()
     arena.journal.note('fault', 'runs twice, from a copy of its folder', [id])
     try {
-      const sentence = `The copy of ${id} still runs after ${String(endsWithinMs / 1000)} s`
+      const sentence = `The copy of ${id} still runs after ${endsWithinMs / 1000} s`
       await mustCome(
         `${sentence}: the two take the connections from each other.`,
         endsWithinMs,
@@ -104,7 +105,7 @@ export const copiedFolder: Nemesis = {
     }
     const { code } = await copy.exited()
     if (code === null || code === 0) throw new Error(`The copy of ${id} ended without a reason.`)
-    arena.journal.note('heal', `the copy has ended with exit code ${String(code)}`, [id])
+    arena.journal.note('heal', `the copy has ended with exit code ${code}`, [id])
     await node.ready()
     await wholeChange(arena, goesOnWithinMs, 'after a copy of a node had run')
     await pause(random.between(200, 1000), signal)

@@ -60,7 +60,7 @@ export const byteFlip: Nemesis = {
     const { victim, file, size } = await choose(data, number, random)
     const saidBefore = node.log().length
     const at = await flipBit(file, victim.range(size), random)
-    const where = `${path.relative(data, file)} at ${String(at)} of ${String(size)}`
+    const where = `${path.relative(data, file)} at ${at} of ${size}`
     arena.journal.note('fault', `${victim.what}: one bit flipped in ${where}`, [id])
     await pause(random.between(200, 1000), signal)
     await arena.start(id)

@@ -35,9 +35,7 @@ export const diskFull: Nemesis = {
     const { arena, random, signal } = strike
     const ballast = ballastOf(arena.directory, smallDisk)
     arena.mayEnd(smallDisk, errorTable.DISK_FULL.exit)
-    arena.journal.note('fault', `disk full, ${String(await fill(ballast))} MiB of ballast`, [
-      smallDisk,
-    ])
+    arena.journal.note('fault', `disk full, ${await fill(ballast)} MiB of ballast`, [smallDisk])
     await pause(random.between(2000, 5000), signal)
     const { isRunning } = arena.cluster.node(smallDisk)
     await rm(ballast, { force: true })

@@ -21,7 +21,8 @@ function joinerAt({ arena }: Strike): Joiner {
   const id = arena.newId()
   const status = `${host}:${statusPort}`
   const node = new NodeProcess({
-    ...{ id, status },
+    id,
+    status,
     config: path.join(nodeFolder(arena.directory, id), 'node.json'),
     logFile: path.join(arena.directory, 'logs', `${id}.log`),
   })
@@ -54,7 +55,7 @@ async function outliveRemoval({ arena }: Strike, { node, status }: Joiner): Prom
   const terms = await Promise.all(nodes.map((member) => termOf(member.status)))
   const highest = Math.max(...terms.map((term) => term ?? 0))
   if (own === undefined || own > highest) {
-    throw new Error(`${node.id} was removed and is in term ${String(own)} of ${String(highest)}.`)
+    throw new Error(`${node.id} was removed and is in term ${String(own)} of ${highest}.`)
   }
   arena.journal.note('heal', 'ran on after its removal and disturbed nobody', [node.id])
   await node.stop()

@@ -77,7 +77,7 @@ export const slowLink: Nemesis = {
     const id = random.pick(arena.ids)
     const delayMs = Math.round(random.between(10, 200))
     const bytesPerSecond = Math.round(random.between(64, 1024)) * 1024
-    const what = `${String(delayMs)} ms and ${String(bytesPerSecond / 1024)} KiB/s on its links`
+    const what = `${delayMs} ms and ${bytesPerSecond / 1024} KiB/s on its links`
     await whileBroken(strike, what, [id], () =>
       inTurn(
         arena.ids.filter((other) => other !== id),

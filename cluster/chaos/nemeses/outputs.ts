@@ -27,7 +27,7 @@ export const logDiskFull: Nemesis = {
     if (number % 2 === 0) {
       const ballast = path.join(logsOf(arena.directory), 'ballast')
       const filledMiB = await fill(ballast)
-      arena.journal.note('fault', `disk of the logs full, ${String(filledMiB)} MiB of ballast`)
+      arena.journal.note('fault', `disk of the logs full, ${filledMiB} MiB of ballast`)
       await arena.stop(id)
       await arena.start(id)
       await node.ready()

@@ -45,7 +45,7 @@ export const heavyReaders: Nemesis = {
       for (const kind of [small, large]) {
         for (let first = 0; first < kind.count; first += kind.inChange) {
           const values = Array.from({ length: kind.inChange }, (_, at) => first + at).map(
-            (n) => [`${kind.prefix}v${String(n)}`, kind === small ? n : table(n)] as const,
+            (n) => [`${kind.prefix}v${n}`, kind === small ? n : table(n)] as const,
           )
           const { changeId = '' } = await client.propose(people.proposeNew('alice', values))
           await approve(client, people, changeId)
@@ -54,19 +54,19 @@ export const heavyReaders: Nemesis = {
     } finally {
       client.close()
     }
-    arena.journal.note('phase', `${String(small.count + large.count)} values are stored`)
+    arena.journal.note('phase', `${small.count + large.count} values are stored`)
     turns?.take()
   },
   strike: async ({ arena, random }) => {
     const node = random.pick(arena.cluster.file.nodes)
     const termBefore = await termOf(node.status)
-    arena.journal.note('fault', `${String(readers)} readers of everything`, [node.id])
+    arena.journal.note('fault', `${readers} readers of everything`, [node.id])
     await Promise.all(Array.from({ length: readers }, (_, n) => read(arena, node, n)))
     // Wall time, and so an election, also depends on what else the machine does: they are only noted.
     const { processorMs = 0, wallMs = 0 } = turns?.take() ?? {}
     const elections = ((await termOf(node.status)) ?? 0) - (termBefore ?? 0)
     const seen = `longest turn ${processorMs.toFixed(0)} ms of processor time, ${wallMs.toFixed(0)} ms in all`
-    arena.journal.note('heal', `all is read: ${seen}; ${String(elections)} elections`, [node.id])
+    arena.journal.note('heal', `all is read: ${seen}; ${elections} elections`, [node.id])
     if (processorMs >= turnMsMax) throw new Error(`A node stood still: ${seen}.`)
   },
 }
@@ -74,7 +74,7 @@ export const heavyReaders: Nemesis = {
 /** A value of 80 kB. */
 function table(seed: number): Json {
   return Array.from({ length: 2000 }, (_, n) => ({
-    host: `host-${String(seed)}-${String(n)}`,
+    host: `host-${seed}-${n}`,
     port: n,
     up: true,
   }))
@@ -111,13 +111,13 @@ async function read(
     ]
     const answer = await fetch(`http://${node.status}${routes[kind - 1] ?? ''}`)
     await answer.arrayBuffer()
-    if (!answer.ok) throw new Error(`${answer.url} answers ${String(answer.status)}.`)
+    if (!answer.ok) throw new Error(`${answer.url} answers ${answer.status}.`)
     return
   }
   const client = connect({ addresses: [node.client], ca: arena.cluster.file.ca, deadlineMs })
   try {
     const { length } = (await client.list(prefix, { local: true })).value
-    if (length !== count) throw new Error(`${prefix} lists ${String(length)} values.`)
+    if (length !== count) throw new Error(`${prefix} lists ${length} values.`)
   } finally {
     client.close()
   }

@@ -16,7 +16,7 @@ export function mountSmallDisk(
   folder: string,
   sizeMiB: number,
 ): string | undefined {
-  const options = `size=${String(sizeMiB)}m,mode=0700`
+  const options = `size=${sizeMiB}m,mode=0700`
   const why = refused('mount', ['-t', 'tmpfs', '-o', options, 'tmpfs', folder])
   if (why !== undefined) return `no tmpfs may be mounted here: ${why}`
   cleanUps.push(() => {

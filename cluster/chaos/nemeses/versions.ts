@@ -67,7 +67,7 @@ export const mixedVersion: Nemesis = {
 }
 
 const proposal = [
-  ...['propose', '--set', `${levelPath}=${String(featureLevelMax)}`],
+  ...['propose', '--set', `${levelPath}=${featureLevelMax}`],
   ...['--title', 'Raise the feature level'],
 ]
 
@@ -88,7 +88,7 @@ async function refusedToRaise(strike: Strike): Promise<void> {
 async function raise(strike: Strike): Promise<void> {
   const { arena } = strike
   await governedChange(strike, ...proposal)
-  arena.journal.note('phase', `the feature level is ${String(featureLevelMax)} from now on`)
+  arena.journal.note('phase', `the feature level is ${featureLevelMax} from now on`)
   for (const id of arena.ids) {
     await configure(arena.directory, id, { raft: raftSettings })
     await arena.stop(id)

@@ -4,6 +4,7 @@
  * back under the name under which it voted (Raft dissertation, 3.8: votes outlive restarts). And the
  * voters that stay can go on alone until the new ones have caught up.
  */
+import { definedFields } from '../../base/defined-fields.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { compareCodeUnits, decodePublicKey } from '../../signing/index.js'
 import { invalid } from '../forms/shape.js'
@@ -74,7 +75,7 @@ function checkIdentity(node: GenesisNode, { before, used }: MembershipInput): Re
       return refusal('NODE_ID_USED', `The node id ${id} was used before; ids are used once.`, {
         node: id,
         admitted: one.admittedIndex,
-        ...(one.removedIndex === undefined ? {} : { removed: one.removedIndex }),
+        ...definedFields({ removed: one.removedIndex }),
       })
     }
     if (one.incarnation === node.incarnation) {
@@ -129,11 +130,11 @@ function checkVoters({ before, after }: MembershipInput): Refusal | null {
     refusal('VOTERS_UNSAFE', `After this change ${why}.`, { voters: voters.length, most })
   if (voters.length === 0) return unsafe('no node would be a voter')
   if (voters.length > most) {
-    return unsafe(`${String(voters.length)} nodes would be voters; at most ${String(most)} may`)
+    return unsafe(`${voters.length} nodes would be voters; at most ${most} may`)
   }
   const known = voters.filter(({ id }) => before.node(id) !== undefined).length
   if (2 * known > voters.length) return null
   return unsafe(
-    `only ${String(known)} of ${String(voters.length)} voters would be nodes of today, which is no majority; add the others as learners first`,
+    `only ${known} of ${voters.length} voters would be nodes of today, which is no majority; add the others as learners first`,
   )
 }

@@ -133,7 +133,7 @@ export function checkKind(kind: ChangeKind, paths: readonly Path[], level: numbe
         {
           path,
           kind,
-          ...(found === null ? {} : { found }),
+          ...(found !== null && { found }),
         },
       )
     }

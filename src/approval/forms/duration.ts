@@ -43,7 +43,7 @@ export function durationText(ms: Ms): Duration {
   for (const unit of units) {
     const count = Math.floor(restMs / unit.ms)
     restMs -= count * unit.ms
-    if (count > 0) text += `${String(count)}${unit.letter}`
+    if (count > 0) text += `${count}${unit.letter}`
   }
   return text === '' ? '0s' : text
 }
@@ -71,8 +71,8 @@ const unitsInWords = [
 export function lengthInWords(ms: number): string {
   const length = Math.abs(ms)
   for (const [unit, size] of unitsInWords) {
-    if (length >= 2 * size) return `${String(Math.round(length / size))} ${unit}`
+    if (length >= 2 * size) return `${Math.round(length / size)} ${unit}`
   }
   const seconds = Math.round(length / 1_000)
-  return seconds === 1 ? '1 second' : `${String(seconds)} seconds`
+  return seconds === 1 ? '1 second' : `${seconds} seconds`
 }

@@ -107,9 +107,7 @@ function whyExcluded({
   return refusal('KEY_TOO_NEW', 'the key was not past its cool-off when the change was opened', {
     openedAt,
     coolOffMs,
-    ...(registeredAt === undefined
-      ? {}
-      : { registeredAt, countsFrom: later(registeredAt, coolOffMs) }),
+    ...(registeredAt !== undefined && { registeredAt, countsFrom: later(registeredAt, coolOffMs) }),
   })
 }
 

@@ -3,6 +3,7 @@
  * keywords (docs/policies.md#schemas), and its work is counted: a schema can ask for more
  * than its size and that of the value let one expect.
  */
+import { definedFields } from '../../base/defined-fields.js'
 import { canonicalText, type Json, type JsonObject } from '../../signing/index.js'
 import { isList, isObject } from '../forms/shape.js'
 import type { JsonType, NamedSchemas, ValueSchema } from '../documents/types.js'
@@ -67,7 +68,7 @@ export function validateAgainst(
       return checking.deprecated.map(({ at, value: found, replacedBy }) => ({
         place: placeText(at),
         value: found,
-        ...(replacedBy === undefined ? {} : { replacedBy }),
+        ...definedFields({ replacedBy }),
       }))
     },
   }

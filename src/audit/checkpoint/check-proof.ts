@@ -9,6 +9,7 @@
  * Federation records the findings that are not valid, and the parser's messages, in the audit log. Do not reword
  * them here: src/cli/audit/plain-reason.ts does that for people.
  */
+import { definedFields } from '../../base/defined-fields.js'
 import {
   ed25519NoteVerifier,
   fromBase64,
@@ -72,7 +73,7 @@ function checkInclusion(
     found,
   })
   const { size, root } = checkpoint
-  const place = `entry ${String(index)} of ${String(size)}`
+  const place = `entry ${index} of ${size}`
   if (index >= size) return finding('invalid', `${place}: the tree has no such entry`)
   if (leafHash === null) return finding('undecided', `${place}: cannot be checked without the leaf`)
   return isIncluded({ index, size, leafHash, path, root })
@@ -230,7 +231,7 @@ export function renderProofFile(proof: Omit<ProofFile, 'checkpoint'>): string {
   return [
     header,
     ...(extra === undefined ? [] : [`extra ${toBase64(extra)}`]),
-    `index ${String(index)}`,
+    `index ${index}`,
     ...path.map(toBase64),
     '',
     renderNote(note),
@@ -260,5 +261,5 @@ function parseHead(bytes: Uint8Array): Parsed<Pick<ProofFile, 'extra' | 'index' 
   if (lines.length > inclusionPathMax) return malformed('the proof has more than 64 hashes')
   const path = parseHashLines(lines)
   if (path === null) return malformed('a line of the proof is no hash of 32 bytes in base64')
-  return parsed({ ...(extra === undefined ? {} : { extra }), index, path })
+  return parsed({ ...definedFields({ extra }), index, path })
 }

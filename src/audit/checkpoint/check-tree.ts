@@ -101,7 +101,7 @@ export function checkTree(
   const isCovered = stated.size <= certified.size || certifiedLeaf.value.post === post
   return isCovered
     ? { kind: 'certified', size: certified.size }
-    : open(`its last ${String(stated.size - certified.size)} leaves are not cosigned yet`)
+    : open(`its last ${stated.size - certified.size} leaves are not cosigned yet`)
 }
 
 /** Refused when it is not the last one of that tree. */
@@ -109,15 +109,13 @@ function readLast(
   { size, root }: SizedRoot,
   { bytes, inclusion: path }: ProvedLeaf,
 ): Parsed<LeafFields> {
-  if (bytes.length === 0) return malformed(`the last leaf of ${String(size)} is no longer kept`)
+  if (bytes.length === 0) return malformed(`the last leaf of ${size} is no longer kept`)
   const place = { index: BigInt(size) - 1n, size: BigInt(size) }
   if (!isIncluded({ ...place, leafHash: leafHash(bytes), path, root })) {
-    return malformed(`the last leaf of ${String(size)} does not match the tree`)
+    return malformed(`the last leaf of ${size} does not match the tree`)
   }
   const leaf = decodeLeaf(bytes)
-  return leaf.kind === 'ok'
-    ? leaf
-    : malformed(`the last leaf of ${String(size)} is malformed: ${leaf.why}`)
+  return leaf.kind === 'ok' ? leaf : malformed(`the last leaf of ${size} is malformed: ${leaf.why}`)
 }
 
 /** Null when a majority of the known voters has cosigned. */
@@ -128,7 +126,7 @@ function checkSigners(note: Note, { logs, cosigners }: KnownSigners): TreeVerdic
   if (cosigned.kind === 'refused' && cosigned.by !== null) return refused(cosigned.why)
   const have = cosigned.kind === 'ok' ? cosigned.verified.length : 0
   if (have > cosigners.length / 2) return null
-  const of = `${String(have)} of the ${String(cosigners.length)} known voters have cosigned it`
+  const of = `${have} of the ${cosigners.length} known voters have cosigned it`
   // The members may be others, or fewer, today than those that are known.
   return open(of)
 }
@@ -136,8 +134,11 @@ function checkSigners(note: Note, { logs, cosigners }: KnownSigners): TreeVerdic
 function isOneLog(a: SizedRoot, b: SizedRoot, path: readonly Uint8Array[]): boolean {
   const [first, second] = a.size <= b.size ? [a, b] : [b, a]
   return isConsistent({
-    ...{ first: BigInt(first.size), second: BigInt(second.size), path },
-    ...{ firstRoot: first.root, secondRoot: second.root },
+    first: BigInt(first.size),
+    second: BigInt(second.size),
+    path,
+    firstRoot: first.root,
+    secondRoot: second.root,
   })
 }
 

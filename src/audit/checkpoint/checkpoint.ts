@@ -54,7 +54,7 @@ export function parseCheckpoint(text: string): Parsed<ParsedCheckpoint> {
 export function renderCheckpoint({ origin, size, root }: Checkpoint): string {
   if (!isOrigin(origin)) throw new RangeError('this cannot be the origin of a log')
   if (!isUint64(size) || !isHash(root)) throw new RangeError('a size is uint64, a root 32 bytes')
-  return `${origin}\n${String(size)}\n${toBase64(root)}\n`
+  return `${origin}\n${size}\n${toBase64(root)}\n`
 }
 
 /**
@@ -88,7 +88,7 @@ export function cosignatureMessage(text: string, seconds: bigint): Uint8Array {
 }
 
 function cosignedText(text: string, seconds: bigint): string {
-  return `${cosignatureHeader}\ntime ${String(seconds)}\n${text}`
+  return `${cosignatureHeader}\ntime ${seconds}\n${text}`
 }
 
 /** The 0x04 verifier key of a cosigner. Throws RangeError for a name that no note can carry. */

@@ -6,6 +6,7 @@
  * themselves. So it is read as Latin-1, where a character is a byte, and names are compared as such.
  */
 import { isRestoreName, restoreNameForm } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
 import { textBytes } from '../../base/text.js'
 import {
   decodeVerifierKey,
@@ -67,7 +68,7 @@ export function parseTrustPolicy(file: Uint8Array): Parsed<TrustPolicy> {
     const words = line.split(/[ \t]+/).filter((word) => word !== '')
     if (words[0] === undefined || words[0].startsWith('#')) continue
     const why = reader.read(words)
-    if (why !== null) return malformed(`line ${String(at + 1)}: ${why}`)
+    if (why !== null) return malformed(`line ${at + 1}: ${why}`)
   }
   return reader.end()
 }
@@ -141,7 +142,7 @@ class PolicyReader {
     const key = this.#key(vkey, logTypes)
     if (key.kind === 'refused') return key.why
     if (!isUrl(url)) return 'the word after the key is not a URL'
-    this.#logs.push({ key: key.value, ...(url === undefined ? {} : { url }) })
+    this.#logs.push({ key: key.value, ...definedFields({ url }) })
     return null
   }
 
@@ -154,7 +155,7 @@ class PolicyReader {
     const key = this.#key(vkey, witnessTypes)
     if (key.kind === 'refused') return key.why
     if (!isUrl(url)) return 'the word after the key is not a URL'
-    this.#witnesses.set(name, { key: key.value, ...(url === undefined ? {} : { url }) })
+    this.#witnesses.set(name, { key: key.value, ...definedFields({ url }) })
     return null
   }
 

@@ -103,7 +103,7 @@ export function answerSubmission(
   if (verified.kind === 'refused') return refused(403, verified.why)
   if (old > size) return refused(400, 'the old size is larger than the checkpoint')
   const latest = stored?.size ?? 0n
-  if (old !== latest) return { status: 409, body: `${String(latest)}\n`, next: null }
+  if (old !== latest) return { status: 409, body: `${latest}\n`, next: null }
   if (size === 0n && !isSameHash(root, emptyRoot())) {
     return refused(422, 'the root is not that of an empty tree')
   }
@@ -187,7 +187,7 @@ export type WitnessReply =
   | { readonly kind: 'refused'; readonly why: string }
 
 export function renderQuestion({ old, path, checkpoint }: WitnessQuestion): string {
-  return [`old ${String(old)}`, ...path.map(toBase64), '', checkpoint.note].join('\n')
+  return [`old ${old}`, ...path.map(toBase64), '', checkpoint.note].join('\n')
 }
 
 export function readReply(
@@ -213,7 +213,7 @@ export function readReply(
     case 404:
       return refusedReply('it does not know this log, or there is no witness at this address')
     default:
-      return refusedReply(`it answered HTTP ${String(status)}`)
+      return refusedReply(`it answered HTTP ${status}`)
   }
 }
 

@@ -138,8 +138,11 @@ export class TreeByProofs {
 function isOneHistory(first: SizedTree, second: SizedTree, path: readonly Uint8Array[]): boolean {
   if (first.size === second.size) return isSameHash(first.root, second.root)
   return isConsistent({
-    ...{ first: first.size, second: second.size, path },
-    ...{ firstRoot: first.root, secondRoot: second.root },
+    first: first.size,
+    second: second.size,
+    path,
+    firstRoot: first.root,
+    secondRoot: second.root,
   })
 }
 
@@ -177,5 +180,5 @@ function rootOfRange(known: RangeRoots, range: LeafRange): Uint8Array | null {
 }
 
 function nameOf({ start, end }: LeafRange): string {
-  return `${String(start)}-${String(end)}`
+  return `${start}-${end}`
 }

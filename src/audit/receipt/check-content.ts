@@ -12,6 +12,7 @@ import {
   type ProposeBody,
   type Tier,
 } from '../../approval/index.js'
+import { shortId } from '../../base/short-id.js'
 import {
   canonicalText,
   decodeDetached,
@@ -86,7 +87,7 @@ export function checkContent(
     }
     written.push({ path: op.path, modRevision: facts.index, content })
   }
-  const found = `change ${facts.changeId.slice(0, 8)}, revision ${String(facts.revision)}: "${body.title}"`
+  const found = `change ${shortId(facts.changeId)}, revision ${facts.revision}: "${body.title}"`
   return { finding: good('content', found), content: { facts, body, written } }
 }
 
@@ -249,9 +250,10 @@ export function checkRollback(
   }
   const { index, at } = rollback
   const why = isUnratified ? 'because nobody ratified it' : 'as approved in advance'
-  const found = `rolled back at revision ${String(index)}, ${why}`
+  const found = `rolled back at revision ${index}, ${why}`
   return {
-    ...{ kind: 'proven', finding: good('way-back', found) },
+    kind: 'proven',
+    finding: good('way-back', found),
     rollback: { index, at, written },
   }
 }

@@ -57,7 +57,7 @@ export function checkLineage(
   if (fault === null) {
     const { before, after } = receipt.lineage ?? emptyLineage
     const count = before.length + after.length
-    const by = count === 0 ? '' : `, by ${String(count)} approved change${count === 1 ? '' : 's'}`
+    const by = count === 0 ? '' : `, by ${count} approved change${count === 1 ? '' : 's'}`
     const found = `keys, groups and rules are proven from genesis${by}`
     return { finding: good('lineage', found), keysFrom: 'genesis' }
   }
@@ -130,7 +130,7 @@ function takeSteps(
       else takeChange(state, proposalIn(step, cluster), step, { floor, isVerified: false })
     } catch (thrown) {
       if (!(thrown instanceof Unproven)) throw thrown
-      throw new BrokenStep(`step ${String(earlier + at + 1)}: ${thrown.message}`)
+      throw new BrokenStep(`step ${earlier + at + 1}: ${thrown.message}`)
     }
   }
 }

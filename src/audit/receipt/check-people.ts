@@ -153,7 +153,10 @@ function evaluateApprovals(
         acknowledged: acknowledgedAt !== undefined && acknowledgedAt <= facts.at,
         ...(registeredAt !== undefined && { registeredAt }),
       },
-      ...{ openedAt, coolOffMs: durationMs(genesis.coolOff), authorSet, rules },
+      openedAt,
+      coolOffMs: durationMs(genesis.coolOff),
+      authorSet,
+      rules,
     })
     if (why !== null)
       return bad('signatures', `the approval of ${person} does not count: ${why.message}`)
@@ -189,7 +192,7 @@ function checkRules(
   if (rules === null || messageDigest(payloadType('rules'), text) !== facts.rulesDigest) {
     return bad('rules', 'the rules in the receipt do not match the leaf')
   }
-  const asked = checkTier({ risk: receipt.risk, ...{ facts, rules, genesis, past } })
+  const asked = checkTier({ risk: receipt.risk, facts, rules, genesis, past })
   if (asked.kind === 'wrong') return asked.finding
   const { tier } = asked
   const unknown = seatGroups(rules, tier).find((group) => past.group(group) === undefined)
@@ -199,12 +202,14 @@ function checkRules(
   const { kind, ops } = body
   const author = past.person(body.person)?.kind ?? 'agent'
   const { reached, seats, floor } = evaluateQuorum({
-    ...{ rules, tier, governed: past },
+    rules,
+    tier,
+    governed: past,
     approvers: facts.counted.map(({ person }) => person),
     floorNeed: floorOf(genesis.floor, { kind, paths: ops.map(({ path }) => path) }, author),
   })
   const filled = seats.filter(({ filledBy }) => filledBy !== undefined).length
-  const found = `${String(filled)} of ${String(seats.length)} required approvals; approvers: ${String(floor.have)}, minimum: ${String(floor.need)}${asked.found}`
+  const found = `${filled} of ${seats.length} required approvals; approvers: ${floor.have}, minimum: ${floor.need}${asked.found}`
   return reached ? good('rules', found) : bad('rules', found)
 }
 

@@ -12,6 +12,7 @@ import {
   type Op,
   type ProposeBody,
 } from '../../approval/index.js'
+import { shortId } from '../../base/short-id.js'
 import { fromHex } from '../../signing/index.js'
 import {
   isIncluded,
@@ -194,7 +195,7 @@ function checkUndoing(
     const found = 'the change was rolled back, and its rollback is not in the receipt'
     return { finding: missing('way-back', found) }
   }
-  const found = `rolled back at revision ${String(by.index)}, by change ${by.changeId.slice(0, 8)}`
+  const found = `rolled back at revision ${by.index}, by change ${shortId(by.changeId)}`
   return { finding: good('way-back', found), by }
 }
 
@@ -234,14 +235,14 @@ function checkState({ state, proof }: Receipt, origin: string): ReceiptFinding {
   const { post } = state.leaf
   const rootOfState = typeof post === 'string' ? fromHex(post) : null
   const place = {
-    ...{ index: BigInt(state.index), size, root, path: state.path },
+    index: BigInt(state.index),
+    size,
+    root,
+    path: state.path,
     leafHash: hashOfLeaf(state.leaf),
   }
   if (rootOfState === null || state.leaf['origin'] !== origin || !isIncluded(place)) {
-    return bad(
-      'state',
-      `the leaf with the state root is not entry ${String(state.index)} of the log`,
-    )
+    return bad('state', `the leaf with the state root is not entry ${state.index} of the log`)
   }
   if (BigInt(state.index) < proof.index) {
     return bad('state', 'the records are older than the activation')
@@ -249,10 +250,7 @@ function checkState({ state, proof }: Receipt, origin: string): ReceiptFinding {
   const other = new MapExtract(rootOfState, state.nodes).missingOf(state.records)
   if (other !== null) return bad('state', `this record is not in the state: ${other}`)
   const count = Object.keys(state.records).length
-  return good(
-    'state',
-    `${String(count)} records match the state after entry ${String(state.index)}`,
-  )
+  return good('state', `${count} records match the state after entry ${state.index}`)
 }
 
 function changeOf({ facts, body, written }: ProvenContent): ProvenChange {
@@ -265,8 +263,13 @@ function changeOf({ facts, body, written }: ProvenContent): ProvenChange {
 function reportOf(findings: readonly ReceiptFinding[]): ReceiptReport {
   const verdict = worstOf(findings)
   return {
-    ...{ verdict, findings, cosignatures: [] },
-    ...{ level: null, change: null, keysFrom: null, isUnwitnessed: false },
+    verdict,
+    findings,
+    cosignatures: [],
+    level: null,
+    change: null,
+    keysFrom: null,
+    isUnwitnessed: false,
   }
 }
 
@@ -302,8 +305,14 @@ export function checkReceiptFile(
       return { ...report, isUnwitnessed: true, promised: null, stood: [] }
     }
     return {
-      ...{ verdict, findings, cosignatures: [], change: null, promised: null, stood },
-      ...{ isUnwitnessed: false, level: verdict === 'valid' ? 'certified' : null },
+      verdict,
+      findings,
+      cosignatures: [],
+      change: null,
+      promised: null,
+      stood,
+      isUnwitnessed: false,
+      level: verdict === 'valid' ? 'certified' : null,
       keysFrom: verdict === 'valid' ? 'restore' : null,
     }
   }
@@ -314,16 +323,14 @@ export function checkReceiptFile(
       : [...ofPromise, missing('cosignatures', 'one node has promised it, but it is not certified')]
   const verdict = worstOf(findings)
   return {
-    ...{
-      verdict,
-      findings,
-      cosignatures: [],
-      change: null,
-      keysFrom: null,
-      promised,
-      stood: [],
-      isUnwitnessed: false,
-    },
+    verdict,
+    findings,
+    cosignatures: [],
+    change: null,
+    keysFrom: null,
+    promised,
+    stood: [],
+    isUnwitnessed: false,
     level: verdict === 'valid' ? 'promised' : null,
   }
 }
@@ -359,7 +366,7 @@ function followMembers(
     const policy = policyOfNodes(origin, before)
     const stopped = (verdict: 'invalid' | 'undecided', found: string): HandedOver => ({
       policy,
-      findings: [{ step: 'members', verdict, found: `step ${String(at + 1)}: ${found}` }],
+      findings: [{ step: 'members', verdict, found: `step ${at + 1}: ${found}` }],
     })
     const { content, finding } = checkContent(step, cluster)
     if (content === null) return stopped('invalid', finding.found)

@@ -48,7 +48,9 @@ export function excerptOf(
       state.nodes.filter((other) => other !== node),
     ).holds(key, hash)
   return {
-    ...{ leaf, proof, revision },
+    leaf,
+    proof,
+    revision,
     approvals: approvals.filter(keep),
     state: { ...state, records: { [key]: record }, nodes: state.nodes.filter(isOnTheWay) },
   }

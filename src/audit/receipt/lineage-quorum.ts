@@ -59,7 +59,11 @@ export function proveApproved(
   const rules = rulesOf(body, governed)
   // Nodes hold the keys of their detectors. As the author, one of those would spare them a person.
   const refused = checkAuthor({
-    ...{ rules, paths, author, governed, isProven: body.origin !== undefined },
+    rules,
+    paths,
+    author,
+    governed,
+    isProven: body.origin !== undefined,
     ...(body.sponsor !== undefined && { sponsor: body.sponsor }),
   })
   if (refused !== null) throw new Unproven(refused.message)
@@ -141,10 +145,14 @@ function decisionIn(
   }
   const key = governed.key(envelope.keyId)
   const why = whyNotCounted({
-    ...{ named, current: named, rules, authorSet: authorsOf(body, governed) },
+    named,
+    current: named,
+    rules,
+    authorSet: authorsOf(body, governed),
     person: governed.person(person),
     key: key && { key, acknowledged: true, registeredAt: 0 },
-    ...{ openedAt: 0, coolOffMs: 0 },
+    openedAt: 0,
+    coolOffMs: 0,
   })
   if (why !== null) throw new Unproven(why.message)
   if (seatGroups(rules, 'high').some((group) => isMember(governed, group, person))) return named

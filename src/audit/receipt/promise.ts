@@ -79,7 +79,7 @@ export function checkPromise(file: NodePromise, trust: Trust): PromiseReport {
   const key = decodePublicKey(node.nodeKey)
   const isSigned = key.kind === 'ok' && verifyEnvelope(promise, key.publicKey)
   if (!isSigned) return failed(bad('promise', `${place.node} has not signed it`))
-  const found = `${place.node} promises it as entry ${String(place.leaf)} of the log`
+  const found = `${place.node} promises it as entry ${place.leaf} of the log`
   return { findings: [founded.finding, good('promise', found)], place }
 }
 

@@ -34,7 +34,10 @@ interface StoodReport {
 
 export function renderStood({ genesis, epoch, records, nodes }: StoodFile): string {
   return spaced({
-    ...{ format: stoodFormat, genesis, records, nodes: nodes.map(toBase64) },
+    format: stoodFormat,
+    genesis,
+    records,
+    nodes: nodes.map(toBase64),
     ...(epoch && { epoch }),
   })
 }

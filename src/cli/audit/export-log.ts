@@ -63,7 +63,7 @@ export async function* exportedLeaves(
         const why =
           decoded.kind === 'refused' ? plainReason(decoded.why) : 'its time is out of range'
         throw badInput(
-          `Entry ${String(index)} of ${shortOrigin(origin)} is not a Countersign leaf: ${why}.`,
+          `Entry ${index} of ${shortOrigin(origin)} is not a Countersign leaf: ${why}.`,
         )
       }
       const fields = decoded.value
@@ -152,7 +152,7 @@ export async function checkExport(
       if (text === '') continue
       const checked = checkJsonLine(text, last)
       if (checked.kind === 'wrong')
-        throw altered(file, `line ${String(number)}: ${plainReason(checked.why)}`)
+        throw altered(file, `line ${number}: ${plainReason(checked.why)}`)
       last = checked.line
       first ??= last
       if (number % linesPerReport === 0) onChecked(number)

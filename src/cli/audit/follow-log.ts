@@ -16,6 +16,7 @@ import {
   type TrustPolicy,
 } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
 import { renderNote, sha256Hex, toHex, type Parsed } from '../../signing/index.js'
 import type { LogMirror, SignedCheckpoint, TileStore } from '../../storage/index.js'
 import { accepted, checkpointIn } from './checkpoint.js'
@@ -125,7 +126,7 @@ async function compare(options: FollowOptions, seen: SignedCheckpoint): Promise<
     kind: 'split-view',
     before: held,
     seen,
-    found: `the first ${String(size)} entries of the mirror do not match the signed root`,
+    found: `the first ${size} entries of the mirror do not match the signed root`,
   })
 }
 
@@ -176,12 +177,12 @@ async function fill(
     await store.appendHashes(Array.from({ length: tileWidthMax }, (_, at) => hashIn(tile, at)))
   }
   for await (const { tile, bundle } of bundlesAhead(options, store.head.size, size, isFresh)) {
-    if (bundle.kind === 'refused') return entriesOf(`bundle ${String(tile.index)}: ${bundle.why}`)
+    if (bundle.kind === 'refused') return entriesOf(`bundle ${tile.index}: ${bundle.why}`)
     const known = store.lastEntries
     const other = known.findIndex((entry, at) => !isSameBytes(entry, bundle.value[at]))
     if (other >= 0) {
       const index = tile.index * BigInt(tileWidthMax) + BigInt(other)
-      return entriesOf(`entry ${String(index)} has changed`)
+      return entriesOf(`entry ${index} has changed`)
     }
     const fresh = bundle.value.slice(known.length)
     await options.mirror.keepParts(await fetchParts(options.client, fresh))
@@ -196,7 +197,7 @@ async function fill(
   }
   if (!isSameHash(store.head.root, root)) {
     return entriesOf(
-      `the entries do not match the signed root (they hash to ${toHex(store.head.root).slice(0, 8)})`,
+      `the entries do not match the signed root (they hash to ${shortId(toHex(store.head.root))})`,
     )
   }
   if (doesPendingFit || pending === null) return null

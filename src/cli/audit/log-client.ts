@@ -12,6 +12,7 @@ import {
   tileWidthMax,
   type Tile,
 } from '../../audit/index.js'
+import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { version } from '../../base/version.js'
 import { withTimeout } from '../../base/with-timeout.js'
@@ -112,7 +113,7 @@ export class LogClient {
     const { entriesFrom } = answer
     if ((tile.index + 1n) * BigInt(tileWidthMax) <= entriesFrom) {
       const message =
-        `${this.#options.url} no longer keeps the leaves before ${String(entriesFrom)} ` +
+        `${this.#options.url} no longer keeps the leaves before ${entriesFrom} ` +
         '(/sys/cluster/auditFrom). Use a mirror that was made before they were removed.'
       throw new CountersignError('UNKNOWN_TILE', message, { details: { url: where, entriesFrom } })
     }
@@ -148,7 +149,7 @@ export class LogClient {
       signal,
       headers: {
         'user-agent': `countersign/${version()}`,
-        ...(isFresh ? { 'cache-control': 'no-cache' } : {}),
+        ...(isFresh && { 'cache-control': 'no-cache' }),
       },
     })
     if (response.status === 404 || response.status === 410) {
@@ -224,7 +225,7 @@ function failureOf(where: string, thrown: unknown): CountersignError {
 function unavailable(where: string, why: string, cause?: unknown): CountersignError {
   return new CountersignError('LOG_UNAVAILABLE', `${where}: ${why}.`, {
     details: { url: where },
-    ...(cause === undefined ? {} : { cause }),
+    ...definedFields({ cause }),
   })
 }
 

@@ -79,7 +79,7 @@ async function replayUpTo(
 
 function failure({ index, why, ...values }: Difference): CountersignError {
   const details = { index, why, ...values }
-  return new CountersignError('REPLAY_DIFFERS', `Leaf ${String(index)}: ${plainReason(why)}.`, {
+  return new CountersignError('REPLAY_DIFFERS', `Leaf ${index}: ${plainReason(why)}.`, {
     details,
   })
 }
@@ -110,10 +110,7 @@ export async function proveState(
   const map = machine?.proveRecord(entryKey(path)) ?? null
   if (machine === null || map === null || unjudged !== null) {
     const why = unjudged?.why ?? 'the replay has no state at that point'
-    throw new CountersignError(
-      'REPLAY_UNDECIDED',
-      `Leaf ${String(index)} could not be verified: ${why}.`,
-    )
+    throw new CountersignError('REPLAY_UNDECIDED', `Leaf ${index} could not be verified: ${why}.`)
   }
   const record = recordOf(machine.reads.get(path, 'tree'))
   const { path: way } = await inclusionIn(mirror, index, mirror.checkpoint.size)

@@ -55,7 +55,7 @@ export function provenStateLine({ path, record }: StateProof): string {
   if (record === null) return `  ${escapeLine(path)}  did not exist`
   const { content, modRevision } = record
   const value = content.kind === 'sealed' ? '(sealed)' : JSON.stringify(content.value)
-  return `  ${escapeLine(path)} = ${escapeJson(value)}  (since revision ${String(modRevision)})`
+  return `  ${escapeLine(path)} = ${escapeJson(value)}  (since revision ${modRevision})`
 }
 
 /**
@@ -87,7 +87,7 @@ export function checkDivergence(bytes: Uint8Array, genesisBytes: Uint8Array): Di
   const say = (step: 'cluster' | 'node', verdict: Verdict, found: string): void => {
     findings.push({ step, verdict, found })
   }
-  const of = `${String(theirs.signers)} of ${String(verifiers.size)} founding nodes`
+  const of = `${theirs.signers} of ${verifiers.size} founding nodes`
   const size = String(theirs.checkpoint.size)
   if (theirs.why !== null) say('cluster', 'invalid', theirs.why)
   else if (2 * theirs.signers <= verifiers.size) say('cluster', 'undecided', `signed by ${of}`)

@@ -2,6 +2,7 @@
 import path from 'node:path'
 import { Option, type Command } from 'commander'
 import type { ProposeBody } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
 import type { ProposedOp } from '../../client/index.js'
 import { withoutLastBreak } from '../../base/text.js'
 import { sha256Hex, type Json } from '../../signing/index.js'
@@ -175,11 +176,10 @@ async function fromOptions(
       ? options.reason
       : await readTextFile(session.resolve(options.reasonFile))
   const provenance = {
-    ...(options.model === undefined ? {} : { model: options.model }),
-    ...(options.tool === undefined ? {} : { tool: options.tool }),
-    ...(options.promptFile === undefined
-      ? {}
-      : { promptDigest: await digestOfFile(session.resolve(options.promptFile)) }),
+    ...definedFields(options, ['model', 'tool']),
+    ...(options.promptFile !== undefined && {
+      promptDigest: await digestOfFile(session.resolve(options.promptFile)),
+    }),
   }
   const deployment = await deploymentOf(options, session)
   const notBefore =
@@ -187,20 +187,18 @@ async function fromOptions(
   if (notBefore !== undefined) session.output.note(`Not before ${momentText(notBefore)}.`, '')
   return {
     ops,
-    ...(options.title === undefined ? {} : { title: options.title }),
-    ...(reason === undefined ? {} : { reason }),
+    ...definedFields({ title: options.title, reason }),
     asserts: (options.assert ?? []).map(parseAssert),
     dependsOn: options.dependsOn ?? [],
-    ...(deployment === undefined ? {} : { deployment }),
-    ...(notBefore === undefined ? {} : { notBefore }),
-    ...(options.stage === undefined ? {} : { stages: options.stage.map(parseStage) }),
-    ...(options.manual === true ? { activate: 'manual' as const } : {}),
-    ...(options.open === undefined ? {} : { open: parseDurationText(options.open) }),
-    ...(options.use === undefined ? {} : { use: parseDurationText(options.use) }),
-    ...(options.emergency === true ? { emergency: true } : {}),
+    ...definedFields({ deployment, notBefore }),
+    ...(options.stage !== undefined && { stages: options.stage.map(parseStage) }),
+    ...(options.manual === true && { activate: 'manual' as const }),
+    ...(options.open !== undefined && { open: parseDurationText(options.open) }),
+    ...(options.use !== undefined && { use: parseDurationText(options.use) }),
+    ...(options.emergency === true && { emergency: true }),
     ...rollbackOf(options),
-    ...(options.sponsor === undefined ? {} : { sponsor: options.sponsor }),
-    ...(Object.keys(provenance).length === 0 ? {} : { provenance }),
+    ...definedFields({ sponsor: options.sponsor }),
+    ...(Object.keys(provenance).length !== 0 && { provenance }),
   }
 }
 
@@ -311,9 +309,9 @@ export function decodeChange(document: Json, nowMs: number): ChangeRequest {
     ...fields.givenTexts(['title', 'reason', 'open', 'use', 'sponsor']),
     asserts: assertsOf(fields.any('asserts')),
     dependsOn: fields.texts('dependsOn'),
-    ...(notBefore === undefined ? {} : { notBefore: parseMomentInFile(notBefore, nowMs) }),
-    ...(stages.length === 0 ? {} : { stages: stages.map(parseStage) }),
-    ...(activate === undefined ? {} : { activate }),
+    ...(notBefore !== undefined && { notBefore: parseMomentInFile(notBefore, nowMs) }),
+    ...(stages.length !== 0 && { stages: stages.map(parseStage) }),
+    ...definedFields({ activate }),
     ...rollbackIn(fields.any('rollback')),
     ...provenanceOf(fields.any('provenance')),
   }

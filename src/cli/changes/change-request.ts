@@ -15,6 +15,6 @@ export function mergeRequests(first: ChangeRequest, second: ChangeRequest): Chan
     ops: [...first.ops, ...second.ops],
     asserts: [...first.asserts, ...second.asserts],
     dependsOn: [...first.dependsOn, ...second.dependsOn],
-    ...(Object.keys(provenance).length === 0 ? {} : { provenance }),
+    ...(Object.keys(provenance).length !== 0 && { provenance }),
   }
 }

@@ -1,5 +1,6 @@
 /** From the options of a command to a proposal that is ready to be signed, and the sheet that shows it. */
 import type { ProposeBody } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
 import {
   composeProposal,
   messageLifeMs,
@@ -55,10 +56,14 @@ export async function composeChange(
   refusePassed(request, message.body.notAfter - messageLifeMs)
   const { reason, deployment } = request
   const reviewed: Reviewed = {
-    ...{ body: message.body, contentDigest: message.digest, diff, rollbackDiff, missing: [] },
+    body: message.body,
+    contentDigest: message.digest,
+    diff,
+    rollbackDiff,
+    missing: [],
     writers,
-    ...(reason === undefined ? {} : { rationale: reason }),
-    ...(deployment?.risk === undefined ? {} : { deploymentRisk: deployment.risk }),
+    ...definedFields({ rationale: reason }),
+    ...(deployment?.risk !== undefined && { deploymentRisk: deployment.risk }),
   }
   return { message, reviewed }
 }

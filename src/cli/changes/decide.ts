@@ -6,6 +6,7 @@
 import type { Command } from 'commander'
 import { isOfDrill } from '../../approval/index.js'
 import { CountersignError, errorTable } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
 import {
   composeAction,
   composeDecision,
@@ -191,9 +192,7 @@ function rejectionText({ rules, explanation }: ChangeView, person: string): stri
   const vetoes = rules.flatMap(({ rule }) => rule.veto ?? [])
   if (vetoes.length === 0)
     return 'Recorded. This policy has no veto, so others can still approve it.'
-  const needs = new Set(
-    vetoes.map(({ count, group }) => `${String(count)} from ${escapeLine(group)}`),
-  )
+  const needs = new Set(vetoes.map(({ count, group }) => `${count} from ${escapeLine(group)}`))
   return `Recorded. Others can still approve it. Rejections needed for a veto: ${[...needs].join(' or ')}.`
 }
 
@@ -267,15 +266,15 @@ async function checkAll(decider: Decider, changes: readonly OpenChange[]): Promi
   if (first === undefined) return
   if (changes.length === 1) throw first.error
   const rest = checked.flatMap(({ found: { change }, error }) =>
-    error === null ? [change.changeId.slice(0, 8)] : [],
+    error === null ? [shortId(change.changeId)] : [],
   )
   throw new CountersignError(
     first.error.code,
     [
-      `Nothing was signed: you cannot ${word} ${String(refused.length)} of these ${String(changes.length)} changes.`,
+      `Nothing was signed: you cannot ${word} ${refused.length} of these ${changes.length} changes.`,
       ...refused.map(
         ({ found: { change }, error }) =>
-          `  ${change.changeId.slice(0, 8)} "${escapeLine(change.title)}": ${plainWords(error.message)}`,
+          `  ${shortId(change.changeId)} "${escapeLine(change.title)}": ${plainWords(error.message)}`,
       ),
     ].join('\n'),
     {

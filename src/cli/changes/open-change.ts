@@ -1,6 +1,8 @@
 /** A change as its signed bytes say, together with the verified old values. Every decision starts from this. */
 import type { ProposeBody } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
 import {
   diffOps,
   diffWayBack,
@@ -62,11 +64,11 @@ export async function openChange(
   const read = { local: options.local === true }
   const { value: change, revision } = await client.getChange(changeId, {
     ...read,
-    ...(options.asker === undefined ? {} : { asker: options.asker }),
+    ...definedFields({ asker: options.asker }),
   })
   const opened = openRevision(change, {
     clusterId,
-    ...(options.revision === undefined ? {} : { revision: options.revision }),
+    ...definedFields({ revision: options.revision }),
   })
   const { body } = opened
   const current = await readCurrent(
@@ -92,7 +94,7 @@ export async function openChange(
       rollbackDiff: diffWayBack(opened),
       missing: opened.missing,
       ...(await targetOf(client, body, read)),
-      ...(opened.rationale === undefined ? {} : { rationale: opened.rationale }),
+      ...definedFields({ rationale: opened.rationale }),
     },
     moved: body.base.flatMap(({ path, modRevision }) =>
       !isOpen || now.get(path) === modRevision ? [] : [path],
@@ -160,7 +162,7 @@ function onlyOne(given: string, found: readonly string[]): string {
     })
   }
   throw usage(
-    `${String(found.length)} change ids begin with ${given}.`,
+    `${found.length} change ids begin with ${given}.`,
     `Give more digits: ${found
       .slice(0, 5)
       .map((id) => id.slice(0, 12))
@@ -186,7 +188,7 @@ export function checkCodes(found: readonly OpenChange[], codes: readonly string[
 
 function mismatch(found: OpenChange, codes: readonly string[]): CountersignError {
   const { change, opened } = found
-  const id = change.changeId.slice(0, 8)
+  const id = shortId(change.changeId)
   const actual = shortCode(opened.contentDigest)
   const read = change.revisions.find(({ contentDigest }) =>
     codes.some((code) => isCodeOf(code, contentDigest)),

@@ -1,4 +1,6 @@
+import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
 import type { CountersignClient, SubmitResult } from '../../client/index.js'
 import { movedSince, plainWords } from '../../client/review/index.js'
 import { shortCode } from '../../signing/index.js'
@@ -36,7 +38,7 @@ export async function reportSubmitted(
     () => [
       `change ${result.changeId ?? ''}  ${
         result.state === undefined ? '' : stateText(result.state, output.style)
-      }${result.activatedAt === undefined ? '' : `  at revision ${String(result.activatedAt)}`}${
+      }${result.activatedAt === undefined ? '' : `  at revision ${result.activatedAt}`}${
         result.repeated ? '  (already sent; this is the original result)' : ''
       }`,
       ...(more.lines ?? []),
@@ -61,7 +63,7 @@ function submittedJson(result: SubmitResult, contentDigest: string): object {
     contentDigest,
     shortCode: shortCode(contentDigest),
     index: result.index,
-    ...(result.activatedAt === undefined ? {} : { activatedAt: result.activatedAt }),
+    ...definedFields({ activatedAt: result.activatedAt }),
     repeated: result.repeated,
     requestId: result.requestId ?? '',
   }
@@ -102,7 +104,7 @@ export function reportDecisions({ output }: Session, outcomes: readonly Outcome[
   }
   // With --json there is one line, and it is that of the failure.
   if (!output.json) output.result({}, () => lines)
-  const count = `${String(failed.length)} of ${String(outcomes.length)}`
+  const count = `${failed.length} of ${outcomes.length}`
   const reasons = failed.map(
     ({ found, error }) => `  ${nameOf(found)}: ${plainWords(error.message)} (${error.code})`,
   )
@@ -113,20 +115,20 @@ export function reportDecisions({ output }: Session, outcomes: readonly Outcome[
       cause: first.error,
       details: {
         changes,
-        next: `See why it failed: countersign show ${first.found.change.changeId.slice(0, 8)}`,
+        next: `See why it failed: countersign show ${shortId(first.found.change.changeId)}`,
       },
     },
   )
 
   function outcomeLine(found: OpenChange, result: SubmitResult): string {
     const state = result.state === undefined ? '' : stateText(result.state, output.style)
-    const at = result.activatedAt === undefined ? '' : `  at revision ${String(result.activatedAt)}`
+    const at = result.activatedAt === undefined ? '' : `  at revision ${result.activatedAt}`
     return `change ${found.change.changeId}  ${state}${at}  ${escapeLine(found.change.title)}`
   }
 }
 
 function nameOf({ change }: OpenChange): string {
-  return `${change.changeId.slice(0, 8)} "${escapeLine(change.title)}"`
+  return `${shortId(change.changeId)} "${escapeLine(change.title)}"`
 }
 
 function outcomeJson({ found, result }: Outcome): object {
@@ -162,7 +164,7 @@ export async function explainRefused(
   const moves = movedSince(shown, now, word, timeText)
   if (moves.length === 0) return error
   const { changeId } = shown.change
-  const next = `Your signature does not count. Read it again: countersign show ${changeId.slice(0, 8)}`
+  const next = `Your signature does not count. Read it again: countersign show ${shortId(changeId)}`
   return new CountersignError(error.code, moves.map(({ text }) => text).join('\n'), {
     cause: error,
     details: { ...error.details, changeId, next },
@@ -184,7 +186,7 @@ export function explainClosed(
     cause: error,
     details: {
       ...details,
-      ...(activatedIndex === undefined ? {} : { activatedIndex }),
+      ...definedFields({ activatedIndex }),
       next: nextStep(found, word),
     },
   })
@@ -192,11 +194,11 @@ export function explainClosed(
 
 function nextStep(found: OpenChange, word: DecisionWord): string {
   const { changeId, state, activatedIndex } = found.change
-  const id = changeId.slice(0, 8)
+  const id = shortId(changeId)
   if (activatedIndex === undefined || state === 'ROLLED_BACK') {
     return `${staleText(found) ?? ''} ${proposeAgainText(found.change)}`.trim()
   }
-  const since = `It has been active since revision ${String(activatedIndex)}.`
+  const since = `It has been active since revision ${activatedIndex}.`
   return word === 'approve' || word === 'activate'
     ? `${since} There is nothing left to do.`
     : `${since} To undo it: countersign rollback ${id}`
@@ -204,7 +206,7 @@ function nextStep(found: OpenChange, word: DecisionWord): string {
 
 /** The nodes would say so too; here nobody signs in vain, and the error says who can roll back. */
 export function refuseRollback({ changeId, state, wayBack }: ChangeView, person: string): void {
-  const id = changeId.slice(0, 8)
+  const id = shortId(changeId)
   if (wayBack?.state !== 'open') {
     if (state !== 'ACTIVE') return
     throw new CountersignError(

@@ -5,6 +5,7 @@
  */
 import type { PathRevision, ProposeBody } from '../../approval/index.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
 import {
   signAsync,
   type CountersignClient,
@@ -138,9 +139,7 @@ async function movedLines(
     const was = shown.reviewed.diff.find((item) => item.path === path)?.before
     const who = last === undefined || last.author === '' ? 'Somebody' : escapeLine(last.author)
     const change =
-      last === undefined
-        ? ''
-        : `, in change ${last.changeId.slice(0, 8)} "${escapeLine(last.title)}"`
+      last === undefined ? '' : `, in change ${shortId(last.changeId)} "${escapeLine(last.title)}"`
     return `${who} changed ${escapeLine(path)} while you were reading${valuesText(was, last?.content)}${change}`
   })
   return [...revisedLines(shown.previous, now.previous), ...(await Promise.all(written))]

@@ -25,7 +25,7 @@ export function requestersOf({ environment }: Session, given?: readonly string[]
   const accounts = readAccounts([...(given ?? []), ...ofJob])
   if (accounts.length <= limits.requestersMax) return accounts
   throw usage(
-    `A change names at most ${String(limits.requestersMax)} accounts that asked for it: ${accounts.join(', ')}.`,
+    `A change names at most ${limits.requestersMax} accounts that asked for it: ${accounts.join(', ')}.`,
     'Give --requested-by less often.',
   )
 }
@@ -53,7 +53,7 @@ export async function lookUpRequesters(
   const { genesis } = await session.cluster()
   // The level never falls, so a node cannot talk it below that of genesis.
   if (genesis.featureLevel < levelOfSafeguards && (await readLevel(client)) < levelOfSafeguards) {
-    const caveat = `Requested by ${accounts.join(', ')}. Below feature level ${String(levelOfSafeguards)}, that person can approve this change.`
+    const caveat = `Requested by ${accounts.join(', ')}. Below feature level ${levelOfSafeguards}, that person can approve this change.`
     return { ...nobody, caveats: [caveat] }
   }
   const { governed } = await readGovernance(client, genesis)
@@ -71,6 +71,7 @@ export function explainUnsatisfiable(thrown: unknown, { people }: Requesters): C
   const next =
     'Have the sponsor, or somebody who is no approver, start the job. Or add an approver: `countersign person add`.'
   return new CountersignError(error.code, message, {
-    ...{ cause: error, details: { ...error.details, next } },
+    cause: error,
+    details: { ...error.details, next },
   })
 }

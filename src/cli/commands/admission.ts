@@ -68,7 +68,10 @@ async function serve(session: Session, options: Options): Promise<void> {
     const { startAdmission, admissionLimits } = await import('../../admission/index.js')
     const admission = await startAdmission({
       ...(await copyOptionsOf(session, options, 'admission')),
-      ...{ name, listen, http, tls },
+      name,
+      listen,
+      http,
+      tls,
       ...(clientCa !== undefined && { clientCa: await readCa(session, clientCa) }),
       elapsedMs: () => performance.now(),
       log(event) {

@@ -46,7 +46,7 @@ export function define(command: Command, open: OpenSession): void {
       const begun = await readConfiguration(reading, memory.configuration)
       const { configuration, outage } = begun
       if (outage !== null) {
-        const since = `revision ${String(configuration.revision)}`
+        const since = `revision ${configuration.revision}`
         output.warn(
           `Cannot get verified values from the cluster. Using the last ones, from ${since}. (${outage.code})`,
         )
@@ -176,8 +176,8 @@ async function undo(memory: Memory, output: Output): Promise<void> {
 function sayPlaced(output: Output, { revision }: Configuration, files: readonly string[]): void {
   output.result({ event: 'placed', revision, files }, () =>
     files.length === 0
-      ? [`up to date with revision ${String(revision)}`]
-      : files.map((file) => `wrote ${escapeLine(file)} (revision ${String(revision)})`),
+      ? [`up to date with revision ${revision}`]
+      : files.map((file) => `wrote ${escapeLine(file)} (revision ${revision})`),
   )
 }
 

@@ -60,19 +60,17 @@ async function write(session: Session, place: string | undefined, options: Optio
   try {
     const from = file?.next ?? first
     if (from > size) {
-      throw badInput(
-        `Cannot export from leaf ${String(from)}: the log has only ${String(size)} leaves.`,
-      )
+      throw badInput(`Cannot export from leaf ${from}: the log has only ${size} leaves.`)
     }
     for await (const leaves of exportedLeaves(source, from)) {
       const text = leaves.map((leaf) => `${line(leaf, version())}\n`).join('')
       if (file === null) environment.stdout.write(text)
       else await file.append(text)
-      output.progress(`${String(leaves.at(-1)?.index)} of ${String(size)} leaves`)
+      output.progress(`${String(leaves.at(-1)?.index)} of ${size} leaves`)
     }
     if (file === null) return
     const result = { origin, from: String(from), size: String(size), file: resolve(out ?? '') }
-    const range = from === size ? 'no new leaves' : `leaves ${String(from)} to ${String(size - 1n)}`
+    const range = from === size ? 'no new leaves' : `leaves ${from} to ${size - 1n}`
     output.result(result, () => [
       `${range} of ${escapeLine(shortOrigin(origin))}: ${escapeLine(out ?? '')}`,
     ])
@@ -85,16 +83,16 @@ async function check(session: Session, place: string | undefined, name: string):
   const { output, resolve } = session
   const file = resolve(name)
   const { first, last } = await checkExport(file, (lines) => {
-    output.progress(`${String(lines)} lines checked`)
+    output.progress(`${lines} lines checked`)
   })
   if (place !== undefined) {
     const chain = await chainAt(await openLogSource(place, resolve), last.index)
-    if (chain === null) throw altered(name, `leaf ${String(last.index)}: the log has no such leaf`)
+    if (chain === null) throw altered(name, `leaf ${last.index}: the log has no such leaf`)
     if (chain !== last.chain) throw altered(name, 'its leaves do not match the log')
   }
   const result = { first: first.index, last: last.index, chain: last.chain, against: place ?? null }
   output.result(result, () => [
-    `${output.style.green('intact')}  ${escapeLine(name)}: leaves ${String(first.index)} to ${String(last.index)}, no gap, none altered in the whole file`,
+    `${output.style.green('intact')}  ${escapeLine(name)}: leaves ${first.index} to ${last.index}, no gap, none altered in the whole file`,
     `  chain  ${last.chain}`,
     place === undefined
       ? '  To detect a complete rewrite, give a mirror or a log address too.'

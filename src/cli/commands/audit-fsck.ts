@@ -22,7 +22,7 @@ export function define(command: Command, open: OpenSession): void {
       const { checkpoint, tiles } = mirror
       const { findings, cosignatures } = accepted(mirror, policy, `${directory}/checkpoint`)
       await checkTiles(tiles, checkpoint.root, (entries) => {
-        output.progress(`${String(entries)} of ${String(checkpoint.size)} entries checked`)
+        output.progress(`${entries} of ${checkpoint.size} entries checked`)
       })
       const result = {
         origin: checkpoint.origin,

@@ -78,7 +78,12 @@ async function monitor(
     const client = new LogClient({ url, signal, wait })
     const look = (): Promise<Round> =>
       followOnce({
-        ...{ client, mirror, policy, url, signal, wait },
+        client,
+        mirror,
+        policy,
+        url,
+        signal,
+        wait,
         wallMs: () => environment.wallMs(),
         onFetched: progressLine(session, (fetched) => {
           if (output.json) output.result({ event: 'fetching', ...fetched }, () => [])

@@ -86,7 +86,7 @@ async function begunBy(
 
 /** As many of them as a node waits for before it calls a checkpoint witnessed. */
 function withOutsiders(nodes: TrustPolicy, texts: readonly string[]): TrustPolicy {
-  const outsiders = new Map(texts.map((text, at) => [`outside-${String(at + 1)}`, keyOf(text)]))
+  const outsiders = new Map(texts.map((text, at) => [`outside-${at + 1}`, keyOf(text)]))
   const members = [...outsiders.keys()]
   return {
     ...nodes,

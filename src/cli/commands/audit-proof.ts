@@ -69,11 +69,13 @@ async function proveStateAt(
   }
   const index = parseNumber(indexText, '--index')
   const { origin, size: held } = mirror.checkpoint
-  if (index >= held) throw badInput(`The tree of ${String(held)} entries has no entry ${index}.`)
+  if (index >= held) throw badInput(`The tree of ${held} entries has no entry ${index}.`)
   const { record, text } = await proveState(mirror, mirroredLog(mirror), {
-    ...{ path, index, genesis: await genesisOr(session, genesis) },
+    path,
+    index,
+    genesis: await genesisOr(session, genesis),
     onTaken: (leaves) => {
-      output.progress(`${String(leaves)} leaves replayed`)
+      output.progress(`${leaves} leaves replayed`)
     },
   })
   const file = out === undefined ? null : resolve(out)
@@ -84,10 +86,8 @@ async function proveStateAt(
         .trimEnd()
         .split('\n')
         .map(environment.stdout.isTerminal ? escapeLine : String)
-    const what = record === null ? 'did not exist' : `revision ${String(record.modRevision)}`
-    return [
-      `proof of ${escapeLine(path)} after leaf ${String(index)} (${what}): ${escapeLine(out)}`,
-    ]
+    const what = record === null ? 'did not exist' : `revision ${record.modRevision}`
+    return [`proof of ${escapeLine(path)} after leaf ${index} (${what}): ${escapeLine(out)}`]
   })
 }
 
@@ -100,11 +100,11 @@ async function proveEntry(
   const { checkpoint, note } = mirror
   const index = parseNumber(indexText, '--index')
   const size = options.size === undefined ? checkpoint.size : sizeIn(mirror, options.size, '--size')
-  if (index >= size) throw badInput(`The tree of ${String(size)} entries has no entry ${index}.`)
+  if (index >= size) throw badInput(`The tree of ${size} entries has no entry ${index}.`)
   const isHeld = size === checkpoint.size
   if (!isHeld && options.out !== undefined) {
     throw usage(
-      `The mirror has no checkpoint of size ${String(size)}, so it cannot make a proof file.`,
+      `The mirror has no checkpoint of size ${size}, so it cannot make a proof file.`,
       'Leave out --size or --out.',
     )
   }
@@ -165,8 +165,8 @@ function inclusionJson(
 
 function inclusionLines({ checkpoint }: Mirror, { index, size, root, path }: InclusionProof) {
   return [
-    `entry ${String(index)} of ${String(size)} of ${escapeLine(shortOrigin(checkpoint.origin))}`,
-    `  root at ${String(size)}  ${toBase64(root)}`,
+    `entry ${index} of ${size} of ${escapeLine(shortOrigin(checkpoint.origin))}`,
+    `  root at ${size}  ${toBase64(root)}`,
     ...path.map(toBase64),
   ]
 }
@@ -185,7 +185,7 @@ function consistencyJson({ checkpoint }: Mirror, proof: ConsistencyProof) {
 function sizeIn({ checkpoint }: Mirror, text: string, option: string): bigint {
   const size = parseNumber(text, option)
   if (size <= checkpoint.size) return size
-  throw badInput(`The mirror has ${String(checkpoint.size)} entries, not ${text}.`)
+  throw badInput(`The mirror has ${checkpoint.size} entries, not ${text}.`)
 }
 
 function parseNumber(text: string, option: string): bigint {

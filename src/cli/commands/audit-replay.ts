@@ -37,7 +37,7 @@ export function define(command: Command, open: OpenSession): void {
       const source = await openLogSource(place, session.resolve)
       const { size } = source.signed.checkpoint
       const replayed = await replayLog(source, genesis, (leaves) => {
-        output.progress(`${String(leaves)} of ${String(size)} leaves`)
+        output.progress(`${leaves} of ${size} leaves`)
       })
       const { replay } = replayed
       const undecided = replayed.undecided ?? whyUnfounded(replay, restores)
@@ -96,18 +96,18 @@ function linesOf({ machine, unjudged, older, epoch }: LogReplay): readonly strin
   const lines: string[] = []
   if (epoch !== null) {
     const by = epoch.signers?.join(', ') ?? 'people who are not in genesis'
-    lines.push(`  the cluster was restored: epoch ${String(epoch.epoch)}, signed by ${by}`)
+    lines.push(`  the cluster was restored: epoch ${epoch.epoch}, signed by ${by}`)
   }
   if (older !== null) {
     lines.push(
-      `  the cluster is older than its log: ${String(older.records)} records existed at entry ${String(older.index)}.`,
+      `  the cluster is older than its log: ${older.records} records existed at entry ${older.index}.`,
       '  The log cannot show who approved them.',
     )
   }
   if (unjudged !== null) {
     const { from, signatures, unknownKeys } = unjudged
     lines.push(
-      `  from leaf ${String(from)} on, only signatures were checked: ${String(signatures)} valid, ${String(unknownKeys)} by unknown keys`,
+      `  from leaf ${from} on, only signatures were checked: ${signatures} valid, ${unknownKeys} by unknown keys`,
     )
   }
   if (machine !== null) {
@@ -119,5 +119,5 @@ function linesOf({ machine, unjudged, older, epoch }: LogReplay): readonly strin
 
 function statesText(states: Readonly<Record<string, number>>): string {
   const some = Object.entries(states).filter(([, count]) => count > 0)
-  return some.map(([state, count]) => `${String(count)} ${state}`).join(', ') || 'none'
+  return some.map(([state, count]) => `${count} ${state}`).join(', ') || 'none'
 }

@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { shortId } from '../../base/short-id.js'
 import { plainWords } from '../../client/review/index.js'
 import type { HealingView } from '../../state-machine/index.js'
 import type { OpenSession } from '../command-module.js'
@@ -81,11 +82,11 @@ function autopilotLines(healing: HealingView, style: Style): readonly string[] {
   if (autopilot === undefined) return [`autopilot: ${style.yellow('not set')}`]
   const { document, changeId } = autopilot
   const state = isAutomationOn ? style.green('on') : style.yellow('off (all automation is off)')
-  const lines = document.by.map(({ count, group }) => `${String(count)} of ${escapeLine(group)}`)
+  const lines = document.by.map(({ count, group }) => `${count} of ${escapeLine(group)}`)
   const ready = standbys.length === 0 ? style.yellow('none') : standbys.map(escapeLine).join(', ')
   const others = document.standby.filter((id) => !standbys.includes(id))
   return [
-    `autopilot: ${state}, set by change ${changeId.slice(0, 8)}`,
+    `autopilot: ${state}, set by change ${shortId(changeId)}`,
     `must agree: ${lines.join(', or ')}`,
     `standby for a voter that is silent for ${escapeLine(document.after)}: ${ready}`,
     ...(others.length === 0

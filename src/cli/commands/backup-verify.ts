@@ -23,20 +23,28 @@ export function define(command: Command, open: OpenSession): void {
       const nodes = machine.membership().nodes.map(({ id }) => id)
       const undecided = changesByState.OPEN + changesByState.APPROVED
       const result = {
-        ...{ folder, clusterId: cluster.clusterId, name: cluster.name },
-        ...{ size: String(checkpoint.size), root: toHex(checkpoint.root) },
-        ...{ revision: appliedIndex, logTime, changesByState, nodes, epoch, older },
+        folder,
+        clusterId: cluster.clusterId,
+        name: cluster.name,
+        size: String(checkpoint.size),
+        root: toHex(checkpoint.root),
+        revision: appliedIndex,
+        logTime,
+        changesByState,
+        nodes,
+        epoch,
+        older,
       }
       output.result(result, () => [
         `${output.style.green('valid')}  ${folder}: all ${result.size} audit log entries verified`,
         ...(older === null
           ? []
           : [
-              `  begins    with the state at revision ${String(older.index)}, which a majority of the nodes has cosigned`,
+              `  begins    with the state at revision ${older.index}, which a majority of the nodes has cosigned`,
             ]),
         `  cluster   ${cluster.name} ${cluster.clusterId}`,
-        `  up to     revision ${String(appliedIndex)}, ${timeText(logTime)} (${distanceText(logTime, environment.wallMs())})`,
-        `  changes   ${String(changesByState.ACTIVE)} active, ${String(undecided)} open`,
+        `  up to     revision ${appliedIndex}, ${timeText(logTime)} (${distanceText(logTime, environment.wallMs())})`,
+        `  changes   ${changesByState.ACTIVE} active, ${undecided} open`,
         `  nodes     ${nodes.join(', ')}`,
         ...(epoch === null ? [] : [`  restore   ${epoch.name}`]),
       ])

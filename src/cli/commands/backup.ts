@@ -72,7 +72,9 @@ async function backUp(
   await mkdir(backup, { recursive: true, mode: 0o700 })
   await keepMaterial(backup, cluster)
   const copied = await copyLog(session, {
-    ...{ folder: logFolder(backup, log.epoch), policy: log.policy, signal },
+    folder: logFolder(backup, log.epoch),
+    policy: log.policy,
+    signal,
     urls: from === undefined ? nodes.map(({ status }) => `http://${status}/tlog`) : [from],
     reached: isAdvisory || target.missing !== null ? undefined : newest?.size,
     newestNode: newest?.address,
@@ -82,7 +84,7 @@ async function backUp(
   const behind = (newest?.size ?? 0n) - copied.checkpoint.size
   if (behind > 0n)
     session.output.warn(
-      `${copied.url} is ${String(behind)} entries behind ${newest?.nodeId ?? ''}, and so is this backup`,
+      `${copied.url} is ${behind} entries behind ${newest?.nodeId ?? ''}, and so is this backup`,
     )
 }
 
@@ -108,7 +110,9 @@ function unconfirmed(
     `${backup} has ${size} audit log entries, but newer ones may exist: ${missing.join(', ')} did not confirm.`,
     {
       details: {
-        ...{ folder: backup, size, missing },
+        folder: backup,
+        size,
+        missing,
         next: 'Check `countersign status`, and that cluster.json lists these nodes. To take what one node has, add --from http://<node>/tlog.',
       },
     },
@@ -122,21 +126,25 @@ function report({ output, environment }: Session, backup: string, copied: Copied
   const upTo = leaf.kind === 'ok' ? { revision: leaf.value.ri, logTime: leaf.value.ts } : null
   output.result(
     {
-      ...{ folder: backup, url, origin, from: String(from), size: String(size) },
-      ...{ root: toHex(root), revision: upTo?.revision ?? null, logTime: upTo?.logTime ?? null },
+      folder: backup,
+      url,
+      origin,
+      from: String(from),
+      size: String(size),
+      root: toHex(root),
+      revision: upTo?.revision ?? null,
+      logTime: upTo?.logTime ?? null,
       entriesFrom: String(entriesFrom),
     },
     () => [
-      `${output.style.green('backed up')}  ${backup}: ${String(size)} audit log entries, ${String(size - from)} of them new`,
+      `${output.style.green('backed up')}  ${backup}: ${size} audit log entries, ${size - from} of them new`,
       ...(entriesFrom === 0n
         ? []
-        : [
-            `  a snapshot stands for the first ${String(entriesFrom)}, which the cluster has removed`,
-          ]),
+        : [`  a snapshot stands for the first ${entriesFrom}, which the cluster has removed`]),
       ...(upTo === null
         ? []
         : [
-            `  everything up to revision ${String(upTo.revision)}, ${timeText(upTo.logTime)} (${distanceText(upTo.logTime, environment.wallMs())})`,
+            `  everything up to revision ${upTo.revision}, ${timeText(upTo.logTime)} (${distanceText(upTo.logTime, environment.wallMs())})`,
           ]),
     ],
   )

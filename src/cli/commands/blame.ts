@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { shortId } from '../../base/short-id.js'
 import {
   activationTime,
   changesMax,
@@ -79,7 +80,7 @@ export function define(command: Command, open: OpenSession): void {
         { service, at: to, culprit: culprit ?? null, leadPpm: lead, ranking: ranked },
         () =>
           ranked.flatMap(({ changeId, title, state, scorePpm, votes, vetoes }) => [
-            `${output.style.bold(changeId.slice(0, 8))}  ${(scorePpm / 1_000_000).toFixed(2)}  ${escapeLine(title)}${
+            `${output.style.bold(shortId(changeId))}  ${(scorePpm / 1_000_000).toFixed(2)}  ${escapeLine(title)}${
               state === 'ROLLED_BACK' ? '  (rolled back)' : ''
             }`,
             ...votes.map(({ reason }) => `  ${escapeLine(reason)}`),
@@ -101,4 +102,4 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-Ranks the latest ${String(changesMax)} changes that took effect. It does not roll anything back.`
+Ranks the latest ${changesMax} changes that took effect. It does not roll anything back.`

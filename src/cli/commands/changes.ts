@@ -1,4 +1,6 @@
 import type { Command } from 'commander'
+import { definedFields } from '../../base/defined-fields.js'
+import { shortId } from '../../base/short-id.js'
 import { changeStates, ratificationText, stateText } from '../present/state.js'
 import type { OpenSession } from '../command-module.js'
 import { cut, table } from '../columns.js'
@@ -38,16 +40,15 @@ export function define(command: Command, open: OpenSession): void {
       ).listChanges({
         limit: options.limit,
         local: options.local === true,
-        ...(states.length === 0 ? {} : { states }),
-        ...(options.author === undefined ? {} : { author: options.author }),
-        ...(options.path === undefined ? {} : { prefix: options.path }),
+        ...(states.length !== 0 && { states }),
+        ...definedFields({ author: options.author, prefix: options.path }),
       })
       const shown = { style: output.style, nowMs: environment.wallMs() }
       output.result({ changes: plainJson(value), revision }, () => [
         ...table(
           ['CHANGE', 'STATE', 'APPROVALS', 'AUTHOR', 'AGE', 'TITLE'],
           value.map((change) => [
-            change.changeId.slice(0, 8),
+            shortId(change.changeId),
             stateText(change.state, output.style),
             String(change.approvals),
             escapeLine(change.author),
@@ -60,12 +61,12 @@ export function define(command: Command, open: OpenSession): void {
         ...value.flatMap(({ changeId, review }) =>
           review === undefined || review.state === 'ratified'
             ? []
-            : `${changeId.slice(0, 8)} ${ratificationText(review, shown)}`,
+            : `${shortId(changeId)} ${ratificationText(review, shown)}`,
         ),
         ...value.flatMap(({ changeId, rollout }) =>
           rollout === undefined || rollout.state === 'everywhere' || rollout.state === 'ended'
             ? []
-            : `${changeId.slice(0, 8)} ${rolloutText(rollout, shown)}`,
+            : `${shortId(changeId)} ${rolloutText(rollout, shown)}`,
         ),
       ])
       if (value.length === 0) output.note('No changes found.')

@@ -47,7 +47,7 @@ export function define(command: Command, open: OpenSession): void {
           : await readKnownGood(resolve(options.valid), checkedFile)
       if (known.odd.length > 0) {
         const some = known.odd.slice(0, 3).map(escapeLine).join(', ')
-        const more = known.odd.length > 3 ? ` and ${String(known.odd.length - 3)} more` : ''
+        const more = known.odd.length > 3 ? ` and ${known.odd.length - 3} more` : ''
         output.warn(`skipped lines that are not settings in ${some}${more}`)
       }
       const found = checkSettings(file.settings, known.files)
@@ -72,7 +72,7 @@ export function define(command: Command, open: OpenSession): void {
       output.note(...findings.flatMap((finding) => linesOf(finding, output.remarkStyle)))
       throw new CountersignError(
         'VALUES_DOUBTFUL',
-        `${title}: ${String(new Set(doubtful.map(({ path: key }) => key)).size)} of ${String(file.settings.length)} settings look wrong.`,
+        `${title}: ${new Set(doubtful.map(({ path: key }) => key)).size} of ${file.settings.length} settings look wrong.`,
         { details: result },
       )
     })
@@ -117,15 +117,15 @@ function basisText(result: {
   readonly compared: number
 }): string {
   const { settings, knownGood, compared } = result
-  const all = `${String(settings)} settings`
+  const all = `${settings} settings`
   if (knownGood === 0) {
     return `${all}, checked with general rules only; add --valid <dir> to compare with known-good files`
   }
-  const files = knownGood === 1 ? 'one known-good file' : `${String(knownGood)} known-good files`
+  const files = knownGood === 1 ? 'one known-good file' : `${knownGood} known-good files`
   if (compared === 0) return `${all}, none found in ${files}; checked with general rules only`
   return compared === settings
     ? `${all}, all compared with ${files}`
-    : `${all}, ${String(compared)} compared with ${files}; the rest checked with general rules only`
+    : `${all}, ${compared} compared with ${files}; the rest checked with general rules only`
 }
 
 function placesOf(file: ConfigurationFile, findings: readonly Finding[]): readonly Place[] {

@@ -1,5 +1,6 @@
 import type { Command } from 'commander'
 import { clockPath, levelOfClock } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import type { OpenSession } from '../command-module.js'
 import { composeChange } from '../changes/compose-change.js'
@@ -38,7 +39,7 @@ export function define(command: Command, open: OpenSession): void {
       const request = {
         ops: [{ action: 'put', path: clockPath, value: backTo } as const],
         title: title ?? `Set the cluster's time back by ${aheadText(logTime, backTo)}`,
-        ...(reason === undefined ? {} : { reason }),
+        ...definedFields({ reason }),
         asserts: [],
         dependsOn: [],
       }
@@ -49,7 +50,7 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 function levelMissing(level: number): CountersignError {
-  const message = `Setting the time back needs feature level ${String(levelOfClock)}. The cluster is at level ${String(level)}.`
-  const next = `Upgrade all nodes, then raise the level: countersign propose --set /sys/cluster/featureLevel=${String(levelOfClock)}`
+  const message = `Setting the time back needs feature level ${levelOfClock}. The cluster is at level ${level}.`
+  const next = `Upgrade all nodes, then raise the level: countersign propose --set /sys/cluster/featureLevel=${levelOfClock}`
   return new CountersignError('FEATURE_LEVEL', message, { details: { next } })
 }

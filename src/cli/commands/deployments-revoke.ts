@@ -48,7 +48,9 @@ export function define(command: Command, open: OpenSession): void {
       const isRollback = isUndoable && (await client.status()).featureLevel >= levelOfRollback
       const request = {
         ops: [{ action: 'delete', path: entry.path } as const],
-        ...{ title: title ?? titleFor('Revoke', deployment), asserts: [], dependsOn: [] },
+        title: title ?? titleFor('Revoke', deployment),
+        asserts: [],
+        dependsOn: [],
         ...(reason !== undefined && { reason }),
         ...(isRollback && { target: { changeId, contentDigest } }),
         // Otherwise the few people who may roll back could approve the digest again.

@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { shortId } from '../../base/short-id.js'
 import {
   deploymentsPrefix,
   shortDigest,
@@ -29,8 +30,10 @@ export function define(command: Command, open: OpenSession): void {
       const { output } = session
       const under = target === undefined ? '' : `${readTarget(target.replace(/\/$/, ''))}/`
       const { deployments, waiting, revision } = await readRecord(await session.client(), {
-        ...{ prefix: `${deploymentsPrefix}${under}`, limit },
-        ...{ onlyActive: active === true, local: local === true },
+        prefix: `${deploymentsPrefix}${under}`,
+        limit,
+        onlyActive: active === true,
+        local: local === true,
       })
       output.result({ deployments, waiting, revision }, () =>
         deployments.length === 0
@@ -44,7 +47,7 @@ export function define(command: Command, open: OpenSession): void {
       )
       if (deployments.length === limit) output.note('There may be more: raise --limit.')
       for (const { changeId, title } of waiting) {
-        output.note(`Waiting: ${changeId.slice(0, 8)}  ${escapeLine(title)}`)
+        output.note(`Waiting: ${shortId(changeId)}  ${escapeLine(title)}`)
       }
     })
 }
@@ -65,7 +68,7 @@ function rowOf(deployment: RecordedDeployment, style: Style): string[] {
   return [
     ...[timeText(at), target, escapeLine(artifact), shortDigest(digest)],
     ...[escapeLine(author ?? '(rollback)'), escapeLine(approvers.join(', '))],
-    ...[escapeLine(changeId.slice(0, 8)), stateText(deployment, style)],
+    ...[escapeLine(shortId(changeId)), stateText(deployment, style)],
   ]
 }
 

@@ -44,7 +44,7 @@ export function define(command: Command, open: OpenSession): void {
       const detector = new Detector({
         ...settingsFor(intervalOf(samples)),
         direction: options.direction,
-        ...(options.any === undefined ? {} : { persistence: { of: 1, samples: 1 } }),
+        ...(options.any !== undefined && { persistence: { of: 1, samples: 1 } }),
       })
       const alerts = samples
         .map((sample) => detector.next(sample))

@@ -32,18 +32,21 @@ export function define(command: Command, open: OpenSession): void {
       const { differences, same, sealed } = compareSettings(settings, value)
       const shown = maskSecrets(differences)
       const result = {
-        ...{ below: placing.below, revision, same, differences: plainJson(shown) },
+        below: placing.below,
+        revision,
+        same,
+        differences: plainJson(shown),
         sealed: sealed.map(({ path }) => path),
         leftOut: leftOut.map(({ file, why }) => ({ file, why })),
       }
       if (sealed.length > 0) output.note(`sealed, so not compared: ${namesOf(result.sealed)}`)
       const where = `${escapeLine(place)} and ${escapeLine(placing.below)}`
       if (differences.length === 0) {
-        output.result(result, () => [`no drift: ${where} agree on ${String(same)} paths`])
+        output.result(result, () => [`no drift: ${where} agree on ${same} paths`])
         return
       }
       output.note(...diffLines(shown, output.remarkStyle))
-      const count = `${String(differences.length)} of ${String(differences.length + same)} paths`
+      const count = `${differences.length} of ${differences.length + same} paths`
       throw new CountersignError('DRIFTED', `${where} differ in ${count}.`, { details: result })
     })
 }

@@ -75,7 +75,7 @@ async function runEdge(session: Session, options: Options): Promise<void> {
       ready ? `  ${heldText({ revision, paths })}` : '  waiting for the full configuration',
     ])
     if (edge.readersMax !== null) {
-      const readers = `${String(edge.readersMax)} readers`
+      const readers = `${edge.readersMax} readers`
       output.warn(`The open file limit allows only ${readers}. Raise it (\`ulimit -Hn\`).`)
     }
     isStarted = true
@@ -97,7 +97,7 @@ function sayReady({ output }: Session, { revision, paths }: Held): void {
 type Held = Pick<EdgeStatus, 'revision' | 'paths'>
 
 function heldText({ revision, paths }: Held): string {
-  return `serving ${String(paths)} paths at revision ${String(revision)}`
+  return `serving ${paths} paths at revision ${revision}`
 }
 
 async function tlsOf(

@@ -1,6 +1,7 @@
 import type { Command } from 'commander'
 import { pause } from '../../base/backoff.js'
 import { CountersignError, errorTable } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
 import { plainWords } from '../../client/review/index.js'
 import type { ChangeSummary } from '../../state-machine/index.js'
 import type { OpenSession } from '../command-module.js'
@@ -126,14 +127,14 @@ class ProgressReport {
     const { changeId, state, kind } = here
     const result = { event: 'brought', cluster, there: there.changeId, changeId, kind, state }
     this.#output.result(result, () => [
-      `${cluster} ${there.changeId.slice(0, 8)} -> ${changeId.slice(0, 8)}  ${state}  ${escapeLine(here.title)}`,
+      `${cluster} ${shortId(there.changeId)} -> ${shortId(changeId)}  ${state}  ${escapeLine(here.title)}`,
     ])
   }
 
   refused(cluster: string, there: ChangeSummary, error: CountersignError): void {
     if (!this.#isNew(`${cluster} ${there.changeId} ${error.code}`)) return
     this.#output.warn(
-      `${cluster} ${there.changeId.slice(0, 8)}: ${escapeLine(plainWords(error.message))} (${error.code})`,
+      `${cluster} ${shortId(there.changeId)}: ${escapeLine(plainWords(error.message))} (${error.code})`,
     )
     if (!this.#output.json) return
     const result = { event: 'refused', cluster, there: there.changeId, error: failureJson(error) }

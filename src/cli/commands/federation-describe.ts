@@ -45,7 +45,9 @@ export function define(command: Command, open: OpenSession): void {
       if (!Number.isSafeInteger(count))
         throw usage('--need must be a whole number.', 'Write --need 2.')
       const document: FederatedCluster = {
-        ...{ name, clusterId, ...(await epochOf(client)) },
+        name,
+        clusterId,
+        ...(await epochOf(client)),
         nodes: (documentsIn(nodes) as readonly GenesisNode[])
           .filter(({ role }) => role === 'voter')
           .map(({ id, logKey, cosignerKey }) => ({ id, logKey, cosignerKey })),

@@ -1,5 +1,6 @@
 import type { Command } from 'commander'
 import { CountersignError } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
 import type { ChangeSummary } from '../../state-machine/index.js'
 import type { OpenSession } from '../command-module.js'
 import { table } from '../columns.js'
@@ -39,7 +40,7 @@ export function define(command: Command, open: OpenSession): void {
               ? []
               : answer.changes.map((one) => [
                   answer.name,
-                  one.there.changeId.slice(0, 8),
+                  shortId(one.there.changeId),
                   stateText(one.there.state, output.style),
                   hereText(one, session.environment.wallMs(), output.style),
                   one.here.last?.changeId.slice(0, 8) ?? '-',

@@ -1,5 +1,6 @@
 import type { Command } from 'commander'
 import { isFrozenBy, isId, parseGlob, type Freeze, type RuleKind } from '../../approval/index.js'
+import { shortId } from '../../base/short-id.js'
 import { listIn } from '../../base/text.js'
 import type { CountersignClient } from '../../client/index.js'
 import type { Json } from '../../signing/index.js'
@@ -152,7 +153,7 @@ function nameFor(freeze: Freeze, wanted: string | undefined, known: readonly str
   }
   const day = `freeze-${new Date(freeze.from).toISOString().slice(0, 10)}`
   let name = day
-  for (let count = 2; known.includes(name); count++) name = `${day}-${String(count)}`
+  for (let count = 2; known.includes(name); count++) name = `${day}-${count}`
   return name
 }
 
@@ -161,5 +162,5 @@ async function heldChanges(client: CountersignClient, freeze: Freeze): Promise<r
   const { value } = await client.listChanges({ states: ['OPEN', 'APPROVED'], limit: 100 })
   return value
     .filter((change) => isFrozenBy(freeze, change, freeze.from))
-    .map(({ changeId, title }) => `${changeId.slice(0, 8)} ${title}`)
+    .map(({ changeId, title }) => `${shortId(changeId)} ${title}`)
 }

@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { definedFields } from '../../base/defined-fields.js'
 import type { OpenSession } from '../command-module.js'
 import { composeChange } from '../changes/compose-change.js'
 import { badInput } from '../failures.js'
@@ -28,7 +29,7 @@ export function define(command: Command, open: OpenSession): void {
       const request = {
         ops: [{ action: 'delete', path: `${freezePrefix}${name}` } as const],
         title: title ?? `Lift the freeze ${name}`,
-        ...(reason === undefined ? {} : { reason }),
+        ...definedFields({ reason }),
         asserts: [],
         dependsOn: [],
       }

@@ -120,7 +120,8 @@ async function requestOf(session: Session, text: string, options: Options): Prom
   const page = options.page ?? variables['COUNTERSIGN_PAGE'] ?? ''
   return {
     deployment: await deploymentOf(session, text, options, run),
-    ...{ level, trust: await trustOf(session, options) },
+    level,
+    trust: await trustOf(session, options),
     waitMs: wait === '0' ? 0 : parseTime(wait),
     reasons: [reason, run.started].flatMap((line) => (line?.trim() ? line : [])),
     requesters: requestersOf(session, options.requestedBy),
@@ -143,7 +144,8 @@ async function deploymentOf(
   const artifact = await readArtifact(session, text)
   const read = readDeploymentValue(
     deploymentValue({
-      ...{ target, digest: artifact.digest },
+      target,
+      digest: artifact.digest,
       artifact: name ?? artifact.name ?? shortDigest(artifact.digest),
       source: {
         ...run.source,

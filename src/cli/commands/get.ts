@@ -52,7 +52,7 @@ export function define(command: Command, open: OpenSession): void {
         const proven = options.proven === true ? ', verified' : ''
         output.note(
           output.remarkStyle.dim(
-            `revision ${String(entry.modRevision)}, from ${writerText(entry)}${proven}`,
+            `revision ${entry.modRevision}, from ${writerText(entry)}${proven}`,
           ),
         )
       }

@@ -22,7 +22,7 @@ export function define(command: Command, open: OpenSession): void {
       const { style } = output
       output.result({ path, writes: plainJson(value), revision }, () =>
         value.flatMap((write) => [
-          `${style.bold(`revision ${String(write.modRevision)}`)}  ${timeText(write.at)}  ${writerText(write)}  ${escapeLine(write.title)}`,
+          `${style.bold(`revision ${write.modRevision}`)}  ${timeText(write.at)}  ${writerText(write)}  ${escapeLine(write.title)}`,
           `  ${contentLine(write.content)}`,
           ...(write.title === '' ? [] : [`  ${whoText(write)}`]),
           ...(write.rollout === undefined

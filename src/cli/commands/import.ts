@@ -82,7 +82,7 @@ export function define(command: Command, open: OpenSession): void {
       const session = open()
       const { output } = session
       if (options.perChange > limits.opsMax) {
-        throw usage(`--per-change is at most ${String(limits.opsMax)}.`)
+        throw usage(`--per-change is at most ${limits.opsMax}.`)
       }
       const placing = placingOf(options)
       const requesters = requestersOf(session, options.requestedBy)
@@ -95,7 +95,10 @@ export function define(command: Command, open: OpenSession): void {
       const client = await session.client()
       const services = [...new Set(options.sealSecrets)]
       const wish: Wish = {
-        ...{ settings, leftOut, author, prune: options.prune === true },
+        settings,
+        leftOut,
+        author,
+        prune: options.prune === true,
         origin: { below: placing.below, source: sourceOf(place, resolved) },
         sealFor: services.length === 0 ? [] : await recipientsOf(client, services),
       }
@@ -105,7 +108,8 @@ export function define(command: Command, open: OpenSession): void {
       const reason = [options.reason ?? [], asked.caveats].flat().join('\n')
       const named = {
         ...options,
-        ...{ title: options.title ?? `Import ${place}`, requestedBy: asked.requestedBy },
+        title: options.title ?? `Import ${place}`,
+        requestedBy: asked.requestedBy,
         ...(reason !== '' && { reason }),
       }
       for (let round = 1; ; round += 1) {
@@ -163,10 +167,15 @@ async function importOnce(session: Session, client: CountersignClient, task: Tas
   const verified = await verifiedDiff(session, { diff: differences, base: differences, writers })
   const shown = maskSecrets(verified, secrets)
   const result = (): object => ({
-    ...{ below: wish.origin.below, same: plan.same, waiting: plan.waiting },
-    ...{ differences: plainJson(shown), changes: done.changes },
+    below: wish.origin.below,
+    same: plan.same,
+    waiting: plan.waiting,
+    differences: plainJson(shown),
+    changes: done.changes,
     leftOut: wish.leftOut.map(({ file, why }) => ({ file, why })),
-    ...{ kept: plan.kept, sealed: plan.sealed, sealedWaiting: plan.sealedWaiting },
+    kept: plan.kept,
+    sealed: plan.sealed,
+    sealedWaiting: plan.sealedWaiting,
     secrets: [...secrets],
     overtaken: [...new Set([...done.withdrawn, ...overtaken])].map(titled),
     rivals: plan.rivals.map(titled),
@@ -180,8 +189,8 @@ async function importOnce(session: Session, client: CountersignClient, task: Tas
   ]
   const nothing =
     plan.waiting === 0
-      ? `nothing to propose: ${String(plan.same)} paths already match the files`
-      : `nothing to propose: ${String(plan.waiting)} paths wait for approval already`
+      ? `nothing to propose: ${plan.same} paths already match the files`
+      : `nothing to propose: ${plan.waiting} paths wait for approval already`
 
   output.note(...planLines(plan))
   const hasWork = prepared.length + overtaken.length > 0
@@ -243,7 +252,7 @@ function doneLines({ changes, withdrawn }: Done): readonly string[] {
     ...withdrawn.map(({ change }) => `change ${change.changeId}  WITHDRAWN`),
     ...changes.map(
       ({ changeId, state, paths, shortCode: code }) =>
-        `change ${changeId}  ${state}  ${String(paths)} paths  ${code}`,
+        `change ${changeId}  ${state}  ${paths} paths  ${code}`,
     ),
   ]
 }
@@ -275,7 +284,10 @@ async function prepare(
   if (needed > 0 && quota.room === 0) throw quotaUsedUp(quota, needed)
   const most = options.dryRun === true ? needed : quota.room
   const prepared = await prepareChanges(session, onBaseOf(entries, origin.below, client), batches, {
-    ...{ ...options, most, origin, freesQuota: overtaken.length > 0 },
+    ...options,
+    most,
+    origin,
+    freesQuota: overtaken.length > 0,
   })
   const differences = batches.slice(0, most).flat()
   const reports = prepared.map(({ risk }) => risk)
@@ -304,7 +316,7 @@ async function proposeAll(
   const { signer } = await session.signer()
   const before = changes.length
   for (const { message, paths } of prepared) {
-    output.progress(`proposed ${String(changes.length - before)} of ${String(prepared.length)}`)
+    output.progress(`proposed ${changes.length - before} of ${prepared.length}`)
     const { changeId = '', state = 'OPEN' } = await client
       .propose(await signAsync(message, signer))
       .catch(stopped)
@@ -314,7 +326,7 @@ async function proposeAll(
 
   function stopped(thrown: unknown): never {
     const error = CountersignError.from(thrown)
-    const sent = `${String(changes.length - before)} of ${String(prepared.length)} changes are proposed`
+    const sent = `${changes.length - before} of ${prepared.length} changes are proposed`
     const { message, next: first } = explain(error)
     const next = `${error.code === 'QUOTA_EXCEEDED' && error.details['quota'] !== 'perDay' ? quotaNext : first} ${resumeNext}`
     const details = { ...error.details, next }

@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { shortId } from '../../base/short-id.js'
 import type { OpenSession } from '../command-module.js'
 import { cut, table } from '../columns.js'
 import { escapeLine } from '../terminal-text.js'
@@ -25,7 +26,7 @@ export function define(command: Command, open: OpenSession): void {
         table(
           ['CHANGE', 'STATE', 'SIGNAL', 'DETECTED', 'TO DETECT', 'TO RESTORE', 'TITLE'],
           value.map((incident) => [
-            incident.changeId.slice(0, 8),
+            shortId(incident.changeId),
             incidentStateText(incident.state, output.style),
             escapeLine(incident.trigger ?? '-'),
             distanceText(incident.detectedAt, Math.max(environment.wallMs(), incident.detectedAt)),

@@ -1,5 +1,6 @@
 import { writeFile } from 'node:fs/promises'
 import type { Command } from 'commander'
+import { shortId } from '../../base/short-id.js'
 import { openEvidence, readFailure } from '../../client/index.js'
 import { readEvidence } from '../../incidents/index.js'
 import type { OpenSession } from '../command-module.js'
@@ -48,7 +49,7 @@ export function define(command: Command, open: OpenSession): void {
               style: output.style,
               nowMs: environment.wallMs(),
             })
-          : [`Wrote the report of incident ${changeId.slice(0, 8)} to ${escapeLine(html)}`],
+          : [`Wrote the report of incident ${shortId(changeId)} to ${escapeLine(html)}`],
       )
     })
 }

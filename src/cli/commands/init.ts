@@ -1,6 +1,7 @@
 import path from 'node:path'
 import type { Command } from 'commander'
 import { featureLevelMax } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
 import type { OpenSession } from '../command-module.js'
 import { cancelled, usage } from '../failures.js'
 import { addChoices, choose, nextSteps, type Choices } from '../founding/choose.js'
@@ -104,7 +105,7 @@ export function define(command: Command, open: OpenSession): void {
         founded = await foundCluster({
           directory,
           places,
-          ...(options.listen === undefined ? {} : { listen: options.listen }),
+          ...definedFields({ listen: options.listen }),
           alsoNames: options.alsoName ?? [],
           elsewhere,
           founding: { ...founding, ...(featureLevel !== undefined && { featureLevel }) },

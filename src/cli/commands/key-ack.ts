@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { shortId } from '../../base/short-id.js'
 import { composeAck, signAsync, type CountersignClient } from '../../client/index.js'
 import type { OpenSession } from '../command-module.js'
 import { readGovernance } from '../documents/governed-documents.js'
@@ -45,7 +46,7 @@ export function define(command: Command, open: OpenSession): void {
           index: result.index,
           repeated: result.repeated,
         },
-        () => [`key ${signer.keyId.slice(0, 8)} of ${author.person} is acknowledged`, ...abilities],
+        () => [`key ${shortId(signer.keyId)} of ${author.person} is acknowledged`, ...abilities],
       )
     })
 }

@@ -47,6 +47,6 @@ export function define(command: Command, open: OpenSession): void {
         // Closed paths are left out silently, so an empty list does not prove that there are no values.
         output.note(`No values under ${escapeLine(prefix)} that you may read.`)
       }
-      if (hidden > 0) output.note(`(${String(hidden)} more under /sys/: add --sys to list them)`)
+      if (hidden > 0) output.note(`(${hidden} more under /sys/: add --sys to list them)`)
     })
 }

@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { definedFields } from '../../base/defined-fields.js'
 import type { CountersignClient } from '../../client/index.js'
 import { CountersignError, errorTable } from '../../base/errors.js'
 import type { OpenSession } from '../command-module.js'
@@ -60,7 +61,7 @@ async function agentOf(
     if (!errorTable[error.code].retryable) throw error
     session.output.warn(`${escapeLine(explain(error).message)} (${error.code})`)
   })
-  return { person, signer, ...(model === undefined ? {} : { model }) }
+  return { person, signer, ...definedFields({ model }) }
 }
 
 const reading =

@@ -32,7 +32,7 @@ export function define(command: Command, open: OpenSession): void {
           incarnation: node.incarnation,
           answers: status !== undefined,
           notPromoted: lacks.get(node.id) ?? null,
-          ...(status === undefined ? {} : { raftRole: nowOf(status), ready: status.ready }),
+          ...(status !== undefined && { raftRole: nowOf(status), ready: status.ready }),
         })),
         removed: left.map(({ nodeId }) => nodeId),
       },

@@ -2,6 +2,7 @@ import { isIP } from 'node:net'
 import tls from 'node:tls'
 import type { Command } from 'commander'
 import { isAddress, type GenesisNode } from '../../approval/index.js'
+import { shortId } from '../../base/short-id.js'
 import { openRevision, type CountersignClient } from '../../client/index.js'
 import type { Json } from '../../signing/index.js'
 import type { OpenSession } from '../command-module.js'
@@ -119,8 +120,8 @@ async function refuseOtherMove(
   )
   if (says) return
   throw badInput(
-    `Change ${changeId.slice(0, 8)} for ${id} is still open, and it does not move the node to ${address}.`,
-    `Review it and withdraw it first: countersign withdraw ${changeId.slice(0, 8)}`,
+    `Change ${shortId(changeId)} for ${id} is still open, and it does not move the node to ${address}.`,
+    `Review it and withdraw it first: countersign withdraw ${shortId(changeId)}`,
   )
 }
 

@@ -1,5 +1,6 @@
 import type { Command } from 'commander'
 import type { Person, PersonKey } from '../../approval/index.js'
+import { shortId } from '../../base/short-id.js'
 import { keyKindText } from '../../client/review/index.js'
 import type { KeyStanding } from '../../state-machine/index.js'
 import type { OpenSession } from '../command-module.js'
@@ -79,7 +80,7 @@ function humanLines(found: Governance, style: Style): string[] {
 
 function keyText(key: PersonKey, standing: KeyStanding | undefined, style: Style): string {
   const kind = keyKindText(key)
-  const text = `${key.keyId.slice(0, 8)} (${key.uses.join(', ')}${kind === undefined ? '' : `; ${kind}`})`
+  const text = `${shortId(key.keyId)} (${key.uses.join(', ')}${kind === undefined ? '' : `; ${kind}`})`
   if (key.status !== 'active') return style.dim(`${text} revoked`)
   if (standing?.state === 'pending')
     return `${text} ${style.yellow('pending: waits for `key ack`')}`

@@ -1,5 +1,7 @@
 import type { Command } from 'commander'
 import type { Person } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
+import { shortId } from '../../base/short-id.js'
 import type { ProposedOp } from '../../client/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import type { OpenSession } from '../command-module.js'
@@ -78,7 +80,7 @@ export function define(command: Command, open: OpenSession): void {
         {
           ops,
           title: options.title ?? `Add ${id} (${document.kind})${joined}`,
-          ...(options.reason === undefined ? {} : { reason: options.reason }),
+          ...definedFields({ reason: options.reason }),
           asserts: [],
           dependsOn: [],
         },
@@ -117,9 +119,8 @@ function personOf(id: string, options: Options): Person {
     kind,
     displayName: options.displayName ?? id,
     status: 'active',
-    ...(options.sponsor === undefined ? {} : { sponsor: options.sponsor }),
-    ...(options.beside === undefined ? {} : { node: options.beside }),
-    ...(options.scope === undefined ? {} : { scope: [...new Set(options.scope)].sort() }),
+    ...definedFields({ sponsor: options.sponsor, node: options.beside }),
+    ...(options.scope !== undefined && { scope: [...new Set(options.scope)].sort() }),
     ...(quotaOpen === undefined || quotaPerDay === undefined
       ? {}
       : { quota: { open: quotaOpen, perDay: quotaPerDay } }),
@@ -136,7 +137,7 @@ function alreadyExists(person: Person, { keyId }: KeyRequest): CountersignError 
   }
   return badInput(
     `The person ${nameOf(person)} already exists.`,
-    `To give ${id} the key ${keyId.slice(0, 8)}: countersign key add ${id} --key-file <file>. For a different person, choose another id.`,
+    `To give ${id} the key ${shortId(keyId)}: countersign key add ${id} --key-file <file>. For a different person, choose another id.`,
   )
 }
 

@@ -57,7 +57,7 @@ export function define(command: Command, open: OpenSession): void {
           remarks,
         },
         () => [
-          `policy ${escapeLine(name)}: ${String(policy.rules.length)} ${
+          `policy ${escapeLine(name)}: ${policy.rules.length} ${
             policy.rules.length === 1 ? 'rule' : 'rules'
           }, ${against === 'form' ? 'valid format (people and groups not checked)' : `valid for this ${against}`}`,
         ],

@@ -1,4 +1,6 @@
 import type { Command } from 'commander'
+import { definedFields } from '../../base/defined-fields.js'
+import { shortId } from '../../base/short-id.js'
 import {
   addChangeOptions,
   emergencyOption,
@@ -47,16 +49,14 @@ export function define(command: Command, open: OpenSession): void {
       output.result(
         {
           verdict: preview.result.kind,
-          ...(preview.result.kind === 'refused' ? { refusal: preview.result.refusal } : {}),
+          ...(preview.result.kind === 'refused' && { refusal: preview.result.refusal }),
           contentDigest: reviewed.contentDigest,
           shortCode: shortCode(reviewed.contentDigest),
           diff: plainJson(reviewed.diff),
           rules: plainJson(preview.rules),
           rulesDigest: preview.rulesDigest,
-          ...(preview.explanation === undefined
-            ? {}
-            : { explanation: plainJson(preview.explanation) }),
-          ...(reviewed.deploymentRisk === undefined ? {} : { deployment: reviewed.deploymentRisk }),
+          ...(preview.explanation !== undefined && { explanation: plainJson(preview.explanation) }),
+          ...definedFields({ deployment: reviewed.deploymentRisk }),
           wayBack: preview.wayBack === undefined ? null : plainJson(preview.wayBack),
           transitions: plainJson(preview.events.filter((event) => event.kind === 'stateChanged')),
           risk: preview.risk,
@@ -80,12 +80,11 @@ export function define(command: Command, open: OpenSession): void {
           }
           for (const event of preview.events) {
             if (event.kind !== 'stateChanged') continue
-            lines.push(
-              `  change ${event.changeId.slice(0, 8)} would go ${event.from} -> ${event.to}`,
-            )
+            lines.push(`  change ${shortId(event.changeId)} would go ${event.from} -> ${event.to}`)
           }
           const rollback = rollbackLines(preview.wayBack, {
-            ...{ style, nowMs: session.environment.wallMs() },
+            style,
+            nowMs: session.environment.wallMs(),
             isStaged: asked.stages !== undefined,
           })
           if (rollback.length > 0) lines.push('', ...rollback)

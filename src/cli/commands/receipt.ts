@@ -1,6 +1,7 @@
 import { writeFile } from 'node:fs/promises'
 import type { Command } from 'commander'
 import type { ReceiptLevel } from '../../audit/receipt/index.js'
+import { shortId } from '../../base/short-id.js'
 import { readFailure } from '../../client/index.js'
 import { trustInFolder } from '../audit/trust.js'
 import type { OpenSession } from '../command-module.js'
@@ -40,7 +41,7 @@ export function define(command: Command, open: OpenSession): void {
       })
       // A node may lie: what is handed on has been checked here. Genesis names no external witnesses.
       const least = level === 'promised' ? level : 'certified'
-      const name = out ?? `The receipt of ${changeId.slice(0, 8)}`
+      const name = out ?? `The receipt of ${shortId(changeId)}`
       const checked = checkNamedFile({ name, bytes }, trust, least)
       if (checked.report.verdict === 'invalid' && checked.failure !== null) throw checked.failure
       if (checked.failure !== null) {
@@ -49,7 +50,7 @@ export function define(command: Command, open: OpenSession): void {
       if (out !== undefined) await write(session.resolve(out), bytes)
       const receipt = new TextDecoder().decode(bytes)
       output.result({ ...checked.result, receipt, file: out ?? null }, () => {
-        if (out !== undefined) return [`receipt of ${changeId.slice(0, 8)}: ${escapeLine(out)}`]
+        if (out !== undefined) return [`receipt of ${shortId(changeId)}: ${escapeLine(out)}`]
         // Into a file it goes as it is, and on a terminal only so that nothing hides in it.
         const lines = receipt.trimEnd().split('\n')
         return environment.stdout.isTerminal ? lines.map(escapeLine) : lines

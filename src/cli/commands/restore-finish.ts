@@ -72,7 +72,7 @@ export function define(command: Command, open: OpenSession): void {
       }
       const { signers } = begun
       output.result({ directory, signers, ...restoreJson(body, signed) }, () => [
-        `restored  epoch ${String(body.epoch)}, by ${signers.join(', ')}`,
+        `restored  epoch ${body.epoch}, by ${signers.join(', ')}`,
         ...body.nodes.map(({ id }) => `  ${path.join(directory, 'nodes', id)}`),
         `  name  ${name}`,
       ])

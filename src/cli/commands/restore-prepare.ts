@@ -126,7 +126,12 @@ export function define(command: Command, open: OpenSession): void {
           )
         }
         const wanted: AddedNodeRequest = {
-          ...{ cluster, place, owner: 'restored', role: 'voter', members: [], dataLater: true },
+          cluster,
+          place,
+          owner: 'restored',
+          role: 'voter',
+          members: [],
+          dataLater: true,
           folder,
           authorityKeyFile:
             options.caKey === undefined ? usualKeyFile(directory) : session.resolve(options.caKey),
@@ -143,7 +148,9 @@ export function define(command: Command, open: OpenSession): void {
       const at = environment.wallMs()
       const wish = {
         nodes: nodes.sort((a, b) => compareCodeUnits(a.id, b.id)),
-        ...{ reason: said, term: ended.term + 1, at },
+        reason: said,
+        term: ended.term + 1,
+        at,
       }
       const goesOn = planEpoch(ended, wish)
       const isAhead = goesOn.logTime > at + clocksDifferMs
@@ -163,7 +170,7 @@ export function define(command: Command, open: OpenSession): void {
         `  document      ${file}`,
       ])
       output.note(
-        `Next: ${String(need)} people who can approve node changes sign it, each on their own computer, with a copy of what you restore from:`,
+        `Next: ${need} people who can approve node changes sign it, each on their own computer, with a copy of what you restore from:`,
         `  countersign restore sign restore.json --as <person> ${backup === undefined ? '--survivor <node.json>' : '--backup <folder>'}`,
         'Then run `countersign restore finish` here, with the same --backup or --survivor.',
       )

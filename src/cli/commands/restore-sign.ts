@@ -84,7 +84,7 @@ export function define(command: Command, open: OpenSession): void {
       await writeRestoreFile(file, next)
       const count = next.signatures.length
       output.result({ file, person, ...restoreJson(body, next) }, () => [
-        `signed by ${person}: ${file} has ${String(count)} ${count === 1 ? 'signature' : 'signatures'}`,
+        `signed by ${person}: ${file} has ${count} ${count === 1 ? 'signature' : 'signatures'}`,
       ])
       output.note('Next: send the file to the next signer, or back to the person who prepared it.')
     })
@@ -147,9 +147,7 @@ async function verifyState(
     `  state         verified: the audit log of ${from} leads to it`,
     ...(ended.older === null
       ? []
-      : [
-          `                except for ${String(ended.older.records)} records that are older than that log`,
-        ]),
+      : [`                except for ${ended.older.records} records that are older than that log`]),
     ...(body.logTime > replayedMs + clocksDifferMs
       ? [
           `  TIME          not proven: that log ends at ${timeText(replayedMs)}. Ask whether anything happened since`,

@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { definedFields } from '../../base/defined-fields.js'
 import { checkCodes, codeOption, findChangeId, openChange } from '../changes/open-change.js'
 import type { OpenSession } from '../command-module.js'
 import { composeChange } from '../changes/compose-change.js'
@@ -37,8 +38,7 @@ async function proposeInverse(
     checkCodes([found], code)
     const request = {
       ...(await requestOfInverse(client, found.change)),
-      ...(title === undefined ? {} : { title }),
-      ...(comment === undefined ? {} : { reason: comment }),
+      ...definedFields({ title, reason: comment }),
     }
     const composed = await composeChange(client, request, author)
     return { ...composed, reviewed: { ...composed.reviewed, targetTitle: found.opened.body.title } }

@@ -66,7 +66,7 @@ export function define(command: Command, open: OpenSession): void {
         const failing = new Set(findings.map(({ from }) => from)).size
         throw new CountersignError(
           'SCHEMA_INVALID',
-          `${String(failing)} of ${String(values.length)} values would fail ${file}.`,
+          `${failing} of ${values.length} values would fail ${file}.`,
           {
             details: {
               findings,
@@ -79,7 +79,7 @@ export function define(command: Command, open: OpenSession): void {
         `schema ${escapeLine(file)}: valid format; ${passing(values.length)}`,
         ...(sealed === 0
           ? []
-          : [`${String(sealed)} sealed ${sealed === 1 ? 'value' : 'values'} cannot be checked`]),
+          : [`${sealed} sealed ${sealed === 1 ? 'value' : 'values'} cannot be checked`]),
       ])
       for (const line of lines(deprecated)) output.warn(line)
     })
@@ -90,7 +90,7 @@ const passing = (count: number): string =>
     ? 'no values to check'
     : count === 1
       ? 'the one value passes'
-      : `all ${String(count)} values pass`
+      : `all ${count} values pass`
 
 async function entriesUnder(
   session: Session,

@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { definedFields } from '../../base/defined-fields.js'
 import type { OpenSession } from '../command-module.js'
 import { openChange } from '../changes/open-change.js'
 import { plainJson } from '../present/plain-json.js'
@@ -16,7 +17,7 @@ export function define(command: Command, open: OpenSession): void {
       const person = session.person()
       const found = await openChange(session, await session.client(), text, {
         local: options.local === true,
-        ...(person === undefined ? {} : { asker: person }),
+        ...definedFields({ asker: person }),
       })
       const since = sinceDecision(found, person)
       output.result(
@@ -28,10 +29,8 @@ export function define(command: Command, open: OpenSession): void {
           moved: found.moved,
           ...(found.objections.length > 0 && { objections: found.objections }),
           risk: riskJson(found.change),
-          ...(found.reviewed.rationale === undefined
-            ? {}
-            : { rationale: found.reviewed.rationale }),
-          ...(since === undefined ? {} : { sinceDecision: plainJson(since) }),
+          ...definedFields({ rationale: found.reviewed.rationale }),
+          ...(since !== undefined && { sinceDecision: plainJson(since) }),
           revision: found.revision,
         },
         () => wholeChangeLines(found, output.style, environment.wallMs(), since),

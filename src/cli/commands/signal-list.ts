@@ -54,7 +54,7 @@ function rowOf(name: string, views: readonly NodeView[], style: Style): string[]
     first?.signal.direction ?? '',
     latest === undefined ? '-' : valueText(latest.value, first?.signal.unit ?? ''),
     latest === undefined ? '-' : distanceText(latest.at, latest.nowMs),
-    `${String(withData)} of ${String(views.length)}`,
+    `${withData} of ${views.length}`,
     stateText(views, style),
   ]
 }

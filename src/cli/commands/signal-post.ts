@@ -54,7 +54,7 @@ export function define(command: Command, open: OpenSession): void {
             ...(error === undefined ? { outcomes: [...outcomes] } : { error: failureJson(error) }),
           })),
         },
-        () => [`accepted by ${String(taken.length)} of ${String(answers.length)} nodes`],
+        () => [`accepted by ${taken.length} of ${answers.length} nodes`],
       )
       for (const { address, outcomes, error } of answers) {
         const why = error === undefined ? reasonsOf(outcomes) : error.message

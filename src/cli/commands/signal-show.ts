@@ -37,14 +37,14 @@ function linesOf(heard: readonly ListSignalsResponse[], style: Style): string[] 
   const bad =
     direction === 'either' ? 'bad when it goes up or down' : `bad when it goes ${direction}`
   return [
-    `${style.bold(escapeLine(name))}: ${bad}, every ${String(intervalMs / 1000)} s${critical ? ', critical (missing data counts as a failure)' : ''}`,
+    `${style.bold(escapeLine(name))}: ${bad}, every ${intervalMs / 1000} s${critical ? ', critical (missing data counts as a failure)' : ''}`,
     '',
     ...table(
-      ['NODE', 'SOURCE', 'KIND', 'STATE', 'LATEST', 'AGE', `LAST ${String(columns)} INTERVALS`],
+      ['NODE', 'SOURCE', 'KIND', 'STATE', 'LATEST', 'AGE', `LAST ${columns} INTERVALS`],
       rows.map(({ nodeId, nowMs, signal, source }) => [
         escapeLine(nodeId),
         escapeLine(source.id),
-        source.units === 0 ? source.kind : `${source.kind}, ${String(source.units)} units`,
+        source.units === 0 ? source.kind : `${source.kind}, ${source.units} units`,
         stateText(signal, source, style),
         ...latestOf(source, signal, nowMs),
         plotText(source.samples, { intervalMs, nowMs, columns }),

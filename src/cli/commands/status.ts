@@ -1,5 +1,6 @@
 import type { Command } from 'commander'
 import { levelOfSafeguards, noiseAcknowledgedPath } from '../../approval/index.js'
+import { shortId } from '../../base/short-id.js'
 import type { AuditLogStatusView, StatusView } from '../../client/index.js'
 import { plainWords } from '../../client/review/index.js'
 import type { OpenSession } from '../command-module.js'
@@ -39,7 +40,7 @@ export function define(command: Command, open: OpenSession): void {
     if (reached.length === 0) {
       throw new CountersignError(
         'UNREACHABLE',
-        `None of the ${String(answers.length)} nodes answers: ${client.addresses.join(', ')}.`,
+        `None of the ${answers.length} nodes answers: ${client.addresses.join(', ')}.`,
         { details: { next: startNodes } },
       )
     }
@@ -47,8 +48,8 @@ export function define(command: Command, open: OpenSession): void {
       {
         nodes: answers.map(({ address, status, error }) => ({
           address,
-          ...(status === undefined ? {} : { status: plainJson(status) }),
-          ...(error === undefined ? {} : { error: failureJson(error) }),
+          ...(status !== undefined && { status: plainJson(status) }),
+          ...(error !== undefined && { error: failureJson(error) }),
         })),
         agreement: agreement(reached.flatMap(({ status }) => status ?? [])),
       },
@@ -81,7 +82,7 @@ function humanLines(answers: readonly Answer[], style: Style, nowMs: number): st
           String(status.appliedIndex),
           status.role === 'leader' || status.removed ? '-' : String(lag.get(status.nodeId) ?? '?'),
           status.ready ? style.green('yes') : style.yellow('no'),
-          escapeLine(status.stateDigest.slice(0, 8)),
+          escapeLine(shortId(status.stateDigest)),
         ],
   )
   const lines = table(
@@ -92,18 +93,18 @@ function humanLines(answers: readonly Answer[], style: Style, nowMs: number): st
     const counts = Object.entries(first.changesByState).filter(([, count]) => count > 0)
     lines.push(
       '',
-      `cluster "${escapeLine(first.clusterName)}" ${escapeLine(first.clusterId.slice(0, 16))}..., feature level ${String(first.featureLevel)}, log time ${timeText(first.logTime)}`,
-      `changes: ${counts.length === 0 ? 'none' : counts.map(([state, count]) => `${String(count)} ${escapeLine(state)}`).join(', ')}; refused attempts: ${String(first.refusals)}`,
+      `cluster "${escapeLine(first.clusterName)}" ${escapeLine(first.clusterId.slice(0, 16))}..., feature level ${first.featureLevel}, log time ${timeText(first.logTime)}`,
+      `changes: ${counts.length === 0 ? 'none' : counts.map(([state, count]) => `${count} ${escapeLine(state)}`).join(', ')}; refused attempts: ${first.refusals}`,
     )
     if (first.auditLog !== null) lines.push(auditLogLine(first.auditLog))
     lines.push(...noiseLines(first, style))
   }
   for (const { changeId, title, ...review } of first?.unratified ?? []) {
-    const name = `emergency ${changeId.slice(0, 8)} "${escapeLine(title)}"`
+    const name = `emergency ${shortId(changeId)} "${escapeLine(title)}"`
     lines.push(`${name} ${ratificationText(review, { style, nowMs })}`)
   }
   for (const { changeId, title, ...rollout } of first?.rollouts ?? []) {
-    const name = `change ${changeId.slice(0, 8)} "${escapeLine(title)}"`
+    const name = `change ${shortId(changeId)} "${escapeLine(title)}"`
     lines.push(`${name} ${rolloutText(rollout, { style, nowMs })}`)
   }
   for (const health of (leader ?? first)?.health ?? []) {
@@ -149,13 +150,13 @@ function humanLines(answers: readonly Answer[], style: Style, nowMs: number): st
 function noiseLines(status: StatusView, style: Style): readonly string[] {
   const { noise, lastNoiseIndex, noiseAcknowledged, featureLevel } = status
   if (noise === 0) return []
-  if (noiseAcknowledged) return [`ignored entries in the log: ${String(noise)}, all acknowledged`]
-  const set = `${noiseAcknowledgedPath}=${String(lastNoiseIndex)}`
+  if (noiseAcknowledged) return [`ignored entries in the log: ${noise}, all acknowledged`]
+  const set = `${noiseAcknowledgedPath}=${lastNoiseIndex}`
   return [
-    style.red(`forged entries in the log: ${String(noise)}. A leader may have been tampered with.`),
+    style.red(`forged entries in the log: ${noise}. A leader may have been tampered with.`),
     '  They had no effect. See docs/runbook.md#forged-entries-in-the-log',
     featureLevel < levelOfSafeguards
-      ? `  To acknowledge them, first raise the cluster to feature level ${String(levelOfSafeguards)}.`
+      ? `  To acknowledge them, first raise the cluster to feature level ${levelOfSafeguards}.`
       : `  Once you know why: countersign propose --set ${set} --title WHY`,
   ]
 }
@@ -190,15 +191,15 @@ function auditLogLine({ size, certifiedSize, certifiedAgeMs }: AuditLogStatusVie
   const certified =
     certifiedSize === 0
       ? 'none certified yet'
-      : `certified up to ${String(certifiedSize)}, cosigned ${distanceText(0, certifiedAgeMs)}`
-  return `audit log: ${String(size)} leaves, ${certified}`
+      : `certified up to ${certifiedSize}, cosigned ${distanceText(0, certifiedAgeMs)}`
+  return `audit log: ${size} leaves, ${certified}`
 }
 
 /** By the configuration in force of the node that has applied most. */
 function memberText(newest: StatusView | undefined, id: string): string {
   const role = newest?.members.find(({ nodeId }) => nodeId === id)?.role ?? 'none'
   const rounds = newest?.peers.find(({ nodeId }) => nodeId === id)?.catchUpRounds ?? 0
-  return rounds === 0 || role !== 'learner' ? role : `learner, round ${String(rounds)}`
+  return rounds === 0 || role !== 'learner' ? role : `learner, round ${rounds}`
 }
 
 function roleText(status: StatusView, style: Style): string {

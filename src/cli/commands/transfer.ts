@@ -33,8 +33,8 @@ export function define(command: Command, open: OpenSession): void {
       })
       output.result({ ...result }, () => [
         result.leader === result.before
-          ? `${escapeLine(result.leader)} is already the leader (term ${String(result.term)})`
-          : `${escapeLine(result.leader)} is now the leader (term ${String(result.term)}), taking over from ${escapeLine(result.before)}`,
+          ? `${escapeLine(result.leader)} is already the leader (term ${result.term})`
+          : `${escapeLine(result.leader)} is now the leader (term ${result.term}), taking over from ${escapeLine(result.before)}`,
       ])
     })
 }

@@ -36,7 +36,7 @@ export function define(command: Command, open: OpenSession): void {
       const { runCluster } = await import('../../../cluster/launch.js')
       const code = await runCluster({
         directory,
-        ...(nodes.length === 0 ? {} : { nodes }),
+        ...(nodes.length !== 0 && { nodes }),
         next: [
           '',
           'In another terminal:',

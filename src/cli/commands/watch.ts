@@ -1,5 +1,7 @@
 import type { Command } from 'commander'
+import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
 import type { WatchEvent } from '../../client/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
@@ -62,7 +64,7 @@ export function define(command: Command, open: OpenSession): void {
           const { revision } = await client.listChanges({ limit: 1 })
           if (revision < afterRevision) {
             output.warn(
-              `The cluster is only at revision ${String(revision)}. Changes up to revision ${String(afterRevision)} will not be shown.`,
+              `The cluster is only at revision ${revision}. Changes up to revision ${afterRevision} will not be shown.`,
             )
           }
         }
@@ -70,8 +72,7 @@ export function define(command: Command, open: OpenSession): void {
           prefix,
           signal: stop.signal,
           ...reader,
-          ...(afterRevision === undefined ? {} : { afterRevision }),
-          ...(options.consumer === undefined ? {} : { consumer: options.consumer }),
+          ...definedFields({ afterRevision, consumer: options.consumer }),
         })
         for await (const event of events) show(event)
       } catch (thrown) {
@@ -103,7 +104,7 @@ export function define(command: Command, open: OpenSession): void {
             isBroken = false
             output.note(
               output.remarkStyle.dim(
-                `watching ${escapeLine(prefix)} at ${escapeLine(event.address)}, from revision ${String(event.revision)}`,
+                `watching ${escapeLine(prefix)} at ${escapeLine(event.address)}, from revision ${event.revision}`,
               ),
             )
             if (output.json) output.result({ event: 'started', revision: event.revision }, () => [])
@@ -119,7 +120,7 @@ export function define(command: Command, open: OpenSession): void {
                 written: plainJson(event.written),
               },
               () => [
-                `${style.bold(String(event.revision))}  ${timeText(event.at)}  change ${event.changeId.slice(0, 8)}`,
+                `${style.bold(String(event.revision))}  ${timeText(event.at)}  change ${shortId(event.changeId)}`,
                 ...event.written.map((write) =>
                   write.content.kind === 'deleted'
                     ? `  ${style.red(escapeLine(write.path))} deleted`

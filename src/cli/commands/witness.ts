@@ -47,9 +47,9 @@ async function runWitness(session: Session, configFile: string): Promise<void> {
   const config = await readWitnessConfig(session.resolve(configFile))
   const signer = await readKey(environment, {
     file: config.keyFile,
-    ...(options.passphraseFile === undefined
-      ? {}
-      : { passphraseFile: session.resolve(options.passphraseFile) }),
+    ...(options.passphraseFile !== undefined && {
+      passphraseFile: session.resolve(options.passphraseFile),
+    }),
   })
   const cosigner = { name: config.name, signer }
   const vkey = encodeVerifierKey(cosignerKeyOf(config.name, signer))

@@ -2,6 +2,7 @@
 import { Option } from 'commander'
 import type { KeysFrom, ProvenLevel, Trust } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
 import {
   deploymentPath,
   judgeReceipt,
@@ -57,10 +58,18 @@ export function approvalIn(
 export function approvalJson(approval: VerifiedApproval, receiptFile: string): object {
   const { deployment, changeId, revision, signed, restoredAt = null } = approval
   return {
-    ...{ ...deployment, source: deployment.source ?? {}, path: deploymentPath(deployment) },
-    ...{ changeId, revision, author: signed?.author ?? null, approvers: signed?.approvers ?? [] },
-    ...{ at: signed?.at ?? null, emergency: signed?.emergency ?? null },
-    ...{ restoredAt, receiptFile, keysFrom: approval.keysFrom },
+    ...deployment,
+    source: deployment.source ?? {},
+    path: deploymentPath(deployment),
+    changeId,
+    revision,
+    author: signed?.author ?? null,
+    approvers: signed?.approvers ?? [],
+    at: signed?.at ?? null,
+    emergency: signed?.emergency ?? null,
+    restoredAt,
+    receiptFile,
+    keysFrom: approval.keysFrom,
   }
 }
 
@@ -76,7 +85,7 @@ export function approvalLines(
     `${style.green('approved')}  ${escapeLine(artifact)} for ${target}`,
     ...fact('digest', digest),
     ...(from === '' ? [] : fact('source', escapeLine(from))),
-    ...fact('change', `${changeId.slice(0, 8)}${signed ? `, proposed by ${signed.author}` : ''}`),
+    ...fact('change', `${shortId(changeId)}${signed ? `, proposed by ${signed.author}` : ''}`),
   ]
   if (restoredAt !== undefined) {
     lines.push(

@@ -77,7 +77,7 @@ export async function askMajority(poll: Poll): Promise<Dissent | null> {
   const silent = voters.filter((id) => !confirmed.has(id)).join(', ')
   throw new CountersignError(
     'NO_QUORUM',
-    `Only ${String(confirmed.size)} of ${String(voters.length)} nodes confirm that the approval still holds. Missing: ${silent}.`,
+    `Only ${confirmed.size} of ${voters.length} nodes confirm that the approval still holds. Missing: ${silent}.`,
     {
       details: {
         next: 'Check `countersign status`, and that cluster.json or --address lists these nodes. If this machine can reach only one node, --trust-one-node takes its word.',

@@ -19,22 +19,28 @@ export function ciRunOf(variables: CliEnvironment['variables']): CiRun {
   if (read('GITHUB_ACTIONS') !== undefined) {
     const repository = joined(read('GITHUB_SERVER_URL'), read('GITHUB_REPOSITORY'))
     return runOf('GitHub Actions', {
-      ...{ repository, commit: read('GITHUB_SHA'), by: read('GITHUB_ACTOR') },
+      repository,
+      commit: read('GITHUB_SHA'),
+      by: read('GITHUB_ACTOR'),
       url: joined(repository, 'actions/runs', read('GITHUB_RUN_ID')),
       accounts: accountsIn('github', 'GITHUB_ACTOR', 'GITHUB_TRIGGERING_ACTOR'),
     })
   }
   if (read('GITLAB_CI') !== undefined) {
     return runOf('GitLab CI', {
-      ...{ repository: read('CI_PROJECT_URL'), commit: read('CI_COMMIT_SHA') },
-      ...{ by: read('GITLAB_USER_LOGIN'), url: read('CI_JOB_URL') },
+      repository: read('CI_PROJECT_URL'),
+      commit: read('CI_COMMIT_SHA'),
+      by: read('GITLAB_USER_LOGIN'),
+      url: read('CI_JOB_URL'),
       accounts: accountsIn('gitlab', 'GITLAB_USER_LOGIN'),
     })
   }
   if (read('JENKINS_URL') !== undefined) {
     return runOf('Jenkins', {
-      ...{ repository: read('GIT_URL'), commit: read('GIT_COMMIT') },
-      ...{ by: read('BUILD_USER_ID'), url: read('BUILD_URL') },
+      repository: read('GIT_URL'),
+      commit: read('GIT_COMMIT'),
+      by: read('BUILD_USER_ID'),
+      url: read('BUILD_URL'),
       accounts: accountsIn('jenkins', 'BUILD_USER_ID'),
     })
   }

@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { Hex16 } from '../../approval/index.js'
 import { asksForLineage } from '../../audit/receipt/index.js'
 import { CountersignError, errorTable, type ErrorCode } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
 import {
   isClosedAsTwin,
   plainWords,
@@ -135,7 +136,7 @@ export class Gate {
     const url = `${this.#request.page ?? (await this.#pageOfNode())}/#/changes/${changeId}`
     this.#followed = { changeId, url }
     this.#progress.say(
-      `${how} change ${changeId.slice(0, 8)}${rest}`,
+      `${how} change ${shortId(changeId)}${rest}`,
       `Review it at ${escapeLine(url)}`,
     )
   }
@@ -153,7 +154,7 @@ export class Gate {
     const { deployment, level, trust } = this.#request
     const lineage = asksForLineage(trust)
     const receipt = await this.#around.client.receipt(changeId, { level, lineage })
-    const name = `The receipt of change ${changeId.slice(0, 8)}`
+    const name = `The receipt of change ${shortId(changeId)}`
     const approval = approvalIn({ name, bytes: receipt }, this.#request, deployment)
     if (!this.#request.trustsOneNode) await this.#confirm({ receipt, approval })
     return { receipt, approval }
@@ -166,12 +167,18 @@ export class Gate {
     const reader = await session.readAs()
     const timeoutMs = parseTime(session.options.timeout ?? '10s')
     const dissent = await askMajority({
-      ...{ approval, timeoutMs, signal },
+      approval,
+      timeoutMs,
+      signal,
       voters: await votersOf(client, receipt, cluster, this.#request.trust),
       addresses: [...new Set([...client.addresses, ...nodes.map((node) => node.client)])],
       dial: (address, nodeCertified) =>
         session.environment.connect({
-          ...{ addresses: [address], ca, deadlineMs: timeoutMs, nodeCertified, ...reader },
+          addresses: [address],
+          ca,
+          deadlineMs: timeoutMs,
+          nodeCertified,
+          ...reader,
         }),
     })
     if (dissent === null) return
@@ -180,13 +187,13 @@ export class Gate {
   }
 
   #refused({ kind, changeId, text }: Objection): CountersignError {
-    const next = `Running the job again does not change this. To ask the approvers again, add --again ${changeId.slice(0, 8)} --reason "..."`
+    const next = `Running the job again does not change this. To ask the approvers again, add --again ${shortId(changeId)} --reason "..."`
     return this.#failure(objectionCodes[kind], text, next, changeId)
   }
 
   /** It ended without an approval, and nobody has said no. */
   #lapsed({ changeId, state, closed, author }: ChangeView): CountersignError {
-    const id = changeId.slice(0, 8)
+    const id = shortId(changeId)
     const next = 'Run the job again. It proposes a new change.'
     const why = closed?.reason === undefined ? '' : ` ${plainWords(closed.reason.message)}`
     if (state === 'EXPIRED') {
@@ -200,7 +207,7 @@ export class Gate {
   }
 
   #pending(change: ChangeView): CountersignError {
-    const message = `Change ${change.changeId.slice(0, 8)} is still open. ${waitsFor(change)}`
+    const message = `Change ${shortId(change.changeId)} is still open. ${waitsFor(change)}`
     const next = 'Run the job again, or give a longer --wait. It goes on with the same change.'
     return this.#failure('DEPLOYMENT_PENDING', message, next)
   }

@@ -74,7 +74,9 @@ export async function proposeDeployment(
       ops: [
         { action: 'put', path: deploymentPath(deployment), value: deploymentValue(deployment) },
       ],
-      ...{ title: title ?? titleFor('Deploy', deployment), asserts: [], dependsOn: [] },
+      title: title ?? titleFor('Deploy', deployment),
+      asserts: [],
+      dependsOn: [],
       requestedBy: asked.requestedBy,
       ...(reason !== '' && { reason }),
       ...(open !== undefined && { open }),
@@ -99,7 +101,8 @@ export async function proposeDeployment(
     if (error.code !== 'AUTHOR_NOT_ALLOWED') throw error
     const next = `Check --for, and that a rule lets ${author.person} propose on ${deploymentPath(deployment).replace(/[^/]+$/, '')}. See docs/deployments.md#set-it-up.`
     throw new CountersignError(error.code, plainWords(error.message), {
-      ...{ cause: error, details: { ...error.details, next } },
+      cause: error,
+      details: { ...error.details, next },
     })
   }
 }

@@ -77,7 +77,7 @@ export class Fields {
   texts(name: string): string[] {
     return this.list(name).map((item, index) => {
       if (typeof item === 'string') return item
-      throw badInput(`${this.place(name)}[${String(index)}] must be a string${quoteHint(item)}.`)
+      throw badInput(`${this.place(name)}[${index}] must be a string${quoteHint(item)}.`)
     })
   }
 
@@ -98,7 +98,5 @@ export class Fields {
 }
 
 function quoteHint(value: Json): string {
-  return typeof value === 'number' || typeof value === 'boolean'
-    ? `; put ${String(value)} in quotes`
-    : ''
+  return typeof value === 'number' || typeof value === 'boolean' ? `; put ${value} in quotes` : ''
 }

@@ -12,7 +12,7 @@ import { findUnseenSign } from './unseen-signs.js'
 export async function readDocument(file: string): Promise<Json> {
   const parsed = parseYaml(await readTextFile(file))
   if (parsed.kind === 'ok') return parsed.value
-  const where = parsed.line === undefined ? file : `${file}, line ${String(parsed.line)}`
+  const where = parsed.line === undefined ? file : `${file}, line ${parsed.line}`
   throw badInput(
     `${where}: ${parsed.message}.`,
     'Correct the file. docs/cli.md#files-and-values says which YAML is accepted.',
@@ -141,7 +141,7 @@ const plainTags: ReadonlySet<string> = new Set(
 /** What YAML can say and I-JSON cannot: odd numbers, binary, maps with keys that are no strings. */
 function findFault(value: unknown, at: string, depth = 0): string | undefined {
   const where = at === '' ? 'the document' : at
-  if (depth > depthMax) return `${where} is nested deeper than ${String(depthMax)}`
+  if (depth > depthMax) return `${where} is nested deeper than ${depthMax}`
   switch (typeof value) {
     case 'string':
       return isWellFormed(value) ? undefined : `${where} has a lone surrogate (invalid Unicode)`
@@ -159,7 +159,7 @@ function findFault(value: unknown, at: string, depth = 0): string | undefined {
   if (value === null) return undefined
   if (Array.isArray(value)) {
     for (const [index, item] of value.entries()) {
-      const fault = findFault(item, `${at}[${String(index)}]`, depth + 1)
+      const fault = findFault(item, `${at}[${index}]`, depth + 1)
       if (fault !== undefined) return fault
     }
     return undefined

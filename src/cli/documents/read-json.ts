@@ -68,4 +68,4 @@ function jsonNumber(text: string): Plain {
 }
 
 const tooDeep = (line?: number): Misread =>
-  new Misread(`it is nested deeper than ${String(depthMax)}`, line)
+  new Misread(`it is nested deeper than ${depthMax}`, line)

@@ -45,7 +45,9 @@ export function readEnv(text: string): ReadLines {
         if ('why' in value) odd.push({ line, why: value.why })
         else {
           settings.push({
-            ...{ section: '', name, line },
+            section: '',
+            name,
+            line,
             text: value.text,
             isQuoted: value.isQuoted,
           })
@@ -95,8 +97,14 @@ function unescaped(whole: string, character: string): string {
 }
 
 const escapes: Readonly<Record<string, string>> = {
-  ...{ n: '\n', r: '\r', t: '\t', '\n': '' },
-  ...{ '"': '"', '\\': '\\', $: '$', '`': '`' },
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  '\n': '',
+  '"': '"',
+  '\\': '\\',
+  $: '$',
+  '`': '`',
 }
 
 /** Up to a `#` behind a blank. */
@@ -179,7 +187,9 @@ export function readIni(text: string): ReadLines {
       })
     } else {
       settings.push({
-        ...{ section, name, line },
+        section,
+        name,
+        line,
         text: quoted ?? rest,
         isQuoted: quoted !== undefined,
       })

@@ -44,7 +44,7 @@ function refusedPolicy(
   return new CountersignError(refusal.code, `${file}: ${plainWords(refusal.message)}`, {
     details: {
       ...refusal.details,
-      ...(faults.length > 1 ? { faults } : {}),
+      ...(faults.length > 1 && { faults }),
       next: 'Correct this field. docs/policies.md lists all fields.',
     },
   })

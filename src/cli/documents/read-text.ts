@@ -26,7 +26,7 @@ export async function readJsonBytes(file: string, most?: number): Promise<Uint8A
 export async function readBytes(file: string, most = documentBytesMax): Promise<Uint8Array> {
   try {
     const { size } = await stat(file)
-    if (size > most) throw badInput(`${file} is larger than ${String(most)} bytes.`)
+    if (size > most) throw badInput(`${file} is larger than ${most} bytes.`)
     return new Uint8Array(await readFile(file))
   } catch (error) {
     if (

@@ -42,7 +42,7 @@ export async function readValues(file: string, given = formatOf(file)): Promise<
     return parseValues(text, format)
   } catch (error) {
     if (!(error instanceof Misread)) throw error
-    const where = error.line === undefined ? file : `${file}, line ${String(error.line)}`
+    const where = error.line === undefined ? file : `${file}, line ${error.line}`
     throw badInput(
       `${where}: ${error.message}.`,
       'docs/cli.md#files-and-values says how files are read.',
@@ -87,7 +87,7 @@ function namesOf({ settings, odd: [odd] }: ReadLines): Written {
     const place = JSON.stringify([section, name])
     const first = places.get(place)
     if (first !== undefined) {
-      throw new Misread(`${name} appears twice, first in line ${String(first)}`, line)
+      throw new Misread(`${name} appears twice, first in line ${first}`, line)
     }
     places.set(place, line)
     let branch = names

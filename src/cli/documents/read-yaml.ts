@@ -25,7 +25,7 @@ import {
 export function readYaml(text: string): Written {
   // The parser would take its time for it, and then end at the stack.
   if (/(?:[-?:][ \t]+|[[{][ \t]*){100}/.test(text)) {
-    throw new Misread(`it is nested deeper than ${String(depthMax)}`)
+    throw new Misread(`it is nested deeper than ${depthMax}`)
   }
   const counter = new LineCounter()
   const documents = parseYamlDocuments(text, counter)
@@ -50,8 +50,12 @@ export function parseYamlDocuments(
   lineCounter: LineCounter,
 ): readonly Document.Parsed[] {
   const documents = parseAllDocuments(text, {
-    ...{ version: '1.2', schema: 'core', uniqueKeys: false, prettyErrors: false },
-    ...{ logLevel: 'error', lineCounter },
+    version: '1.2',
+    schema: 'core',
+    uniqueKeys: false,
+    prettyErrors: false,
+    logLevel: 'error',
+    lineCounter,
   })
   return Array.isArray(documents) ? documents : []
 }
@@ -120,7 +124,7 @@ class Reader {
     if (node === null) return null
     const anchored = isAlias(node) ? this.#anchored(node, node.source) : undefined
     const reached = depth + (anchored?.height ?? 0)
-    if (reached > depthMax) throw this.#misread(node, `nested deeper than ${String(depthMax)}`)
+    if (reached > depthMax) throw this.#misread(node, `nested deeper than ${depthMax}`)
     const deepest = Math.max(this.#deepest, reached)
     this.#deepest = anchored === undefined ? depth : deepest
     if (anchored !== undefined) return anchored.written
@@ -233,7 +237,7 @@ class Reader {
     this.#size += anchored.size
     this.#repeated += anchored.size
     if (this.#repeated > documentBytesMax) {
-      const most = `more than ${String(documentBytesMax)} characters`
+      const most = `more than ${documentBytesMax} characters`
       throw this.#misread(node, `aliases expand to ${most}. Use fewer or smaller aliases`)
     }
     return anchored

@@ -119,7 +119,7 @@ function nameOfItem(item: ReadonlyMap<string, Written | Json>): string | undefin
   for (const field of ['id', 'name']) {
     const given = item.get(field)
     const name = given instanceof Plain ? given.text : given
-    if (typeof name === 'string' || typeof name === 'number') return `${field} ${String(name)}`
+    if (typeof name === 'string' || typeof name === 'number') return `${field} ${name}`
   }
   return undefined
 }
@@ -143,9 +143,7 @@ export function remarksOn(written: Written, value: Json, at: string): readonly s
   }
   const values = value as readonly Json[]
   return isList(written)
-    ? written.flatMap((item, index) =>
-        remarksOn(item, values[index] ?? null, `${at}[${String(index)}]`),
-      )
+    ? written.flatMap((item, index) => remarksOn(item, values[index] ?? null, `${at}[${index}]`))
     : []
 }
 
@@ -159,16 +157,14 @@ function remarkOn(text: string): string | undefined {
     : NaN
   return Number.isNaN(value)
     ? undefined
-    : `${text} is kept as a string. For a number, write ${String(value)}.`
+    : `${text} is kept as a string. For a number, write ${value}.`
 }
 
 /** A file of many such values needs no line for each. */
 export function shortened(remarks: readonly string[]): readonly string[] {
   const more = remarks.length - remarksMax
   const shown = remarks.slice(0, remarksMax).map(escapeLine)
-  return more > 0
-    ? [...shown, `${String(more)} more strings look like numbers or booleans.`]
-    : shown
+  return more > 0 ? [...shown, `${more} more strings look like numbers or booleans.`] : shown
 }
 
 const remarksMax = 5

@@ -69,7 +69,11 @@ export async function takeStep(
   const { nextId: changeId } = next === 'propose' ? surveyed.here : surveyed.back
   const asserts = [{ path: federationPath(name), modRevision: followed.modRevision }]
   const message = composePropose({
-    ...{ ...own, ...change, changeId, asserts, origin: shown.origin },
+    ...own,
+    ...change,
+    changeId,
+    asserts,
+    origin: shown.origin,
     title: titleOf({ reason: change.title ?? `${name}: ${there.title}` }) ?? name,
   })
   const signed = await signAsync(message, signer)

@@ -36,7 +36,9 @@ export async function survey(route: Route, { cluster }: Followed): Promise<reado
   const found = new Map<Hex16, ChangeSummary>()
   for (const { from } of cluster.carry) {
     const { value: changes } = await route.there.listChanges({
-      ...{ states: ['ACTIVE', 'ROLLED_BACK'], prefix: from, limit: changesMax },
+      states: ['ACTIVE', 'ROLLED_BACK'],
+      prefix: from,
+      limit: changesMax,
     })
     for (const change of changes) {
       const isNew = (change.activatedIndex ?? 0) > cluster.since
@@ -88,7 +90,7 @@ async function proposalsOf(
 ): Promise<Proposals> {
   let last: ChangeSummary | undefined
   for (let attempt = 0; ; attempt += 1) {
-    const text = `${clusterId} ${changeId} ${purpose} ${String(attempt)}`
+    const text = `${clusterId} ${changeId} ${purpose} ${attempt}`
     const nextId = sha256Hex(new TextEncoder().encode(text)).slice(0, 32)
     const change = await changeAt(here, nextId)
     if (change === undefined || attempt === proposalsMax) return { nextId, ...(last && { last }) }

@@ -132,7 +132,7 @@ export function runReload(
       stdio: [...stdio],
     })
     const timer = setTimeout(() => {
-      resolve(`timed out after ${String(timeoutMs / 1000)} s`)
+      resolve(`timed out after ${timeoutMs / 1000} s`)
       if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL')
     }, timeoutMs)
     child.once('error', (error) => {

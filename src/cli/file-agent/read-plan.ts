@@ -59,7 +59,7 @@ export async function readPlan(file: string): Promise<Plan> {
     ...(identityFile === undefined ? [] : [[identityFile, 'the identity file'] as const]),
   ])
   const planned = fields.list('files').map((item, index) => {
-    const each = new Fields(item, `files[${String(index)}]`)
+    const each = new Fields(item, `files[${index}]`)
     const name = each.text('template')
     const template = placeOf(folder, each.place('template'), name)
     const to = placeOf(folder, each.place('to'), each.text('to'))
@@ -83,7 +83,9 @@ export async function readPlan(file: string): Promise<Plan> {
     })),
   )
   return {
-    ...{ service, files, memory },
+    service,
+    files,
+    memory,
     prefix: commonPrefix(files.flatMap(({ template }) => [...template.reads, ...template.mayMean])),
     ...(identityFile !== undefined && { identities: await readTextFile(identityFile) }),
     ...(program !== undefined && { reload: { program, parameters, folder, timeoutMs } }),

@@ -91,7 +91,7 @@ export function parseTemplate(text: string, name: string): Template {
       mayMean.add(`${from.from}/`)
     }
     depth += 1
-    if (depth > depthMax) throw fault(tag, `blocks are nested deeper than ${String(depthMax)}`)
+    if (depth > depthMax) throw fault(tag, `blocks are nested deeper than ${depthMax}`)
     at += 1
     if (word === 'each') loops += 1
     const body = sequence(tag)
@@ -120,7 +120,7 @@ export function parseTemplate(text: string, name: string): Template {
       if (items.length === 0) return otherwise(scope)
       scope.turns.count += items.length
       if (scope.turns.count > turnsMax) {
-        const many = `the loops repeat more than ${String(turnsMax)} times`
+        const many = `the loops repeat more than ${turnsMax} times`
         throw fault(tag, many, 'Nest fewer {{ each }} in each other.')
       }
       return items.map(([key, value]) => body({ ...scope, item: { name: key, value } })).join('')
@@ -194,7 +194,7 @@ export function parseTemplate(text: string, name: string): Template {
   }
 
   function fault({ line }: Pick<Tag, 'line'>, message: string, next?: string) {
-    return badInput(`${name}, line ${String(line)}: ${message}.`, next)
+    return badInput(`${name}, line ${line}: ${message}.`, next)
   }
 }
 

@@ -91,7 +91,9 @@ export async function enrolledNode(
   const { place, keys } = handed
   const authority = await authorityOf(cluster, request.authorityKeyFile)
   await writeEnrolment(cluster.directory, {
-    ...{ place, genesis: textIn(cluster.genesisBytes), ca: cluster.ca },
+    place,
+    genesis: textIn(cluster.genesisBytes),
+    ca: cluster.ca,
     certificate: await certifyRequest(authority, handed, alsoNames),
     members: request.members.map(memberOf),
     ...(request.dataLater && { restored: true }),

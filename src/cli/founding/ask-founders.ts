@@ -37,7 +37,7 @@ export async function askFounders(session: Session, given: Partial<Asked>): Prom
     given.approvals ??
     (await ask(
       session,
-      `Approvals that a change needs, not counting its author [${String(usual.approvals)}]:`,
+      `Approvals that a change needs, not counting its author [${usual.approvals}]:`,
       (text) => {
         const approvals = text === '' ? usual.approvals : parseApprovals(text)
         refuseTooFew(founders, approvals)
@@ -80,7 +80,7 @@ async function askPlaces(session: Session): Promise<readonly PlannedNode[]> {
 function nodeIn(word: string, at: number): string {
   if (isRequestFile(word)) return word
   try {
-    return placeText(parsePlace(word.includes('=') ? word : `node-${String(at + 1)}=${word}`))
+    return placeText(parsePlace(word.includes('=') ? word : `node-${at + 1}=${word}`))
   } catch {
     throw badInput(
       `"${word}" is not a host name or an IP address.`,
@@ -101,13 +101,13 @@ async function askPeople(session: Session, approvals: number): Promise<readonly 
     const isEnough = founders.length > approvals
     if (founders.length === approvals + 1) {
       output.note(
-        `Every change would need all ${String(founders.length)} people. One lost key would block all changes`,
+        `Every change would need all ${founders.length} people. One lost key would block all changes`,
         'permanently. We recommend one more person.',
       )
     }
     const question = isEnough
       ? 'Key request file of another person [no more people]:'
-      : `Key request file of person ${String(founders.length + 1)}:`
+      : `Key request file of person ${founders.length + 1}:`
     const founder = await ask(session, question, async (text) => {
       if (text === '') {
         refuseTooFew(founders, approvals)
@@ -209,7 +209,9 @@ const approvalsMin = 2
 export function genesisDocument({ name, founders, approvals, coolOff, paths }: Answers): Json {
   const ids = founders.map(({ id }) => id)
   const rule = (id: string, globs: readonly string[]) => ({
-    ...{ id, paths: globs, propose: { groups: [group] } },
+    id,
+    paths: globs,
+    propose: { groups: [group] },
     need: [{ count: approvals, group }],
   })
   return {
@@ -277,10 +279,10 @@ export function refuseTwice(founders: readonly Founder[]): void {
 /** A change needs its author and the others who approve it. */
 export function refuseTooFew(founders: readonly Founder[], approvals: number): void {
   if (founders.length > approvals) return
-  const have = founders.length === 1 ? '1 person' : `${String(founders.length)} people`
+  const have = founders.length === 1 ? '1 person' : `${founders.length} people`
   throw badInput(
-    `Too few people: a change needs its author and ${String(approvals)} others, and you named ${have}.`,
-    `Name ${String(approvals + 1)} people or more. With ${String(approvals + 2)}, the cluster survives a lost key.`,
+    `Too few people: a change needs its author and ${approvals} others, and you named ${have}.`,
+    `Name ${approvals + 1} people or more. With ${approvals + 2}, the cluster survives a lost key.`,
   )
 }
 
@@ -297,7 +299,7 @@ export function parseApprovals(text: string): number {
   if (count >= approvalsMin && count <= 16) return count
   throw badInput(
     `"${text}" is not a valid number of approvals.`,
-    `Use a whole number from ${String(approvalsMin)} to 16.`,
+    `Use a whole number from ${approvalsMin} to 16.`,
   )
 }
 

@@ -52,10 +52,7 @@ export function addChoices(command: Command): Command {
       `paths that people may change; repeatable (default: ${usual.paths.join(' ')})`,
       gather,
     )
-    .option(
-      '--approvals <n>',
-      `approvals that a change needs (default: ${String(usual.approvals)})`,
-    )
+    .option('--approvals <n>', `approvals that a change needs (default: ${usual.approvals})`)
     .option(
       '--cool-off <time>',
       `how long a new key waits before it can approve (default: ${usual.coolOff})`,
@@ -125,7 +122,7 @@ async function writeDraft(file: string, text: string): Promise<void> {
 
 function summaryOf(session: Session, chosen: Asked): string[] {
   const { name, places, founders, paths, approvals, coolOff } = chosen
-  const others = `${String(approvals)} approvals, not counting the author`
+  const others = `${approvals} approvals, not counting the author`
   return [
     '',
     `Cluster "${name}", in ${escapeLine(session.directory)}`,
@@ -161,7 +158,7 @@ function optionsOf(chosen: Asked): string[] {
     `--name ${shellWord(name)}`,
     ...founders.map(({ file }) => `--person ${shellWord(file)}`),
     ...paths.map((path) => `--path ${shellWord(path)}`),
-    `--approvals ${String(approvals)}`,
+    `--approvals ${approvals}`,
     `--cool-off ${shellWord(coolOff)}`,
     ...nodeOptions(chosen),
     '--yes',

@@ -30,7 +30,7 @@ export async function foundingIn(document: Json, folder: string): Promise<Foundi
   let people = fields.list('people').map(person)
   const keys: PersonKey[] = []
   for (const [index, item] of fields.list('keys').entries()) {
-    const { accounts, ...found } = await key(item, `keys[${String(index)}]`, folder, people)
+    const { accounts, ...found } = await key(item, `keys[${index}]`, folder, people)
     keys.push(found)
     people = people.map((one) =>
       one.id === found.person ? withAccounts(one, [...(one.accounts ?? []), ...accounts]) : one,
@@ -47,34 +47,32 @@ export async function foundingIn(document: Json, folder: string): Promise<Foundi
     keys,
     groups: fields.list('groups').map(group),
     policies: (await documents(fields, 'policies', folder)) as unknown as Founding['policies'],
-    ...(fields.has('schemas')
-      ? { schemas: (await documents(fields, 'schemas', folder)) as unknown as Genesis['schemas'] }
-      : {}),
+    ...(fields.has('schemas') && {
+      schemas: (await documents(fields, 'schemas', folder)) as unknown as Genesis['schemas'],
+    }),
     floor: {
       config: floor.whole('config'),
       sys: floor.whole('sys'),
       lowRisk: floor.texts('lowRisk').sort(),
     },
     ...fields.givenTexts(['coolOff', 'riskTimeout', 'agreementWindow', 'lifeMax']),
-    ...(defaults === undefined
-      ? {}
-      : { defaults: { open: defaults.text('open'), use: defaults.text('use') } }),
-    ...(limits === undefined
-      ? {}
-      : {
-          limits: {
-            openChanges: limits.whole('openChanges'),
-            openChangesPerPerson: limits.whole('openChangesPerPerson'),
-            revisionsPerChange: limits.whole('revisionsPerChange'),
-          },
-        }),
+    ...(defaults !== undefined && {
+      defaults: { open: defaults.text('open'), use: defaults.text('use') },
+    }),
+    ...(limits !== undefined && {
+      limits: {
+        openChanges: limits.whole('openChanges'),
+        openChangesPerPerson: limits.whole('openChangesPerPerson'),
+        revisionsPerChange: limits.whole('revisionsPerChange'),
+      },
+    }),
   }
   for (const each of [floor, limits, defaults, fields]) each?.end()
   return founding
 }
 
 function person(item: Json, index: number): Person {
-  const fields = new Fields(item, `people[${String(index)}]`)
+  const fields = new Fields(item, `people[${index}]`)
   const kind = oneOf(fields, 'kind', ['human', 'agent', 'service'])
   const quota = fields.has('quota')
     ? new Fields(fields.any('quota'), fields.place('quota'))
@@ -86,10 +84,10 @@ function person(item: Json, index: number): Person {
     displayName: fields.textOrNone('displayName') ?? fields.text('id'),
     status: 'active',
     ...fields.givenTexts(['sponsor', 'node']),
-    ...(scope.length === 0 ? {} : { scope }),
-    ...(quota === undefined
-      ? {}
-      : { quota: { open: quota.whole('open'), perDay: quota.whole('perDay') } }),
+    ...(scope.length !== 0 && { scope }),
+    ...(quota !== undefined && {
+      quota: { open: quota.whole('open'), perDay: quota.whole('perDay') },
+    }),
   }
   const accounts = fields.texts('accounts')
   quota?.end()
@@ -133,7 +131,7 @@ async function key(
 }
 
 function group(item: Json, index: number): Founding['groups'][number] {
-  const fields = new Fields(item, `groups[${String(index)}]`)
+  const fields = new Fields(item, `groups[${index}]`)
   const found = {
     name: fields.text('name'),
     purpose: fields.textOrNone('purpose') ?? fields.text('name'),

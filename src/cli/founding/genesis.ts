@@ -149,8 +149,10 @@ export function withDeployments(founding: Founding, key: PersonKey): Founding {
         id: 'deployments',
         paths: ['/deployments/**'],
         propose: { groups: ['operators'], agents: 'sponsored' },
-        ...{ need, veto: one },
-        ...{ bake: { for: '1h' }, rollback: { plan: 'inverse', by: one } },
+        need,
+        veto: one,
+        bake: { for: '1h' },
+        rollback: { plan: 'inverse', by: one },
       },
     ],
   }
@@ -248,8 +250,8 @@ export function warningsOf(genesis: Genesis, example: boolean): string[] {
   const wanted = genesis.floor.sys + 2
   if (operators < wanted) {
     warnings.push(
-      `only ${String(operators)} people can approve changes under /sys/. If one loses a key, nobody can change people or policies again. ` +
-        `Add people soon: you need ${String(wanted)} to survive a lost key`,
+      `only ${operators} people can approve changes under /sys/. If one loses a key, nobody can change people or policies again. ` +
+        `Add people soon: you need ${wanted} to survive a lost key`,
     )
   }
   return warnings

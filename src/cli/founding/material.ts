@@ -121,7 +121,9 @@ export async function foundCluster(request: FoundingRequest): Promise<Founded> {
       request.progress(`creating ${node.place.id}`)
       if (node.handed !== null) {
         await writeEnrolment(main.at, {
-          ...{ place: node.place, genesis: textIn(bytes), members: [] },
+          place: node.place,
+          genesis: textIn(bytes),
+          members: [],
           ca: (await authorityPem(authority)).certificate,
           certificate: await certifyRequest(authority, node.handed, request.alsoNames),
         })

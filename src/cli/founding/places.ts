@@ -19,7 +19,7 @@ const ports = { peer: 7100, client: 7200, status: 7300 } as const
  */
 export function loopbackPlaces(basePort: number = ports.peer): NodePlace[] {
   return [1, 2, 3].map((number) => ({
-    id: `node-${String(number)}`,
+    id: `node-${number}`,
     host: '127.0.0.1',
     peerPort: basePort + number,
     clientPort: basePort + 100 + number,
@@ -57,7 +57,7 @@ export function parsePlace(text: string): NodePlace {
 
 /** What {@link parsePlace} reads. */
 export function placeText({ id, host, peerPort, clientPort, statusPort }: NodePlace): string {
-  return `${id}=${hostPort(host, peerPort)}:${String(clientPort)}:${String(statusPort)}`
+  return `${id}=${hostPort(host, peerPort)}:${clientPort}:${statusPort}`
 }
 
 /** Refuses what cannot be one cluster: an id twice, or two nodes that want the same port. */
@@ -77,7 +77,7 @@ export function checkPlaces(places: readonly NodePlace[]): void {
 
 /** `host:port`, with brackets around an IPv6 address. */
 export function hostPort(host: string, port: number): string {
-  return isIP(host) === 6 ? `[${host}]:${String(port)}` : `${host}:${String(port)}`
+  return isIP(host) === 6 ? `[${host}]:${port}` : `${host}:${port}`
 }
 
 export function isHost(host: string): boolean {

@@ -68,7 +68,7 @@ export async function readSamples(file: string): Promise<Samples> {
   if (direction === undefined) throw badInput('direction must be up, down or either.')
   const series = fields
     .list('series')
-    .map((one, at) => readOneSeries(new Fields(one, `series[${String(at)}]`), signal))
+    .map((one, at) => readOneSeries(new Fields(one, `series[${at}]`), signal))
   fields.end()
   return { signal, direction, series }
 }
@@ -76,7 +76,7 @@ export async function readSamples(file: string): Promise<Samples> {
 function readOneSeries(fields: Fields, signal: string): Series {
   const samples = fields.list('samples').map((sample, at) => {
     if (isPair(sample)) return { at: millisOf(sample[0]), value: sample[1] }
-    const place = `${fields.place('samples')}[${String(at)}]`
+    const place = `${fields.place('samples')}[${at}]`
     throw badInput(`${place} must be [milliseconds since 1970, value].`)
   })
   const series = {

@@ -1,4 +1,5 @@
 /** An incident for a terminal: what happened when, what the detectors saw, and where the audit log has it. */
+import { shortId } from '../../base/short-id.js'
 import { plainWords } from '../../client/review/index.js'
 import { sparkline, type Evidence, type EvidenceSource } from '../../incidents/index.js'
 import {
@@ -45,7 +46,7 @@ export function incidentLines(
         ...[index === undefined ? '-' : String(index), escapeLine(text)],
       ]),
     ),
-    ...(omitted === 0 ? [] : [style.dim(`and ${String(omitted)} more detector reports`)]),
+    ...(omitted === 0 ? [] : [style.dim(`and ${omitted} more detector reports`)]),
     ...detections.flatMap((one) => ['', ...evidenceLines(one)]),
     ...auditLines(incident),
   ]
@@ -57,7 +58,7 @@ function obstacleLines({ state, obstacle, inTheWay }: IncidentView): string[] {
     ...(obstacle === '' ? [] : fact('no rollback', escapeLine(plainWords(obstacle)))),
     ...(inTheWay.length === 0
       ? []
-      : fact('roll back', `${inTheWay.map((id) => id.slice(0, 8)).join(', ')} first`)),
+      : fact('roll back', `${inTheWay.map((id) => shortId(id)).join(', ')} first`)),
   ]
 }
 
@@ -85,11 +86,11 @@ function auditLines({ changeId, leaves, state }: IncidentView): string[] {
   if (leaves === undefined) return []
   const { activated, takenBack, last } = leaves
   const places = [
-    ...(activated === undefined ? [] : [`activation in leaf ${String(activated)}`]),
-    ...(takenBack === undefined ? [] : [`rollback in leaf ${String(takenBack)}`]),
-    ...(last === takenBack ? [] : [`latest event in leaf ${String(last)}`]),
+    ...(activated === undefined ? [] : [`activation in leaf ${activated}`]),
+    ...(takenBack === undefined ? [] : [`rollback in leaf ${takenBack}`]),
+    ...(last === takenBack ? [] : [`latest event in leaf ${last}`]),
   ]
-  const proof = `countersign receipt ${changeId.slice(0, 8)}`
+  const proof = `countersign receipt ${shortId(changeId)}`
   return [
     '',
     `Audit log: ${places.join(', ')}.`,

@@ -9,7 +9,7 @@ export function incidentStateText(state: IncidentState, style: Style): string {
 
 export function tookText(ms: number | undefined): string {
   if (ms === undefined) return '-'
-  return ms < 1000 ? `${String(ms)}ms` : lengthText(Math.round(ms / 1000))
+  return ms < 1000 ? `${ms}ms` : lengthText(Math.round(ms / 1000))
 }
 
 /** `+25s`, `-1m 3s`: how far from the moment in which it began. */

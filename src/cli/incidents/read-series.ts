@@ -28,7 +28,7 @@ export async function readSamples(file: string, wanted?: string): Promise<readon
     throw badInput(`${file} has no series "${wanted ?? ''}".`, `It has ${names}.`)
   if (more.length === 0) return one.samples
   throw badInput(
-    `${file} has ${String(found.length)} series: ${names.slice(0, 300)}.`,
+    `${file} has ${found.length} series: ${names.slice(0, 300)}.`,
     'Choose one with --series, or keep only one column of values. Put numbers with a decimal comma in quotes.',
   )
 }
@@ -46,7 +46,7 @@ function withOwnNames(series: readonly MeasuredSeries[]): readonly MeasuredSerie
   return series.map(({ name, samples }) => {
     const time = (times.get(name) ?? 0) + 1
     times.set(name, time)
-    return { name: time === 1 ? name : `${name} (${String(time)})`, samples }
+    return { name: time === 1 ? name : `${name} (${time})`, samples }
   })
 }
 
@@ -105,7 +105,7 @@ function seriesOf(table: Table): readonly MeasuredSeries[] {
       : groupedBy(allRows, (row) => labels.map(({ cells }) => cells[row] ?? '').join(' '))
   return values.flatMap((column) => {
     const numbers = readNumbers(column, decimal)
-    const called = column.name === '' ? `column ${String(column.at + 1)}` : column.name
+    const called = column.name === '' ? `column ${column.at + 1}` : column.name
     const name = [table.name, values.length > 1 || table.name === '' ? called : '']
       .filter((part) => part !== '')
       .join(' ')

@@ -1,4 +1,5 @@
 /** Rows of cells out of a file of measurements: CSV by whatever sign divides it, or the JSON of an export. */
+import { definedFields } from '../../base/defined-fields.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { badInput } from '../failures.js'
 import { looksLikeTime } from './sample-times.js'
@@ -60,10 +61,10 @@ async function readCsv(text: string, file: string): Promise<Table> {
     const to = (places[row] ?? 0) + 1
     const before = parse(bare, { ...options, to, info: true }) as unknown as readonly Counted[]
     const line = (before.at(-1)?.info.lines ?? 1) + (hint === '' ? 0 : 1)
-    return `${file}, line ${String(line)}`
+    return `${file}, line ${line}`
   }
   const decimal = delimiter === ',' ? '.' : delimiter === ';' ? ',' : undefined
-  return { name: '', rows, placeOf, ...(decimal === undefined ? {} : { decimal }) }
+  return { name: '', rows, placeOf, ...definedFields({ decimal }) }
 }
 
 function* recordsOf(text: string, delimiter: string): Generator<readonly string[]> {
@@ -165,9 +166,9 @@ function collect(
     tables.push({
       name,
       tags,
-      ...(columns === undefined ? {} : { columns }),
+      ...definedFields({ columns }),
       rows: rows.map((row) => row.map(cellOf)),
-      placeOf: (row) => `${place}, sample ${String(row + 1)}`,
+      placeOf: (row) => `${place}, sample ${row + 1}`,
       decimal: '.',
     })
   }

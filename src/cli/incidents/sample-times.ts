@@ -2,6 +2,7 @@
  * The times of a column as monitoring systems and spreadsheets write them. A column is read as one: what a
  * single cell leaves open (`04/03/2026`) others may tell, and where none does it is refused.
  */
+import { definedFields } from '../../base/defined-fields.js'
 import { badInput } from '../failures.js'
 
 export interface Column {
@@ -62,7 +63,7 @@ function withMidnights(parts: readonly Parts[]): readonly Parts[] {
   return parts.map((each) => {
     if (each.clock !== undefined) return (near = each)
     const zone = near?.zone
-    return { ...each, clock: [0, 0, 0, 0], ...(zone === undefined ? {} : { zone }) }
+    return { ...each, clock: [0, 0, 0, 0], ...definedFields({ zone }) }
   })
 }
 

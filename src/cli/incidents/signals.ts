@@ -1,5 +1,6 @@
 /** Each node collects its own samples, so all nodes are asked. */
 import { CountersignError } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
 import type {
   ListSignalsResponse,
   SignalStatusView,
@@ -44,7 +45,7 @@ export function answersJson(answers: readonly NodeAnswer[]): readonly object[] {
   return answers.map(({ address, answer, error }) => ({
     address,
     ...(answer === undefined ? {} : (plainJson(answer) as object)),
-    ...(error === undefined ? {} : { error: failureJson(error) }),
+    ...(error !== undefined && { error: failureJson(error) }),
   }))
 }
 
@@ -55,7 +56,7 @@ export function comparedLines(heard: readonly ListSignalsResponse[], style: Styl
       signal.comparisons.map((comparison) => [
         escapeLine(nodeId),
         escapeLine(comparison.source),
-        escapeLine(comparison.changeId.slice(0, 8)),
+        escapeLine(shortId(comparison.changeId)),
         String(comparison.stage + 1),
         String(comparison.units.with),
         String(comparison.units.without),
@@ -81,7 +82,7 @@ function verdictText(
     case 'silent':
       return style.red('stopped reporting')
     case 'no difference':
-      return style.green(`no difference after ${String(rounds)} intervals`)
+      return style.green(`no difference after ${rounds} intervals`)
     case 'no data':
       return style.yellow(units.with === 0 ? 'no known unit has the change' : 'not enough data yet')
   }

@@ -59,7 +59,7 @@ export class CodeCache {
     // What root leaves in somebody's installation, they could neither use nor remove.
     if ((process.geteuid?.() ?? this.#bundle.uid) !== this.#bundle.uid) return
     const file = path.join(this.#folder, name)
-    const draft = `${file}.${String(process.pid)}`
+    const draft = `${file}.${process.pid}`
     try {
       mkdirSync(this.#folder, { recursive: true, mode: 0o755 })
       if (!this.#isTrusted(lstatSync(this.#folder))) return

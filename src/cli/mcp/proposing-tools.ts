@@ -4,6 +4,7 @@
  */
 import type { Person } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
 import {
   composeAction,
   nextRevisionOf,
@@ -97,7 +98,11 @@ export function proposingTools(
         const { id, status, sponsor, scope, quota } = await readAgent(client, person)
         const waiting = await waitingChanges(client, person)
         return {
-          ...{ person: id, kind: 'agent', status, sponsor: sponsor ?? null, scope: scope ?? [] },
+          person: id,
+          kind: 'agent',
+          status,
+          sponsor: sponsor ?? null,
+          scope: scope ?? [],
           ...(quota && { mayHaveOpen: quota.open, mayProposeADay: quota.perDay }),
           waiting: waiting.map(summaryOf),
         }
@@ -284,7 +289,7 @@ async function adviceOn(
   if (typeof next === 'number') return `Propose again after ${timeText(next)}.`
   const open = await waitingChanges(client, id)
   if (open.length === 0) return undefined
-  const names = open.map(({ changeId, title }) => `${changeId.slice(0, 8)} "${title}"`)
+  const names = open.map(({ changeId, title }) => `${shortId(changeId)} "${title}"`)
   return `Withdraw a change that is not needed (withdraw_change), or wait until people have decided: ${names.join(', ')}.`
 }
 

@@ -1,5 +1,6 @@
 /** Tools that read: the configuration, changes, and who wrote what. */
 import { isSystemPath, type ChangeState } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { openEvidence, type CountersignClient } from '../../client/index.js'
 import { plainWords } from '../../client/review/index.js'
@@ -20,7 +21,10 @@ export const changeArgument = {
 }
 
 const limitArgument = (usual: number) => ({
-  ...{ type: 'integer', minimum: 1, maximum: 1000, default: usual },
+  type: 'integer',
+  minimum: 1,
+  maximum: 1000,
+  default: usual,
   description: 'Maximum number of results.',
 })
 
@@ -83,9 +87,7 @@ export function readingTools(
         const states = state === 'WAITING' ? (['OPEN', 'APPROVED'] as const) : state && [state]
         const { value, revision } = await client.listChanges({
           limit,
-          ...(states === undefined ? {} : { states }),
-          ...(author === undefined ? {} : { author }),
-          ...(path === undefined ? {} : { prefix: path }),
+          ...definedFields({ states, author, prefix: path }),
         })
         return { revision, changes: value.map(summaryOf) }
       },
@@ -118,8 +120,14 @@ export function readingTools(
         const { value, revision } = await client.history(path, { limit })
         const writes = value.map(
           ({ content, at, modRevision, changeId, title, author, approvers }) => ({
-            ...{ value: plainContent(content), deleted: content.kind === 'deleted' },
-            ...{ at: timeText(at), modRevision, change: changeId, title, author, approvers },
+            value: plainContent(content),
+            deleted: content.kind === 'deleted',
+            at: timeText(at),
+            modRevision,
+            change: changeId,
+            title,
+            author,
+            approvers,
           }),
         )
         return { path, revision, writes }
@@ -153,8 +161,11 @@ export function evidenceTools(session: Session, client: CountersignClient): read
       async run({ limit }) {
         const { value, revision } = await client.listIncidents({ limit })
         const incidents = value.map(({ changeId, title, state, trigger, detectedAt }) => ({
-          ...{ change: changeId, title, state, noticed: timeText(detectedAt) },
-          ...(trigger === undefined ? {} : { signal: trigger }),
+          change: changeId,
+          title,
+          state,
+          noticed: timeText(detectedAt),
+          ...definedFields({ signal: trigger }),
         }))
         return { revision, incidents }
       },
@@ -170,13 +181,15 @@ export function evidenceTools(session: Session, client: CountersignClient): read
         const { value } = await client.getIncident(changeId)
         const { title, state, obstacle, detections } = value
         return {
-          ...{ change: changeId, title, state },
+          change: changeId,
+          title,
+          state,
           timeline: describeTimeline(value).map(({ at, text }) => `${timeText(at)} ${text}`),
           seen: detections.map((detection) => {
             const { why, blamed } = readEvidence(openEvidence(detection))
             return { node: detection.node, signal: detection.trigger, why, blamed }
           }),
-          ...(obstacle === '' ? {} : { staysBecause: plainWords(obstacle) }),
+          ...(obstacle !== '' && { staysBecause: plainWords(obstacle) }),
         }
       },
     }),
@@ -203,17 +216,15 @@ export function evidenceTools(session: Session, client: CountersignClient): read
         const { title, author, approvers, index, at, written } = proven
         const takenBack = proven.takenBack ?? proven.undoneBy
         return {
-          ...{
-            verdict,
-            keysFrom,
-            title,
-            author,
-            approvers,
-            atRevision: index,
-            since: timeText(at),
-          },
+          verdict,
+          keysFrom,
+          title,
+          author,
+          approvers,
+          atRevision: index,
+          since: timeText(at),
           wrote: written.map(({ path, content }) => ({ path, value: plainContent(content) })),
-          ...(takenBack === undefined ? {} : { takenBack: timeText(takenBack.at) }),
+          ...(takenBack !== undefined && { takenBack: timeText(takenBack.at) }),
         }
       },
     }),

@@ -50,7 +50,7 @@ export function configurationResources(client: CountersignClient): Resources {
       const isLast = last === undefined || last === paths.at(-1)
       return {
         resources: page.map((path) => ({ uri: `${scheme}${path}`, name: path, mimeType })),
-        ...(isLast ? {} : { nextCursor: last }),
+        ...(!isLast && { nextCursor: last }),
       }
     },
     async read(uri) {

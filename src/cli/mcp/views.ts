@@ -3,7 +3,9 @@
  * bytes (digests, the difference) is taken from what was opened here, as for people.
  */
 import type { PathRevision, ProposeBody } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
 import { openComment, openReport } from '../../client/index.js'
 import {
   groupSeats,
@@ -92,15 +94,13 @@ export function changeOf(found: OpenChange, nowMs: number): JsonObject {
     kind: opened.body.kind,
     shortCode: shortCode(opened.contentDigest),
     terms: termLines(reviewed).map((line) => line.trim()),
-    ...(reviewed.rationale === undefined ? {} : { reason: reviewed.rationale }),
+    ...definedFields({ reason: reviewed.rationale }),
     diff: diffOf(
       isShownAsDiff(change.state, opened.body.kind)
         ? reviewed.diff
         : reviewed.diff.map(withoutBefore),
     ),
-    ...(reviewed.rollbackDiff.length === 0
-      ? {}
-      : { rollbackWrites: diffOf(reviewed.rollbackDiff) }),
+    ...(reviewed.rollbackDiff.length !== 0 && { rollbackWrites: diffOf(reviewed.rollbackDiff) }),
     ...(isWaiting && {
       blockedBy: explanation.blocked.map(({ code, message }) => ({
         code,
@@ -108,20 +108,22 @@ export function changeOf(found: OpenChange, nowMs: number): JsonObject {
       })),
       ...seatsOf(explanation),
       mayWithdraw: explanation.mayWithdraw,
-      ...(moved.length === 0 ? {} : { movedSinceProposed: moved }),
-      ...(explanation.next === undefined
-        ? {}
-        : { byItself: `${explanation.next.what} ${timeText(explanation.next.at)}` }),
+      ...(moved.length !== 0 && { movedSinceProposed: moved }),
+      ...(explanation.next !== undefined && {
+        byItself: `${explanation.next.what} ${timeText(explanation.next.at)}`,
+      }),
     }),
-    ...(closed?.reason === undefined ? {} : { closedBecause: plainWords(closed.reason.message) }),
-    ...(change.activation === undefined
-      ? {}
-      : { activeSince: timeText(change.activation.at), atRevision: change.activation.index }),
+    ...(closed?.reason !== undefined && { closedBecause: plainWords(closed.reason.message) }),
+    ...(change.activation !== undefined && {
+      activeSince: timeText(change.activation.at),
+      atRevision: change.activation.index,
+    }),
     ...(found.objections.length > 0 && { saidBefore: found.objections.map(({ text }) => text) }),
     decisions: decisions.map(decisionOf),
     risk: riskOf(shownReport(change)),
     wayBack: rollbackLines(change.wayBack, {
-      ...{ style: plainStyle, nowMs },
+      style: plainStyle,
+      nowMs,
       isStaged: change.rollout !== undefined,
     }),
     next: nextStepOf(change),
@@ -132,9 +134,12 @@ function decisionOf(decision: DecisionView): JsonObject {
   const { person, revision, counts, whyNot } = decision
   const comment = commentOf(decision)
   return {
-    ...{ person, decision: decision.decision, revision, counts },
-    ...(whyNot === undefined ? {} : { whyNot: plainWords(whyNot.message) }),
-    ...(comment === undefined ? {} : { comment }),
+    person,
+    decision: decision.decision,
+    revision,
+    counts,
+    ...(whyNot !== undefined && { whyNot: plainWords(whyNot.message) }),
+    ...definedFields({ comment }),
   }
 }
 
@@ -159,8 +164,11 @@ export function previewedRisk(json: Json): Json {
   return {
     tier,
     findings: findings.map(({ ruleId, severity, path, message, advice }) => ({
-      ...{ ruleId, severity, message, advice },
-      ...(path === undefined ? {} : { path }),
+      ruleId,
+      severity,
+      message,
+      advice,
+      ...definedFields({ path }),
     })),
     cannotBeRestored: wayBack.stays,
   }
@@ -168,7 +176,7 @@ export function previewedRisk(json: Json): Json {
 
 /** One sentence that a model can hand on to the person it works for. */
 function nextStepOf(change: ChangeView): string {
-  const id = change.changeId.slice(0, 8)
+  const id = shortId(change.changeId)
   const { seats, floor } = change.explanation
   switch (change.state) {
     case 'OPEN': {
@@ -178,7 +186,7 @@ function nextStepOf(change: ChangeView): string {
         floor.need - floor.have,
       )
       if (people.length === 0) return 'Nobody can approve it now; see blockedBy.'
-      const who = `${String(missing)} of ${people.join(', ')}`
+      const who = `${missing} of ${people.join(', ')}`
       return `Ask ${who} to review and approve it: countersign approve ${id}`
     }
     case 'APPROVED':
@@ -253,7 +261,7 @@ function positionsOf({
 const valueLengthMax = 200
 
 function sentence(path: string, diff: readonly DiffView[]): string {
-  if (!path.startsWith('/')) return `Change ${path.slice(0, 8)} was revised since you looked at it.`
+  if (!path.startsWith('/')) return `Change ${shortId(path)} was revised since you looked at it.`
   const written = diff.find((each) => each.path === path)
   if (written === undefined) return `${path} was changed since you looked at it.`
   const { before } = written

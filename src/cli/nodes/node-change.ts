@@ -4,6 +4,7 @@ import path from 'node:path'
 import type { Command } from 'commander'
 import { isAddress, isId, type GenesisNode } from '../../approval/index.js'
 import { splitAddress } from '../../base/address.js'
+import { definedFields } from '../../base/defined-fields.js'
 import { textIn } from '../../base/text.js'
 import type { ClusterFile, ClusterNode, CountersignClient, ProposedOp } from '../../client/index.js'
 import { nodeCode } from '../../client/review/index.js'
@@ -100,8 +101,11 @@ export async function proposeNewNode(
   const document: GenesisNode =
     handed === null
       ? await addedNode({
-          ...{ ...common, place, folder, nowMs: session.environment.wallMs() },
-          ...(options.listen === undefined ? {} : { listen: options.listen }),
+          ...common,
+          place,
+          folder,
+          nowMs: session.environment.wallMs(),
+          ...definedFields({ listen: options.listen }),
         })
       : present === undefined
         ? await enrolledNode(common, handed)
@@ -224,7 +228,7 @@ export async function proposeNodes(
   const request = {
     ops: proposal.ops,
     title: options.title ?? proposal.title,
-    ...(options.reason === undefined ? {} : { reason: options.reason }),
+    ...definedFields({ reason: options.reason }),
     asserts: [],
     dependsOn: [],
   }
@@ -265,7 +269,8 @@ function placeOf(id: string, options: NewNodeOptions): NodePlace {
   const { host, port: peerPort } = splitAddress(address)
   const place: NodePlace = {
     id,
-    ...{ host, peerPort },
+    host,
+    peerPort,
     clientPort: portOf('--client-port', options.clientPort, peerPort + 100),
     statusPort: portOf('--status-port', options.statusPort, peerPort + 200),
   }

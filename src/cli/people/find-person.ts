@@ -19,7 +19,7 @@ export function findPerson({ people, governed }: Governance, text: string): Pers
   if (only !== undefined) {
     const ids = named.map(({ id }) => id)
     throw badInput(
-      `${String(named.length)} people are called ${text}: ${ids.join(', ')}.`,
+      `${named.length} people are called ${text}: ${ids.join(', ')}.`,
       'Use the id instead of the name.',
     )
   }
@@ -78,7 +78,7 @@ export function onlyKeyOf(found: Governance, person: Person, command: string): P
   if (others.length === 0) return only
   const each = [only, ...others].map((key) => `${shortKeyId(key)}${sinceText(found, key)}`)
   throw badInput(
-    `${person.id} has ${String(each.length)} keys: ${each.join(', ')}.`,
+    `${person.id} has ${each.length} keys: ${each.join(', ')}.`,
     `Choose one: ${command}`,
   )
 }

@@ -12,6 +12,7 @@ import {
   type KeyUse,
   type PersonKey,
 } from '../../approval/index.js'
+import { shortId } from '../../base/short-id.js'
 import { listIn } from '../../base/text.js'
 import { composeAck, signAsync, type ClusterDirectory } from '../../client/index.js'
 import {
@@ -121,7 +122,7 @@ export function refuseOtherCluster(request: KeyRequest, clusterId: string, file:
   throw badInput(
     madeFor === noCluster
       ? `${file} was created without a cluster. It can only be used to found one.`
-      : `${file} was created for another cluster, ${madeFor.slice(0, 8)}.`,
+      : `${file} was created for another cluster, ${shortId(madeFor)}.`,
     `Ask ${person} to run \`countersign key request --as ${person} --cluster-id ${clusterId}\` and send you the new file.`,
   )
 }

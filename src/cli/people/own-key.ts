@@ -205,7 +205,8 @@ export async function openNamedKey(
   const file = fileNamed(session, named)
   const { passphraseFile } = session.options
   const signer = await readSigner(session.environment, {
-    ...{ person, file },
+    person,
+    file,
     ...(passphraseFile !== undefined && { passphraseFile: session.resolve(passphraseFile) }),
   })
   const text = await peekKeyFile(file)

@@ -19,6 +19,7 @@ import {
   type Person,
   type PersonKey,
 } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import type { CountersignClient, ProposedOp } from '../../client/index.js'
 import { plainWords } from '../../client/review/index.js'
@@ -92,7 +93,7 @@ export async function proposeIdentity(
         {
           ops,
           title: title ?? usual,
-          ...(reason === undefined ? {} : { reason }),
+          ...definedFields({ reason }),
           asserts: [],
           dependsOn: [],
         },

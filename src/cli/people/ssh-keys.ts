@@ -99,7 +99,7 @@ export function onlyKey(keys: readonly AgentKey[], option: string): AgentKey {
   if (only !== undefined && keys.length === 1) return only
   const choices = keys.map(({ key }) => sshKeyText(key)).join(', ')
   throw failure(
-    `The ssh-agent has ${String(keys.length)} keys that fit: ${choices}.`,
+    `The ssh-agent has ${keys.length} keys that fit: ${choices}.`,
     `Name one by its comment or fingerprint: ${option}SHA256:...`,
   )
 }

@@ -1,5 +1,6 @@
 /** Everything that a person reads of a change before signing a decision about it. */
 import { restoreId } from '../../approval/index.js'
+import { shortId } from '../../base/short-id.js'
 import { openComment, openRevision } from '../../client/index.js'
 import {
   compareRevisions,
@@ -82,7 +83,7 @@ export function wholeChangeLines(
     lines.push(
       ...fact(
         'active',
-        `at revision ${String(activation.index)}, ${timeText(activation.at)}${activation.mode === 'manual' ? ' (activated by hand)' : ''}`,
+        `at revision ${activation.index}, ${timeText(activation.at)}${activation.mode === 'manual' ? ' (activated by hand)' : ''}`,
       ),
       ...fact('approved by', by),
     )
@@ -91,7 +92,7 @@ export function wholeChangeLines(
     const { at, index } = change.closed
     const asked = change.wayBack?.asked ?? []
     const by = asked.length === 0 ? '' : `, requested by ${asked.map(escapeLine).join(', ')}`
-    lines.push(...fact('rolled back', `at revision ${String(index)}, ${timeText(at)}${by}`))
+    lines.push(...fact('rolled back', `at revision ${index}, ${timeText(at)}${by}`))
   }
   if (open && change.openDeadline !== undefined && change.state === 'OPEN') {
     lines.push(...fact('open until', timeText(change.openDeadline)))
@@ -161,7 +162,7 @@ export function staleText({ change, writers }: OpenChange): string | undefined {
     pathsBy.set(writer, [...(pathsBy.get(writer) ?? []), path])
   }
   return [...pathsBy]
-    .map(([writer, paths]) => `Change ${writer.slice(0, 8)} has changed ${namesOf(paths)} since.`)
+    .map(([writer, paths]) => `Change ${shortId(writer)} has changed ${namesOf(paths)} since.`)
     .join(' ')
 }
 
@@ -211,8 +212,7 @@ function decisionText(change: ChangeView, decision: DecisionView, style: Style):
   const isReplaced = change.decisions.some(
     (other) => other.index > decision.index && other.person === decision.person && isSameAct(other),
   )
-  const revision =
-    decision.revision === change.revision ? '' : ` revision ${String(decision.revision)}`
+  const revision = decision.revision === change.revision ? '' : ` revision ${decision.revision}`
   const now = isReplaced ? style.dim(' (replaced below)') : notCountedText(decision, style)
   return `${word(decision, style)}${revision}${now}`
 }
@@ -276,7 +276,7 @@ export function sinceDecision(
 function sinceDecisionLines(since: SinceDecision | undefined, style: Style): string[] {
   if (since === undefined) return []
   const { decision, revision, difference } = since
-  const said = `You ${decision === 'approve' ? 'approved' : 'rejected'} revision ${String(revision)}.`
+  const said = `You ${decision === 'approve' ? 'approved' : 'rejected'} revision ${revision}.`
   return isSameContent(difference)
     ? [style.bold(`${said} This revision has the same content, based on newer values.`)]
     : [style.bold(`${said} Since then:`), ...revisionDifferenceLines(difference, style)]

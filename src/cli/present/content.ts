@@ -1,5 +1,6 @@
 /** The value at a path, as text. Values come from others: everything is escaped. */
 import { beginningOf } from '../../approval/index.js'
+import { shortId } from '../../base/short-id.js'
 import { contentLine, valueLines } from '../../client/review/index.js'
 import type { EntryContent } from '../../state-machine/index.js'
 
@@ -22,5 +23,5 @@ export function writerText({
   readonly modRevision: number
 }): string {
   if (changeId === '') return 'genesis'
-  return modRevision === beginningOf(modRevision) ? 'the restore' : `change ${changeId.slice(0, 8)}`
+  return modRevision === beginningOf(modRevision) ? 'the restore' : `change ${shortId(changeId)}`
 }

@@ -60,7 +60,7 @@ const namesMax = 10
 
 /** In one line, however many there are. */
 export function namesOf(paths: readonly string[]): string {
-  const more = paths.length > namesMax ? ` and ${String(paths.length - namesMax)} more` : ''
+  const more = paths.length > namesMax ? ` and ${paths.length - namesMax} more` : ''
   return paths.slice(0, namesMax).map(escapeLine).join(', ') + more
 }
 
@@ -81,7 +81,7 @@ function itemLines(item: ShownDiff, style: Style): string[] {
   if (before === undefined) {
     return [style.green(`+ ${path}`), ...marked(linesAt(item.path, after), '+', style.green)]
   }
-  const revision = style.dim(`  (revision ${String(item.modRevision)})`)
+  const revision = style.dim(`  (revision ${item.modRevision})`)
   if (after === undefined) {
     return [style.red(`- ${path}`) + revision, ...marked(linesOf(before), '-', style.red)]
   }
@@ -125,7 +125,7 @@ function differenceLines(head: string, difference: ContentDifference, style: Sty
     [head, remarks.join(', ')].filter(Boolean).join('  '),
     ...rows.flatMap((row) =>
       'leftOut' in row
-        ? [style.dim(`    ... ${String(row.leftOut)} unchanged lines`)]
+        ? [style.dim(`    ... ${row.leftOut} unchanged lines`)]
         : lineText(row, style),
     ),
   ]

@@ -52,7 +52,7 @@ function personLines(person: Person, keys: readonly PersonKey[]): string[] {
     accounts && `has the accounts ${accounts.map(escapeLine).join(', ')}`,
     sponsor && `sponsored by ${sponsor}`,
     kind === 'agent' && `may propose on ${scope?.join(' ') ?? 'no path'}`,
-    quota && `at most ${String(quota.open)} open changes, and ${String(quota.perDay)} a day`,
+    quota && `at most ${quota.open} open changes, and ${quota.perDay} a day`,
     node && `runs beside ${node}`,
     ...keys.map((key) => key.person === id && authenticatorText(key)),
   ].filter((fact) => typeof fact === 'string')
@@ -103,14 +103,14 @@ function nodeLines({ nodes }: Genesis): string[] {
 function permanentLines(genesis: Genesis): string[] {
   const { floor, coolOff, defaults, lifeMax, riskTimeout, agreementWindow, limits } = genesis
   return [
-    `Founded ${timeText(genesis.createdAt)}, at feature level ${String(genesis.featureLevel)}. No change can alter the following.`,
-    `Minimum approvals under any policy: ${String(floor.config)} for configuration, ${String(floor.sys)} under /sys/, 1 for an emergency.`,
+    `Founded ${timeText(genesis.createdAt)}, at feature level ${genesis.featureLevel}. No change can alter the following.`,
+    `Minimum approvals under any policy: ${floor.config} for configuration, ${floor.sys} under /sys/, 1 for an emergency.`,
     floor.lowRisk.length === 0
       ? 'No path is marked lowRisk.'
       : `One approval can be enough for a human's change to these paths (lowRisk): ${floor.lowRisk.join(' ')}`,
     `A key that is added later can approve after ${coolOff}.`,
     `Unless a rule sets other times, a change has ${defaults.open} to collect approvals and ${defaults.use} to activate. It ends after ${lifeMax} at most.`,
     `Without a risk report after ${riskTimeout}, the top tier applies. Detectors must agree within ${agreementWindow}.`,
-    `At most ${String(limits.openChanges)} open changes, ${String(limits.openChangesPerPerson)} per person, and ${String(limits.revisionsPerChange)} revisions of a change.`,
+    `At most ${limits.openChanges} open changes, ${limits.openChangesPerPerson} per person, and ${limits.revisionsPerChange} revisions of a change.`,
   ]
 }

@@ -59,7 +59,7 @@ export function promotionText(peer: PeerStatusView): string | null {
     case 'round':
       return 'it is catching up for the first time'
     case 'slow':
-      return `its last catch-up round took ${String(peer.lastRoundMs)} ms (must be under ${String(peer.roundMsMax)} ms)`
+      return `its last catch-up round took ${peer.lastRoundMs} ms (must be under ${peer.roundMsMax} ms)`
     case 'others':
       return 'it is up to date, but another learner is not'
     case 'majority':

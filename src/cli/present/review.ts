@@ -49,10 +49,7 @@ export function reviewLines(
   const { body, contentDigest } = reviewed
   return [
     style.bold(escapeLine(body.title)),
-    ...fact(
-      'change',
-      `${body.changeId}, revision ${String(body.revision)}, ${escapeLine(body.kind)}`,
-    ),
+    ...fact('change', `${body.changeId}, revision ${body.revision}, ${escapeLine(body.kind)}`),
     ...termLines(reviewed),
     ...rationaleLines(reviewed),
     '',
@@ -64,7 +61,7 @@ export function reviewLines(
       ? []
       : [
           style.red(
-            `Large values that are not available and not shown: ${String(reviewed.missing.length)}`,
+            `Large values that are not available and not shown: ${reviewed.missing.length}`,
           ),
         ]),
     ...(isOpenState(state) ? reviewed.diff.flatMap(newKeyLines) : []),
@@ -168,7 +165,7 @@ function conditionLines(body: ProposeBody): string[] {
   }
   if (body.dependsOn !== undefined) lines.push(...fact('depends on', body.dependsOn.join(', ')))
   for (const { path, modRevision } of body.asserts ?? []) {
-    lines.push(...fact('relies on', `${escapeLine(path)} at revision ${String(modRevision)}`))
+    lines.push(...fact('relies on', `${escapeLine(path)} at revision ${modRevision}`))
   }
   return lines
 }
@@ -230,7 +227,7 @@ function riskFacts({ chancePpm, reasons, isShallow }: NonNullable<Deployment['ri
 
 function reasonText({ meaning, valueMilli, logOddsMilli }: Reason): string {
   const value = Number((valueMilli / 1000).toPrecision(3))
-  return `${logOddsMilli > 0 ? 'higher' : 'lower'}: ${meaning} = ${String(value)}`
+  return `${logOddsMilli > 0 ? 'higher' : 'lower'}: ${meaning} = ${value}`
 }
 
 /** What people are asked before they sign: which change, and the worst that is known of it. */
@@ -248,7 +245,7 @@ export function decisionQuestion(word: DecisionWord, changes: readonly Questione
 }
 
 export function proposalQuestion(changes: readonly Questioned[], revision = 1): string {
-  const what = revision === 1 ? 'Propose' : `Propose revision ${String(revision)} of`
+  const what = revision === 1 ? 'Propose' : `Propose revision ${revision} of`
   return `${what} ${namesOf(changes)}?${worstText(changes)}`
 }
 
@@ -268,7 +265,7 @@ function namesOf(changes: readonly Questioned[]): string {
   const [only] = changes
   return only !== undefined && changes.length === 1
     ? `"${escapeLine(only.title)}"`
-    : `these ${String(changes.length)} changes`
+    : `these ${changes.length} changes`
 }
 
 const gravity = { high: 2, medium: 1, low: 0 } as const

@@ -65,7 +65,7 @@ function reportLines(report: RiskReport, style: Style): string[] {
   const { restores, stays } = wayBack
   return [
     ...findings.flatMap((finding) => findingLines(finding, style)),
-    ...(omitted === 0 ? [] : [`  and ${String(omitted)} more`]),
+    ...(omitted === 0 ? [] : [`  and ${omitted} more`]),
     ...(findings.length === 0 ? ['  no findings'] : []),
     ...reasons.map(({ meaning, logOddsMilli }) => {
       const way = logOddsMilli > 0 ? 'raises' : 'lowers'
@@ -91,7 +91,7 @@ export function shortHashes(text: string): string {
 }
 
 function paths(count: number): string {
-  return count === 1 ? '1 path' : `${String(count)} paths`
+  return count === 1 ? '1 path' : `${count} paths`
 }
 
 function tierText(tier: Severity, style: Style): string {

@@ -1,4 +1,5 @@
 /** The progress of a staged rollout, and the rollback that is approved with a change. */
+import { shortId } from '../../base/short-id.js'
 import { plainWords, stageText, whyNoRollback } from '../../client/review/index.js'
 import type {
   ChangeView,
@@ -22,17 +23,17 @@ export function rolloutText(
 ): string {
   const { state, share } = rollout
   if (state === 'everywhere') return 'has reached all units'
-  const some = share === 0 ? 'the units with its labels' : `${String(share)} % of the units`
+  const some = share === 0 ? 'the units with its labels' : `${share} % of the units`
   return `has reached ${some} (${placeText(rollout)}); ${nextText(rollout, options)}`
 }
 
 /** A note for a path whose new value is still being rolled out. */
 export function comingText(rollout: EntryRollout, has: number): string {
   const { changeId, modRevision } = rollout
-  const change = `change ${changeId.slice(0, 8)}, ${placeText(rollout)}`
+  const change = `change ${shortId(changeId)}, ${placeText(rollout)}`
   return has === modRevision
     ? `not all units have this value yet: ${change}`
-    : `revision ${String(modRevision)} is being rolled out: ${change}`
+    : `revision ${modRevision} is being rolled out: ${change}`
 }
 
 /** A line for each stage, and what blocks the next one. A plan that has not started is shown with the content. */
@@ -53,7 +54,7 @@ export function rolloutLines(
       const isNow = begun !== undefined && at === stage && !isOver
       const mark = isNow ? style.green('now ') : begun === undefined ? '-   ' : 'done'
       const since =
-        begun === undefined ? '' : `, since revision ${String(begun.index)} (${timeText(begun.at)})`
+        begun === undefined ? '' : `, since revision ${begun.index} (${timeText(begun.at)})`
       return `  ${mark} ${stageText(each)} for ${each.bake}${since}`
     }),
     ...(paused === undefined || isOver ? [] : [`  ${style.yellow(pauseText(paused, options))}`]),
@@ -68,7 +69,7 @@ export function rolloutLines(
 }
 
 function placeText({ stage, stages }: Pick<RolloutSummary, 'stage' | 'stages'>): string {
-  return `stage ${String(stage + 1)} of ${String(stages)}`
+  return `stage ${stage + 1} of ${stages}`
 }
 
 function nextText(
@@ -101,7 +102,7 @@ function pauseText(
   const when = distanceText(at, nowMs)
   return emergency === undefined
     ? `paused ${when} by ${names(by)}`
-    : `paused ${when}: emergency change ${emergency.slice(0, 8)} overwrote it`
+    : `paused ${when}: emergency change ${shortId(emergency)} overwrote it`
 }
 
 function names(people: readonly string[]): string {
@@ -159,7 +160,7 @@ export function rollbackLines(
 /** Who has to request the rollback. */
 export function whoLines({ by, people }: Pick<RollbackView, 'by' | 'people'>): string[] {
   const rules = by.map(({ policy, rule, lines }) => {
-    const each = lines.map(({ count, group }) => `${String(count)} from ${escapeLine(group)}`)
+    const each = lines.map(({ count, group }) => `${count} from ${escapeLine(group)}`)
     return `${each.join(' or ')} (${escapeLine(policy)}/${escapeLine(rule)})`
   })
   const able = people.length === 0 ? 'nobody at the moment' : names(people)
@@ -176,5 +177,5 @@ const doing = {
 
 function firstLines(first: readonly string[]): string[] {
   if (first.length === 0) return []
-  return [`  roll back these later changes first: ${first.map((id) => id.slice(0, 8)).join(', ')}`]
+  return [`  roll back these later changes first: ${first.map((id) => shortId(id)).join(', ')}`]
 }

@@ -56,6 +56,6 @@ function rollbackFacts({ rollback }: Rule, groups: readonly Group[]): readonly R
   ]
 }
 
-const lineText = ({ count, group }: Line): string => `${String(count)} of ${group}`
+const lineText = ({ count, group }: Line): string => `${count} of ${group}`
 const allOf = (lines: readonly Line[]): string => lines.map(lineText).join(' and ')
 const anyOf = (lines: readonly Line[]): string => lines.map(lineText).join(' or ')

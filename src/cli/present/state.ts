@@ -1,5 +1,6 @@
 import { asksForDeviceBound, type ChangeState } from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
 import { groupSeats, lacksApprovals, plainWords, rejectersOf } from '../../client/review/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { ChangeView, Explanation, ReviewSummary } from '../../state-machine/index.js'
@@ -76,7 +77,7 @@ export function explanationLines(
     ]),
     ...nextEventLines(change, options),
     ...(state === 'APPROVED' && blocked.length === 0
-      ? [`next: countersign activate ${changeId.slice(0, 8)}`]
+      ? [`next: countersign activate ${shortId(changeId)}`]
       : []),
   ]
 }
@@ -94,7 +95,7 @@ export function proposeAgainText(change: ChangeView): string {
 
 function likeCommand({ changeId, kind }: ChangeView): string {
   const emergency = kind === 'emergency' ? ' --emergency' : ''
-  return `countersign propose --like ${changeId.slice(0, 8)}${emergency}`
+  return `countersign propose --like ${shortId(changeId)}${emergency}`
 }
 
 function reasonText({ code, message }: Refusal, style: Style, text?: string): string {
@@ -102,7 +103,7 @@ function reasonText({ code, message }: Refusal, style: Style, text?: string): st
 }
 
 function approverLine({ changeId, explanation }: ChangeView, { details }: Refusal): string {
-  const command = `countersign approve ${changeId.slice(0, 8)}`
+  const command = `countersign approve ${shortId(changeId)}`
   const missing = explanation.seats.filter(({ filledBy }) => filledBy === undefined)
   if (missing.some(({ candidates }) => candidates.length > 0))
     return `  Ask them to run: ${command}`
@@ -142,11 +143,11 @@ function obstacleLines(change: ChangeView, obstacle: Refusal, { nowMs }: Options
     const changes = details?.['changes']
     const waitsFor = (Array.isArray(changes) ? changes : []) as readonly Dependency[]
     return waitsFor.map(({ changeId, state }) => {
-      const id = escapeLine(changeId.slice(0, 8))
+      const id = escapeLine(shortId(changeId))
       return `  Change ${id} is ${escapeLine(state)}. See: countersign show ${id}`
     })
   }
-  return [`  To correct the change: countersign revise ${change.changeId.slice(0, 8)}`]
+  return [`  To correct the change: countersign revise ${shortId(change.changeId)}`]
 }
 
 function endWords({ code, message }: Refusal): string {
@@ -201,7 +202,7 @@ function approvalLines(
   const candidateText = (person: string): string =>
     `${escapeLine(person)}${rejecters.includes(person) ? ' (has rejected it)' : ''}`
   const lines = groupSeats(seats).map(({ first, filledBy, empty, candidates }) => {
-    const count = `${String(filledBy.length)} of ${String(filledBy.length + empty)}`
+    const count = `${filledBy.length} of ${filledBy.length + empty}`
     const place = `${escapeLine(first.policy)}/${escapeLine(first.rule)}`
     const who =
       filledBy.length === 0
@@ -219,7 +220,7 @@ function approvalLines(
   const rulesAreMet = seats.every((seat) => seat.filledBy !== undefined)
   if (rulesAreMet && floor.have < floor.need) {
     lines.push(
-      `  ${style.yellow('--')} ${String(floor.have)} of ${String(floor.need)} approvals, the minimum of this cluster`,
+      `  ${style.yellow('--')} ${floor.have} of ${floor.need} approvals, the minimum of this cluster`,
     )
   }
   return lines
@@ -254,7 +255,7 @@ export function ratificationLines({ changeId, review }: ChangeView, options: Opt
   const { state, why, floor } = review
   const head = `Emergency: ${ratificationText(review, options)}`
   if (state === 'ratified') return [`${head} by ${floor.by.map(escapeLine).join(', ')}`]
-  const id = changeId.slice(0, 8)
+  const id = shortId(changeId)
   return [
     head,
     ...(why === '' ? [] : [`  ${escapeLine(plainWords(why))}`]),

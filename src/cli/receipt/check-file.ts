@@ -15,6 +15,7 @@ import {
   type ReceiptLevel,
   type Trust,
 } from '../../audit/receipt/index.js'
+import { shortId } from '../../base/short-id.js'
 import { toHex } from '../../signing/index.js'
 import { cosignatureJson, cosignatureLine, findingLine, reasonOf } from '../audit/checkpoint.js'
 import { plainReason, escapeLine, contentLine } from '../../client/review/index.js'
@@ -85,7 +86,11 @@ export function checkNamedFile(
 function resultOf(file: ReceiptFile, report: FileReport) {
   const { verdict, level, change, promised, keysFrom, findings, cosignatures } = report
   return {
-    ...{ verdict, level, change, promised, keysFrom },
+    verdict,
+    level,
+    change,
+    promised,
+    keysFrom,
     ...placeOf(file),
     findings,
     cosignatures: cosignatures.map(cosignatureJson),
@@ -101,7 +106,7 @@ function placeOf(file: ReceiptFile) {
 }
 
 function promiseLine({ dueBy, leaf }: PromisedPlace): string {
-  return `  the node must have it certified as entry ${String(leaf)} by ${timeText(dueBy)}`
+  return `  the node must have it certified as entry ${leaf} by ${timeText(dueBy)}`
 }
 
 function changeLines(change: ProvenChange): string[] {
@@ -109,18 +114,18 @@ function changeLines(change: ProvenChange): string[] {
   return [
     '',
     `"${escapeLine(title)}" by ${author}, approved by ${approvers.join(', ')}`,
-    `active ${(takenBack ?? undoneBy) === undefined ? 'since' : 'from'} revision ${String(index)}, ${timeText(at)}`,
+    `active ${(takenBack ?? undoneBy) === undefined ? 'since' : 'from'} revision ${index}, ${timeText(at)}`,
     ...written.map(({ path, content }) => `  ${path} = ${contentLine(content)}`),
     ...(takenBack === undefined
       ? []
       : [
-          `rolled back at revision ${String(takenBack.index)}, ${timeText(takenBack.at)}`,
+          `rolled back at revision ${takenBack.index}, ${timeText(takenBack.at)}`,
           ...takenBack.written.map(({ path, content }) => `  ${path} = ${contentLine(content)}`),
         ]),
     ...(undoneBy === undefined
       ? []
       : [
-          `rolled back at revision ${String(undoneBy.index)}, ${timeText(undoneBy.at)}, by change ${escapeLine(undoneBy.changeId.slice(0, 8))}`,
+          `rolled back at revision ${undoneBy.index}, ${timeText(undoneBy.at)}, by change ${escapeLine(shortId(undoneBy.changeId))}`,
         ]),
   ]
 }

@@ -13,6 +13,7 @@
 import { mkdir } from 'node:fs/promises'
 import path from 'node:path'
 import { isDrillName } from '../../approval/index.js'
+import { shortId } from '../../base/short-id.js'
 import { readClusterDirectory, type ClusterDirectory } from '../../client/index.js'
 import { badInput } from '../failures.js'
 import { exists } from '../founding/draft.js'
@@ -20,7 +21,7 @@ import { jsonText } from '../founding/material.js'
 import { replaceFile } from '../replace-file.js'
 
 export const logFolder = (backup: string, epoch: number): string =>
-  path.join(backup, epoch === 0 ? 'log' : `log-${String(epoch)}`)
+  path.join(backup, epoch === 0 ? 'log' : `log-${epoch}`)
 
 /** The log of the latest epoch: what is older ended there. */
 export async function latestLog(backup: string): Promise<string> {
@@ -35,7 +36,7 @@ export async function keepMaterial(backup: string, cluster: ClusterDirectory): P
   const before = await readClusterDirectory(backup).catch(() => null)
   if (before !== null && before.clusterId !== cluster.clusterId) {
     throw badInput(
-      `${backup} is a backup of another cluster, ${before.name} (${before.clusterId.slice(0, 8)}).`,
+      `${backup} is a backup of another cluster, ${before.name} (${shortId(before.clusterId)}).`,
       'Use a separate folder for each cluster.',
     )
   }

@@ -69,7 +69,7 @@ export async function fetchStart(
   })
   const allowed = decided?.content.kind === 'value' ? Number(decided.content.value) : 0
   if (decided === undefined || entriesFrom > allowed) {
-    const message = `A node lacks the leaves before ${String(entriesFrom)}, though nobody has decided to remove them.`
+    const message = `A node lacks the leaves before ${entriesFrom}, though nobody has decided to remove them.`
     throw new CountersignError('LOG_UNAVAILABLE', message)
   }
   const info = infoIn(await log.snapshot('latest'))
@@ -77,7 +77,7 @@ export async function fetchStart(
   try {
     const receiver = await snapshots.receive(info)
     for (let piece = 0, bytes = 0; bytes < info.size; piece += 1) {
-      const part = await log.snapshot(`${String(info.index)}/${String(piece)}`)
+      const part = await log.snapshot(`${info.index}/${piece}`)
       await receiver.write(part)
       bytes += part.length
     }

@@ -99,7 +99,11 @@ export async function dialNode(
 ): Promise<CountersignClient> {
   const { caNow: ca, genesisBytes: genesis, restores } = await session.cluster()
   return session.environment.connect({
-    ...{ addresses: [address], ca, trust: { genesis, restores }, local: true, nodeCertified },
+    addresses: [address],
+    ca,
+    trust: { genesis, restores },
+    local: true,
+    nodeCertified,
     deadlineMs: parseTime(session.options.timeout ?? '10s'),
   })
 }

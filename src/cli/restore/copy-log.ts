@@ -101,7 +101,12 @@ async function follow(session: Session, copy: LogCopy, url: string): Promise<Cop
   const mirror = await LogMirror.open(folder, isShared ? undefined : systemDisk, entriesFrom)
   try {
     const round = await followOnce({
-      ...{ client: clientOf(session, url, signal), mirror, policy, url, signal, wait },
+      client: clientOf(session, url, signal),
+      mirror,
+      policy,
+      url,
+      signal,
+      wait,
       reached: copy.reached ?? mirror.held?.checkpoint.size ?? 0n,
       wallMs: () => session.environment.wallMs(),
       onFetched: progressLine(session),

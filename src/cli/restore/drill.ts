@@ -1,6 +1,7 @@
 /** A drill has production's cluster id and keys, so its folder signs only what cannot count in production. */
 import { isDrillName, isOfDrill, type ProposeBody } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
 import type { ClusterDirectory } from '../../client/index.js'
 import { payloadType, type AsyncSigner } from '../../signing/index.js'
 
@@ -17,7 +18,7 @@ export function isDrillFolder({ restores }: Folder): boolean {
  */
 export function refuseProductionChange(proposal: Proposal): void {
   if (isOfDrill(proposal)) return
-  const message = `Change ${proposal.changeId.slice(0, 8)} is not this drill's own, so your signature could also count in production.`
+  const message = `Change ${shortId(proposal.changeId)} is not this drill's own, so your signature could also count in production.`
   throw new CountersignError('EPOCH_ENDED', message, {
     details: {
       next: "Nothing was signed. Check that cluster.json and --address name the drill's nodes, and practise with a change that is proposed there. If an older version prepared the drill, prepare a new one.",
@@ -30,7 +31,8 @@ export function signerFor(folder: Folder, signer: AsyncSigner): AsyncSigner {
   if (!isDrillFolder(folder)) return signer
   const { keyId, publicKeySpki, mayAskOwner, description } = signer
   return {
-    ...{ keyId, publicKeySpki },
+    keyId,
+    publicKeySpki,
     ...(mayAskOwner !== undefined && { mayAskOwner }),
     ...(description !== undefined && { description }),
     sign(message) {

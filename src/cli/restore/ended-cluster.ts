@@ -98,7 +98,10 @@ export async function endedCluster(
   if (newest?.machine.status().clusterId !== clusterId) throw otherCluster(files.join(', '))
   const replay = wish.withLeaves ? replaySurvivor(newest, await session.cluster()) : null
   return {
-    ...{ genesis, clusterId, survivors, records: [...newest.machine.records()] },
+    genesis,
+    clusterId,
+    survivors,
+    records: [...newest.machine.records()],
     older: replay?.older ?? null,
     replayedMs: replay?.machine?.status().logTime ?? null,
     from: newest.nodeId,

@@ -78,9 +78,9 @@ export function restoreLines(
   const lostFrom = Math.min(logTime, replayedMs)
   const lostSeconds = Math.max(0, Math.round((nowMs - lostFrom) / 1000))
   return [
-    `Restore of ${escapeLine(body.origin.split('/')[0] ?? '')}, epoch ${String(epoch)}: ${escapeLine(reason)}`,
+    `Restore of ${escapeLine(body.origin.split('/')[0] ?? '')}, epoch ${epoch}: ${escapeLine(reason)}`,
     `  kind          ${old === 'lives' ? 'DRILL: it counts only in its own folder' : 'REAL, not a drill: production can change over to it for good'}`,
-    `  restored to   revision ${String(revision)}, ${exactTime(logTime)} (${String(size)} audit log entries)`,
+    `  restored to   revision ${revision}, ${exactTime(logTime)} (${size} audit log entries)`,
     `  LOST          all that took effect in the ${lengthText(lostSeconds) || '0s'} from ${timeText(lostFrom)} to now, by this computer's clock`,
     '  UNDONE        all revocations since then, of keys, people and deployments: repeat them first',
     `  prepared      ${exactTime(at)}`,
@@ -101,7 +101,7 @@ export function restoreLines(
     `  old log       ${escapeLine(body.origin)}`,
     `  its root      ${body.root}`,
     `  state root    ${body.post}`,
-    `  begins at     revision ${String(index)}, term ${String(term)}, feature level ${String(featureLevel)}`,
+    `  begins at     revision ${index}, term ${term}, feature level ${featureLevel}`,
     `  name          ${restoreName(signed, body)}`,
     `  short code    ${shortCode(messageDigest(payloadType('recover'), signed.body))}`,
   ]
@@ -136,7 +136,13 @@ export function restoreJson(body: RecoverBody, signed: JointEnvelope): object {
   const { epoch, revision, logTime, at, nodes, index } = body
   const { reason, old } = readOldCluster(body.reason)
   return {
-    ...{ epoch, reason, oldCluster: old, revision, logTime, at, begins: index },
+    epoch,
+    reason,
+    oldCluster: old,
+    revision,
+    logTime,
+    at,
+    begins: index,
     nodes: nodes.map(({ id }) => id),
     name: restoreName(signed, body),
     digest: messageDigest(signed.type, signed.body),

@@ -15,7 +15,7 @@ export function refuseUnnamed(
 ): void {
   if (epoch === null || restores.includes(epoch.name)) return
   const next = isDrillName(epoch.name)
-    ? `Use the cluster's own data. In a backup of both, move log-${String(epoch.epoch)} away: it is the drill's.`
+    ? `Use the cluster's own data. In a backup of both, move log-${epoch.epoch} away: it is the drill's.`
     : 'Then run the command again.'
   throw new CountersignError(
     'REPLAY_UNDECIDED',
@@ -41,8 +41,7 @@ export function replaySurvivor(
   const replay = new LogReplay({ genesis, clusterId, verify: verifyStrict, part })
   for (const { bytes } of leaves ?? []) {
     const difference = replay.take(bytes)
-    if (difference !== null)
-      throw differs(nodeId, `leaf ${String(difference.index)} breaks the rules`)
+    if (difference !== null) throw differs(nodeId, `leaf ${difference.index} breaks the rules`)
   }
   if (leaves === null || replay.unjudged !== null) {
     const message = `The state of ${nodeId} cannot be verified, because it does not hold its whole audit log.`

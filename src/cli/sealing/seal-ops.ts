@@ -63,7 +63,7 @@ async function readSecret(
   for await (const part of environment.stdin) {
     size += part.length
     if (size > secretBytesMax) {
-      throw badInput(`The secret is larger than ${String(secretBytesMax)} bytes.`)
+      throw badInput(`The secret is larger than ${secretBytesMax} bytes.`)
     }
     parts.push(part)
   }

@@ -6,6 +6,7 @@
 import path from 'node:path'
 import { existsSync } from 'node:fs'
 import { CountersignError } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
 import {
   composeAction,
   diffOps,
@@ -112,7 +113,7 @@ export async function withdrawOvertaken(
   if (isOpenState(now.state) && !isUntouched(now)) {
     throw new CountersignError(
       'WRONG_REVISION',
-      `Change ${change.changeId.slice(0, 8)} has approvals now.`,
+      `Change ${shortId(change.changeId)} has approvals now.`,
     )
   }
   if (isDrillFolder(await session.cluster())) refuseProductionChange(opened.body)
@@ -120,7 +121,9 @@ export async function withdrawOvertaken(
   const message = composeAction({
     ...(await session.author()),
     notAfter: await client.notAfter(),
-    ...{ action: 'withdraw', change, contentDigest: opened.contentDigest },
+    action: 'withdraw',
+    change,
+    contentDigest: opened.contentDigest,
     comment: 'The imported files have changed since.',
   })
   await client.withdraw(await signAsync(message, signer))
@@ -152,7 +155,7 @@ export async function nextIdOf(
     if (isOpenState(found.state) && found.author === person && found.revision === 1) {
       throw new CountersignError(
         'WRONG_REVISION',
-        `Change ${changeId.slice(0, 8)} already has the same content.`,
+        `Change ${shortId(changeId)} already has the same content.`,
       )
     }
   }

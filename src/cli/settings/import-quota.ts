@@ -27,7 +27,7 @@ export async function readQuota(
 export function quotaLines({ most, room }: Quota, changes: number): readonly string[] {
   if (changes <= room) return []
   return [
-    `The import needs ${String(changes)} changes. You may have ${String(most)} open at a time, so one run proposes only the first ${String(room)}.`,
+    `The import needs ${changes} changes. You may have ${most} open at a time, so one run proposes only the first ${room}.`,
     '  Run it again when they are approved. A larger --per-change needs fewer changes.',
   ]
 }
@@ -40,7 +40,7 @@ export const resumeNext = 'Then run the import again: it continues where it stop
 export function quotaUsedUp({ most, room }: Quota, changes: number): CountersignError {
   return new CountersignError(
     'QUOTA_EXCEEDED',
-    `The import is not complete: you may have ${String(most)} open changes. (${String(room)} of ${String(changes)} changes are proposed)`,
+    `The import is not complete: you may have ${most} open changes. (${room} of ${changes} changes are proposed)`,
     { details: { next: `${quotaNext} ${resumeNext}` } },
   )
 }

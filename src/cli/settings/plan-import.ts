@@ -1,5 +1,6 @@
 /** What an import would do now: files beside what is in effect, and beside what waits for approval. */
 import { groupedBy } from '../../base/grouped-by.js'
+import { shortId } from '../../base/short-id.js'
 import { sealValue, type CountersignClient, type SealTarget } from '../../client/index.js'
 import { canonicalText } from '../../signing/index.js'
 import type { DiffView, EntryView } from '../../state-machine/index.js'
@@ -149,7 +150,7 @@ async function sealedContent(
   const text = typeof value === 'string' ? value : canonicalText(value)
   if (Buffer.byteLength(text) > secretBytesMax) {
     throw badInput(
-      `The secret at ${path} is larger than ${String(secretBytesMax)} bytes, the most that can be sealed.`,
+      `The secret at ${path} is larger than ${secretBytesMax} bytes, the most that can be sealed.`,
       'Leave out --levels, so that each key becomes its own path.',
     )
   }
@@ -191,5 +192,5 @@ export function planLines({
 }
 
 function nameOf({ change: { changeId, title } }: EarlierChange): string {
-  return `change ${changeId.slice(0, 8)} "${escapeLine(title)}"`
+  return `change ${shortId(changeId)} "${escapeLine(title)}"`
 }

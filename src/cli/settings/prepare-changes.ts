@@ -69,10 +69,14 @@ export async function prepareChanges(
   const prepared: Prepared[] = []
   for (const [index, written] of batches.slice(0, most).entries()) {
     const ops = written.map(opOf)
-    const place = batches.length === 1 ? '' : ` (${String(index + 1)} of ${String(batches.length)})`
+    const place = batches.length === 1 ? '' : ` (${index + 1} of ${batches.length})`
     output.progress(`checking${place}`)
     const request = {
-      ...{ ops, title: `${title}${place}`, asserts: [], dependsOn: [], requestedBy },
+      ops,
+      title: `${title}${place}`,
+      asserts: [],
+      dependsOn: [],
+      requestedBy,
       ...(reason !== undefined && { reason }),
       ...(model !== undefined && { provenance: { model, tool: 'countersign import' } }),
     }
@@ -91,10 +95,13 @@ export async function prepareChanges(
     const { remarkStyle } = output
     const requesters = requestersText(message.body)
     prepared.push({
-      ...{ message, paths: ops.length, title: request.title, risk },
+      message,
+      paths: ops.length,
+      title: request.title,
+      risk,
       ...(worst !== undefined && { worst }),
       remarks: [
-        `${remarkStyle.bold(escapeLine(request.title))}: ${String(ops.length)} paths${needs && `, needs ${needs}`}`,
+        `${remarkStyle.bold(escapeLine(request.title))}: ${ops.length} paths${needs && `, needs ${needs}`}`,
         ...(requesters === undefined ? [] : [`  started by ${requesters}`]),
         ...(risk === null ? [] : previewLines(risk, remarkStyle)),
       ],

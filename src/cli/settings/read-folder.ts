@@ -58,7 +58,7 @@ export async function filesInFolder(
       }
       if (files.length + leftOut.length >= filesMax) {
         throw badInput(
-          `${root} has more than ${String(filesMax)} files.`,
+          `${root} has more than ${filesMax} files.`,
           'Import the folders in it one by one.',
         )
       }
@@ -126,7 +126,7 @@ export function leftOutLines(leftOut: readonly LeftOut[]): readonly string[] {
   const reasons = new Map<string, string[]>()
   for (const { file, why } of leftOut) reasons.set(why, [...(reasons.get(why) ?? []), file])
   return [...reasons].map(([why, files]) => {
-    const more = files.length > shownMax ? ` and ${String(files.length - shownMax)} more` : ''
+    const more = files.length > shownMax ? ` and ${files.length - shownMax} more` : ''
     return `left out: ${files.slice(0, shownMax).map(escapeLine).join(', ')}${more} (${why})`
   })
 }

@@ -161,7 +161,7 @@ export function placingOf({ below, levels }: PlacingOptions): Placing {
 function levelsOf(text: string): number {
   const levels = Number(text)
   if (/^\d{1,2}$/.test(text) && levels <= everyLevel) return levels
-  throw usage(`--levels must be a whole number from 0 to ${String(everyLevel)}, not "${text}".`)
+  throw usage(`--levels must be a whole number from 0 to ${everyLevel}, not "${text}".`)
 }
 
 interface Comparison {
@@ -192,7 +192,8 @@ export function compareSettings(
     const entry = inEffect.get(path)
     const value = setting && valueAt(path, setting.written, plainOf(entry?.content))
     return {
-      ...{ path, modRevision: entry?.modRevision ?? 0 },
+      path,
+      modRevision: entry?.modRevision ?? 0,
       ...(entry !== undefined && { before: entry.content }),
       ...(value !== undefined && { after: { kind: 'value', value } }),
     }

@@ -77,7 +77,9 @@ export class ClusterWatch {
       this.#rates.add(performance.now(), { entries: newest.commitIndex, changes })
     }
     return {
-      ...{ nodes, perSecond: this.#rates.perSecond(), incidents: this.#incidents },
+      nodes,
+      perSecond: this.#rates.perSecond(),
+      incidents: this.#incidents,
       changes: this.#changes.map((summary): WaitingChange => {
         return { summary, missing: this.#explained.get(summary.changeId)?.missing ?? null }
       }),
@@ -183,10 +185,10 @@ function missingText({ state, explanation }: ChangeView): string {
     if (filledBy === undefined) empty.set(group, (empty.get(group) ?? 0) + 1)
   }
   if (empty.size > 0) {
-    return [...empty].map(([group, count]) => `${String(count)} of ${group}`).join(', ')
+    return [...empty].map(([group, count]) => `${count} of ${group}`).join(', ')
   }
   const { need, have } = explanation.floor
-  if (have < need) return `${String(need - have)} of anybody`
+  if (have < need) return `${need - have} of anybody`
   const [first] = explanation.blocked
   if (first !== undefined) return first.code
   return state === 'APPROVED' ? 'activate it' : 'nothing'
@@ -203,9 +205,14 @@ export function pictureJson(picture: Picture): object {
     entriesPerSecond: perSecond?.entries ?? null,
     changesPerSecond: perSecond?.changes ?? null,
     nodes: nodes.map(({ name, address, status, problem: why }) => ({
-      ...{ node: name, address, answers: status !== null, problem: why },
+      node: name,
+      address,
+      answers: status !== null,
+      problem: why,
       ...(status !== null && {
-        ...{ role: status.role, ready: status.ready, appliedIndex: status.appliedIndex },
+        role: status.role,
+        ready: status.ready,
+        appliedIndex: status.appliedIndex,
         certifiedSize: status.auditLog?.certifiedSize ?? 0,
         lag: lag.get(name)?.lag ?? null,
       }),
@@ -214,8 +221,12 @@ export function pictureJson(picture: Picture): object {
       isolated: newest?.isolated.includes(name) ?? false,
     })),
     changes: changes.map(({ summary, missing }) => ({
-      ...{ changeId: summary.changeId, state: summary.state, title: summary.title },
-      ...{ author: summary.author, openedAt: summary.openedAt, missing },
+      changeId: summary.changeId,
+      state: summary.state,
+      title: summary.title,
+      author: summary.author,
+      openedAt: summary.openedAt,
+      missing,
     })),
     rollouts: newest?.rollouts ?? [],
     unratified: newest?.unratified ?? [],

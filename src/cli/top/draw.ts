@@ -1,4 +1,5 @@
 /** The lines of the screen: nodes always, then as much of the rest as there is room for. */
+import { shortId } from '../../base/short-id.js'
 import { cut, table } from '../columns.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { incidentStateText, tookText } from '../incidents/incident-state.js'
@@ -59,7 +60,7 @@ function clusterLines(picture: Picture, view: View, paper: Paper): string[] {
   const changes = shownChanges(picture, view)
   const sections: Section[] = [
     {
-      title: `OPEN CHANGES ${String(changes.length)}`,
+      title: `OPEN CHANGES ${changes.length}`,
       lines: changeLines(changes, view, paper),
       isHeaded: true,
     },
@@ -89,11 +90,11 @@ function headLines(picture: Picture, { style, nowMs }: Paper): string[] {
   const led =
     leader === undefined
       ? style.red('NO LEADER: nothing can be changed')
-      : `leader ${escapeLine(leader.nodeId)}, term ${String(leader.term)}`
+      : `leader ${escapeLine(leader.nodeId)}, term ${leader.term}`
   return [
     newest === undefined
       ? style.red('no node answers')
-      : `${style.bold(escapeLine(newest.clusterName))}: ${led}, feature level ${String(newest.featureLevel)}`,
+      : `${style.bold(escapeLine(newest.clusterName))}: ${led}, feature level ${newest.featureLevel}`,
     `${timeText(nowMs).slice(11)}   entries/s ${rate(perSecond?.entries)}   new changes/s ${rate(perSecond?.changes)}` +
       (problem === null ? '' : `   ${style.yellow(`changes are out of date: ${problem}`)}`),
   ]
@@ -177,7 +178,7 @@ function changeLines(
       const { changeId, state, author, openedAt, title } = change.summary
       const isChosen = change === chosen
       return [
-        isChosen ? style.bold(`> ${changeId.slice(0, 8)}`) : `  ${changeId.slice(0, 8)}`,
+        isChosen ? style.bold(`> ${shortId(changeId)}`) : `  ${shortId(changeId)}`,
         stateText(state, style),
         escapeLine(change.missing ?? '...'),
         escapeLine(author),
@@ -192,7 +193,7 @@ function incidentLines({ incidents }: Picture, { style, nowMs }: Paper): string[
   return table(
     [],
     incidents.map(({ changeId, state, trigger, detectedAt, timeToRestoreMs, title }) => [
-      `  ${changeId.slice(0, 8)}`,
+      `  ${shortId(changeId)}`,
       incidentStateText(state, style),
       escapeLine(trigger ?? '-'),
       distanceText(detectedAt, Math.max(nowMs, detectedAt)),
@@ -220,13 +221,13 @@ function fitted(sections: readonly Section[], rows: number, style: Style): strin
     left -= more
     const shown = lines.slice(0, least_ + more)
     const hidden = lines.length - shown.length
-    const rest = hidden === 0 ? '' : style.dim(` (${String(hidden)} more)`)
+    const rest = hidden === 0 ? '' : style.dim(` (${hidden} more)`)
     return ['', `${style.bold(title)}${rest}`, ...shown]
   })
 }
 
 function named(changeId: string, title: string, what: string): string {
-  return `  ${changeId.slice(0, 8)} "${escapeLine(title)}" ${what}`
+  return `  ${shortId(changeId)} "${escapeLine(title)}" ${what}`
 }
 
 function has(text: string, part: string): boolean {

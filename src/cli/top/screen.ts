@@ -91,7 +91,7 @@ export function openScreen(
     draw(lines) {
       if (!isOpen) return
       const changes = lines.flatMap((line, row) =>
-        line === drawn[row] ? [] : `\u001b[${String(row + 1)};1H${line}\u001b[K`,
+        line === drawn[row] ? [] : `\u001b[${row + 1};1H${line}\u001b[K`,
       )
       drawn = lines
       if (changes.length > 0) stdout.write(beginUpdate + changes.join('') + endUpdate)

@@ -46,7 +46,7 @@ function logsOf(list: readonly Json[]): ReadonlyMap<string, WitnessedLog> {
   if (list.length > logsMax) throw badInput(`A witness can have at most ${logsMax} logs.`)
   const logs = new Map<string, WitnessedLog>()
   for (const [at, each] of list.entries()) {
-    const where = `logs[${String(at)}]`
+    const where = `logs[${at}]`
     const fields = new Fields(each, where)
     const keys = fields.texts('keys').map((text) => logKeyOf(text, `${where}.keys`))
     const origin = fields.textOrNone('origin') ?? keys[0]?.name

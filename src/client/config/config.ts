@@ -63,7 +63,8 @@ export async function openConfig(options: ConfigOptions): Promise<Config> {
   // A service that names no process is one unit, as the nodes have it.
   const reader = options.reader ?? (service === undefined ? undefined : { unit: service })
   const client = connect({
-    ...{ ...place, ...(place.ca === undefined && { plaintext: true }) },
+    ...place,
+    ...(place.ca === undefined && { plaintext: true }),
     // Any node may answer, because a watch follows. Edges serve local reads only.
     local: true,
     ...(trust && { trust }),
@@ -82,7 +83,11 @@ export async function openConfig(options: ConfigOptions): Promise<Config> {
     }
     const config = new HeldConfig(prefix, values, options.identity)
     const follower = new Follower({
-      ...{ client, prefix, values, cache, news: config },
+      client,
+      prefix,
+      values,
+      cache,
+      news: config,
       ...(service !== undefined && { service }),
       ...(reader && { reader }),
       confirmedAt: kept?.confirmedAt ?? Date.now(),
@@ -170,7 +175,10 @@ export class HeldConfig implements Config, News {
   readonly #values: Values
   readonly #identity: string
   readonly #listeners: Listeners = {
-    ...{ change: new Set(), stale: new Set(), fresh: new Set(), problem: new Set() },
+    change: new Set(),
+    stale: new Set(),
+    fresh: new Set(),
+    problem: new Set(),
   }
   /** Values of another type than expected: each is reported once. */
   readonly #reported = new WeakSet<HeldValue>()

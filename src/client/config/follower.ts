@@ -89,7 +89,9 @@ export class Follower {
     /** Several activations may share a revision; they are taken together. */
     let written: Extract<WatchEvent, { readonly kind: 'batch' }>['written'] = []
     const events = client.watch({
-      ...{ prefix, signal, afterRevision: values.revision },
+      prefix,
+      signal,
+      afterRevision: values.revision,
       ...(consumer !== undefined && { consumer }),
       ...(reader && { reader }),
     })

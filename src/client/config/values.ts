@@ -138,10 +138,10 @@ export class CacheFile {
     const stored: Stored = { format: 1, of: this.#of, ...kept }
     const content = JSON.stringify(stored)
     if (content.length > cacheCharactersMax) {
-      const message = `The configuration is too large for the cache ${this.#file}. The limit is ${String(cacheCharactersMax)} characters.`
+      const message = `The configuration is too large for the cache ${this.#file}. The limit is ${cacheCharactersMax} characters.`
       throw new CountersignError('CACHE_FAILED', message)
     }
-    const draft = `${this.#file}.${String(process.pid)}`
+    const draft = `${this.#file}.${process.pid}`
     try {
       await mkdir(path.dirname(this.#file), { recursive: true })
       const handle = await open(draft, 'w', 0o600)

@@ -27,8 +27,14 @@ export function recordOf(
   if (deployment === null) return null
   const { path, changeId, modRevision: revision, at, author, approvers } = write
   return {
-    ...{ ...deployment, source: deployment.source ?? {}, path, changeId, revision, at },
-    ...{ author: author === '' ? null : author, approvers },
+    ...deployment,
+    source: deployment.source ?? {},
+    path,
+    changeId,
+    revision,
+    at,
+    author: author === '' ? null : author,
+    approvers,
     state: next === undefined ? 'active' : approvedBy(next) === null ? 'revoked' : 'replaced',
     ended: next === undefined ? null : endOf(next),
   }

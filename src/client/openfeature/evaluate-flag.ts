@@ -48,7 +48,10 @@ export function evaluateFlag(
   if (typeof targeted === 'string') return { kind: 'error', code: 'PARSE_ERROR', why: targeted }
   const { variants, rules, otherwise } = targeted
   const of = (variant: string, reason: 'TARGETING_MATCH' | 'SPLIT' | 'DEFAULT'): Evaluated => ({
-    ...{ kind: 'value', value: variants[variant] ?? null, variant, reason },
+    kind: 'value',
+    value: variants[variant] ?? null,
+    variant,
+    reason,
   })
   const fitting = rules.filter(({ match }) =>
     match.every(([attribute, taken]) => taken.includes(context[attribute])),
@@ -102,7 +105,7 @@ function sharesOf(rules: readonly Rule[], fitting: readonly Rule[]): Share[] {
 function placeOf(reader: string, shares: readonly Share[]): Place {
   let left = 100
   for (let pair = 0; 2 * pair < shares.length && left > 0; pair++) {
-    const text = pair === 0 ? reader : `${reader}\0${String(pair)}`
+    const text = pair === 0 ? reader : `${reader}\0${pair}`
     const hash = Buffer.from(sha256(Buffer.from(text))).readUInt32BE(0)
     const ends = [hash, wholeHash - 1 - hash]
     const two = shares.slice(2 * pair, 2 * pair + 2)
@@ -131,16 +134,15 @@ function readTargeted({
   if (!Array.isArray(rules)) return '"rules" must be a list.'
   const read: Rule[] = []
   for (const [n, rule] of (rules as readonly Json[]).entries()) {
-    if (!isObject(rule)) return `rules[${String(n)}] must be an object.`
+    if (!isObject(rule)) return `rules[${n}] must be an object.`
     const { variant, match = {}, percent, ...more } = rule
     const [strange] = Object.keys(more)
-    if (strange !== undefined) return `Unknown field "${strange}" in rules[${String(n)}].`
-    if (!isVariant(variant))
-      return `"variant" of rules[${String(n)}] must name one of the variants.`
+    if (strange !== undefined) return `Unknown field "${strange}" in rules[${n}].`
+    if (!isVariant(variant)) return `"variant" of rules[${n}] must name one of the variants.`
     if (!isObject(match))
-      return `"match" of rules[${String(n)}] must be an object that maps attributes to values.`
+      return `"match" of rules[${n}] must be an object that maps attributes to values.`
     if (percent !== undefined && !isPercent(percent)) {
-      return `"percent" of rules[${String(n)}] must be a number from 0 to 100.`
+      return `"percent" of rules[${n}] must be a number from 0 to 100.`
     }
     const taken = Object.entries(match).map(
       ([attribute, value]) => [attribute, Array.isArray(value) ? value : [value]] as const,

@@ -104,7 +104,10 @@ export class CountersignProvider implements Provider {
   ): Promise<ResolutionDetails<T>> {
     const failed = (errorCode: ErrorCode, errorMessage: string) =>
       Promise.resolve({
-        ...{ value: usual, reason: StandardResolutionReasons.ERROR, errorCode, errorMessage },
+        value: usual,
+        reason: StandardResolutionReasons.ERROR,
+        errorCode,
+        errorMessage,
       })
     const flag = this.#config.get(this.#prefix + key, null)
     if (flag === null && !this.#isSet(key))

@@ -3,6 +3,7 @@
  * both propose through it.
  */
 import { isId, isPath, levelOfSafeguards, type ProposeBody } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
 import { decodeDetached, detachedDigest, type Json } from '../../signing/index.js'
 import type { DiffView } from '../../state-machine/index.js'
@@ -59,19 +60,20 @@ export async function composeProposal(
     title,
     ops: request.ops,
     base: current.base,
-    ...(asserts.length === 0 ? {} : { asserts }),
-    ...(dependsOn.length === 0 ? {} : { dependsOn }),
-    ...(request.deployment === undefined ? {} : { deploy: request.deployment.body }),
-    ...(request.notBefore === undefined ? {} : { notBefore: request.notBefore }),
-    ...(request.stages === undefined ? {} : { stages: request.stages }),
-    ...(request.activate === undefined ? {} : { activate: request.activate }),
-    ...(request.open === undefined ? {} : { open: request.open }),
-    ...(request.use === undefined ? {} : { use: request.use }),
-    ...(rollback === undefined ? {} : { rollback }),
-    ...(request.emergency === true ? { kind: 'emergency' } : {}),
-    ...(request.target === undefined ? {} : { kind: 'rollback', target: request.target }),
-    ...(request.reason === undefined ? {} : { rationale: request.reason }),
-    ...(request.requestedBy === undefined ? {} : { requestedBy: request.requestedBy }),
+    ...(asserts.length !== 0 && { asserts }),
+    ...(dependsOn.length !== 0 && { dependsOn }),
+    ...(request.deployment !== undefined && { deploy: request.deployment.body }),
+    ...definedFields({
+      notBefore: request.notBefore,
+      stages: request.stages,
+      activate: request.activate,
+      open: request.open,
+      use: request.use,
+      rollback,
+    }),
+    ...(request.emergency === true && { kind: 'emergency' }),
+    ...(request.target !== undefined && { kind: 'rollback', target: request.target }),
+    ...definedFields({ rationale: request.reason, requestedBy: request.requestedBy }),
     ...accountable,
   })
   return { message, ...differencesOf(message, current) }
@@ -158,7 +160,7 @@ async function accountability(
     )
   }
   return {
-    ...(sponsor === undefined ? {} : { sponsor }),
+    ...definedFields({ sponsor }),
     provenance: {
       model: provenance.model,
       promptDigest: provenance.promptDigest ?? 'none',

@@ -1,6 +1,7 @@
 /** What was said before against the deployments that a proposal would approve. The terminal and the page show it. */
 import type { Hex16, Path, ProposeBody } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import { approvedBy, deploymentAt, shortDigest } from '../deployments/index.js'
 import { objectionIn, revocationIn, setsPath, type Objection } from '../review/index.js'
@@ -70,7 +71,7 @@ async function objectionsAt(
       throw thrown
     })
     if (found === null) {
-      const text = `Change ${changeId.slice(0, 8)} is too large to read. It may have been rejected.`
+      const text = `Change ${shortId(changeId)} is too large to read. It may have been rejected.`
       objections.push({ kind: 'rejected', changeId, text })
       continue
     }

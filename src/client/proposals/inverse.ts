@@ -1,5 +1,7 @@
 /** The rollback of a change as a new change, for when none was approved with it or its time is over. */
+import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
 import { canonicalText } from '../../signing/index.js'
 import type { ChangeView, HistoryView } from '../../state-machine/index.js'
 import type { ProposedOp } from '../messages.js'
@@ -43,12 +45,12 @@ export async function requestOfInverse(
       stays.size === 0
         ? 'Nothing to roll back: every path already has its previous value.'
         : 'Nothing to roll back: the remaining paths are one-way, or were changed again since.',
-      { details: { next: `See \`countersign show ${changeId.slice(0, 8)}\`.` } },
+      { details: { next: `See \`countersign show ${shortId(changeId)}\`.` } },
     )
   }
   return {
     ops,
-    ...(named === undefined ? {} : { title: named }),
+    ...definedFields({ title: named }),
     asserts: [],
     dependsOn: [],
     target: { changeId, contentDigest },
@@ -66,7 +68,7 @@ async function contentAt(
   const { value: writes } = await client.history(path, { limit: 1, before: revision + 1 })
   const found = writes.find(({ modRevision }) => modRevision === revision)
   if (found !== undefined) return found.content
-  throw new CountersignError('UNKNOWN_PATH', `Revision ${String(revision)} is not in the history.`)
+  throw new CountersignError('UNKNOWN_PATH', `Revision ${revision} is not in the history.`)
 }
 
 function opOf(path: string, content: Content): ProposedOp {

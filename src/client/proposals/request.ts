@@ -1,5 +1,6 @@
 /** What a person wants to change, before it meets the cluster. */
 import { epochPath, limits, type Hex16, type Ms, type ProposeBody } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import type { Json } from '../../signing/index.js'
 import type { ProposedOp } from '../messages.js'
@@ -55,22 +56,24 @@ export function requestOf(opened: OpenedRevision, opsAreReplaced: boolean): Prop
   return {
     ops: opsAreReplaced ? [] : opsOfRevision(body, values),
     title: body.title,
-    ...(rationale === undefined ? {} : { reason: rationale }),
+    ...definedFields({ reason: rationale }),
     // Looked up again: a revision on the current base relies on the current state.
     // The epoch of a restored cluster is asserted by every proposal anyway.
     asserts: (body.asserts ?? []).flatMap(({ path }) => (path === epochPath ? [] : { path })),
     dependsOn: body.dependsOn ?? [],
-    ...(body.deploy === undefined ? {} : { deployment: { body: body.deploy } }),
-    ...(body.schedule === undefined ? {} : { notBefore: body.schedule.notBefore }),
-    ...(body.stages === undefined ? {} : { stages: body.stages }),
-    ...(body.activate === undefined ? {} : { activate: body.activate }),
-    ...(body.open === undefined ? {} : { open: body.open }),
-    ...(body.use === undefined ? {} : { use: body.use }),
-    ...(body.rollback === undefined ? {} : { rollback: body.rollback }),
-    ...(body.target === undefined ? {} : { target: body.target }),
-    ...(body.sponsor === undefined ? {} : { sponsor: body.sponsor }),
-    ...(body.requestedBy === undefined ? {} : { requestedBy: body.requestedBy }),
-    ...(body.provenance === undefined ? {} : { provenance: body.provenance }),
+    ...(body.deploy !== undefined && { deployment: { body: body.deploy } }),
+    ...(body.schedule !== undefined && { notBefore: body.schedule.notBefore }),
+    ...definedFields(body, [
+      'stages',
+      'activate',
+      'open',
+      'use',
+      'rollback',
+      'target',
+      'sponsor',
+      'requestedBy',
+      'provenance',
+    ]),
   }
 }
 

@@ -46,12 +46,12 @@ export function missingApprovals(message: string): string {
   }
   const named = groups.reduce((sum, { count }) => sum + count, 0)
   const total = Math.max(named, least)
-  const needs = `Needs ${String(total)} more approval${total === 1 ? '' : 's'}`
+  const needs = `Needs ${total} more approval${total === 1 ? '' : 's'}`
   const [only] = groups
   if (only === undefined) return `${needs}, from anybody who may approve.`
   if (only.count === total) return `${needs} from ${only.group}.`
-  const from = groups.map(({ count, group }) => `${String(count)} from ${group}`)
-  if (total > named) from.push(`${String(total - named)} from anybody who may approve`)
+  const from = groups.map(({ count, group }) => `${count} from ${group}`)
+  if (total > named) from.push(`${total - named} from anybody who may approve`)
   return `${needs}: ${from.join(', ')}.`
 }
 
@@ -68,8 +68,8 @@ export function needText(rule: Rule, tier: Tier | undefined): string {
   const groups = [...new Set([...shown, ...other].map(({ group }) => group))]
   const parts = groups.map((group) => {
     const [count, otherwise] = [countOf(shown, group), countOf(other, group)]
-    const beside = count === otherwise ? '' : ` (${String(otherwise)} at ${otherTier} risk)`
-    return `${String(count)} of ${escapeLine(group)}${beside}`
+    const beside = count === otherwise ? '' : ` (${otherwise} at ${otherTier} risk)`
+    return `${count} of ${escapeLine(group)}${beside}`
   })
   if (rule.keys !== undefined) parts.push('only with device-bound keys')
   return parts.length === 0 ? 'no approvals' : parts.join(', ')

@@ -151,7 +151,7 @@ export function differenceText({ writes, rollbackWrites, terms }: RevisionDiffer
     ...terms.map((term) => `${term.name}: ${termText(term)}`),
   ]
   const more = items.length - itemsMax
-  return [...items.slice(0, itemsMax), ...(more > 0 ? [`${String(more)} more`] : [])].join('; ')
+  return [...items.slice(0, itemsMax), ...(more > 0 ? [`${more} more`] : [])].join('; ')
 }
 
 /** What a change does at one path: `/prod/a: 25 -> 60`, `/prod/a: deleted`. */

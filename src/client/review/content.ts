@@ -6,6 +6,7 @@ import {
   type Path,
   type ProposeBody,
 } from '../../approval/index.js'
+import { shortId } from '../../base/short-id.js'
 import { canonicalText, compareCodeUnits, sha256Hex, type Json } from '../../signing/index.js'
 import type { EntryContent } from '../../state-machine/index.js'
 import { escapeJson, escapeLine } from './escape.js'
@@ -70,7 +71,7 @@ export function contentLine(content: Written): string {
     case 'sealed':
       return `(sealed for ${sealedReaders(content.keyReference)})`
     case 'missing':
-      return `(value not available: ${content.digest.slice(0, 8)})`
+      return `(value not available: ${shortId(content.digest)})`
     case 'deleted':
       return '(deleted)'
   }

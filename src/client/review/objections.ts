@@ -1,5 +1,6 @@
 /** What people have said against a deployment. The gate stops at it. */
 import type { Hex16, Hex32, Path } from '../../approval/index.js'
+import { shortId } from '../../base/short-id.js'
 import type {
   ActionView,
   ChangeView,
@@ -19,7 +20,7 @@ export interface Objection {
 export function objectionIn(change: ChangeView): Objection | null {
   const { changeId, decisions, actions, activation } = change
   if (activation !== undefined) return null
-  const id = changeId.slice(0, 8)
+  const id = shortId(changeId)
   const latest = new Map(decisions.map((decision) => [decision.person, decision]))
   const rejections = [...latest.values()].filter(({ decision }) => decision === 'reject')
   if (isClosedAsTwin(change)) {
@@ -60,7 +61,7 @@ export function commentLine(said: DecisionView | ActionView): string | undefined
 
 /** Describes a write that approves nothing as a revocation. */
 export function revocationIn({ changeId, author, approvers, content }: HistoryView): Objection {
-  const id = changeId.slice(0, 8)
+  const id = shortId(changeId)
   const people = approvers.join(', ')
   const how =
     author === ''

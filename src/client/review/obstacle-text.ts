@@ -1,11 +1,12 @@
 /** What blocks a change, in one short sentence. The nodes name every path, and commands for a terminal. */
 import type { Refusal } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
 import { listOf, membersOf, textOf } from '../../base/unknown-json.js'
 import { escapeLine } from './escape.js'
 import { plainWords } from './plain-words.js'
 
 export function obstacleText({ message, details = {} }: Refusal): string {
-  const baking = namedIn(details['bakes'], 'change').map((id) => id.slice(0, 8))
+  const baking = namedIn(details['bakes'], 'change').map((id) => shortId(id))
   const freezes = namedIn(details['freezes'], 'freeze').map((name) => `/sys/freezes/${name}`)
   if (baking.length > 0) return escapeLine(`It waits for the bake time of ${baking.join(', ')}.`)
   if (freezes.length > 0) return escapeLine(`It is frozen by ${freezes.join(', ')}.`)

@@ -251,8 +251,14 @@ const depthMax = 3
 const hash = '[0-9a-f]{32,64}'
 
 const patterns: Readonly<Record<string, string>> = {
-  ...{ id: hash, ourId: hash, ids: `${hash}(?:, ${hash})*` },
-  ...{ list: '.+', at: '.+', text: '.+', why: '.+', rest: '.*' },
+  id: hash,
+  ourId: hash,
+  ids: `${hash}(?:, ${hash})*`,
+  list: '.+',
+  at: '.+',
+  text: '.+',
+  why: '.+',
+  rest: '.*',
 }
 
 const placeholder = /\{(\w+)\}/g

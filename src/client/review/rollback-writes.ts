@@ -30,7 +30,8 @@ export function rollbackWrites({ change, body, diff, planned }: RolledBack): Rol
     const before = written.get(path)
     const { after, missing } = isInverse ? restored(item, base.get(path)) : item
     return {
-      ...{ path, modRevision: change.activation?.index ?? 0 },
+      path,
+      modRevision: change.activation?.index ?? 0,
       ...(before !== undefined && { before }),
       ...(after !== undefined && { after }),
       ...(missing !== undefined && { missing }),

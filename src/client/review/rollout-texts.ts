@@ -5,7 +5,7 @@ import { escapeLine } from './escape.js'
 /** Whom a stage adds. */
 export function stageText(stage: Stage): string {
   if ('share' in stage) {
-    return stage.share === 100 ? 'all units' : `${String(stage.share)} % of the units`
+    return stage.share === 100 ? 'all units' : `${stage.share} % of the units`
   }
   const labels = stage.labels.map(({ name, value }) => `${labelText(name)}=${labelText(value)}`)
   return `units with ${labels.join(' and ')}`

@@ -5,6 +5,7 @@ import {
   type ProposeBody,
   type ReadTokenBody,
 } from '../../approval/index.js'
+import { shortId } from '../../base/short-id.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import { needText } from './approvals.js'
 import type { TimeText } from './compare-revisions.js'
@@ -25,10 +26,10 @@ export function signatoryText(
   const { clusterId, person, keyId, notAfter } = signatory
   // The word stands first and the name is lowered, because whoever runs a drill also writes the cluster's name.
   const drill = isOfDrill(signatory) ? 'DRILL participant ' : ''
-  const id = clusterId.slice(0, 8)
+  const id = shortId(clusterId)
   const cluster =
     clusterName === undefined ? id : `${escapeLine(clusterName.toLowerCase())} (${id})`
-  return `${drill}${escapeLine(person)}, with key ${keyId.slice(0, 8)}, for cluster ${cluster}; the signature expires ${timeText(notAfter)}`
+  return `${drill}${escapeLine(person)}, with key ${shortId(keyId)}, for cluster ${cluster}; the signature expires ${timeText(notAfter)}`
 }
 
 /** An approval names these rules by their digest, and counts only while they are in force. */
@@ -37,5 +38,5 @@ export function rulesText({ rules, tier }: Pick<ChangeView, 'rules' | 'tier'>): 
     ({ policy, rule }) =>
       `${escapeLine(`${policy}/${rule.id}`)}: ${needText(rule, tier === 'none' ? undefined : tier)}`,
   )
-  return `${each.join('; ')} (version ${rulesDigest(rules).slice(0, 8)})`
+  return `${each.join('; ')} (version ${shortId(rulesDigest(rules))})`
 }

@@ -33,7 +33,7 @@ const subjects: Readonly<Record<Aspect, string>> = {
 /** A verdict in words, for the person on call: "the value is 98.2 ms, the closest seen before is 61.4 ms ..." */
 export function explain({ why, suspicious }: Verdict, unit = ''): string {
   const shown = (value: number): string =>
-    `${String(Number(value.toPrecision(3)))}${unit === '' ? '' : ` ${unit}`}`
+    `${Number(value.toPrecision(3))}${unit === '' ? '' : ` ${unit}`}`
   const lasting = `; ${suspicious === 1 ? '1 recent sample is' : `${suspicious} recent samples are`} bad`
   switch (why.kind) {
     case 'usual':

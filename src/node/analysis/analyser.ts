@@ -160,8 +160,12 @@ export class Analyser {
     const { changeId, revision, contentDigest } = change
     const { appliedIndex: basedOn } = this.#options.machine.status()
     const says = {
-      ...{ changeId, revision, contentDigest, basedOn },
-      ...{ tier: report.tier, reportDigest: part.digest },
+      changeId,
+      revision,
+      contentDigest,
+      basedOn,
+      tier: report.tier,
+      reportDigest: part.digest,
     }
     return this.#service.sign('risk', person, says, [part.bytes])
   }

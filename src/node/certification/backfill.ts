@@ -139,7 +139,7 @@ export class Backfill {
         portion.addHashes(answer.hashes)
         if (portion.bundleEnd <= machine.retention().from) continue
         // The peer may have applied a decision that this node has yet to hear of.
-        const message = `${peer} no longer has leaf ${String(portion.start)}, which this node must keep.`
+        const message = `${peer} no longer has leaf ${portion.start}, which this node must keep.`
         throw new CountersignError('FETCH_GONE', message)
       }
       if (answer.kind !== 'leavesProof') throw wrong('it sent an unexpected answer')
@@ -221,7 +221,7 @@ class Portion {
     const named = partsInLeaf(leaf.bytes)
     const parts = leaf.parts.map(detachedDigest)
     if (named.length !== parts.length || named.some((digest, at) => digest !== parts[at])) {
-      throw wrong(`leaf ${String(this.#tree.size)} does not have the parts that it names`)
+      throw wrong(`leaf ${this.#tree.size} does not have the parts that it names`)
     }
     this.#leaves.push(leaf)
     this.#bytes += bytesOf(leaf)
@@ -250,7 +250,7 @@ class Portion {
     if (this.#leaves.length + this.#hashes.length === 0)
       throw wrong('it sent a proof without leaves')
     if (!isConsistent({ first, second, firstRoot: rootOf(this.#tree), secondRoot, path })) {
-      throw wrong(`the leaves up to ${String(first)} do not match the tree of this cluster`)
+      throw wrong(`the leaves up to ${first} do not match the tree of this cluster`)
     }
     const proved = { leaves: this.#leaves, hashes: this.#hashes }
     this.#leaves = []

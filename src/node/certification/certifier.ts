@@ -156,8 +156,11 @@ export class Certifier {
     const { origin, size, root, cosignQuorum: quorum } = facts
     const tree = { origin, size: BigInt(size), root }
     const signatures = await cosignatures.collect({
-      ...{ tree, quorum, logKeys: logKeysOf(facts) },
-      ...{ voters: voterKeys(facts, machine, size), votersBefore: keysOf(facts, before) },
+      tree,
+      quorum,
+      logKeys: logKeysOf(facts),
+      voters: voterKeys(facts, machine, size),
+      votersBefore: keysOf(facts, before),
     })
     return signatures === null
       ? undefined

@@ -136,8 +136,11 @@ export class CosignedTrees {
   #counted(facts: AuditFacts, { size, root }: SignedTree): CertifiedCheckpoint | null {
     const tree = { origin: facts.origin, size: BigInt(size), root }
     const round = new CosignRound({
-      ...{ tree, quorum: facts.cosignQuorum, logKeys: logKeysOf(facts) },
-      ...{ voters: voterKeys(facts, this.#ports.machine, size), votersBefore: new Map() },
+      tree,
+      quorum: facts.cosignQuorum,
+      logKeys: logKeysOf(facts),
+      voters: voterKeys(facts, this.#ports.machine, size),
+      votersBefore: new Map(),
     })
     for (const [from, heard] of this.#heard) {
       const signed = heard.find((each) => each.size === size)

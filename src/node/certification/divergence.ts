@@ -202,8 +202,8 @@ export class Diverged extends CountersignError {
   constructor(tree: CertifiedTree, divergence: Divergence) {
     const { size } = tree
     const leaf = divergence.leaf?.index ?? null
-    const where = leaf === null ? '' : ` Leaf ${String(leaf)} is the first that differs.`
-    const what = `The audit log of this node differs from the ${String(size)} leaves that a majority of the nodes signed.`
+    const where = leaf === null ? '' : ` Leaf ${leaf} is the first that differs.`
+    const what = `The audit log of this node differs from the ${size} leaves that a majority of the nodes signed.`
     const mayBeOnlyCopy = differsInCertifiedPart(tree, divergence)
     const story = mayBeOnlyCopy
       ? ' A majority had signed the log of this node earlier. The other nodes were probably set back to older disks. This may be the only copy of what they lost.'

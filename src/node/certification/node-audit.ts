@@ -149,8 +149,12 @@ export class NodeAudit {
     const { identity, version, clock } = this.#parts.options
     return new Diverged(by, {
       format: divergenceFormat,
-      ...{ node: identity.nodeId, version, timeMs: clock.wallMs() },
-      ...{ cluster: by.note, own: await this.#ownNote(by.size), leaf: null },
+      node: identity.nodeId,
+      version,
+      timeMs: clock.wallMs(),
+      cluster: by.note,
+      own: await this.#ownNote(by.size),
+      leaf: null,
       before: before && { size: before.size, note: before.note },
     })
   }

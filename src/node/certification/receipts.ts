@@ -109,7 +109,11 @@ export class Receipts {
     if (this.#parts.turns.isSpent()) await this.#parts.turns.next()
     const text = renderReceipt({
       ...activation,
-      ...{ approvals, rules, risk, epoch, genesis: genesis as unknown as JsonObject },
+      approvals,
+      rules,
+      risk,
+      epoch,
+      genesis: genesis as unknown as JsonObject,
       state: { ...state, ...stateLeaf, index },
       takenBack,
       members: steps,
@@ -142,13 +146,19 @@ export class Receipts {
     const leaf = await readLeaf(this.#parts.auditLog, at)
     const { ri: index, rt: term } = leaf as { readonly ri: number; readonly rt: number }
     const place = {
-      ...{ clusterId: identity.clusterId, node: identity.nodeId, index, term },
-      ...{ leaf: at, leafHash: toHex(leafHash(encodeCanonical(leaf))) },
+      clusterId: identity.clusterId,
+      node: identity.nodeId,
+      index,
+      term,
+      leaf: at,
+      leafHash: toHex(leafHash(encodeCanonical(leaf))),
       dueBy: clock.wallMs() + promiseMs,
     }
     const promise = signPromise(place, nodeKey)
     const text = renderPromise({
-      ...{ leaf, promise, epoch },
+      leaf,
+      promise,
+      epoch,
       genesis: genesis as unknown as JsonObject,
     })
     return new TextEncoder().encode(text)
@@ -197,10 +207,10 @@ export class Receipts {
   #tooEarly(size: number, level: CosignedLevel): CountersignError {
     // What the nodes have not cosigned no witness was asked for.
     if (level === 'witnessed' && this.#usable(this.#parts.checkpoint('certified'), size) !== null) {
-      const message = `Not enough external witnesses have cosigned the audit log up to leaf ${String(size)}.`
+      const message = `Not enough external witnesses have cosigned the audit log up to leaf ${size}.`
       return new CountersignError('UNWITNESSED', message, { details: { size } })
     }
-    const message = `Not enough nodes have cosigned the audit log up to leaf ${String(size)}.`
+    const message = `Not enough nodes have cosigned the audit log up to leaf ${size}.`
     return new CountersignError('NOT_CERTIFIED', message, { details: { size } })
   }
 
@@ -239,7 +249,7 @@ export class Receipts {
     if (verifyInclusion({ index: BigInt(index), size, leafHash: hash, path, root })) {
       return { leaf, path }
     }
-    const message = `The audit log of this node is damaged: leaf ${String(index)} does not match the cosigned tree of ${String(size)} leaves.`
+    const message = `The audit log of this node is damaged: leaf ${index} does not match the cosigned tree of ${size} leaves.`
     throw new CountersignError('TILES_DAMAGED', message, { details: { index, size: Number(size) } })
   }
 }
@@ -322,8 +332,8 @@ function lackingLeaf(
 ): CountersignError {
   const why =
     index < entriesFrom
-      ? `any more. The cluster keeps leaves from ${String(entriesFrom)} on. If no node has it, propose the values again`
+      ? `any more. The cluster keeps leaves from ${entriesFrom} on. If no node has it, propose the values again`
       : 'yet. It is fetching it from the other nodes'
-  const message = `This node does not have leaf ${String(index)} of the audit log ${why}.`
+  const message = `This node does not have leaf ${index} of the audit log ${why}.`
   return new CountersignError('UNKNOWN_TILE', message, { details: { index, entriesFrom } })
 }

@@ -38,7 +38,7 @@ function typeText(setting: Setting): string {
   if (setting.type === 'sources') return 'list of sources'
   if (setting.type === 'webhooks') return 'list of webhooks'
   if (setting.minimum !== undefined && setting.maximum !== undefined) {
-    return `integer, ${String(setting.minimum)} to ${String(setting.maximum)}`
+    return `integer, ${setting.minimum} to ${setting.maximum}`
   }
   if (setting.pattern?.includes('[0-9]{1,5}') === true) return 'host:port'
   return setting.type
@@ -50,5 +50,5 @@ function defaultText(setting: Setting): string {
     setting.type,
   )
   if (mayBeAbsent || setting.isOptional === true) return 'none'
-  return setting.default === undefined ? 'required' : `\`${String(setting.default)}\``
+  return setting.default === undefined ? 'required' : `\`${setting.default}\``
 }

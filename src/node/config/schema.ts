@@ -2,6 +2,7 @@
  * Every configuration key, once: type, default, bounds, and the words that docs/configuration.md
  * prints. A key without a default must be given.
  */
+import { definedFields } from '../../base/defined-fields.js'
 import { keyBytesPerDayDefault } from '../limits.js'
 import type { Schema } from './first-fault.js'
 import { configCallers, logLevels, responseModes, webhookEvents } from './types.js'
@@ -488,11 +489,13 @@ function schemaOf(setting: Setting): Schema {
   if (setting.type === 'webhooks') return { type: 'array', maxItems: 16, items: webhookSchema }
   return {
     type: setting.type,
-    ...(setting.type === 'string' ? { minLength: 1 } : {}),
-    ...(setting.pattern === undefined ? {} : { pattern: setting.pattern }),
-    ...(setting.choices === undefined ? {} : { enum: setting.choices }),
-    ...(setting.minimum === undefined ? {} : { minimum: setting.minimum }),
-    ...(setting.maximum === undefined ? {} : { maximum: setting.maximum }),
+    ...(setting.type === 'string' && { minLength: 1 }),
+    ...definedFields({
+      pattern: setting.pattern,
+      enum: setting.choices,
+      minimum: setting.minimum,
+      maximum: setting.maximum,
+    }),
   }
 }
 

@@ -246,7 +246,7 @@ export class ApplyLoop {
     if (info === null) {
       throw new CountersignError(
         'STORE_DAMAGED',
-        `The installed snapshot at index ${String(index)} is missing from the snapshot store.`,
+        `The installed snapshot at index ${index} is missing from the snapshot store.`,
         { details: { index } },
       )
     }

@@ -228,7 +228,8 @@ const machineClocks: MachineClocks = { ...systemClock, uptimeMs: () => uptime() 
 export async function startOwnClock(memory: ClockMemory, log: Logger): Promise<OwnClock> {
   const known = await memory.read()
   const clock = new BelievedClock(machineClocks, {
-    ...{ known, settlesWithinMs },
+    known,
+    settlesWithinMs,
     report: (news) => say(log, news),
   })
   let written = known

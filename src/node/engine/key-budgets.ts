@@ -4,6 +4,7 @@
  */
 import { CountersignError } from '../../base/errors.js'
 import { RateLimit } from '../../base/rate-limit.js'
+import { shortId } from '../../base/short-id.js'
 import type { Command, CommandResult } from '../../state-machine/index.js'
 import { keyBytesPerDayDefault, refusedBytesPerDay } from '../limits.js'
 
@@ -80,7 +81,7 @@ export class KeyBudgets {
 function usedUp(keyId: string, retryAfterMs: number): CountersignError {
   return new CountersignError(
     'RATE_LIMITED',
-    `The key ${keyId.slice(0, 8)} has used up its budget of bytes. This message fits in ${Math.ceil(retryAfterMs / 1000)} s.`,
+    `The key ${shortId(keyId)} has used up its budget of bytes. This message fits in ${Math.ceil(retryAfterMs / 1000)} s.`,
     {
       details: {
         retryAfterMs,

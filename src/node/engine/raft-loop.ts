@@ -288,7 +288,7 @@ export class AppliedGuard {
       const [first] = persist?.entries ?? []
       throw new CountersignError(
         'RAFT_SAFETY_VIOLATION',
-        `Refused to truncate the log after entry ${String(after)}: entry ${String(this.#applied)} is already ` +
+        `Refused to truncate the log after entry ${after}: entry ${this.#applied} is already ` +
           'applied. Nothing was written.',
         {
           details: {

@@ -79,10 +79,10 @@ export class OldestTick {
   ms(): number | null {
     const { firstIndex, durableIndex } = this.#raft.status()
     const last = Math.min(durableIndex, firstIndex + entriesLookedAt - 1)
-    const range = `${String(firstIndex)}-${this.#ms === null ? String(last) : ''}`
+    const range = `${firstIndex}-${this.#ms === null ? String(last) : ''}`
     if (range === this.#lookedAt) return this.#ms
     this.#ms = this.#find(firstIndex)
-    this.#lookedAt = `${String(firstIndex)}-${this.#ms === null ? String(last) : ''}`
+    this.#lookedAt = `${firstIndex}-${this.#ms === null ? String(last) : ''}`
     return this.#ms
   }
 

@@ -221,7 +221,7 @@ export class Submissions {
     this.#refused.commandsWaiting += 1
     throw new CountersignError(
       'BUSY',
-      `${String(this.size)} commands are waiting on this node. Retry in a moment.`,
+      `${this.size} commands are waiting on this node. Retry in a moment.`,
     )
   }
 

@@ -78,7 +78,7 @@ export class WatchHub {
     if (this.#watchers.size >= this.#watchersMax) {
       throw new CountersignError(
         'BUSY',
-        `This node has reached its limit of ${String(this.#watchersMax)} watches. Use another node.`,
+        `This node has reached its limit of ${this.#watchersMax} watches. Use another node.`,
       )
     }
     const watcher: Watcher = {

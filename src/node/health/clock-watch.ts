@@ -69,7 +69,8 @@ export class ClockWatch {
   get facts(): ClockFacts {
     if (this.#isOutdated) this.#compare()
     const clocks = this.#verdict.clocks.map(({ aheadMs, errorMs, ...rest }) => ({
-      ...{ aheadMs: Math.round(aheadMs), errorMs: Math.ceil(errorMs) },
+      aheadMs: Math.round(aheadMs),
+      errorMs: Math.ceil(errorMs),
       ...rest,
     }))
     return { clocks, problem: this.#problem }

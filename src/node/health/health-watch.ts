@@ -65,12 +65,17 @@ export class HealthWatch implements HealthPort {
     this.pauses = new PauseWatch(nowMs)
     this.#beats = new BeatWatch(nowMs, () => raft.status().graceTicks * (bounds?.tickMs ?? 0))
     this.#handover = new Handover({
-      ...{ nodeId, nowMs, push, log, isolated },
+      nodeId,
+      nowMs,
+      push,
+      log,
+      isolated,
       raft: () => raft.status(),
     })
     this.#pace = bounds ? new Pace({ bounds, push, timing: () => raft.status().timing }) : null
     this.#exchange = new Exchange({
-      ...{ clock, peers },
+      clock,
+      peers,
       tripTook: (peer, ms) => {
         this.#links.tripTook(peer, ms)
       },

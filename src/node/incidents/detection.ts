@@ -46,10 +46,16 @@ export function detectionOf(detection: Detection): {
   const part = evidenceOf({ node, signal: facts, alert, culprit, titles, samples, compared })
   return {
     body: {
-      ...{ changeId: change.changeId, contentDigest: change.contentDigest },
-      ...{ trigger: facts.name, action, sources: [...alert.sources].sort(compareCodeUnits) },
-      ...{ from: Math.floor(alert.since), to: Math.ceil(alert.latest) },
-      ...{ scorePpm: culprit.score, leadPpm: culprit.lead, evidenceDigest: part.digest },
+      changeId: change.changeId,
+      contentDigest: change.contentDigest,
+      trigger: facts.name,
+      action,
+      sources: [...alert.sources].sort(compareCodeUnits),
+      from: Math.floor(alert.since),
+      to: Math.ceil(alert.latest),
+      scorePpm: culprit.score,
+      leadPpm: culprit.lead,
+      evidenceDigest: part.digest,
     },
     evidence: part.bytes,
   }
@@ -70,8 +76,14 @@ interface Evidence {
 function evidenceOf(evidence: Evidence): Detached {
   const { node, signal, alert, culprit, titles, samples, compared } = evidence
   const value = {
-    ...{ format: 1, node, signal: signal.name, unit: signal.unit },
-    ...{ from: alert.since, to: alert.latest, why: alert.why, blamed: culprit.why },
+    format: 1,
+    node,
+    signal: signal.name,
+    unit: signal.unit,
+    from: alert.since,
+    to: alert.latest,
+    why: alert.why,
+    blamed: culprit.why,
     sources: [...samples].map(([id, all]) => {
       const shown = all.slice(-evidenceSamplesMax)
       const picture = sparkline(shown, alert.since)
@@ -81,8 +93,11 @@ function evidenceOf(evidence: Evidence): Detached {
       units: compared.map(({ id, found }) => ({ source: id, ...found })),
     }),
     ranking: culprit.ranking.slice(0, evidenceChangesMax).map(({ id, score, votes, vetoes }) => ({
-      ...{ changeId: id, title: titles.get(id) ?? '', scorePpm: score },
-      ...{ votes: votes.map(({ reason }) => reason), vetoes: [...vetoes] },
+      changeId: id,
+      title: titles.get(id) ?? '',
+      scorePpm: score,
+      votes: votes.map(({ reason }) => reason),
+      vetoes: [...vetoes],
     })),
   }
   return encodeDetached(value, randomBytes(16).toString('hex'))
@@ -125,7 +140,9 @@ export class BlameContexts {
       return { changeId, at, triggers, services: [...new Set(readers)] }
     })
     this.#signals = [...sick].map(([name, sickness]) => ({
-      ...{ name, service: this.#serviceOf.get(name) ?? '', sickness },
+      name,
+      service: this.#serviceOf.get(name) ?? '',
+      sickness,
     }))
   }
 
@@ -139,8 +156,11 @@ export class BlameContexts {
     const service = this.#serviceOf.get(name) ?? ''
     const changes = this.#changes.filter(({ changeId }) => !isInnocent(changeId))
     const culprit = findCulprit(alert, {
-      ...{ signal: { name, direction, intervalMs }, service },
-      ...{ changes, signals: this.#signals, calls: this.#calls },
+      signal: { name, direction, intervalMs },
+      service,
+      changes,
+      signals: this.#signals,
+      calls: this.#calls,
       dependsOn: (caller, callee) => this.#reachedBy(caller).has(callee),
       series: [...samples.values()].map((all) => ({ service, signal: name, samples: all })),
     })

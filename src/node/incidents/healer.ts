@@ -69,7 +69,8 @@ export class Healer {
     this.#options = options
     this.#service = new OwnService(options, levelOfHealing)
     this.#unheard = new UnheardStatements({
-      ...{ clock, patienceMs },
+      clock,
+      patienceMs,
       pass: (statement) => {
         node.pass(statement)
       },
@@ -138,8 +139,11 @@ export class Healer {
     const evidence = { format: 1, node: nodeId, health } as unknown as Json
     const part = encodeDetached(evidence, randomBytes(16).toString('hex'))
     const body = {
-      ...{ changeId, contentDigest, ...says },
-      ...{ since: Math.floor(health.since), scorePpm: Math.round(health.score * ppm) },
+      changeId,
+      contentDigest,
+      ...says,
+      since: Math.floor(health.since),
+      scorePpm: Math.round(health.score * ppm),
       evidenceDigest: part.digest,
     }
     this.#unheard.say(topic, this.#service.sign('detect', person, body, [part.bytes]))

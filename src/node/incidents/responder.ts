@@ -199,7 +199,13 @@ export class Responder implements ResponsePort {
     log.warn({ ...finding, action }, 'a change is blamed')
     this.#signedCount += 1
     const { body, evidence } = detectionOf({
-      ...{ node, bad, samples, changes, culprit, change, action },
+      node,
+      bad,
+      samples,
+      changes,
+      culprit,
+      change,
+      action,
     })
     this.#unheard.say(
       { changeId: change.changeId, signal },

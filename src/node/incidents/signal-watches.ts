@@ -57,7 +57,10 @@ export class SignalWatches {
     const { name, unit, direction, threshold } = signal
     const intervalMs = durationMs(signal.interval)
     const begun = new SourceWatch({
-      ...{ name, unit, direction, intervalMs },
+      name,
+      unit,
+      direction,
+      intervalMs,
       ...(threshold && { threshold }),
     })
     watched.bySource.set(source, begun)
@@ -75,7 +78,9 @@ export class SignalWatches {
       const { name, intervalMs, critical } = facts
       const watched = this.#watched.get(name)
       const sources = facts.sources.map(({ id, state, last, heardAt }) => ({
-        ...{ id, isHeard: state === 'fresh', lastAt: heardAt ?? last?.at ?? null },
+        id,
+        isHeard: state === 'fresh',
+        lastAt: heardAt ?? last?.at ?? null,
         symptom: watched?.bySource.get(id)?.symptom ?? null,
       }))
       const silence = critical ? silenceOf(sources, { intervalMs, nowMs }) : null
@@ -187,7 +192,10 @@ export class CanaryWatch {
 
   facts(): readonly ComparisonFacts[] {
     return [...this.#compared.values()].map(({ changeId, signal, source, stage, comparison }) => ({
-      ...{ changeId, signal, source, stage },
+      changeId,
+      signal,
+      source,
+      stage,
       ...comparison.found,
     }))
   }
@@ -233,7 +241,12 @@ export class CanaryWatch {
     const begunAt =
       move.stage === 0 ? change.at : Math.min(last.nowMs, move.at + logTimeBehindMaxMs)
     const compared = {
-      ...{ changeId, signal, source, byStage, stage: move.stage, comparison },
+      changeId,
+      signal,
+      source,
+      byStage,
+      stage: move.stage,
+      comparison,
       seenTo: known?.stage === move.stage ? known.seenTo : begunAt,
     }
     this.#compared.set(key, compared)

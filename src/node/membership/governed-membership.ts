@@ -198,7 +198,7 @@ export class MembershipDriver {
     if (this.#asked !== null || !mayAsk()) return
     const governed = membership()
     const { configuration, configurationIndex: basedOn, configurationCommitted } = status()
-    const seen = `${String(governed.revision)} ${String(basedOn)}`
+    const seen = `${governed.revision} ${basedOn}`
     if (this.#agreed === seen) return
     if (!configurationCommitted || configuration.outgoing.length > 0) return
     const wanted = wantedOf(governed)
@@ -219,7 +219,7 @@ export class MembershipDriver {
     this.#asked = null
     if (outcome.kind === 'appended' || outcome.code !== 'INVALID') return
     const { revision } = this.#ports.membership()
-    this.#agreed = `${String(revision)} ${String(this.#ports.status().configurationIndex)}`
+    this.#agreed = `${revision} ${this.#ports.status().configurationIndex}`
     this.#ports.refused({ revision, code: outcome.code })
   }
 

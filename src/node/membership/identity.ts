@@ -205,7 +205,9 @@ export class OwnCertificates {
     const { caFile, certificateFile, keyFile } = config.tls
     this.#options = options
     this.#followed = new FollowedIdentity({
-      ...{ first, log, name: `${config.nodeId}.node` },
+      first,
+      log,
+      name: `${config.nodeId}.node`,
       files: { ca: caFile, certificate: certificateFile, key: keyFile },
       wallMs: () => clock.wallMs(),
     })
@@ -276,12 +278,17 @@ function ownCertificates(
       ? []
       : [
           {
-            ...{ kind: 'node' as const, name: nodeId, ...summaryOf(own) },
+            kind: 'node' as const,
+            name: nodeId,
+            ...summaryOf(own),
             issuer: issuer === undefined ? null : summaryOf(issuer).fingerprint,
           },
         ]),
     ...authorities.map((authority) => ({
-      ...{ kind: 'ca' as const, name: 'ca', ...summaryOf(authority), issuer: null },
+      kind: 'ca' as const,
+      name: 'ca',
+      ...summaryOf(authority),
+      issuer: null,
     })),
   ]
 }

@@ -23,7 +23,7 @@ export class HistoryOverwritten extends CountersignError {
     const unexplained =
       'Either this node was altered, or the others run on older copies of their disks and only this node has what they lost.'
     const { leader, index } = evidence
-    const finding = `The leader ${leader} has a different entry ${String(index)} from the one committed here.`
+    const finding = `The leader ${leader} has a different entry ${index} from the one committed here.`
     super('RAFT_SAFETY_VIOLATION', `${finding} ${unexplained} Nothing was written.`, {
       details: { ...evidence },
     })
@@ -58,8 +58,11 @@ export function findCommittedConflict(
     if (ownTerm === null || ownTerm === otherTerm) continue
     return new HistoryOverwritten({
       format: 'countersign.other-history.v1',
-      ...{ leader: message.from, leaderTerm: message.term },
-      ...{ index, ownTerm, otherTerm },
+      leader: message.from,
+      leaderTerm: message.term,
+      index,
+      ownTerm,
+      otherTerm,
     })
   }
   return null

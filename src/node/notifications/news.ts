@@ -1,5 +1,6 @@
 /** The notices, derived from the applied state, so that every leader sends the same ones. */
 import type { ChangeState } from '../../approval/index.js'
+import { shortId } from '../../base/short-id.js'
 import type { Json } from '../../signing/index.js'
 import type {
   ChangeSummary,
@@ -45,7 +46,9 @@ function ofIncident(reads: ConfigReads, incident: IncidentSummary, look: Look): 
   const problem = trigger === undefined ? 'a problem' : `the problem with ${trigger}`
   const newsOf = (type: NoticeType, news: Omit<News, 'type' | 'data' | 'key'>) =>
     noticeOf(reads, look, {
-      ...{ ...news, type, key: changeId },
+      ...news,
+      type,
+      key: changeId,
       data: () => ({ changeId, title, state, signal: trigger ?? null }),
     })
   if (state === 'rolled-back') {
@@ -61,13 +64,13 @@ function ofIncident(reads: ConfigReads, incident: IncidentSummary, look: Look): 
     const why = isBlamed
       ? `probably causes ${problem} and could not be rolled back`
       : `is one of several that may cause ${problem}`
-    const text = `${what} ${why}. Its paths are frozen. Run "countersign incident show ${changeId.slice(0, 8)}".`
+    const text = `${what} ${why}. Its paths are frozen. Run "countersign incident show ${shortId(changeId)}".`
     return timeline
       .filter((step) => step.what === 'frozen')
       .flatMap(({ index, at }) => newsOf('incident.frozen', { index, at, text }))
   }
   if (look.nowMs < detectedAt + patienceMs) return []
-  const text = `${what} probably causes ${problem} and was not rolled back. Run "countersign incident show ${changeId.slice(0, 8)}".`
+  const text = `${what} probably causes ${problem} and was not rolled back. Run "countersign incident show ${shortId(changeId)}".`
   return newsOf('incident.open', { index: beganIndex, at: detectedAt, text })
 }
 
@@ -82,8 +85,11 @@ function ofOpenChange(
   const at = isFirst ? openedAt : (change()?.revisions.at(-1)?.at ?? openedAt)
   if (look.nowMs < at + approvalPatienceMs) return []
   return noticeOf(reads, look, {
-    ...{ type: 'approval.wanted', index: openedIndex, key: `${changeId}-${String(revision)}`, at },
-    text: `${author} asks for approval of the change ${changeId.slice(0, 8)} "${title}".`,
+    type: 'approval.wanted',
+    index: openedIndex,
+    key: `${changeId}-${revision}`,
+    at,
+    text: `${author} asks for approval of the change ${shortId(changeId)} "${title}".`,
     data: () => {
       const people = candidatesOf(change()?.explanation)
       return { changeId, title, revision, author, paths: paths.slice(0, pathsListedMax), people }
@@ -121,10 +127,13 @@ function ofStages(
 ): readonly Notice[] {
   const { moves = [], stages = [] } = rollout ?? {}
   return moves.slice(1).flatMap(({ stage, index, at }) => {
-    const place = `stage ${String(stage + 1)} of ${String(stages.length)}`
+    const place = `stage ${stage + 1} of ${stages.length}`
     const now = stage === stages.length - 1 ? 'everybody' : place
     return noticeOf(reads, look, {
-      ...{ type: 'rollout.moved', index, key: `${changeId}-${String(stage)}`, at },
+      type: 'rollout.moved',
+      index,
+      key: `${changeId}-${stage}`,
+      at,
       text: `${named(changeId, title)} has reached ${now}.`,
       data: () => ({ changeId, title, stage, stages: stages.length }),
     })
@@ -143,12 +152,11 @@ function ofPause(
     emergency === undefined ? `by ${by.join(', ')}` : 'because an emergency change overwrote it'
   return noticeOf(reads, look, {
     // It may be paused again at the same stage.
-    ...{
-      type: 'rollout.paused',
-      index: moves.at(-1)?.index ?? 0,
-      key: `${changeId}-${String(at)}`,
-    },
-    ...{ at, data: () => ({ changeId, title, stage, stages }) },
+    type: 'rollout.paused',
+    index: moves.at(-1)?.index ?? 0,
+    key: `${changeId}-${at}`,
+    at,
+    data: () => ({ changeId, title, stage, stages }),
     text: `${named(changeId, title)} is paused ${why}. It reaches no more readers until it is resumed.`,
   })
 }
@@ -184,14 +192,23 @@ interface Step {
 
 function ofChange(reads: ConfigReads, change: ChangeSummary, look: Look): readonly Notice[] {
   const { changeId, title, author, sponsor, revision, openedIndex, paths } = change
-  const key = `${changeId}-${String(revision)}`
+  const key = `${changeId}-${revision}`
   return stepsOf(reads, change, look.nowMs).flatMap(({ type, at, text, data }) => {
     if (at === undefined) return []
     return noticeOf(reads, look, {
-      ...{ type, at, text, key, index: openedIndex },
+      type,
+      at,
+      text,
+      key,
+      index: openedIndex,
       data: () => ({
-        ...{ changeId, title, revision, author, sponsor: sponsor ?? null },
-        ...{ paths: paths.slice(0, pathsListedMax), ...data?.() },
+        changeId,
+        title,
+        revision,
+        author,
+        sponsor: sponsor ?? null,
+        paths: paths.slice(0, pathsListedMax),
+        ...data?.(),
       }),
     })
   })
@@ -206,26 +223,28 @@ function stepsOf(reads: ConfigReads, change: ChangeSummary, nowMs: number): read
   const ending = endings[state]
   return [
     {
-      ...{ type: 'change.approved', at: approvedAt },
+      type: 'change.approved',
+      at: approvedAt,
       text: () => `${what} has all approvals it needs, from ${from('approve').join(', ')}.`,
       data: () => ({ approvedBy: from('approve') }),
     },
     {
-      ...{ type: 'change.active', at: activatedAt, text: `${what} is active.` },
+      type: 'change.active',
+      at: activatedAt,
+      text: `${what} is active.`,
       data: () => ({ activatedIndex: activatedIndex ?? 0 }),
     },
     {
-      ...{ type: 'change.rejected', at: state === 'REJECTED' ? closedAt : undefined },
+      type: 'change.rejected',
+      at: state === 'REJECTED' ? closedAt : undefined,
       text: () =>
-        `${what} was rejected by ${from('reject').join(', ')}. Run "countersign show ${changeId.slice(0, 8)}" to see the reason.`,
+        `${what} was rejected by ${from('reject').join(', ')}. Run "countersign show ${shortId(changeId)}" to see the reason.`,
       data: () => ({ rejectedBy: from('reject') }),
     },
     {
-      ...{
-        type: 'change.closed',
-        at: ending === undefined ? undefined : closedAt,
-        text: `${what} ${ending ?? ''}`,
-      },
+      type: 'change.closed',
+      at: ending === undefined ? undefined : closedAt,
+      text: `${what} ${ending ?? ''}`,
       data: () => ({ state }),
     },
     expiryOf(reads, change, { ...milestones, nowMs }),
@@ -242,7 +261,8 @@ function expiryOf(
   const time = (): string => new Date(expiresAt).toISOString()
   const unless = approvedAt === undefined ? 'it is approved' : 'it takes effect'
   return {
-    ...{ type: 'change.expiring', at: at <= nowMs ? Math.round(at) : undefined },
+    type: 'change.expiring',
+    at: at <= nowMs ? Math.round(at) : undefined,
     text: () => `${named(changeId, title)} expires at ${time()} unless ${unless}.`,
     data: () => ({
       expiresAt: time(),
@@ -280,7 +300,7 @@ interface Look {
 }
 
 function named(changeId: string, title: string): string {
-  return `The change ${changeId.slice(0, 8)} "${title}"`
+  return `The change ${shortId(changeId)} "${title}"`
 }
 
 /** Who could approve a change now. */
@@ -310,7 +330,8 @@ function noticeOf(reads: ConfigReads, { nowMs, isNew }: Look, news: News): reado
   const id = [clusterId.slice(0, 16), String(index), key, type.replace('.', '-')].join('-')
   if (!isNew(id, type)) return []
   const body = JSON.stringify({
-    ...{ type, timestamp: new Date(at).toISOString() },
+    type,
+    timestamp: new Date(at).toISOString(),
     text: typeof text === 'string' ? text : text(),
     data: { clusterId, clusterName, index, ...data() },
   })

@@ -263,7 +263,7 @@ export class Delivery {
     const request = new AbortController()
     this.#request = request
     const cancel = clock.after(deliveryTimeoutMs, () => {
-      request.abort(new Error(`no answer within ${String(deliveryTimeoutMs / 1000)} s`))
+      request.abort(new Error(`no answer within ${deliveryTimeoutMs / 1000} s`))
     })
     let problem: unknown = null
     try {

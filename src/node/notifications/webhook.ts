@@ -1,6 +1,7 @@
 /** One POST of one notice, as the Standard Webhooks specification describes it (version 1.0.0). */
 import { createHmac } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
+import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { textIn } from '../../base/text.js'
 import { fromBase64 } from '../../signing/index.js'
@@ -28,7 +29,7 @@ export class NotTaken extends Error {
   constructor(status: number, retryAfter: string | null, nowMs: number) {
     const isRedirect = status >= 300 && status < 400
     const advice = isRedirect ? ': redirects are not followed, so configure the new address' : ''
-    super(`it answers HTTP ${String(status)}${advice}`)
+    super(`it answers HTTP ${status}${advice}`)
     this.isGone = status === 410
     this.waitMs = waitOf(retryAfter, nowMs)
     this.isStrained = this.waitMs !== null || [429, 502, 503, 504].includes(status)
@@ -89,7 +90,7 @@ export async function configuredWebhooks({
       const host = hostOf(url)
       hosts.push(host)
       const number = hosts.filter((other) => other === host).length
-      const name = number === 1 ? host : `${host} (${String(number)})`
+      const name = number === 1 ? host : `${host} (${number})`
       const types = events === undefined ? null : new Set<NoticeType>(events)
       return { webhook: webhookAt(name, url, await readSecret(name, secretFile)), types }
     }),
@@ -124,6 +125,6 @@ async function readSecret(name: string, file: string): Promise<Uint8Array> {
 function invalid(name: string, why: string, cause?: unknown): CountersignError {
   return new CountersignError('CONFIG_INVALID', `\`webhooks\`, ${name}: ${why}.`, {
     details: { key: 'webhooks' },
-    ...(cause === undefined ? {} : { cause }),
+    ...definedFields({ cause }),
   })
 }

@@ -52,7 +52,7 @@ export async function replaceStore(
   if (await derive(store, written(), { applied, meanwhile: unfinished, turns })) return
   throw new CountersignError(
     'STORE_DAMAGED',
-    `The records of the snapshot at ${String(applied.index)} do not match its state digest.`,
+    `The records of the snapshot at ${applied.index} do not match its state digest.`,
     { details: { index: applied.index } },
   )
 }

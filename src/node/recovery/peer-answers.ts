@@ -71,7 +71,7 @@ async function* snapshotAnswers(
   wanted: Extract<Wanted, { kind: 'snapshot' }>,
 ): AsyncGenerator<FetchAnswer> {
   const snapshot = wanted.index === 0 ? snapshots.latest() : snapshots.info(wanted.index)
-  if (snapshot === null) throw gone(`the snapshot at ${String(wanted.index)}`)
+  if (snapshot === null) throw gone(`the snapshot at ${wanted.index}`)
   yield { kind: 'snapshot', snapshot }
   let { offset } = wanted
   while (offset < snapshot.size) {

@@ -87,7 +87,11 @@ export async function recoverNode(options: {
     configuration: configurationAt(appliedIndex, snapshot, entries),
     appliedBefore: appliedSince(snapshot, appliedIndex, entries),
     raft: {
-      ...{ snapshot, anchor, hardState, entries, applied: logIndex(appliedIndex) },
+      snapshot,
+      anchor,
+      hardState,
+      entries,
+      applied: logIndex(appliedIndex),
       readEntry: logStore.entryAt.bind(logStore),
     },
   }
@@ -211,7 +215,12 @@ export async function readSurvivor(parts: SurvivorParts): Promise<Survivor> {
   const { logStore, recovered, stateStore, auditLog, signedTrees, snapshots } = stores
   try {
     const { machine, raft } = await recoverNode({
-      ...{ genesis, clusterId, logStore, recovered, stateStore, auditLog },
+      genesis,
+      clusterId,
+      logStore,
+      recovered,
+      stateStore,
+      auditLog,
       snapshotStore: snapshots,
     })
     const leaves = parts.withLeaves ? await leavesIn(auditLog, machine.audit()?.size ?? 0) : null
@@ -229,7 +238,11 @@ export async function readSurvivor(parts: SurvivorParts): Promise<Survivor> {
     const last = raft.entries.at(-1) ?? raft.anchor
     const { index, term } = last
     return {
-      ...{ nodeId, dataDirectory, last: { index, term }, term: raft.hardState.term, leaves },
+      nodeId,
+      dataDirectory,
+      last: { index, term },
+      term: raft.hardState.term,
+      leaves,
       // In memory: it outlives the stores.
       machine: restoreMachine(genesis, clusterId, machine.records()),
     }

@@ -55,8 +55,7 @@ export async function recoverState(options: RecoverStateOptions): Promise<Recove
   if (read.kind === 'whole') read.close()
   const snapshot = snapshotStore.latest()
   const from = snapshot?.index ?? 0
-  const rebuilt =
-    stored.kind === 'broken' ? `${stored.why}; ${String(lastIndex - from)} entries` : null
+  const rebuilt = stored.kind === 'broken' ? `${stored.why}; ${lastIndex - from} entries` : null
   if (snapshot !== null) {
     const { index, term, stateDigest: digest } = snapshot
     await replaceStore(stateStore, snapshotStore.records(index), { index, term, digest })
@@ -120,7 +119,7 @@ function openStored(options: RecoverStateOptions, digest: string): Opened | null
 function missingSnapshot(firstIndex: number): CountersignError {
   return new CountersignError(
     'STORE_DAMAGED',
-    `The log begins at ${String(firstIndex)}, but the snapshot of the earlier entries is missing.`,
+    `The log begins at ${firstIndex}, but the snapshot of the earlier entries is missing.`,
     { details: { firstIndex } },
   )
 }

@@ -236,7 +236,9 @@ export function createRepairSources(options: RepairPeers): RepairSources {
         const wanted: Wanted = { kind: 'snapshot', index: 0, offset: 0, minIndex }
         const received = await ask(peer, () =>
           receive(peers.fetch(peer, wanted), {
-            ...{ minIndex, clusterId, into },
+            minIndex,
+            clusterId,
+            into,
             isState: stateCheck(peer),
           }),
         )

@@ -1,6 +1,7 @@
 /** Where this node finds the sources of signals, with the secrets that its configuration names. */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
+import { definedFields } from '../../base/defined-fields.js'
 import type { NodeConfig } from '../config/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { textIn } from '../../base/text.js'
@@ -67,6 +68,6 @@ const digestOf = (secret: string): Buffer => createHash('sha256').update(secret)
 function invalid(source: string, why: string, cause?: unknown): CountersignError {
   return new CountersignError('CONFIG_INVALID', `\`signals\`, source ${source}: ${why}.`, {
     details: { key: 'signals' },
-    ...(cause === undefined ? {} : { cause }),
+    ...definedFields({ cause }),
   })
 }

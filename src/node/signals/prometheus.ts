@@ -112,7 +112,7 @@ function measured(value: PulledValue, { times }: Scraped, scrapes: ScrapeWatch):
 export function readAnswer(status: number, text: string, by?: string): PulledValue {
   const answer = parsed(text)
   if (answer === undefined) {
-    return problem(`the answer (HTTP ${String(status)}) is not JSON: is this a Prometheus server?`)
+    return problem(`the answer (HTTP ${status}) is not JSON: is this a Prometheus server?`)
   }
   if (answer?.status !== 'success') {
     const error = answer?.error
@@ -133,7 +133,7 @@ export function readAnswer(status: number, text: string, by?: string): PulledVal
   if (result.length === 0) return problem('the query returns no data')
   if (by !== undefined) return roundIn(result as readonly Series[], by)
   if (result.length > 1) {
-    return problem(`the query returns ${String(result.length)} series, not one: aggregate them`)
+    return problem(`the query returns ${result.length} series, not one: aggregate them`)
   }
   return sampleIn((result[0] as Series)?.value)
 }
@@ -259,7 +259,7 @@ export class Pull {
     const question = new AbortController()
     this.#question = question
     const cancel = clock.after(timeoutMs, () => {
-      question.abort(new Error(`timeout after ${String(timeoutMs / 1000)} s`))
+      question.abort(new Error(`timeout after ${timeoutMs / 1000} s`))
     })
     let value: PulledValue
     try {

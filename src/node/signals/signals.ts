@@ -12,6 +12,7 @@ import {
   type Signal,
 } from '../../approval/index.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
 import type { Round, Sample } from '../../incidents/index.js'
 import {
   canonicalText,
@@ -206,7 +207,12 @@ export class Signals implements SignalsPort {
       ask: () => Promise.resolve({ kind: 'problem' as const, why: notConfigured(id) }),
     }
     const pull = new Pull({
-      ...{ link, query, by: units?.by, intervalMs, clock, random },
+      link,
+      query,
+      by: units?.by,
+      intervalMs,
+      clock,
+      random,
       heard: (value) => {
         const signal = this.#watched.get(name)?.signal
         return signal === undefined ? null : this.#heardPulled(signal, feed, value)
@@ -330,7 +336,7 @@ function checkPost(
   const entry = reads.get(`/sys/keys/${body.keyId}`)
   const key = valueOf(entry) as PersonKey | undefined
   if (key?.person !== body.person) {
-    throw refused('UNKNOWN_KEY', `${body.person} has no key ${body.keyId.slice(0, 8)}.`)
+    throw refused('UNKNOWN_KEY', `${body.person} has no key ${shortId(body.keyId)}.`)
   }
   const own = decodePersonKey(key)
   if (own.kind === 'refused' || !verifyEnvelope(envelope, own.publicKey)) {

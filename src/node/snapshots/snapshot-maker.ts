@@ -188,7 +188,7 @@ export class SnapshotMaker {
     if (digest.hex() === applied.digest) return
     const error = new CountersignError(
       'STORE_DAMAGED',
-      `The state store does not match the state applied at index ${String(applied.index)}. ` +
+      `The state store does not match the state applied at index ${applied.index}. ` +
         'Start the node again: it rebuilds the state from snapshot and log.',
       { details: { index: applied.index } },
     )

@@ -23,6 +23,7 @@ import {
   type NodeTracerConfig,
   type SpanExporter,
 } from '@opentelemetry/sdk-trace-node'
+import { shortId } from '../../base/short-id.js'
 import { readTraceparent, writeTraceparent } from '../../wire/index.js'
 import type { CallSpan, Tracing } from '../ports/index.js'
 
@@ -57,7 +58,9 @@ export function startTracing(options: TracingOptions): Tracing {
     idGenerator: ids,
     spanProcessors: [processor],
     resource: resourceOf({
-      ...{ 'service.name': service, 'service.instance.id': instance, 'service.version': version },
+      'service.name': service,
+      'service.instance.id': instance,
+      'service.version': version,
     }),
   })
   const tracer = provider.getTracer('countersign')
@@ -132,7 +135,7 @@ export function startTracing(options: TracingOptions): Tracing {
 
 /** The same on each node, so that a trace is whole or absent. */
 function isShared(requestId: string, percent: number): boolean {
-  return Number.parseInt(requestId.slice(0, 8), 16) < (percent / 100) * 2 ** 32
+  return Number.parseInt(shortId(requestId), 16) < (percent / 100) * 2 ** 32
 }
 
 function contextOf({ traceId, spanId }: Pick<SpanContext, 'traceId' | 'spanId'>): Context {

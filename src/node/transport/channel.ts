@@ -25,7 +25,7 @@ export function openClient(
   const { ca, certificate, key } = options.tls
   const host = address.host.includes(':') ? `[${address.host}]` : address.host
   return new Client(
-    `${host}:${String(address.port)}`,
+    `${host}:${address.port}`,
     credentials.createSsl(Buffer.from(ca), Buffer.from(key), Buffer.from(certificate)),
     {
       ...channelOptions,

@@ -250,7 +250,7 @@ export class Outbox {
       return
     }
     this.#stuckTimer ??= setTimeout(() => {
-      this.#giveUp(`the peer read nothing for ${String(this.#options.stuckAfterMs)} ms`)
+      this.#giveUp(`the peer read nothing for ${this.#options.stuckAfterMs} ms`)
     }, this.#options.stuckAfterMs)
   }
 

@@ -75,7 +75,7 @@ export function identifyPeer(
     return refused('incarnation', peer.incarnation, hello.incarnation)
   }
   if (hello.protocolMin > protocol.max || hello.protocolMax < protocol.min) {
-    const range = (min: number, max: number): string => `${String(min)}-${String(max)}`
+    const range = (min: number, max: number): string => `${min}-${max}`
     const theirs = range(hello.protocolMin, hello.protocolMax)
     return refused('protocol', range(protocol.min, protocol.max), theirs)
   }

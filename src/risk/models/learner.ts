@@ -62,7 +62,9 @@ export class RiskLearner {
     readonly calibration: Calibration
   } {
     return {
-      ...{ linear: this.#model.state(), trees: null, champion: 'linear' },
+      linear: this.#model.state(),
+      trees: null,
+      champion: 'linear',
       calibration: this.#calibration,
     }
   }

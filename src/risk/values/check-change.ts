@@ -4,6 +4,7 @@ import {
   workOfEntry,
   type SchemaDocument,
 } from '../../approval/index.js'
+import { shortId } from '../../base/short-id.js'
 import { canonicalText, compareCodeUnits, type Json } from '../../signing/index.js'
 import type { Edit, Finding, PastChange, Subject } from '../subject.js'
 import { checkIdle, checkNeighbours, idleSettings } from './check-neighbours.js'
@@ -113,8 +114,8 @@ function checkFailedBefore(
     ruleId: 'values.failed-before',
     severity: 'high',
     path,
-    message: `${shownValue({ name: path, text: after.get(path) ?? '' })} was already set by change ${changeId.slice(0, 8)}, which ${outcome === 'blamed' ? 'was blamed for an incident' : 'was rolled back'}`,
-    advice: `Check what went wrong then: \`countersign incident show ${changeId.slice(0, 8)}\`. Say in your reason what is different now.`,
+    message: `${shownValue({ name: path, text: after.get(path) ?? '' })} was already set by change ${shortId(changeId)}, which ${outcome === 'blamed' ? 'was blamed for an incident' : 'was rolled back'}`,
+    advice: `Check what went wrong then: \`countersign incident show ${shortId(changeId)}\`. Say in your reason what is different now.`,
   }))
 }
 
@@ -144,7 +145,7 @@ function checkCoChanges({ edits: now, history, configuration }: Subject): readon
       ruleId: 'values.missing-change',
       severity: 'low',
       path,
-      message: `changed together with ${names.join(', ')} in ${String(first[1])} of ${String(withIt.length)} changes, but not in this one`,
+      message: `changed together with ${names.join(', ')} in ${first[1]} of ${withIt.length} changes, but not in this one`,
       advice: 'Check whether those paths must change too.',
     }
   })

@@ -123,7 +123,7 @@ function magnitudeMisfit(amount: number, known: readonly number[]): Misfit | und
   const spread = at(0.75) / at(0.25)
   const ratio = amount > median ? amount / median : median / amount
   if (ratio < Math.max(slipFactor, spread ** 3)) return undefined
-  const why = `is ${String(Math.round(ratio))} times ${amount > median ? 'more' : 'less'} than usual`
+  const why = `is ${Math.round(ratio)} times ${amount > median ? 'more' : 'less'} than usual`
   return misfit('range', why, 'Check the unit and the number of digits.')
 }
 

@@ -140,7 +140,7 @@ const noQuantity = /^(off|never|auto|default|unlimited|infinity|inf|max)$/i
 const portMax = 65535
 
 function portMisfit(text: string): Misfit | undefined {
-  const advice = `Write a whole number from 0 to ${String(portMax)}.`
+  const advice = `Write a whole number from 0 to ${portMax}.`
   if (!/^-?\d+$/.test(text)) return misfit('type', 'is not a port', advice)
   const port = Number(text)
   return port < 0 || port > portMax

@@ -57,7 +57,11 @@ export function checkOrders(
     if (less === undefined || more === undefined || !isBroken(less, more)) return []
     const advice = `Make ${lessName} at most as large as ${moreName}.`
     const found = (path: string, message: string): Finding => ({
-      ...{ ruleId: 'values.order', severity: 'medium', path, message, advice },
+      ruleId: 'values.order',
+      severity: 'medium',
+      path,
+      message,
+      advice,
     })
     return [
       found(lessName, `${less.text} is more than ${moreName}, which is ${more.text}`),

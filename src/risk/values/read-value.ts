@@ -2,6 +2,7 @@
  * What a value looks like by itself, from the narrowest reading to the widest: a bool is no word, an
  * int no number with a fraction, an address no text.
  */
+import { definedFields } from '../../base/defined-fields.js'
 export type Reading =
   /** Nothing, or a word for it. */
   | { readonly kind: 'empty' }
@@ -146,5 +147,5 @@ function unitOf(written: string): Unit | undefined {
   const ms = timeUnits.get(written)
   const bytes = sizeUnits.get(written.toLowerCase())
   if (ms === undefined && bytes === undefined) return undefined
-  return { ...(ms === undefined ? {} : { ms }), ...(bytes === undefined ? {} : { bytes }) }
+  return { ...definedFields({ ms, bytes }) }
 }

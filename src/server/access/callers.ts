@@ -8,6 +8,7 @@ import {
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { RateLimit } from '../../base/rate-limit.js'
+import { shortId } from '../../base/short-id.js'
 import type { PresentState } from '../../node/ports/index.js'
 import {
   decodePersonKey,
@@ -101,7 +102,7 @@ export class Callers {
       return
     }
     this.#refused[what] += 1
-    const message = `Too many requests from ${person}. Wait ${String(waitMs)} ms.`
+    const message = `Too many requests from ${person}. Wait ${waitMs} ms.`
     throw new CountersignError('RATE_LIMITED', message, { details: { retryAfterMs: waitMs } })
   }
 
@@ -212,7 +213,7 @@ interface Claim {
 function notCounted(documents: Documents, { person, keyId }: Claim): NotCounted | null {
   const key = valueAt(documents, `/sys/keys/${keyId}`) as PersonKey | undefined
   const owner = valueAt(documents, `/sys/people/${person}`) as Person | undefined
-  const short = keyId.slice(0, 8)
+  const short = shortId(keyId)
   if (key === undefined || owner === undefined) {
     return {
       why: `The key ${short} of ${person} is not registered`,

@@ -20,6 +20,7 @@ import {
 } from '../../approval/index.js'
 import { decodeReceiptFile } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
 import type {
   ConfigPort,
   ConfigReads,
@@ -299,7 +300,7 @@ function permissionsOf(documents: Documents, reader: ReaderIdentity): ReadPermis
     },
     admitChange(changeId, paths) {
       if (paths.every(sees)) return
-      throw closed(`change ${changeId.slice(0, 8)}`, { person, problem }, { changeId })
+      throw closed(`change ${shortId(changeId)}`, { person, problem }, { changeId })
     },
   }
 }

@@ -174,7 +174,11 @@ function signalAround(
   const { facts, signals, window } = question
   const { name, unit, direction, intervalMs } = facts
   return {
-    ...{ name, unit, direction, intervalMs, isBlamed },
+    name,
+    unit,
+    direction,
+    intervalMs,
+    isBlamed,
     sources: sources.map(({ id, units }) => {
       const samples = signals.samplesOf(name, id, window.from, window.to)
       return {

@@ -74,7 +74,7 @@ export class Live {
   /** Throws BUSY when there are enough listeners. */
   refuseWhenFull(): void {
     if (this.#listeners.size < this.#options.listenersMax) return
-    const message = `This node has reached its limit of ${String(this.#options.listenersMax)} live listeners.`
+    const message = `This node has reached its limit of ${this.#options.listenersMax} live listeners.`
     throw new CountersignError('BUSY', message)
   }
 
@@ -236,7 +236,7 @@ export class LiveUpdates {
         latest === null
           ? null
           : JSON.stringify({ status, incidents, others, changes: latest, revision }),
-      news: `{"parts":{${news.join(',')}},"changes":${JSON.stringify(changes)},"revision":${String(revision)}${mayOmit ? ',"mayOmit":true' : ''}}`,
+      news: `{"parts":{${news.join(',')}},"changes":${JSON.stringify(changes)},"revision":${revision}${mayOmit ? ',"mayOmit":true' : ''}}`,
     }
   }
 }

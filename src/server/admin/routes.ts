@@ -56,7 +56,7 @@ function addAuditLogRoutes(server: FastifyInstance, audit: AuditPort): void {
 
 function sendCheckpoint(reply: FastifyReply, note: string): FastifyReply {
   void reply.type('text/plain; charset=utf-8')
-  void reply.header('cache-control', `public, max-age=${String(checkpointAge)}`)
+  void reply.header('cache-control', `public, max-age=${checkpointAge}`)
   return reply.send(note)
 }
 
@@ -68,7 +68,7 @@ function addResources(server: FastifyInstance, audit: AuditPort, below: string):
     if (bytes === null) throw lacking(path, audit.entriesFrom())
     void reply.type('application/octet-stream')
     const isPartial = path.includes('.p/')
-    const cached = isPartial ? `public, max-age=${String(partialAge)}` : immutable
+    const cached = isPartial ? `public, max-age=${partialAge}` : immutable
     void reply.header('cache-control', path.startsWith('snapshot/') ? 'no-store' : cached)
     return reply.send(Buffer.from(bytes))
   })
@@ -83,7 +83,7 @@ function lacking(path: string, entriesFrom: number): CountersignError {
     return new CountersignError('UNKNOWN_TILE', message)
   }
   const message =
-    `The content of these leaves was removed. The cluster keeps them from ${String(entriesFrom)} on ` +
+    `The content of these leaves was removed. The cluster keeps them from ${entriesFrom} on ` +
     '(/sys/cluster/auditFrom). Their hashes are still available.'
   return new CountersignError('UNKNOWN_TILE', message, { details: { entriesFrom } })
 }

@@ -105,7 +105,11 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
   const { webhooks, logLinesLost } = options
   const metrics = createMetrics(options.node, {
     ...clock(),
-    ...{ signals, response, webhooks, callers, logLinesLost },
+    signals,
+    response,
+    webhooks,
+    callers,
+    logLinesLost,
   })
   const others = options.askNode && new Others(options.askNode)
   const live = new Live({ look: new LiveUpdates({ node, signals, response, clock, others }).look })

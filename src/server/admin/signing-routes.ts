@@ -292,7 +292,7 @@ export function addMessageRoutes(
 
 function refuseNoisy(waitMs: number): void {
   if (waitMs === 0) return
-  const message = `Too many messages without a valid signature. Wait ${String(waitMs)} ms.`
+  const message = `Too many messages without a valid signature. Wait ${waitMs} ms.`
   throw new CountersignError('RATE_LIMITED', message, { details: { retryAfterMs: waitMs } })
 }
 
@@ -327,7 +327,7 @@ function messageIn(body: Body, taken: readonly PayloadWord[]): Message {
 
 function requireWithin(size: number, limit: number): void {
   if (size <= limit) return
-  const message = `The message has ${String(size)} bytes, and the limit is ${String(limit)}.`
+  const message = `The message has ${size} bytes, and the limit is ${limit}.`
   throw new CountersignError('TOO_LARGE', message, { details: { size, limit } })
 }
 

@@ -184,7 +184,12 @@ function rowOf(write: HistoryView | undefined, word = ''): ValueRow | undefined 
   // A cut may go through a character of two code units.
   const part = line.slice(from, to).replace(/\p{Surrogate}/gu, '')
   return {
-    ...{ path, modRevision, at, changeId, author, ...(rollout && { rollout }) },
+    path,
+    modRevision,
+    at,
+    changeId,
+    author,
+    ...(rollout && { rollout }),
     isSealed: content.kind === 'sealed',
     excerpt: `${from > 0 ? '…' : ''}${part}${to < line.length ? '…' : ''}`,
   }

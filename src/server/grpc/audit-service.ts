@@ -44,6 +44,6 @@ async function proofBetween(
   if (known === 0 || known === other) return []
   const path = await audit.consistency(Math.min(known, other), Math.max(known, other))
   if (path !== null) return path
-  const message = `This node has no consistency proof from ${String(known)} leaves to ${String(other)}.`
+  const message = `This node has no consistency proof from ${known} leaves to ${other}.`
   throw new CountersignError('UNKNOWN_TILE', message, { details: { known, size: other } })
 }

@@ -121,7 +121,7 @@ class CallStream {
     try {
       const { calls } = method.request.decode(bytes)
       if (calls.length > callsInBatchMax) {
-        const message = `A batch has at most ${String(callsInBatchMax)} calls.`
+        const message = `A batch has at most ${callsInBatchMax} calls.`
         throw new CountersignError('MALFORMED_REQUEST', message)
       }
       this.#unanswered += calls.length

@@ -2,6 +2,7 @@
 import type { ServerDuplexStream, UntypedServiceImplementation } from '@grpc/grpc-js'
 import { durationText, type Ms } from '../../approval/index.js'
 import { toBuffer } from '../../base/bytes.js'
+import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError, type Refusal } from '../../base/errors.js'
 import type { ChangeFilter, ConfigReads, NodePort } from '../../node/ports/index.js'
 import { isSignatureLength, payloadWord, type PayloadWord } from '../../signing/index.js'
@@ -118,12 +119,12 @@ function filterOf(request: ListChangesRequest): ChangeFilter {
   const author = fields.optionalId(request.author, 'author')
   const states = fields.states(request.states)
   return {
-    ...(states.length === 0 ? {} : { states }),
-    ...(request.prefix === '' ? {} : { prefix: fields.prefix(request.prefix) }),
-    ...(author === undefined ? {} : { author }),
-    ...(request.idPrefix === '' ? {} : { idPrefix: fields.idPrefix(request.idPrefix) }),
+    ...(states.length !== 0 && { states }),
+    ...(request.prefix !== '' && { prefix: fields.prefix(request.prefix) }),
+    ...definedFields({ author }),
+    ...(request.idPrefix !== '' && { idPrefix: fields.idPrefix(request.idPrefix) }),
     limit: fields.limit(request.limit, usualLimit),
-    ...(request.before === 0 ? {} : { before: request.before }),
+    ...(request.before !== 0 && { before: request.before }),
   }
 }
 
@@ -149,11 +150,9 @@ function acceptedOf(
   if (result.kind === 'accepted') {
     const { changeId, revision, state, index, activatedAt, repeated } = result
     return {
-      ...(changeId === undefined ? {} : { changeId }),
-      ...(revision === undefined ? {} : { revision }),
-      ...(state === undefined ? {} : { state }),
+      ...definedFields({ changeId, revision, state }),
       index,
-      ...(activatedAt === undefined ? {} : { activatedAt }),
+      ...definedFields({ activatedAt }),
       repeated,
     }
   }
@@ -211,11 +210,9 @@ function commandOf(message: SignedMessage, words: readonly PayloadWord[]): Comma
 
 function withinLimit(field: string, size: number, limit: number): void {
   if (size <= limit) return
-  throw new CountersignError(
-    'TOO_LARGE',
-    `${field} is ${String(size)}, above the limit of ${String(limit)}.`,
-    { details: { field, size, limit } },
-  )
+  throw new CountersignError('TOO_LARGE', `${field} is ${size}, above the limit of ${limit}.`, {
+    details: { field, size, limit },
+  })
 }
 
 function badType(what: string, words: readonly PayloadWord[]): CountersignError {

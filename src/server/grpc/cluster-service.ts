@@ -77,7 +77,9 @@ function nodeStatusOf(status: NodeStatus, tickMs: number): StatusView {
     isolated: status.isolated,
     misplaced: status.misplaced.map(({ id: nodeId, ...rest }) => ({ nodeId, ...rest })),
     setBack: status.setBack.map(({ node: nodeId, lastIndex: hadIndex, noticedMs: noticed }) => ({
-      ...{ nodeId, hadIndex, noticed },
+      nodeId,
+      hadIndex,
+      noticed,
     })),
     copies: status.copies.map(({ node: nodeId, address }) => ({ nodeId, address })),
     timeHeldBack: status.timeHeldBack,

@@ -40,7 +40,8 @@ export function configService(
         prefix: fields.prefix(request.prefix),
         limit: fields.limit(request.limit, listLimitMax),
         ...(request.after !== '' && { after: fields.path(request.after) }),
-        ...{ viewer: fields.viewer(request.reader), bytesMax: context.pageBytesMax },
+        viewer: fields.viewer(request.reader),
+        bytesMax: context.pageBytesMax,
       }
       const { response } = configMethods.list
       const how = { consistency: fields.consistency(request), caller }

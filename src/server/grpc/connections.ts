@@ -163,14 +163,14 @@ function listening(
 
 /** As grpc-js names the peer of a call. */
 function peerName(socket: net.Socket): string {
-  return `${socket.remoteAddress ?? ''}:${String(socket.remotePort ?? 0)}`
+  return `${socket.remoteAddress ?? ''}:${socket.remotePort ?? 0}`
 }
 
 function boundAddress(acceptor: net.Server): string {
   const bound = acceptor.address()
   if (bound === null || typeof bound === 'string') return ''
   const host = bound.family === 'IPv6' ? `[${bound.address}]` : bound.address
-  return `${host}:${String(bound.port)}`
+  return `${host}:${bound.port}`
 }
 
 interface Unfinished {
@@ -313,7 +313,7 @@ export function fittingShare(filesMax: number | null, wanted: number): number {
   const needed = ownFiles + connectionsMin
   throw new CountersignError(
     'FILE_LIMIT',
-    `The limit on open files is ${String(filesMax)}. This process needs at least ${String(needed)}, and ${String(ownFiles + wanted)} to serve the maximum number of clients.`,
+    `The limit on open files is ${filesMax}. This process needs at least ${needed}, and ${ownFiles + wanted} to serve the maximum number of clients.`,
     { details: { filesMax, needed } },
   )
 }

@@ -43,7 +43,7 @@ export function reader(given: Reader | undefined, service?: string): Reader | un
   const { unit, labels = [] } = given
   if (!isWord(unit)) throw invalid('reader.unit', 'is not the name of a process or host')
   if (labels.length > readerLabelsMax || !labels.every(isLabel)) {
-    throw invalid('reader.labels', `must be at most ${String(readerLabelsMax)} short labels`)
+    throw invalid('reader.labels', `must be at most ${readerLabelsMax} short labels`)
   }
   return given
 }
@@ -88,7 +88,7 @@ export function consistency(request: { readonly local: boolean }): Consistency {
 
 /** 0 means the default. */
 export function limit(value: number, usual: number): number {
-  if (value > listLimitMax) throw invalid('limit', `is not from 1 to ${String(listLimitMax)}`)
+  if (value > listLimitMax) throw invalid('limit', `is not from 1 to ${listLimitMax}`)
   return value === 0 ? usual : value
 }
 

@@ -294,7 +294,7 @@ function addressOf(peer: string): string {
 function rateLimited(who: string, waitMs: number): CountersignError {
   return new CountersignError(
     'RATE_LIMITED',
-    `Too many refused messages from ${who}. Wait ${String(waitMs)} ms.`,
+    `Too many refused messages from ${who}. Wait ${waitMs} ms.`,
     { details: { retryAfterMs: waitMs } },
   )
 }
@@ -326,7 +326,9 @@ export class IncomingRequest {
     if (tracing === undefined) return
     const traceparent = this.#traceparent()
     this.#span = tracing.began({
-      ...{ side: 'server', name, requestId: this.id },
+      side: 'server',
+      name,
+      requestId: this.id,
       ...(typeof traceparent === 'string' && { traceparent }),
     })
   }

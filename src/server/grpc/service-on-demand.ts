@@ -40,7 +40,9 @@ export function addOnDemand(
     }
     const isTwoWay = kind === 'two-way stream'
     const definition = {
-      ...{ path, requestStream: isTwoWay, responseStream: kind !== 'unary' },
+      path,
+      requestStream: isTwoWay,
+      responseStream: kind !== 'unary',
       // A stream is not read until its handler listens. A single request is here before that.
       requestDeserialize: (bytes: Buffer) =>
         isTwoWay ? loaded().definition.requestDeserialize(bytes) : bytes,

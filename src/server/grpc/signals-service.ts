@@ -65,7 +65,12 @@ function viewOf(
 ): Omit<SignalStatusView, 'comparisons'> {
   const { name, unit, direction, critical, intervalMs, state, sources } = facts
   return {
-    ...{ name, unit, direction, critical, intervalMs, state },
+    name,
+    unit,
+    direction,
+    critical,
+    intervalMs,
+    state,
     sources: sources.map((source) => ({
       id: source.id,
       kind: source.kind,

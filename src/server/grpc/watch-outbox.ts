@@ -245,7 +245,7 @@ export class WatchReceipts {
     isWanted: () => boolean,
     lineage = false,
   ): Promise<Uint8Array | null> {
-    const name = `${level} ${String(lineage)} ${changeId} ${String(revision)}`
+    const name = `${level} ${lineage} ${changeId} ${revision}`
     while (isWanted()) {
       const made = this.#made.get(name)
       if (made !== undefined) return this.#admitted(changeId, made)

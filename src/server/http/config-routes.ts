@@ -41,8 +41,8 @@ export interface ConfigRoutes {
 
 const below = '/config'
 
-const wordForm = `^[^\\p{C}]{1,${String(readerTextMax)}}$`
-const labelForm = `^[^\\p{C}=]{1,${String(readerTextMax)}}=[^\\p{C}]{0,${String(readerTextMax)}}$`
+const wordForm = `^[^\\p{C}]{1,${readerTextMax}}$`
+const labelForm = `^[^\\p{C}=]{1,${readerTextMax}}=[^\\p{C}]{0,${readerTextMax}}$`
 
 const query = {
   type: 'object',
@@ -154,7 +154,7 @@ export function addConfigRoutes(
       void reply
         .code(200)
         .headers(streamHeaders)
-        .send(`retry: ${String(limits.refusedRetryMs)}\nevent: refused\ndata: ${data}\n\n`)
+        .send(`retry: ${limits.refusedRetryMs}\nevent: refused\ndata: ${data}\n\n`)
     }
   }
 
@@ -194,10 +194,11 @@ export function addConfigRoutes(
       reply.hijack()
       const notice = reply.getHeader(readerHeader)
       reply.raw.writeHead(200, {
-        ...{ ...securityHeaders, ...streamHeaders },
+        ...securityHeaders,
+        ...streamHeaders,
         ...(notice !== undefined && { [readerHeader]: notice }),
       })
-      reply.raw.write(`retry: ${String(limits.retryMs)}\n${positionEvent(start)}`)
+      reply.raw.write(`retry: ${limits.retryMs}\n${positionEvent(start)}`)
     })
   }
 
@@ -220,7 +221,7 @@ async function value(
   const { value: entry, firstRevision: revision, discard } = found
   if (entry !== undefined) {
     const { type, json } = bodyOf(entry)
-    const tag = `"${String(entry.modRevision)}"`
+    const tag = `"${entry.modRevision}"`
     return { revision, tag, discard, send: (reply) => reply.type(type).send(JSON.stringify(json)) }
   }
   if (isAbsenceKnown) return { revision, tag: absentTag, ...bodiless }
@@ -304,10 +305,7 @@ function waitIn({ wait }: Query): number {
   if (wait === undefined) return 0
   const ms = parseDuration(wait)
   if (ms !== null && ms <= longestWaitMs) return ms
-  throw invalid(
-    'wait',
-    `must be a duration such as 30s, and at most ${String(longestWaitMs / 1000)}s`,
-  )
+  throw invalid('wait', `must be a duration such as 30s, and at most ${longestWaitMs / 1000}s`)
 }
 
 /** Where the stream broke off, or what the reader asks for; null: from now on. Throws INPUT_INVALID. */

@@ -59,7 +59,7 @@ export class ConfigStreams {
   /** Throws BUSY. */
   refuseWhenFull(): void {
     if (this.size < this.#limits.readersMax) return
-    const message = `Too many readers: the limit is ${String(this.#limits.readersMax)} open streams and waiting requests. Try again later.`
+    const message = `Too many readers: the limit is ${this.#limits.readersMax} open streams and waiting requests. Try again later.`
     throw new CountersignError('BUSY', message)
   }
 
@@ -226,7 +226,7 @@ export function positionEvent(at: Place): string {
 
 /** `12`: all of revision 12. `12.1`: its first activation. */
 function idOf({ revision, taken }: Place): string {
-  return taken === Infinity ? String(revision) : `${String(revision)}.${String(taken)}`
+  return taken === Infinity ? String(revision) : `${revision}.${taken}`
 }
 
 /** Null if it is not an event id. */
@@ -280,6 +280,6 @@ function sealedOf({
 /** Of a list: the same as long as it has the same paths, each as it was last written. */
 export function tagOf(entries: readonly Pick<EntryView, 'path' | 'modRevision'>[]): string {
   const hash = createHash('sha256')
-  for (const { path, modRevision } of entries) hash.update(`${path} ${String(modRevision)}\n`)
+  for (const { path, modRevision } of entries) hash.update(`${path} ${modRevision}\n`)
   return hash.digest('hex').slice(0, 32)
 }

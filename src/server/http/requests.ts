@@ -58,7 +58,9 @@ export function followRequests(server: FastifyInstance, tracing?: Tracing): void
     void reply.header(requestIdHeader, requestId)
     const traceparent = headers[traceparentHeader]
     const span = tracing?.began({
-      ...{ side: 'server', name: `${method} ${routeOptions.url ?? 'unknown'}`, requestId },
+      side: 'server',
+      name: `${method} ${routeOptions.url ?? 'unknown'}`,
+      requestId,
       ...(typeof traceparent === 'string' && { traceparent }),
     })
     if (span) {

@@ -30,7 +30,8 @@ export function* entriesPage<Item>(
   finish: (entry: EntryView) => Finished<Item>,
 ): Steps<{ readonly items: readonly Item[]; readonly next: string | null }> {
   const { items, isShort } = yield* pageOf(now, {
-    ...{ limit, bytesMax },
+    limit,
+    bytesMax,
     scan(from: string | undefined) {
       const start = from ?? after
       const portion = { limit: pathsInStep, ...(start !== undefined && { after: start }) }

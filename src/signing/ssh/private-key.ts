@@ -85,7 +85,7 @@ async function decrypted(key: OpenSshKey, passphrase: string): Promise<Uint8Arra
   if (kdf === null) return damaged
   const [salt, rounds] = kdf
   if (cipher === undefined || rounds > roundsMax) {
-    const what = cipher ? `${String(rounds)} rounds` : `the cipher ${JSON.stringify(key.cipher)}`
+    const what = cipher ? `${rounds} rounds` : `the cipher ${JSON.stringify(key.cipher)}`
     const why = `it is encrypted with ${what}; load it with \`ssh-add\`, and run the command again`
     return { kind: 'unusable', why }
   }

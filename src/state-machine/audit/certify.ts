@@ -46,7 +46,7 @@ export function checkCheckpointEntry(
   if (extensions.length > 0) return invalid('It has extension lines, which nobody audits.')
   const { tree } = state
   if (size <= BigInt(tree.certified?.size ?? 0)) {
-    return invalid(`Its size ${String(size)} is not above that of the last certified tree.`)
+    return invalid(`Its size ${size} is not above that of the last certified tree.`)
   }
   const why = whyNotCertified(state, origin, note.value, Number(size))
   if (why !== undefined) return invalid(why)
@@ -89,7 +89,7 @@ function whyNotCertified(
   if (cosigned.kind === 'refused') return cosigned.why
   const need = cosignQuorumOf(state)
   const have = cosigned.verified.length
-  return have < need ? `${String(have)} nodes have cosigned it, ${String(need)} must.` : undefined
+  return have < need ? `${have} nodes have cosigned it, ${need} must.` : undefined
 }
 
 interface Verifiers {
@@ -125,7 +125,7 @@ function tooFewLeaves(
   own: number,
   { checkpoint, note }: { readonly checkpoint: ParsedCheckpoint; readonly note: string },
 ): Refused {
-  const message = `Enough nodes have cosigned ${String(checkpoint.size)} leaves, and this state has made ${String(own)}.`
+  const message = `Enough nodes have cosigned ${checkpoint.size} leaves, and this state has made ${own}.`
   const certified = { size: Number(checkpoint.size), root: toHex(checkpoint.root), note }
   return refuse(refusal('DIVERGED', message, certified))
 }
@@ -190,7 +190,10 @@ export function auditFacts(state: State, origin: string): AuditFacts {
 
 function factsOf({ node, logKey, cosignerKey, fromSize, toSize }: LogKeyRow): NodeLogKeys {
   return {
-    ...{ node, logKey: rawKeyOf(logKey), cosignerKey: rawKeyOf(cosignerKey), fromSize },
+    node,
+    logKey: rawKeyOf(logKey),
+    cosignerKey: rawKeyOf(cosignerKey),
+    fromSize,
     ...(toSize !== undefined && { toSize }),
   }
 }

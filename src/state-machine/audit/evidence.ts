@@ -15,6 +15,7 @@ import {
 } from '../../approval/index.js'
 import { requiresLineage, type Lineage } from '../../audit/receipt/index.js'
 import { refusal } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
 import { detachedDigest, type Envelope, type Json, type JsonObject } from '../../signing/index.js'
 import { restoredAt } from '../epoch/earlier-changes.js'
 import type { Activation } from '../events.js'
@@ -93,14 +94,14 @@ export function evidenceOf(
   }
   const activation = state.activationOf(change)
   if (activation === undefined) {
-    const message = `Change ${changeId.slice(0, 8)} is ${change.state}. It was never active, so it has no receipt.`
+    const message = `Change ${shortId(changeId)} is ${change.state}. It was never active, so it has no receipt.`
     return refuse(refusal('NOT_ACTIVE', message, { changeId, state: change.state }))
   }
   const own = activationEvidence(state, change)
   const text = state.rules.get(activation.rulesDigest)?.text
   if (own === undefined || text === undefined) {
     if (epoch !== null) return stoodEvidence(state, change, { epoch, genesis })
-    const message = `The change has no receipt: it was activated before the audit log began (feature level ${String(auditLevel)}).`
+    const message = `The change has no receipt: it was activated before the audit log began (feature level ${auditLevel}).`
     return refuse(refusal('FEATURE_LEVEL', message, { changeId, index: activation.index }))
   }
   const rules = JSON.parse(text) as Json
@@ -110,7 +111,10 @@ export function evidenceOf(
     evidence: {
       ...own,
       approvals: signedBy(state, changeId, activation.counted),
-      ...{ rules, risk: riskOf(state, activation), genesis, epoch },
+      rules,
+      risk: riskOf(state, activation),
+      genesis,
+      epoch,
       takenBack: state.subjects.get(`change/${changeId}`)?.takenBack ?? null,
       state: {
         index: state.tree.news - 1,
@@ -135,7 +139,7 @@ function stoodEvidence(
   if (!isSince || paths.some((path) => !undone.includes(path))) {
     return { kind: 'stood', evidence: { ...founding, changeId, undone } }
   }
-  const message = `Change ${changeId.slice(0, 8)} took effect before the cluster was restored and was rolled back since, so it has no receipt.`
+  const message = `Change ${shortId(changeId)} took effect before the cluster was restored and was rolled back since, so it has no receipt.`
   return refuse(refusal('NOT_ACTIVE', message, { changeId, state: 'ROLLED_BACK' }))
 }
 

@@ -39,7 +39,9 @@ const start = { subj: wholeCluster, type: 'log_start' } as const
 export function stoodLeaves(start: LeafDraft, digests: readonly string[]): readonly LeafDraft[] {
   return digests.map((digest, at) => ({
     ...start,
-    ...{ type: 'stood', subj: 'state', subjSeq: at + 1 },
+    type: 'stood',
+    subj: 'state',
+    subjSeq: at + 1,
     body: { parts: [digest] },
   }))
 }
@@ -80,7 +82,8 @@ export function startOf(at: Pick<LeafDraft, 'ri' | 'rt' | 'ts'>, body: JsonObjec
   return {
     ...at,
     ...start,
-    ...{ actor: wholeCluster, subjSeq: 1 },
+    actor: wholeCluster,
+    subjSeq: 1,
     ...unsigned,
     rulesDigest: 'none',
     body,

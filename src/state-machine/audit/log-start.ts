@@ -66,7 +66,9 @@ export function raisedMachine(options: Options, leaves: readonly ReadLeaf[]): Ra
     return differs(0, 'the log does not begin with the state from before it')
   const start = startOf({ ri, rt, ts }, { clusterId: options.clusterId, index: ri })
   return machineBeside(options, leaves, {
-    ...{ appliedIndex: ri, logTime: ts, missing: 'the state from before the log' },
+    appliedIndex: ri,
+    logTime: ts,
+    missing: 'the state from before the log',
     draft: (parts) => [start, ...stoodLeaves(start, parts.map(detachedDigest))],
   })
 }
@@ -92,7 +94,9 @@ export function epochMachine(
   }
   const { body } = decoded
   const raised = machineBeside(options, leaves, {
-    ...{ appliedIndex: body.index, logTime: body.logTime, post: body.post },
+    appliedIndex: body.index,
+    logTime: body.logTime,
+    post: body.post,
     missing: 'the state with which the epoch begins',
     epoch: { signed: jointToJson(signed) },
     draft: (parts) => epochLeaves(signed, body, parts),

@@ -36,7 +36,7 @@ export function checkAuditFrom(
       return refusal('BODY_INVALID', 'The first leaf that is kept only rises.', facts)
     }
     if (proposed >= certified) {
-      const message = `Only leaves below the last certified one may go: ${String(certified)} are certified.`
+      const message = `Only leaves below the last certified one may go: ${certified} are certified.`
       return refusal('BODY_INVALID', message, facts)
     }
   }

@@ -119,8 +119,12 @@ export function beginEpoch(ended: EndedState, signed: JointEnvelope, verify: Ver
   const constants = constantsOf(ended.genesis, ended.clusterId)
   const state = auditedState(ended)
   const recovery = checkRecovery({
-    ...{ signed, verify, clusterId: constants.clusterId, coolOffMs: constants.coolOffMs },
-    ...{ governed: state.governance, floor: constants.genesis.floor },
+    signed,
+    verify,
+    clusterId: constants.clusterId,
+    coolOffMs: constants.coolOffMs,
+    governed: state.governance,
+    floor: constants.genesis.floor,
     keyOf: (keyId) => approverKey(state, keyId),
   })
   if (recovery.kind === 'refused') throw CountersignError.fromRefusal(recovery.refusal)
@@ -189,15 +193,15 @@ const outdated = ['autopilot', 'auditFrom', 'cosignQuorum', 'isolated'].map(
 function beginAnew(constants: ClusterConstants, state: State, beginning: Beginning): void {
   const { index, term } = beginning
   const context: ApplyContext = {
-    ...{
-      constants,
-      state,
-      index,
-      term,
-      reader: new ChangeReader(state, constants),
-      verify: () => false,
-    },
-    ...{ events: [], activated: 0, isTick: false },
+    constants,
+    state,
+    index,
+    term,
+    reader: new ChangeReader(state, constants),
+    verify: () => false,
+    events: [],
+    activated: 0,
+    isTick: false,
   }
   closeChanges(context)
   const isSetBack = beginning.logTime < state.logTime
@@ -278,8 +282,11 @@ export function epochLeaves(
       cmdHash: messageDigest(signed.type, signed.body),
       sigs: signed.signatures.map(({ keyId, signature }) => ({ keyId, sig: toBase64(signature) })),
       body: {
-        ...{ epoch, reason, before: { origin, size, root } },
-        ...{ cmd: toBase64(signed.body), cmdType: signed.type },
+        epoch,
+        reason,
+        before: { origin, size, root },
+        cmd: toBase64(signed.body),
+        cmdType: signed.type,
       },
     },
     ...stoodLeaves(start, parts.map(detachedDigest)),

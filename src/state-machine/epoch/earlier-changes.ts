@@ -4,6 +4,7 @@
  */
 import { epochPath, levelOfSafeguards, type Revision } from '../../approval/index.js'
 import { refusal, type Refusal } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
 import type { ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 
@@ -18,7 +19,7 @@ export function checkSameEpoch(state: State, change: ChangeRow): Refusal | null 
   if (since === 0 || change.state !== 'ACTIVE') return null
   if ((state.activationOf(change)?.index ?? since) >= since) return null
   const { changeId } = change
-  const message = `The change took effect before the cluster was restored, so undoing it needs new approvals: countersign rollback ${changeId.slice(0, 8)} --propose`
+  const message = `The change took effect before the cluster was restored, so undoing it needs new approvals: countersign rollback ${shortId(changeId)} --propose`
   return refusal('NO_GRANT', message, { changeId })
 }
 

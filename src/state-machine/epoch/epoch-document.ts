@@ -56,8 +56,12 @@ export function checkLaterEpoch({ constants, state }: Known, signed: Json): Reco
   if (begun === null || begun.body.epoch <= state.epoch) return null
   const { clusterId, genesis, coolOffMs } = constants
   return checkRecovery({
-    ...{ signed: begun.joint, clusterId, coolOffMs, verify: verifyStrict },
-    ...{ governed: state.governance, floor: genesis.floor },
+    signed: begun.joint,
+    clusterId,
+    coolOffMs,
+    verify: verifyStrict,
+    governed: state.governance,
+    floor: genesis.floor,
     keyOf: (keyId) => approverKey(state, keyId),
   })
 }
@@ -85,7 +89,10 @@ export function logSigners({ constants, state }: Known, signed: Json): LogSigner
   return {
     origin: originOf(constants.genesis, constants.clusterId, epoch),
     keys: nodes.map(({ id: node, logKey, cosignerKey }) => ({
-      ...{ node, logKey: rawKeyOf(logKey), cosignerKey: rawKeyOf(cosignerKey), fromSize: 0 },
+      node,
+      logKey: rawKeyOf(logKey),
+      cosignerKey: rawKeyOf(cosignerKey),
+      fromSize: 0,
     })),
     voters: new Set(votersOf(nodes)),
   }

@@ -98,7 +98,7 @@ export function checkOrigin(question: OriginQuestion): OriginVerdict {
   const approved = { facts, clusterId, level, author: body.person }
   const have = countApprovers(proof.approvals, keys, approved)
   if (have < need) {
-    return invalid(`people known here who approved it: ${String(have)}, needed: ${String(need)}`)
+    return invalid(`people known here who approved it: ${have}, needed: ${need}`)
   }
   const record = standingOf(proof, facts)
   if (record === null) return invalid('it does not show where the change stands now')

@@ -47,7 +47,10 @@ export function checkProven(
   const proof = decodeExcerpt(parts.get(origin.proofDigest) ?? null, forms)
   if (proof.kind === 'refused') return refused(proof.why)
   const verdict = checkOrigin({
-    ...{ cluster, origin, now, proof: proof.value },
+    cluster,
+    origin,
+    now,
+    proof: proof.value,
     level: governance.featureLevel,
   })
   if (verdict.kind === 'refused') return verdict
@@ -90,7 +93,7 @@ function checkNews(
   for (const { path } of ops) {
     const taken = state.taken.get(takenRowId(from, path))?.index ?? 0
     if (taken < index) continue
-    const message = `${path} has got what took effect in ${from} at revision ${String(taken)}; this one is of ${String(index)}.`
+    const message = `${path} has got what took effect in ${from} at revision ${taken}; this one is of ${index}.`
     return refusal('ORIGIN_STALE', message, { path, taken, index })
   }
   return null

@@ -75,7 +75,13 @@ export function replace(
   if (checkAfterState(context, { kind: 'node', ops })) return
   const at = state.logTime
   state.episodes.put(node, {
-    ...{ node, action: 'replace', symptoms: ['silent'], by: 'detectors', index, at, standby },
+    node,
+    action: 'replace',
+    symptoms: ['silent'],
+    by: 'detectors',
+    index,
+    at,
+    standby,
   })
   write(context, 'replaced', node, ops, doing)
 }

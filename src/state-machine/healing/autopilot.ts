@@ -125,7 +125,9 @@ export function learn({ state, index }: ApplyContext, episode: EpisodeRow, outco
     const id = experienceRowId(action, symptom)
     const { worked, failed, ...before } = state.experience.get(id) ?? { worked: 0, failed: 0 }
     state.experience.put(id, {
-      ...{ ...before, action, symptom },
+      ...before,
+      action,
+      symptom,
       worked: worked + (outcome === 'worked' ? 1 : 0),
       failed: failed + (outcome === 'failed' ? 1 : 0),
       ...(outcome === 'failed' && { failedIndex: index }),

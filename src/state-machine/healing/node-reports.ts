@@ -56,7 +56,12 @@ export function checkNode(
   const row = record(context, admitted, body)
   const { node, action, symptoms, standby, caughtUp, outcome, person, speaker } = row
   context.events.push({
-    ...{ kind: 'nodeJudged', node, action, symptoms, person, speaker },
+    kind: 'nodeJudged',
+    node,
+    action,
+    symptoms,
+    person,
+    speaker,
     ...(standby !== undefined && { standby }),
     ...(caughtUp && { caughtUp }),
     ...(outcome && { outcome }),
@@ -206,11 +211,19 @@ function record(
   const { person, keyId, action, node, symptoms, standby, caughtUp, outcome, scorePpm } = body
   const speaker = admitted.person.node ?? ''
   const row = {
-    ...{ person, keyId, action, node, symptoms, scorePpm, speaker },
+    person,
+    keyId,
+    action,
+    node,
+    symptoms,
+    scorePpm,
+    speaker,
     ...(standby !== undefined && { standby }),
     ...(caughtUp && { caughtUp }),
     ...(outcome && { outcome }),
-    ...{ index, at: state.logTime, messageDigest: admitted.messageDigest },
+    index,
+    at: state.logTime,
+    messageDigest: admitted.messageDigest,
   } satisfies NodeWordRow
   state.nodeWords.put(wordRowId(node, speaker), row)
   return row

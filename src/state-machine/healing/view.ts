@@ -67,7 +67,10 @@ function isolatedNodes({ state }: Pick<ReadContext, 'state'>): readonly Isolated
     const { by = 'people', at = 0, index = 0, silentAt } = state.episodes.get(one.node) ?? {}
     const isDead = silentAt !== undefined && after !== undefined
     return {
-      ...{ ...one, by, at, index },
+      ...one,
+      by,
+      at,
+      index,
       ...(isDead && { replaceableAt: later(silentAt, durationMs(after)) }),
     }
   })

@@ -161,9 +161,23 @@ function record(
   const { from, to, scorePpm, leadPpm } = body
   const { messageDigest, envelope, detached } = admitted
   const row = {
-    ...{ changeId, contentDigest, person, keyId, trigger, action, sources },
-    ...{ from, to, scorePpm, leadPpm, node: admitted.person.node ?? '' },
-    ...{ index, at: state.logTime, messageDigest, envelope, detached },
+    changeId,
+    contentDigest,
+    person,
+    keyId,
+    trigger,
+    action,
+    sources,
+    from,
+    to,
+    scorePpm,
+    leadPpm,
+    node: admitted.person.node ?? '',
+    index,
+    at: state.logTime,
+    messageDigest,
+    envelope,
+    detached,
     result: { kind: 'accepted', changeId, index },
   } satisfies DetectionRow
   state.detections.put(entryOfChangeRowId(changeId, index), row)

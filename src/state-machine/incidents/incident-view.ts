@@ -1,4 +1,5 @@
 /** What readers get to see of an incident: an active change that was blamed for harm, or rolled back. */
+import { shortId } from '../../base/short-id.js'
 import { beginningOf, type Hex16, type Id, type Ms, type Revision } from '../../approval/index.js'
 import type { DetectionRow } from '../state/records.js'
 
@@ -89,7 +90,9 @@ export interface TimelineFacts extends Pick<IncidentView, 'timeline' | 'firstBad
 export function describeTimeline(incident: TimelineFacts): readonly TimelineLine[] {
   const { timeline, firstBadAt, trigger } = incident
   const lines: TimelineLine[] = timeline.map((step) => ({
-    ...{ at: step.at, index: step.index, what: step.what },
+    at: step.at,
+    index: step.index,
+    what: step.what,
     text: textOf(step, incident),
   }))
   if (firstBadAt === undefined) return lines
@@ -109,7 +112,7 @@ function textOf(
     case 'activated':
       return `activated, approved by ${who}`
     case 'staged':
-      return `stage ${String(stage + 1)} begins`
+      return `stage ${stage + 1} begins`
     case 'paused':
       return by.length === 0 ? 'paused: an emergency change overwrote it' : `paused by ${who}`
     case 'resumed':
@@ -139,5 +142,3 @@ function textOf(
 }
 
 const wishes = { rollback: 'a rollback', freeze: 'a freeze' } as const
-
-const shortId = (changeId: Hex16): string => changeId.slice(0, 8)

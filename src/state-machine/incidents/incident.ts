@@ -84,9 +84,13 @@ function summaryOf(
   const standing = stateOf(context, change)
   const endedAt = endOf(change, standing, activation)
   return {
-    ...{ changeId, title: change.title, state: standing },
+    changeId,
+    title: change.title,
+    state: standing,
     ...(first !== undefined && { trigger: first.trigger }),
-    ...{ beganIndex, activatedAt: activation.at, detectedAt },
+    beganIndex,
+    activatedAt: activation.at,
+    detectedAt,
     ...(firstBadAt !== undefined && {
       firstBadAt,
       timeToDetectMs: Math.max(0, detectedAt - firstBadAt),

@@ -59,13 +59,21 @@ export function liveChanges(context: ReadContext): readonly LiveChange[] {
       activation.stages && {
         stages: activation.stages,
         moves: change.rollout.moves.map((move, stage) => ({
-          ...{ stage, index: move.index, at: recordedTime(state, move) },
+          stage,
+          index: move.index,
+          at: recordedTime(state, move),
         })),
       }
     const at = recordedTime(state, activation)
     return [
       {
-        ...{ changeId, contentDigest, title, paths, at, triggers, mayFreeze },
+        changeId,
+        contentDigest,
+        title,
+        paths,
+        at,
+        triggers,
+        mayFreeze,
         ...(until !== undefined && { until }),
         ...(rollout && { rollout }),
       },

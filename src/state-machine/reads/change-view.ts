@@ -1,5 +1,6 @@
 /** A change as people see it: in a list, and with all that was said about it. */
 import { limits, type Id, type Path } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
 import { bodyOf, type ReadContext } from '../apply-context.js'
 import {
   evaluateRatifications,
@@ -40,7 +41,7 @@ export function summaryOf(context: ReadContext, change: ChangeRow): ChangeSummar
     state: change.state,
     title: change.title,
     author: change.author,
-    ...(change.sponsor === undefined ? {} : { sponsor: change.sponsor }),
+    ...definedFields({ sponsor: change.sponsor }),
     revision: change.revision,
     contentDigest: change.contentDigest,
     paths: change.paths,
@@ -50,9 +51,8 @@ export function summaryOf(context: ReadContext, change: ChangeRow): ChangeSummar
     approvals: isOpen(change)
       ? evaluateApprovals(context, change).floor.have
       : (activation?.counted.length ?? 0),
-    ...(activation === undefined ? {} : { activatedIndex: activation.index }),
-    ...(review === undefined ? {} : { review }),
-    ...(rollout === undefined ? {} : { rollout }),
+    ...(activation !== undefined && { activatedIndex: activation.index }),
+    ...definedFields({ review, rollout }),
   }
 }
 
@@ -97,19 +97,16 @@ export function changeView(
       .of(changeId)
       .flatMap((row) => decisionView(context, change, row)),
     actions: context.state.decisionIndex.of(changeId).flatMap(actionView),
-    ...(openDeadline === undefined
-      ? {}
-      : { openDeadline: Math.min(openDeadline, lifeDeadline ?? openDeadline) }),
-    ...(useDeadline === undefined
-      ? {}
-      : { useDeadline: Math.min(useDeadline, lifeDeadline ?? useDeadline) }),
-    ...(approvedAt === undefined ? {} : { approvedAt }),
-    ...(closed === undefined ? {} : { closed }),
-    ...(activation === undefined ? {} : { activation: withoutGrant(activation) }),
+    ...(openDeadline !== undefined && {
+      openDeadline: Math.min(openDeadline, lifeDeadline ?? openDeadline),
+    }),
+    ...(useDeadline !== undefined && {
+      useDeadline: Math.min(useDeadline, lifeDeadline ?? useDeadline),
+    }),
+    ...definedFields({ approvedAt, closed }),
+    ...(activation !== undefined && { activation: withoutGrant(activation) }),
     explanation: explain(context, change),
-    ...(wayBack === undefined ? {} : { wayBack }),
-    ...(review === undefined ? {} : { review }),
-    ...(rollout === undefined ? {} : { rollout }),
+    ...definedFields({ wayBack, review, rollout }),
     nextSeq: (lastSeq ?? 0) + 1,
     ...(change.challenge && { challenge: change.challenge }),
   })
@@ -220,7 +217,7 @@ function decisionView(
       envelope,
       detached,
       counts,
-      ...(whyNot === null ? {} : { whyNot }),
+      ...(whyNot !== null && { whyNot }),
     },
   ]
 }

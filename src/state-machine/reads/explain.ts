@@ -17,7 +17,9 @@ import {
   type ProposeBody,
   type Quorum,
 } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
 import type { Refusal } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
 import { utcText } from '../../risk/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import { atTopTier, authorSetOf, type BindingRules, type ReadContext } from '../apply-context.js'
@@ -51,7 +53,7 @@ function explainOpen(context: ReadContext, change: ChangeRow): Explanation {
     floor: approvals.floor,
     mayWithdraw: withdrawers(context, change),
     ...(hasNoVeto !== undefined && { hasNoVeto }),
-    ...(next === undefined ? {} : { next }),
+    ...definedFields({ next }),
   }
 }
 
@@ -72,7 +74,7 @@ function withBlockers(context: ReadContext, change: ChangeRow, obstacle: Refusal
   }
   if (obstacle.code === 'OVERLAPS_BAKE') {
     const bakes = bakesUnder(context, change)
-    const which = bakes.map((bake) => `change ${bake.change.slice(0, 8)} wrote ${bake.path}`)
+    const which = bakes.map((bake) => `change ${shortId(bake.change)} wrote ${bake.path}`)
     return {
       ...obstacle,
       message: `An earlier change is still in its bake time: ${which.join(', ')}. Wait until that is over, or roll it back (countersign rollback). Changes to other paths do not have to wait.`,
@@ -259,7 +261,7 @@ export function explainRefusal(context: ReadContext, command: Command, refusal: 
         : 'Propose it after that. A new key can approve only changes that are proposed after its cool-off.'
   return {
     ...refusal,
-    message: `${who} can approve this now, and ${String(need)} ${need === 1 ? 'is' : 'are'} needed.${bound}${ages.join('')}`,
+    message: `${who} can approve this now, and ${need} ${need === 1 ? 'is' : 'are'} needed.${bound}${ages.join('')}`,
     details: { ...refusal.details, canApprove: able, keysCountFrom: waiting, next },
   }
 }
@@ -277,7 +279,7 @@ function withLevel({ state }: ReadContext, refusal: Refusal): Refusal {
   const next = `Upgrade all nodes and edges, then propose /sys/cluster/featureLevel=${needed}.`
   return {
     ...refusal,
-    message: `Passkeys, security keys and rules with \`keys\` need feature level ${needed}. This cluster is at level ${String(state.governance.featureLevel)}.`,
+    message: `Passkeys, security keys and rules with \`keys\` need feature level ${needed}. This cluster is at level ${state.governance.featureLevel}.`,
     details: { ...refusal.details, next },
   }
 }

@@ -1,5 +1,6 @@
 /** What a command would do now, found out on a draft of the state that is dropped. */
 import { decodeBody, type Op, type SignedBody } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
 import { verifyPreview, type Verify } from '../../signing/index.js'
 import {
   partsOf,
@@ -46,8 +47,8 @@ export function previewOf(context: ReadContext, command: Command, attempt: Attem
       diff,
       rules: binding?.rules ?? [],
       rulesDigest: binding?.digest ?? '',
-      ...(change === undefined ? {} : { explanation: explain(step, change) }),
-      ...(wayBack === undefined ? {} : { wayBack }),
+      ...(change !== undefined && { explanation: explain(step, change) }),
+      ...definedFields({ wayBack }),
       events: step.events,
     }
   })
@@ -103,8 +104,8 @@ function diffOf({ state }: ReadContext, op: Op, parts: Parts): DiffView {
   return {
     path: op.path,
     modRevision: row?.modRevision ?? 0,
-    ...(row === undefined ? {} : { before: row.content }),
-    ...(after === undefined ? {} : { after }),
+    ...(row !== undefined && { before: row.content }),
+    ...definedFields({ after }),
   }
 }
 

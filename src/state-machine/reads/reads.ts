@@ -10,6 +10,7 @@ import {
   type Path,
   type Revision,
 } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
 import { noiseAlarmOf } from '../noise-alarm.js'
 import type { Refusal } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
@@ -342,7 +343,7 @@ function keyStanding({ constants, state }: ReadContext, keyId: Hex32): KeyStandi
     state: wordOf(),
     // Those of genesis are registered at 0, past every cool-off from the first day.
     ...(registeredAt === undefined || registeredAt === 0 ? {} : { registeredAt }),
-    ...(acknowledgedAt === undefined ? {} : { acknowledgedAt }),
+    ...definedFields({ acknowledgedAt }),
     ...(registeredAt === 0 || countsFrom === null ? {} : { countsFrom }),
   }
 

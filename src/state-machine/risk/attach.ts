@@ -44,13 +44,9 @@ export function attachRisk(
 
 function checkBasis({ index }: ApplyContext, { basedOn }: RiskBody): Refusal | null {
   if (basedOn < index) return null
-  return refusal(
-    'BODY_INVALID',
-    `The report looked at entry ${String(basedOn)}, which is to come.`,
-    {
-      field: 'basedOn',
-    },
-  )
+  return refusal('BODY_INVALID', `The report looked at entry ${basedOn}, which is to come.`, {
+    field: 'basedOn',
+  })
 }
 
 /** An analyser that could speak twice could raise the bar again under each new approval. */
@@ -71,8 +67,17 @@ function record({ state, index }: ApplyContext, admitted: Admitted, body: RiskBo
   const { changeId, revision, contentDigest, tier, person, keyId } = body
   const { messageDigest, envelope, detached } = admitted
   return {
-    ...{ changeId, revision, contentDigest, tier, person, keyId },
-    ...{ index, at: state.logTime, messageDigest, envelope, detached },
+    changeId,
+    revision,
+    contentDigest,
+    tier,
+    person,
+    keyId,
+    index,
+    at: state.logTime,
+    messageDigest,
+    envelope,
+    detached,
     result: { kind: 'accepted', changeId, revision, index },
   } satisfies RiskRow
 }

@@ -91,7 +91,10 @@ function outlineOf(state: State, id: string): Remembered | null {
   if (!activation || activation.mode === 'rollback' || activation.mode === 'freeze') return null
   const { changeId, at, written } = activation
   return {
-    ...{ id, changeId, at, author: state.changes.get(changeId)?.author ?? '' },
+    id,
+    changeId,
+    at,
+    author: state.changes.get(changeId)?.author ?? '',
     weight: written.length * editWeight,
     whole: undefined,
     isUndone: written[0]?.path ?? false,

@@ -74,9 +74,16 @@ function* subjectOf(context: ReadContext, proposal: Proposal): Steps<Subject | u
   const history = yield* pastChanges(state, footprint.paths)
   const values = yield* surroundingsOf(state, [...(plan?.edits ?? []), ...own.edits], history)
   return {
-    ...{ ...own, ...sealedAmong(ops), ...(plan && { plan }), ...approvals },
-    ...{ author, now: state.logTime, configuration: configurationOf(values) },
-    ...{ open, baking, history },
+    ...own,
+    ...sealedAmong(ops),
+    ...(plan && { plan }),
+    ...approvals,
+    author,
+    now: state.logTime,
+    configuration: configurationOf(values),
+    open,
+    baking,
+    history,
   }
 }
 

@@ -164,7 +164,11 @@ export function askForRollback(
   const { changeId, revision } = change
   const { rulesDigest } = activation
   context.events.push({
-    ...{ kind: 'decided', changeId, revision, decision: 'rollback', person: body.person },
+    kind: 'decided',
+    changeId,
+    revision,
+    decision: 'rollback',
+    person: body.person,
     rulesDigest,
   })
   const touched = touch(context, change)

@@ -34,14 +34,22 @@ export function rollbackView(context: ReadContext, change: ChangeRow): RollbackV
   const until = grantUntil(change, grant)
   return {
     ...shown(context, change, { ...grant, stays: [...grant.stays, ...over] }),
-    ...{ state, why, first },
+    state,
+    why,
+    first,
     asked: [...askersOf(context, change.changeId).keys()].sort(compareCodeUnits),
     ...(until !== undefined && { until }),
   }
 }
 
 const nothing = {
-  ...{ steps: [], stays: [], by: [], people: [], asked: [], triggers: [], first: [] },
+  steps: [],
+  stays: [],
+  by: [],
+  people: [],
+  asked: [],
+  triggers: [],
+  first: [],
   forMs: 0,
 } as const
 
@@ -53,7 +61,12 @@ function shown(
   const { stays, by, triggers, forMs } = grant
   const expectedMs = change.state === 'ROLLED_BACK' ? undefined : expected(context)
   return {
-    ...{ stays, by, triggers, forMs, asked: [], first: [] },
+    stays,
+    by,
+    triggers,
+    forMs,
+    asked: [],
+    first: [],
     steps: stepsOf(context, change, grant),
     people: mayAsk(context, grant),
     ...(expectedMs !== undefined && { expectedMs }),

@@ -1,6 +1,7 @@
 /** The stages of a change begin one after the other, each at a Tick: when, what is in the way, who may stop them. */
 import { later, nextOpening, type Ms, type StageBody } from '../../approval/index.js'
 import { refusal, type Refusal } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
 import { checkContent, findChange, finish, record, touch } from '../decide.js'
@@ -31,7 +32,7 @@ export function holdsOn(context: ReadContext, change: Staged): readonly Refusal[
   }
   if (paused?.emergency !== undefined) {
     hold(
-      `It is paused because the emergency change ${paused.emergency.slice(0, 8)} overwrote one of its paths.`,
+      `It is paused because the emergency change ${shortId(paused.emergency)} overwrote one of its paths.`,
     )
   } else if (paused !== undefined) {
     hold(`It was paused by ${paused.by.join(', ')}.`)
@@ -89,7 +90,8 @@ function beginNext(context: ApplyContext, change: Staged): void {
   const activation = stagedActivationOf(state, change)
   const { until: _over, ...rest } = rollout
   const begun = {
-    ...{ ...change, updatedIndex: index },
+    ...change,
+    updatedIndex: index,
     rollout: { ...rest, moves: [...rollout.moves, { index, at }] },
   }
   const stage = stageOf(begun.rollout)
@@ -138,8 +140,10 @@ export function pauseOrResume(
   if (outsider !== null) return refuse(outsider)
   const { revision } = change
   const row = record(context, admitted, {
-    ...{ word: action, body: { ...body, revision } },
-    ...{ rulesDigest: '', riskDigest: 'none' },
+    word: action,
+    body: { ...body, revision },
+    rulesDigest: '',
+    riskDigest: 'none',
   })
   const { rulesDigest } = activation
   context.events.push({

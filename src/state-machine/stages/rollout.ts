@@ -40,7 +40,9 @@ export function rolloutOf(
   const at = state.logTime
   const isTimed = isTick && stages.length > 1
   return {
-    ...{ stages: stages.length, moves: [{ index, at }], wordsFrom: index },
+    stages: stages.length,
+    moves: [{ index, at }],
+    wordsFrom: index,
     ...(isTimed && { until: later(at, bakeOf(stages, 0)) }),
   }
 }
@@ -73,7 +75,8 @@ export function pause(
   const { changeId, rollout } = change
   const paused = { at: state.logTime, ...who }
   state.changes.put(changeId, {
-    ...{ ...change, updatedIndex: index },
+    ...change,
+    updatedIndex: index,
     rollout: { ...rollout, wordsFrom: index + 1, paused },
   })
   events.push({ kind: 'paused', changeId, ...who })

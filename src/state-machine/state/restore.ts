@@ -109,7 +109,7 @@ export function checkState(
   const { appliedIndex } = state.stored
   if (appliedIndex !== expected.index) {
     throw damaged(
-      `The snapshot holds the state of index ${String(appliedIndex)}, not of ${String(expected.index)}.`,
+      `The snapshot holds the state of index ${appliedIndex}, not of ${expected.index}.`,
     )
   }
   const digest = state.journal.digest.hex()

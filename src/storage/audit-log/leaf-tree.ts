@@ -258,7 +258,7 @@ export class ProvenTrees {
     const sizes = { first: size, second: known.size }
     const roots = { firstRoot: rootOf(frontier), secondRoot: known.root }
     if (isConsistent({ ...sizes, ...roots, path })) return frontier
-    const problem = `does not give a tree of ${String(size)} leaves that this log continues`
+    const problem = `does not give a tree of ${size} leaves that this log continues`
     throw tilesDamaged(join(this.#directory, 'tile'), problem)
   }
 }

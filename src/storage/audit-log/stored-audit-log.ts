@@ -399,7 +399,7 @@ export class StoredAuditLog implements AuditLogStore {
 
   readonly #requireSame = (held: Frontier, right: Frontier): void => {
     if (isSameFrontier(held, right)) return
-    const problem = `does not match the tree of ${String(right.size)} leaves in the state`
+    const problem = `does not match the tree of ${right.size} leaves in the state`
     throw tilesDamaged(this.#directory, problem)
   }
 }

@@ -96,7 +96,7 @@ export class StoredTiles {
     const wrong = entries.findIndex((entry, at) => !isSameHash(leafHash(entry), hashIn(hashes, at)))
     if (wrong < 0) return entries
     const at = index * BigInt(tileWidthMax) + BigInt(wrong)
-    throw tilesDamaged(file, `has an entry ${String(at)} that does not match its leaf hash`, at)
+    throw tilesDamaged(file, `has an entry ${at} that does not match its leaf hash`, at)
   }
 
   /** Throws RangeError outside the tree. */
@@ -144,7 +144,7 @@ export class StoredTiles {
         const { tile, at, count } = placeOf(subtree, size)
         const known = this.#known.get(subtree)
         if (known !== undefined) return known
-        const key = `${String(tile.level)}/${String(tile.index)}`
+        const key = `${tile.level}/${tile.index}`
         const reading = tiles.get(key) ?? this.tile(tile)
         tiles.set(key, reading)
         const hash = subtreeRoot(await reading, at, count)
@@ -238,7 +238,7 @@ export class KnownHashes {
 }
 
 function keyOf({ level, index }: Subtree): string {
-  return `${String(level)}/${String(index)}`
+  return `${level}/${index}`
 }
 
 /**

@@ -84,7 +84,7 @@ export class MemoryLogDisk {
   entryAt(index: LogIndex, term: Term): Entry {
     const entry = this.#entries[index - this.#anchor.index - 1]?.entry
     if (entry?.term === term) return entry
-    throw damaged('raft', `entry ${String(index)}`, entry ? 'is of another term' : 'is missing')
+    throw damaged('raft', `entry ${index}`, entry ? 'is of another term' : 'is missing')
   }
 
   apply(batch: LogBatch): void {

@@ -6,6 +6,7 @@
  * a sync waits in {@link PowerCutLevel}.
  */
 import { dirname } from 'node:path'
+import { definedFields } from '../../base/defined-fields.js'
 import { systemDisk, type BatchOperation, type BinaryLevel, type Disk } from '../disk.js'
 import type { Files, OpenFile } from '../files.js'
 import type { AppliedPoint, StateStore, StateWrite } from '../state-store.js'
@@ -331,7 +332,7 @@ export function powerCutStateStore(below: StateStore): StateStore {
   }
 
   return {
-    ...(below.thrownAway === undefined ? {} : { thrownAway: below.thrownAway }),
+    ...definedFields({ thrownAway: below.thrownAway }),
     readApplied: () => {
       const last = waiting.at(-1)
       return last === undefined ? below.readApplied() : Promise.resolve(last.applied)

@@ -75,14 +75,14 @@ function readBlock(bytes: Buffer, number: number): ReadBlock {
     length > max ||
     (kind === 'head') !== (number === 0)
   )
-    return { kind: 'bad', why: `block ${String(number)} has no valid header` }
+    return { kind: 'bad', why: `block ${number} has no valid header` }
   const size = frameBytes + length + digestBytes
   if (bytes.length < size) return { kind: 'short', missing: size - bytes.length }
   const whole = bytes.subarray(0, size)
   const frame = whole.subarray(0, size - digestBytes)
   const digest = whole.subarray(size - digestBytes)
   if (!digest.equals(digestOf(frame))) {
-    return { kind: 'bad', why: `block ${String(number)} does not match its digest` }
+    return { kind: 'bad', why: `block ${number} does not match its digest` }
   }
   return {
     kind: 'block',

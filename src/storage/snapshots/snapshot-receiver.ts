@@ -122,7 +122,7 @@ export class FileSnapshotReceiver implements SnapshotReceiver {
     const { index } = this.#options.info
     return new CountersignError(
       'FETCHED_DAMAGED',
-      `The snapshot at ${String(index)} ${why}. That part was discarded. Try another peer.`,
+      `The snapshot at ${index} ${why}. That part was discarded. Try another peer.`,
       { details: { index, problem: why } },
     )
   }

@@ -114,7 +114,9 @@ async function provenBundle(
       place.size,
       (read) =>
         isIncluded({
-          ...{ ...place, leafHash: first, root: fromHex(root) as Uint8Array },
+          ...place,
+          leafHash: first,
+          root: fromHex(root) as Uint8Array,
           path: proveInclusion(place.index, place.size, read),
         }),
       own,

@@ -39,7 +39,7 @@ const sentences: Readonly<Record<LeafType, (body: Body, actor: string, subj: str
     `its state changes to ${text(to).toLowerCase().replaceAll('_', ' ')}${because(message)}`,
   activated: ({ written, counted }) =>
     `it takes effect: ${pathsIn(written)}${byPeople('approved', counted)}`,
-  staged: ({ stage, stages }) => `stage ${String(Number(stage) + 1)} of ${text(stages)} begins`,
+  staged: ({ stage, stages }) => `stage ${Number(stage) + 1} of ${text(stages)} begins`,
   paused: ({ by }) =>
     names(by) === ''
       ? 'it is paused: an emergency change overwrote it'
@@ -91,7 +91,7 @@ function pathsIn(written: Json | undefined): string {
     ? (written as readonly Body[]).map(({ path }) => text(path))
     : []
   const more = paths.length - pathsMax
-  return `${paths.slice(0, pathsMax).join(', ')}${more > 0 ? ` and ${String(more)} more` : ''}`
+  return `${paths.slice(0, pathsMax).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
 }
 
 const nodeOf = (subj: string): string => subj.replace('node/', '')

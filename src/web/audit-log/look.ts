@@ -56,7 +56,10 @@ export async function look(
   const report = policy && checkCheckpoint(seen, policy)
   const known = before && remembered(before, policy)
   return {
-    ...{ origin, size: Number(size), root: toHex(root), note: seen.text },
+    origin,
+    size: Number(size),
+    root: toHex(root),
+    note: seen.text,
     signed: report && signedBy(report),
     growth: known === null ? 'first' : await growthSince(log, known, { ...seen, report }),
     sizeBefore: Number(known?.checkpoint.size ?? 0n),
@@ -113,7 +116,8 @@ function signedLater(before: CheckpointReport | null, now: CheckpointReport | nu
 function signedBy({ verdict, findings, cosignatures }: CheckpointReport): Look['signed'] {
   const times = cosignatures.map(({ seconds }) => Number(seconds) * 1000)
   return {
-    ...{ verdict, findings },
+    verdict,
+    findings,
     by: cosignatures.map(({ witness }) => displayName(witness)),
     atMs: times.length === 0 ? null : Math.max(...times),
   }

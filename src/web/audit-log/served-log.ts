@@ -130,7 +130,7 @@ async function get(path: string, cache: RequestCache): Promise<Uint8Array> {
   if (response.ok) return new Uint8Array(await response.arrayBuffer())
   const { error } = (await response.json().catch(() => ({}))) as Partial<Refused>
   const code = error !== undefined && isErrorCode(error.code) ? error.code : 'LOG_UNAVAILABLE'
-  const message = error?.message ?? `The node answered with HTTP ${String(response.status)}.`
+  const message = error?.message ?? `The node answered with HTTP ${response.status}.`
   throw new CountersignError(code, message, { details: error?.details ?? {} })
 }
 
@@ -149,5 +149,4 @@ function malformed(why: string): CountersignError {
   )
 }
 
-const nameOf = ({ level, index, width }: Tile): string =>
-  `${String(level)}/${String(index)}/${String(width)}`
+const nameOf = ({ level, index, width }: Tile): string => `${level}/${index}/${width}`

@@ -152,7 +152,7 @@ export function Signatures({
             : `Can approve: ${candidates.join(', ')}`
         return (
           <li
-            key={`${group} ${String(at)}`}
+            key={`${group} ${at}`}
             class={at === own ? 'missing own' : 'missing'}
             title={`Needs an approval from ${group}. ${who}.`}
           >

@@ -288,7 +288,7 @@ export function Moved({
         <p key={what}>{text}</p>
       ))}
       <button type="button" onClick={look}>
-        {isOther ? `Review revision ${String(revision)}` : 'Review it again'}
+        {isOther ? `Review revision ${revision}` : 'Review it again'}
       </button>
     </div>
   )

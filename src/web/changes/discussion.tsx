@@ -116,7 +116,11 @@ function decisionStep(change: ChangeView, said: DecisionView): Step {
   const why = whyNotCounted(said)?.replace(/\.$/, '')
   const which = revision < change.revision && decision !== 'revoke' ? ` revision ${revision}` : ''
   return {
-    ...{ index, at, person, what: words[decision] + which, comment: commentOf(said) },
+    index,
+    at,
+    person,
+    what: words[decision] + which,
+    comment: commentOf(said),
     tone: decision === 'reject' ? 'bad' : counts && decision !== 'revoke' ? 'good' : undefined,
     remark: why && `It does not count: ${why}.`,
   }

@@ -59,7 +59,7 @@ export function MakeKey({ clusterId }: { readonly clusterId: string }) {
           <>
             <Field
               label="New passphrase"
-              hint={`At least ${String(passphraseLengthMin)} characters. It protects the exported file, and cannot be changed here.`}
+              hint={`At least ${passphraseLengthMin} characters. It protects the exported file, and cannot be changed here.`}
             >
               <input
                 type="password"

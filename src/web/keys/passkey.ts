@@ -63,7 +63,9 @@ export async function createPasskey(wanted: NewPasskey): Promise<Passkey> {
     algorithm,
     publicKey: toBase64(new Uint8Array(spki)),
     authenticator: {
-      ...{ rpId, origins, credentialId: toBase64(new Uint8Array(credential.rawId)) },
+      rpId,
+      origins,
+      credentialId: toBase64(new Uint8Array(credential.rawId)),
       deviceBound: canBeCopied ? 'no' : 'yes',
     },
   }
@@ -78,7 +80,8 @@ export async function signWithPasskey(passkey: Passkey, message: Uint8Array): Pr
   const core = isEs256(algorithm) ? p256SignatureFromDer(given) : given
   if (core?.length !== 64) throw unusable('The passkey made a malformed signature.')
   const signature = encodeAssertion({
-    ...{ algorithm, core },
+    algorithm,
+    core,
     authenticatorData: new Uint8Array(response.authenticatorData),
     clientData: new Uint8Array(response.clientDataJSON),
   })

@@ -36,7 +36,7 @@ export function ClusterMap({ status, members }: MapProps) {
   return (
     <svg
       class="map"
-      viewBox={`0 0 ${String(width)} ${String(height)}`}
+      viewBox={`0 0 ${width} ${height}`}
       role="group"
       aria-label={mapText(leader, links)}
     >
@@ -129,7 +129,7 @@ function progressOf({ isConnected, lag, catchesUp }: Member): string {
   if (!isConnected) return 'no connection'
   if (catchesUp !== null) return catchesUp
   if (lag === null) return ''
-  return lag === 0 ? 'up to date' : `${String(lag)} behind`
+  return lag === 0 ? 'up to date' : `${lag} behind`
 }
 
 function mapText(leader: string | undefined, links: readonly NodeLink[]): string {
@@ -197,7 +197,7 @@ function Track({ lag, holds, span, catchesUp, isConnected }: Member & { readonly
   if (lag === null) return <span class="quiet">unknown</span>
   if (!isConnected) return <span class="quiet">last at {holds ?? 'unknown'}</span>
   const share = Math.max(0, 1 - lag / span)
-  const text = lag === 0 ? `up to date (${String(holds)})` : `${String(lag)} behind`
+  const text = lag === 0 ? `up to date (${String(holds)})` : `${lag} behind`
   return (
     <span class="track">
       <svg viewBox="0 0 100 6" preserveAspectRatio="none" aria-hidden="true">

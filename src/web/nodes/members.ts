@@ -70,7 +70,7 @@ function catchUpText({
 }: NonNullable<StatusView['peers'][number]['replication']>): string | null {
   if (state === 'snapshot') return 'receiving a snapshot'
   if (catchUp === null || catchUp.caughtUp) return null
-  return `catching up, round ${String(catchUp.rounds)}`
+  return `catching up, round ${catchUp.rounds}`
 }
 
 function symptomsOf(health: StatusView['health'], id: string): string | null {

@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import type { PageReport } from '../../audit/receipt/in-browser.js'
+import { shortId } from '../../base/short-id.js'
 import { escapeLine, plainReason } from '../../client/review/index.js'
 
 /** `good`: nothing to do. `open`: under way. `warn`: late or risky. `bad`: needs attention now. */
@@ -62,7 +63,7 @@ export function Findings({ findings }: Pick<PageReport, 'findings'>) {
 export function Id({ of, to }: { readonly of: string; readonly to?: string }) {
   const code = (
     <code class="id" title={of}>
-      {of.slice(0, 8)}
+      {shortId(of)}
     </code>
   )
   return to === undefined ? code : <a href={to}>{code}</a>

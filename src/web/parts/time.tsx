@@ -34,9 +34,9 @@ function Moment({ ms, text }: { readonly ms: number; readonly text: string }) {
 
 /** `70 ms`, `4.2 s`, `3 min`, `5 h`, `2 d`. */
 export function duration(ms: number): string {
-  if (ms < 1000) return `${String(Math.round(ms))} ms`
+  if (ms < 1000) return `${Math.round(ms)} ms`
   if (ms < 60_000) return `${(ms / 1000).toFixed(1)} s`
-  if (ms < 3_600_000) return `${String(Math.round(ms / 60_000))} min`
-  if (ms < 172_800_000) return `${String(Math.round(ms / 3_600_000))} h`
-  return `${String(Math.round(ms / 86_400_000))} d`
+  if (ms < 3_600_000) return `${Math.round(ms / 60_000)} min`
+  if (ms < 172_800_000) return `${Math.round(ms / 3_600_000)} h`
+  return `${Math.round(ms / 86_400_000)} d`
 }

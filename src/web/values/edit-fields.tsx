@@ -54,7 +54,7 @@ export function EditFields({
             <label key={form} class="choice">
               <input
                 type="radio"
-                name={`form-${String(number)}`}
+                name={`form-${number}`}
                 checked={edit.form === form}
                 onChange={() => change(inForm(edit, form))}
               />{' '}

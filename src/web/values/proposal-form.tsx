@@ -144,8 +144,7 @@ function isSound({ edits, title }: Draft): boolean {
 
 function titleProblem(title: string): string | null {
   const over = new TextEncoder().encode(title.trim()).length - limits.titleBytesMax
-  if (over > 0)
-    return `The title is ${String(over)} bytes too long. Move the details to the reason.`
+  if (over > 0) return `The title is ${over} bytes too long. Move the details to the reason.`
   return title.trim() === '' ? 'Say in one line what this change does.' : null
 }
 

@@ -1,5 +1,6 @@
 /** Saves the receipt of a change byte for byte, as `countersign audit verify` takes it. */
 import { useState } from 'preact/hooks'
+import { shortId } from '../../base/short-id.js'
 import { askBytes, type Failure } from '../http.js'
 import { FailureNote } from '../parts/answered.js'
 import { saveFile } from '../save-file.js'
@@ -10,7 +11,7 @@ export function ReceiptButton({ changeId }: { readonly changeId: string }) {
   const save = async (): Promise<void> => {
     const answer = await askBytes(`/receipts/${changeId}`)
     setFailure(answer.kind === 'failed' ? answer.failure : null)
-    if (answer.kind === 'ready') saveFile(`${changeId.slice(0, 8)}.receipt.json`, answer.value)
+    if (answer.kind === 'ready') saveFile(`${shortId(changeId)}.receipt.json`, answer.value)
   }
   return (
     <>

@@ -1,5 +1,6 @@
 /** Rolls a change back: at once if a rollback was approved with it and is still open, else by a new change. */
 import { useState } from 'preact/hooks'
+import { shortId } from '../../base/short-id.js'
 import { readCurrent, requestOfInverse, type ProposedOp } from '../../client/in-browser.js'
 import { consequenceOf, escapeLine, plainWords } from '../../client/review/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
@@ -117,7 +118,7 @@ function ByGrant({
   const verified = useVerified(shown)
   const writes = verified && rollbackWritesOf(verified)
   const needs = by.map(({ lines }) =>
-    lines.map(({ count, group }) => `${String(count)} from ${group}`).join(' or '),
+    lines.map(({ count, group }) => `${count} from ${group}`).join(' or '),
   )
   const mayAsk = signer !== null && people.includes(signer.person)
   const hasAsked = signer !== null && asked.includes(signer.person)
@@ -253,7 +254,7 @@ function ByChange({ shown: { change } }: { readonly shown: OpenedChange }) {
               {wayBack.first.map((later) => (
                 <span key={later}>
                   <a href={linkTo(['rollback'], { change: later })}>
-                    <code>{later.slice(0, 8)}</code>
+                    <code>{shortId(later)}</code>
                   </a>{' '}
                 </span>
               ))}

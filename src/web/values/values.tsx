@@ -128,7 +128,7 @@ function Listing({
     { title: 'Value', of: (row) => <Content row={row} /> },
     { title: 'Changed', of: (row) => 'path' in row && <Changed row={row} /> },
   ]
-  const count = `${String(rows.length)}${next === null ? '' : ' or more'}`
+  const count = `${rows.length}${next === null ? '' : ' or more'}`
   return (
     <div class="panel values-list">
       {rows.length > 0 && <Table label="Values" columns={columns} rows={rows} keyOf={placeOf} />}
@@ -182,7 +182,7 @@ function Place({ row, under }: { readonly row: Row; readonly under: string }) {
 function Content({ row }: { readonly row: Row }) {
   if ('prefix' in row) {
     const { prefix, count, hasMore } = row
-    const many = `${hasMore ? 'over ' : ''}${String(count)} value${count === 1 ? '' : 's'}`
+    const many = `${hasMore ? 'over ' : ''}${count} value${count === 1 ? '' : 's'}`
     return (
       <span class="quiet">{prefix === '/sys/' ? `${many}: people, policies, nodes` : many}</span>
     )

@@ -1,5 +1,6 @@
 /** A page of leaves: what each says, and whether it lies in the signed tree. */
 import { useEffect, useState } from 'preact/hooks'
+import { shortId } from '../../base/short-id.js'
 import { escapeLine } from '../../client/review/index.js'
 import { askWorker } from '../audit-log/ask-worker.js'
 import {
@@ -89,14 +90,12 @@ function useLeaves({ size, root }: Look, { filter, before, leaf }: Place): Answe
 function summaryOf({ leaves, keptFrom }: FoundLeaves): string {
   const wrong = leaves.filter(({ proof }) => proof !== 'included').length
   const removed =
-    keptFrom === 0
-      ? ''
-      : ` The cluster has removed the content of leaves before ${String(keptFrom)}.`
+    keptFrom === 0 ? '' : ` The cluster has removed the content of leaves before ${keptFrom}.`
   if (wrong > 0) {
-    return `${String(wrong)} of these ${String(leaves.length)} leaves failed verification.${removed}`
+    return `${wrong} of these ${leaves.length} leaves failed verification.${removed}`
   }
   if (leaves.length === 0) return `No leaves found.${removed}`
-  return `This browser has verified that these ${String(leaves.length)} leaves are in the signed log.${removed}`
+  return `This browser has verified that these ${leaves.length} leaves are in the signed log.${removed}`
 }
 
 function Leaf({
@@ -112,7 +111,7 @@ function Leaf({
   const { index, fields, proof } = leaf
   const change = fields === null ? '' : changeIn(fields)
   return (
-    <li class={proof === 'included' ? undefined : 'wrong'} id={`leaf-${String(index)}`}>
+    <li class={proof === 'included' ? undefined : 'wrong'} id={`leaf-${index}`}>
       <details
         open={isOpen}
         onToggle={({ currentTarget }) => {
@@ -127,7 +126,7 @@ function Leaf({
             {proof !== 'included' && <Badge tone="bad">{proofWords[proof]}</Badge>}
           </span>
           <span class="about" dir="auto">
-            {change !== '' && (titleOf(change) ?? <code>{change.slice(0, 8)}</code>)}
+            {change !== '' && (titleOf(change) ?? <code>{shortId(change)}</code>)}
           </span>
         </summary>
         {isShown && <Particulars leaf={leaf} change={change} />}
@@ -185,7 +184,7 @@ function Further({ found, place }: { readonly found: FoundLeaves; readonly place
       {next !== null && (
         <a href={linkTo(['audit'], { ...filter, before: next })}>
           {isFiltered && found.leaves.length < pageLength
-            ? `Continue the search before leaf ${String(next)}`
+            ? `Continue the search before leaf ${next}`
             : 'Older'}
         </a>
       )}

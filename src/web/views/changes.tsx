@@ -45,7 +45,9 @@ export function Changes({ query }: { readonly query: Query }) {
   const news = `${useLive(({ heard }) => heard?.changes[0]?.openedIndex) ?? 0} ${countOf(tab)}`
   const found = useSearch(
     {
-      ...{ text: q, limit: rowsOfPage, order: tab.order },
+      text: q,
+      limit: rowsOfPage,
+      order: tab.order,
       filters: { state: tab.states?.join(',') ?? '', prefix, author },
       ...(before !== undefined && { cursor: before }),
     },

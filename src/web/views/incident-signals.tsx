@@ -91,7 +91,8 @@ function plotsOf(
         { times, values: withChange, name: 'with the change', isMain: true },
       ]
       const compared = {
-        ...{ title: `${title}, by unit`, unit },
+        title: `${title}, by unit`,
+        unit,
         course: { times, values: withChange },
         plotted: { ...frame, lines: sides },
         others: { times, values: others },

@@ -220,7 +220,9 @@ function Timeline({
 
 function stepsOf(incident: IncidentAnswer): readonly Step[] {
   const before = incident.before.map(({ what, at, index, by }) => ({
-    ...{ what, at, index },
+    what,
+    at,
+    index,
     text: what === 'proposed' ? `${by} proposes it` : `${by} approves it`,
   }))
   return [...before, ...describeTimeline(incident)]

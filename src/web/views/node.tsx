@@ -99,10 +99,7 @@ function Own({ status }: { readonly status: StatusView }) {
             ['Client address', node.clientAddress],
             own === undefined ? null : ['Certificate expires', <Age ms={own.endsAtMs} />],
             ['Watchers', watchers],
-            [
-              'Election timeout',
-              `${String(raft.timing.electionMsMin)} to ${String(raft.timing.electionMsMax)} ms`,
-            ],
+            ['Election timeout', `${raft.timing.electionMsMin} to ${raft.timing.electionMsMax} ms`],
             ['Leadership transfers', handovers],
           ]}
         />
@@ -111,9 +108,9 @@ function Own({ status }: { readonly status: StatusView }) {
         <Facts
           label="Storage"
           rows={[
-            ['Log', `${String(log.entries)} entries, ${bytes(log.bytes)}`],
-            ['Snapshot', `up to index ${String(snapshot.index)}, ${bytes(snapshot.bytes)}`],
-            ['Audit log', audit === null ? 'none yet' : `${String(audit.size)} leaves`],
+            ['Log', `${log.entries} entries, ${bytes(log.bytes)}`],
+            ['Snapshot', `up to index ${snapshot.index}, ${bytes(snapshot.bytes)}`],
+            ['Audit log', audit === null ? 'none yet' : `${audit.size} leaves`],
           ]}
         />
       </Panel>
@@ -125,9 +122,7 @@ function Own({ status }: { readonly status: StatusView }) {
               name,
               alarm?.found ??
                 problem ??
-                (cosigned === null
-                  ? 'no cosignature yet'
-                  : `cosigned ${String(cosigned.size)} leaves`),
+                (cosigned === null ? 'no cosignature yet' : `cosigned ${cosigned.size} leaves`),
             ])}
           />
         </Panel>
@@ -137,7 +132,7 @@ function Own({ status }: { readonly status: StatusView }) {
 }
 
 function bytes(count: number): string {
-  if (count < 10_000) return `${String(count)} bytes`
-  if (count < 10_000_000) return `${String(Math.round(count / 1000))} kB`
-  return `${String(Math.round(count / 1_000_000))} MB`
+  if (count < 10_000) return `${count} bytes`
+  if (count < 10_000_000) return `${Math.round(count / 1000)} kB`
+  return `${Math.round(count / 1_000_000)} MB`
 }

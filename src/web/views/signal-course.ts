@@ -84,7 +84,7 @@ export function drawMarks(
     let row = 0
     let lastX = Number.NEGATIVE_INFINITY
     ctx.save()
-    ctx.font = `600 ${String(textPx * scale)}px ${getComputedStyle(plot.root).fontFamily}`
+    ctx.font = `600 ${textPx * scale}px ${getComputedStyle(plot.root).fontFamily}`
     ctx.textBaseline = 'top'
     ctx.textAlign = 'left'
     for (const { at, text, isMain } of [...marks].sort((a, b) => a.at - b.at)) {

@@ -256,7 +256,8 @@ export function message<Wire extends object, F extends object>(
   let known: boolean | undefined
   const isSame = (): boolean => (known ??= hasFormOfWire(type(), fields))
   return {
-    ...{ type, isSame },
+    type,
+    isSame,
     toWire: (value) => (isSame() ? same(value) : (toWireBy(fields, value) as Wire)),
     fromWire: (wire, name) =>
       fromWireBy(fields, present(wire, name) as Plain) as Merged<Members<F>>,
@@ -303,7 +304,10 @@ function fieldOf(name: string, kind: object): Field {
   return {
     wireName: 'isJoined' in kind ? null : name,
     valueName: 'isSpread' in kind ? null : valueName,
-    ...{ errorName, toWire, fromWire, isSame },
+    errorName,
+    toWire,
+    fromWire,
+    isSame,
   }
 }
 

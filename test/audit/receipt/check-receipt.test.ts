@@ -75,12 +75,12 @@ await t.test('whatever single thing is changed or left out, it is not valid any 
     count += 1
     if (judged(canonicalText(changed)) === 'valid') t.fail(name)
   }
-  t.ok(count > 400, `${String(count)} mutations`)
+  t.ok(count > 400, `${count} mutations`)
   const lines = (whole['proof'] as string).split('\n')
   for (const at of lines.keys()) {
     const proof = lines.toSpliced(at, 1).join('\n')
     if (judged(canonicalText({ ...whole, proof })) === 'valid') {
-      t.fail(`line ${String(at)} of the proof`)
+      t.fail(`line ${at} of the proof`)
     }
   }
   t.end()

@@ -413,7 +413,7 @@ async function forgedTiers(): Promise<readonly ForgedLineage[]> {
   const riskDigest = high ? messageDigest(high.type, high.body) : ''
   const step = signedStep(world, { ...bringingTheKey, named: { riskDigest } })
   return [low ?? null, high ?? null, null].map((risk, at) =>
-    invalid(`a lower tier ${String(at)}`, withSteps(receipt, { ...step, risk }), /not reached/),
+    invalid(`a lower tier ${at}`, withSteps(receipt, { ...step, risk }), /not reached/),
   )
 }
 

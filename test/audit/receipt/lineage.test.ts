@@ -146,9 +146,9 @@ await t.test('later edits of a group and of a policy add no step', async (t) => 
   const world = companyWorld()
   join(world, 'frank', ['admins', 'operators'])
   for (let n = 0; n < 10; n++) {
-    join(world, `new-${String(n)}`, ['admins', 'operators'], ['bob', 'frank'])
+    join(world, `new-${n}`, ['admins', 'operators'], ['bob', 'frank'])
     const rules = [
-      rule('other', [`/other/${String(n)}`]),
+      rule('other', [`/other/${n}`]),
       ...(world.genesis.policies[2]?.document.rules ?? []),
     ]
     world.carry({ by: 'alice', set: { '/sys/policies/prod': json(policy(...rules)) } }, quorum)
@@ -241,5 +241,5 @@ await t.test('every activation of a random history of governance is proven', asy
     }),
     { numRuns: isThorough ? 60 : 6, endOnFailure: true },
   )
-  t.ok(proven > 20 && rolledBack > 4, `${String(proven)} receipts, ${String(rolledBack)} rollbacks`)
+  t.ok(proven > 20 && rolledBack > 4, `${proven} receipts, ${rolledBack} rollbacks`)
 })

@@ -55,9 +55,7 @@ export async function runAgent(flags: {
     console.log(JSON.stringify({ cores, changes, figures }))
     return 0
   }
-  console.log(
-    `${String(cores)} cores, Node ${process.version}; ${String(changes)} changes, one after the other\n`,
-  )
+  console.log(`${cores} cores, Node ${process.version}; ${changes} changes, one after the other\n`)
   console.log('from the commit to the watcher, or to the end of the reload command')
   for (const [name, { p50, p99 }] of Object.entries(figures)) {
     console.log(`  ${name.padEnd(24)}p50 ${p50.toFixed(0)} ms   p99 ${p99.toFixed(0)} ms`)

@@ -63,7 +63,7 @@ export async function largeLog(options: {
       await store.startAt({ size: 0, frontier: [] })
       await fill(store, world, leaves, progress)
       const receipts = await receiptFigures(store, world)
-      progress(`checking ${String(leaves)} leaves`)
+      progress(`checking ${leaves} leaves`)
       const begin = performance.now()
       if ((await store.verify(() => Promise.resolve())) !== null)
         throw new Error('the log of the bench is damaged')
@@ -88,7 +88,7 @@ function history(leaves: number): AuditedWorld {
   const world = new AuditedWorld()
   for (let at = 0; world.leaves.length < leaves; at += 1) {
     if (at % 100 === 0) world.tick(minute)
-    world.carry({ by: 'alice', set: { [`/prod/bench/${String(at % 1000)}`]: at } }, quorum)
+    world.carry({ by: 'alice', set: { [`/prod/bench/${at % 1000}`]: at } }, quorum)
   }
   return world
 }
@@ -114,7 +114,7 @@ async function fill(
     const next = Array.from({ length: count }, (_, n) => made[(at + n) % made.length])
     await store.append(next.filter((leaf) => leaf !== undefined))
     await store.flush()
-    progress(`${String(at + count)} of ${String(leaves)} leaves`)
+    progress(`${at + count} of ${leaves} leaves`)
   }
 }
 

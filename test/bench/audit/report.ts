@@ -16,7 +16,7 @@ export async function runAudit(flags: {
   const leaves = Number(flags.entries ?? usual.leaves)
   if (!Number.isSafeInteger(leaves) || leaves < usual.replayed) {
     console.error(
-      `Usage: npm run bench -- --audit [--entries N, ${String(usual.replayed)} or more] [--quick] [--json]`,
+      `Usage: npm run bench -- --audit [--entries N, ${usual.replayed} or more] [--quick] [--json]`,
     )
     return 2
   }
@@ -34,11 +34,11 @@ export async function runAudit(flags: {
 function print(cost: AuditCost, log: LargeLogFigures): void {
   const count = (value: number) => Math.round(value).toLocaleString('en-US')
   const times = ({ median: half, p99 }: Spread) => `${half.toFixed(1)} ms, p99 ${p99.toFixed(1)} ms`
-  console.log(`${String(cores)} cores, Node ${process.version}\n`)
+  console.log(`${cores} cores, Node ${process.version}\n`)
   const rows: readonly (readonly [string, string])[] = [
     ['commands a second, audited', count(cost.audited)],
     ['the same without an audit log', count(cost.unaudited)],
-    [`ratio of ${String(cost.rounds)} rounds`, rangeOf(cost.rateRatios)],
+    [`ratio of ${cost.rounds} rounds`, rangeOf(cost.rateRatios)],
     ['ratio of CPU time for a command', rangeOf(cost.cpuRatios)],
     ['leaves in the log', count(log.leaves)],
     ['receipt made', times(log.receiptMs)],

@@ -36,7 +36,7 @@ export async function auditCost(options: {
       for (const cluster of [audited, unaudited]) await turn(cluster)
       const found: { with: LoadFigures; without: LoadFigures }[] = []
       for (let round = 0; round < rounds; round += 1) {
-        progress(`round ${String(round + 1)} of ${String(rounds)}`)
+        progress(`round ${round + 1} of ${rounds}`)
         // Who begins changes, so that a machine that gets slower or faster favours neither.
         const order = round % 2 === 0 ? [audited, unaudited] : [unaudited, audited]
         const figures = new Map<BenchCluster, LoadFigures>()

@@ -40,7 +40,7 @@ export async function curveByEntries(options: {
   try {
     for (const entries of options.points) {
       while (written < entries) {
-        options.progress(`${String(written)} of ${String(entries)} entries`)
+        options.progress(`${written} of ${entries} entries`)
         const count = Math.min(10_000, entries - written)
         await commit(cluster, client, count)
         written += count

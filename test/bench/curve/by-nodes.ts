@@ -19,7 +19,7 @@ export async function curveByNodes(options: {
 }): Promise<readonly NodesPoint[]> {
   const found: NodesPoint[] = []
   for (const size of options.sizes) {
-    options.progress(`${String(size)} nodes`)
+    options.progress(`${size} nodes`)
     found.push(await pointOf(size, options))
   }
   return found
@@ -36,7 +36,7 @@ async function pointOf(
     const leader = await cluster.running.leader()
     const { perSecond, costs } = await measuredWindow(cluster, client, window)
     if ((await cluster.running.leader()) !== leader) {
-      throw new Error(`the leader of ${String(nodes)} nodes changed while it was measured`)
+      throw new Error(`the leader of ${nodes} nodes changed while it was measured`)
     }
     const sum = (some: typeof costs) => some.reduce((total, { cpuMsEach }) => total + cpuMsEach, 0)
     const followers = costs.filter(({ id }) => id !== leader)

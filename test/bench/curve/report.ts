@@ -37,7 +37,7 @@ function print(
   byNodes: readonly NodesPoint[],
   minutes: number,
 ): void {
-  console.log(`${String(cores)} cores, Node ${process.version}, signed commands over one stream\n`)
+  console.log(`${cores} cores, Node ${process.version}, signed commands over one stream\n`)
   console.log('One node process, by entries applied before. In theory the cost of one is constant;')
   console.log(
     'the log on the disk is cut after snapshots, the state keeps every change. On the way:',

@@ -64,7 +64,7 @@ async function measure(
   const client = cluster.connect()
   const write = await changeWriter(cluster, client)
   for (let written = 0; written < paths; written += pathsOfChange) {
-    progress(`${String(written)} of ${String(paths)} paths`)
+    progress(`${written} of ${paths} paths`)
     await write(Math.min(pathsOfChange, paths - written))
   }
   progress('an edge is filled')
@@ -83,7 +83,7 @@ async function measure(
   await until(edge, ({ above }) => above.following !== null)
 
   const memoryBefore = residentMiB(edge.pid)
-  progress(`${String(readers)} readers`)
+  progress(`${readers} readers`)
   const { hostname, port } = new URL(edge.url)
   const crowd = await Crowd.open(readersProgram, [
     hostname,
@@ -94,7 +94,7 @@ async function measure(
   const times: Record<'first' | 'p99' | 'last', number[]> = { first: [], p99: [], last: [] }
   const cpuBefore = cpuSeconds(edge.pid)
   for (let done = 0; done < changes; done += 1) {
-    progress(`${String(done)} of ${String(changes)} changes`)
+    progress(`${done} of ${changes} changes`)
     const heard = crowd.heard()
     await write(1)
     const committed = nowMs()
@@ -148,8 +148,8 @@ function print({ paths, readers, changes }: typeof full, figures: Figures): void
   const { fillMs, startMs } = figures
   const times = ({ p50, p99 }: Spread): string =>
     `p50 ${p50.toFixed(0).padStart(5)} ms   p99 ${p99.toFixed(0).padStart(5)} ms`
-  console.log(`${String(cores)} cores, Node ${process.version}; an edge of three nodes with ${String(paths)} paths, \
-${String(readers)} readers, ${String(changes)} changes
+  console.log(`${cores} cores, Node ${process.version}; an edge of three nodes with ${paths} paths, \
+${readers} readers, ${changes} changes
 
 filled from the nodes, every signature checked   ${(fillMs / 1000).toFixed(1)} s, ${figures.diskMiB.toFixed(0)} MiB on the disk
 started again, until it serves                   ${(startMs / 1000).toFixed(1)} s, ${figures.memoryMiB.toFixed(0)} MiB of memory

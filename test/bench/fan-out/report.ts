@@ -77,9 +77,7 @@ async function measure(source: Source, { watchers, changes }: typeof full) {
 }
 
 function print({ watchers, changes }: typeof full, figures: readonly Figures[]): void {
-  console.log(
-    `${String(cores)} cores, Node ${process.version}; ${String(watchers)} watchers, ${String(changes)} changes\n`,
-  )
+  console.log(`${cores} cores, Node ${process.version}; ${watchers} watchers, ${changes} changes\n`)
   const row = (name: string, of: (figures: Figures) => string): void => {
     console.log([name.padEnd(38), ...figures.map((each) => of(each).padStart(22))].join(''))
   }

@@ -102,7 +102,7 @@ function cellsOf({ goal, value, beside, isMet }: Row): readonly string[] {
     value === null ? '' : amount(value, goal.unit),
     beside === null ? goal.beside : `${goal.beside}: ${amount(beside, goal.unit)}`,
     value === null || beside === null ? '' : (value / beside).toFixed(2),
-    `${isRate(goal) ? 'at least' : 'at most'} ${String(goal.bound)}`,
+    `${isRate(goal) ? 'at least' : 'at most'} ${goal.bound}`,
     isMet === null ? 'not measured' : isMet ? 'yes' : 'no',
   ]
 }

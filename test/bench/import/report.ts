@@ -33,7 +33,7 @@ export async function runImport(flags: {
     return 2
   }
   const version = etcdVersion()
-  const names = Array.from({ length: settings }, (_, n) => `setting-${String(n)}`)
+  const names = Array.from({ length: settings }, (_, n) => `setting-${n}`)
   const folder = await mkdtemp(path.join(tmpdir(), 'countersign-import-'))
   try {
     const here = await ofCountersign(folder, names)
@@ -45,7 +45,7 @@ export async function runImport(flags: {
     const row = (name: string, ms: number): void => {
       console.log(`  ${name.padEnd(46)}${(ms / 1000).toFixed(1).padStart(8)} s`)
     }
-    console.log(`${String(cores)} cores, Node ${process.version}; ${String(settings)} settings\n`)
+    console.log(`${cores} cores, Node ${process.version}; ${settings} settings\n`)
     row('countersign import, until all is proposed', here.proposedMs)
     row('and until all is approved and in effect', here.inEffectMs)
     row(`a loop of etcdctl put, etcd ${version}`, etcdctlMs)

@@ -17,7 +17,7 @@ export function judgeAims({ figures, ed25519Bounds }: Comparison): readonly Judg
     if (figure.name === figureKinds.stream.name) return judgeStream(figure, ed25519Bounds)
     const { name, aim, ratios } = figure
     if (aim === null) return []
-    const wanted = aim === 1 ? 'level or better' : `${String(aim)} times better`
+    const wanted = aim === 1 ? 'level or better' : `${aim} times better`
     return [
       judged(
         `${name}: ${wanted}`,
@@ -54,7 +54,7 @@ function judged(aim: string, all: readonly number[]): Judged {
   if (shares.length === 0) return { aim, shares, isMet: null, verdict: 'not measured' }
   const middle = median(shares)
   const inRounds = shares.filter((share) => share >= 1).length
-  const rounds = `in ${String(inRounds)} of ${String(shares.length)} round(s)`
+  const rounds = `in ${inRounds} of ${shares.length} round(s)`
   const isMet = middle >= 1
   const verdict = isMet
     ? `met, ${middle.toFixed(2)} of it, ${rounds}`

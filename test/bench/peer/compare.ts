@@ -39,7 +39,7 @@ export async function compareWithEtcd(options: ComparisonOptions): Promise<Compa
   const failures: string[] = []
   const systems = { etcd: startEtcdSystem, countersign: startCountersignSystem }
   for (let round = 1; round <= options.rounds; round += 1) {
-    const head = `round ${String(round)} of ${String(options.rounds)}`
+    const head = `round ${round} of ${options.rounds}`
     ed25519Bounds.push((cores * verificationsPerSecond()) / 3)
     for (const name of ['etcd', 'countersign'] as const) {
       if (name === 'etcd' && !options.withEtcd) continue

@@ -46,9 +46,9 @@ export function etcdVersion(): string {
 export async function startEtcd(): Promise<EtcdProcesses> {
   const version = etcdVersion()
   const folder = await mkdtemp(path.join(tmpdir(), 'countersign-bench-etcd-'))
-  const net = `127.${String(164 + ((process.pid >> 8) & 63))}.${String(process.pid & 255)}`
-  const places = [1, 2, 3].map((n) => ({ id: `etcd-${String(n)}`, host: `${net}.${String(n)}` }))
-  const initial = places.map(({ id, host }) => `${id}=http://${host}:${String(peerPort)}`).join(',')
+  const net = `127.${164 + ((process.pid >> 8) & 63)}.${process.pid & 255}`
+  const places = [1, 2, 3].map((n) => ({ id: `etcd-${n}`, host: `${net}.${n}` }))
+  const initial = places.map(({ id, host }) => `${id}=http://${host}:${peerPort}`).join(',')
   const members = places.map(({ id, host }) => new Etcd({ id, host, folder, initial }))
   for (const member of members) member.start()
   const remove = async () => {
@@ -84,7 +84,7 @@ class Etcd implements EtcdMember {
     this.id = options.id
     this.#host = options.host
     this.#initial = options.initial
-    this.address = `${options.host}:${String(clientPort)}`
+    this.address = `${options.host}:${clientPort}`
     this.directory = path.join(options.folder, options.id)
     this.#logFile = path.join(options.folder, `${options.id}.log`)
   }
@@ -100,7 +100,7 @@ class Etcd implements EtcdMember {
   start(): void {
     mkdirSync(this.directory, { recursive: true, mode: 0o700 })
     const log = openSync(this.#logFile, 'a')
-    const peer = `http://${this.#host}:${String(peerPort)}`
+    const peer = `http://${this.#host}:${peerPort}`
     const client = `http://${this.address}`
     const child = spawn(
       'etcd',

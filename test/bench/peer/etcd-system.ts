@@ -146,7 +146,7 @@ class EtcdSystem implements System {
       stream.write({ create_request: { key: Buffer.from('w'), range_end: Buffer.from('x') } })
     })
     for (let n = 0; n < count; n += 1) {
-      const key = Buffer.from(`w${String(n)}`)
+      const key = Buffer.from(`w${n}`)
       const begin = performance.now()
       const seen = new Promise<void>((resolve) => (arrived = resolve))
       await this.#put({ key, value: randomBytes(this.#commandBytes) })

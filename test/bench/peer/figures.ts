@@ -15,15 +15,13 @@ export const clientCounts = [1, 16, 64, 256] as const
 export const losses = ['killed', 'frozen'] as const
 
 export const figureKinds = {
-  writes: (clients: number) => kind(`writes/s, ${String(clients)} client(s)`, '/s', 'rate', 1),
-  writeLatency: (clients: number) =>
-    kind(`write p50, ${String(clients)} client(s)`, 'ms', 'cost', null),
+  writes: (clients: number) => kind(`writes/s, ${clients} client(s)`, '/s', 'rate', 1),
+  writeLatency: (clients: number) => kind(`write p50, ${clients} client(s)`, 'ms', 'cost', null),
   // Its aim is the lower one of two, see aims.ts.
   stream: kind('writes/s, one stream (etcd: its best put rate)', '/s', 'rate', null),
-  reads: (clients: number) =>
-    kind(`linearizable reads/s, ${String(clients)} client(s)`, '/s', 'rate', 1),
+  reads: (clients: number) => kind(`linearizable reads/s, ${clients} client(s)`, '/s', 'rate', 1),
   singleReads: (clients: number) =>
-    kind(`single-call reads/s, ${String(clients)} client(s)`, '/s', 'rate', null),
+    kind(`single-call reads/s, ${clients} client(s)`, '/s', 'rate', null),
   watch: kind('write to watcher, p50', 'ms', 'cost', 1),
   memory: kind('memory of a member', 'MiB', 'cost', 1),
   disk: kind('disk of a member', 'MiB', 'cost', null),

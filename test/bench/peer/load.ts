@@ -42,7 +42,7 @@ export async function fill(
   const until = performance.now() + secondsMax * 1000
   for (let done = 0; done < entries; done += portion) {
     if (performance.now() > until) {
-      throw new Error(`only ${String(done)} entries were written in ${String(secondsMax)} s`)
+      throw new Error(`only ${done} entries were written in ${secondsMax} s`)
     }
     progress(done)
     const count = Math.min(portion, entries - done)

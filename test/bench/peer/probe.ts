@@ -32,7 +32,7 @@ export async function firstSuccess(
     )
     await Promise.race([succeeded, delay(everyMs)])
   }
-  if (!state.isDone) throw new Error(`nothing succeeded within ${String(withinMs)} ms`)
+  if (!state.isDone) throw new Error(`nothing succeeded within ${withinMs} ms`)
 }
 
 /** Asks one member until it succeeds. */
@@ -48,7 +48,7 @@ export async function untilShown(
       return
     } catch (cause) {
       if (performance.now() > until) {
-        throw new Error(`${memberId} shows no last write within ${String(withinMs)} ms`, { cause })
+        throw new Error(`${memberId} shows no last write within ${withinMs} ms`, { cause })
       }
     }
     await delay(pauseMs)

@@ -68,9 +68,9 @@ function print(
   const bound = median(ed25519Bounds)
   for (const text of [
     `etcd ${version} (plain text) and this build (TLS, every node verifies every signature)`,
-    `three processes each, one system after the other, ${String(cores)} cores, ${String(rounds)} round(s)`,
-    `commands of ${String(commandBytes)} bytes in both; memory, disk and outages with ${String(entries)} more entries`,
-    `Ed25519 bound, ${String(cores)} cores / (3 nodes x one verification): ${bound.toFixed(0)}/s\n`,
+    `three processes each, one system after the other, ${cores} cores, ${rounds} round(s)`,
+    `commands of ${commandBytes} bytes in both; memory, disk and outages with ${entries} more entries`,
+    `Ed25519 bound, ${cores} cores / (3 nodes x one verification): ${bound.toFixed(0)}/s\n`,
   ]) {
     console.log(text)
   }
@@ -85,9 +85,7 @@ function print(
   for (const { aim, verdict } of judged) console.log(`${aim.padEnd(64)}  ${verdict}`)
   for (const failure of failures) console.log(`not measured: ${failure}`)
   const met = judged.filter(({ isMet }) => isMet === true).length
-  console.log(
-    `\n${String(met)} of ${String(judged.length)} aims met, in ${minutes.toFixed(1)} minutes.`,
-  )
+  console.log(`\n${met} of ${judged.length} aims met, in ${minutes.toFixed(1)} minutes.`)
 }
 
 function lineOf({ name, unit, sense, etcd, countersign, ratios }: Figure): string {

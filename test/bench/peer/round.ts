@@ -86,7 +86,7 @@ export async function measureRound(
 
   report.say('filling')
   await fill(system, options.entries, options.fillSecondsMax, (done) => {
-    report.say(`filling, ${String(done)} of ${String(options.entries)} entries`)
+    report.say(`filling, ${done} of ${options.entries} entries`)
   })
   const members = system.members()
   await point(figureKinds.memory, () =>

@@ -19,13 +19,13 @@ const components = [
 const keys: readonly (readonly [name: string, valueOf: (n: number) => Json])[] = [
   ['timeout_ms', (n) => 500 + 250 * (n % 12)],
   ['port', (n) => 7000 + (n % 900)],
-  ['host', (n) => `host-${String(n % 40)}.example.com`],
+  ['host', (n) => `host-${n % 40}.example.com`],
   ['enabled', (n) => n % 7 !== 0],
   ['pool/min', (n) => 1 + (n % 4)],
   ['pool/max', (n) => 8 + (n % 24)],
   ['retries', (n) => n % 5],
   ['log_level', (n) => ['info', 'warn', 'debug'][n % 3] ?? 'info'],
-  ['data_dir', (n) => `/var/lib/service/${String(n % 50)}`],
+  ['data_dir', (n) => `/var/lib/service/${n % 50}`],
   ['limits', (n) => ({ requests: 100 * (1 + (n % 9)), burst: 2000, tls: true })],
 ]
 const pathsOfService = components.length * keys.length

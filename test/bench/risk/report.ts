@@ -29,7 +29,7 @@ export async function runRisk(flags: {
   }
   const tree = new LargeTree(size.paths)
   tree.fill((paths) => {
-    progress(`${String(paths)} of ${String(size.paths)} paths`)
+    progress(`${paths} of ${size.paths} paths`)
   })
   progress('past and open changes')
   tree.live(size.past)
@@ -42,9 +42,9 @@ export async function runRisk(flags: {
   }
   const times = ({ p10, p50, p99 }: Times): string =>
     `p10 ${p10.toFixed(1).padStart(6)} ms   p50 ${p50.toFixed(1).padStart(6)} ms   p99 ${p99.toFixed(1).padStart(6)} ms`
-  console.log(`${String(cores)} cores, Node ${process.version}; ${String(size.paths)} paths, \
-${String(size.past)} past and ${String(size.open)} open changes; ${String(size.judged)} changes of \
-${String(pathsOfChange)} paths
+  console.log(`${cores} cores, Node ${process.version}; ${size.paths} paths, \
+${size.past} past and ${size.open} open changes; ${size.judged} changes of \
+${pathsOfChange} paths
 
 a risk report                     ${times(figures.reportMs)}
   of it the loop of the node      ${times(figures.loopMs)}
@@ -81,7 +81,7 @@ async function judge(
       reportMs.push(end - begin)
       loopMs.push(collected - begin)
       processorMs.push((user + system) / 1000)
-      if (at % 10 === 0) progress(`${String(at)} of ${String(judged)} reports`)
+      if (at % 10 === 0) progress(`${at} of ${judged} reports`)
     }
   } finally {
     await thread.close()

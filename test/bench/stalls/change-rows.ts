@@ -119,9 +119,9 @@ async function postErrors(scene: Scene, value: number): Promise<void> {
 
 /** As many points as a collector sends at once by default. */
 function exported(): RequestInit {
-  const dataPoints = [{ timeUnixNano: `${String(Date.now())}000000`, asDouble: 1 }]
+  const dataPoints = [{ timeUnixNano: `${Date.now()}000000`, asDouble: 1 }]
   const metrics = many(8192, (n) => ({
-    name: n === 0 ? 'load' : `other.${String(n)}`,
+    name: n === 0 ? 'load' : `other.${n}`,
     gauge: { dataPoints },
   }))
   return {

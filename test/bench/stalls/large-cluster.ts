@@ -86,7 +86,7 @@ async function configure(directory: string, port: number): Promise<void> {
     await writeFile(inFolder(tokenFile), exporterToken)
     const config = {
       ...(JSON.parse(await readFile(inFolder('node.json'), 'utf8')) as object),
-      webhooks: [{ url: `http://127.0.0.1:${String(port)}/`, secretFile }],
+      webhooks: [{ url: `http://127.0.0.1:${port}/`, secretFile }],
       signals: [{ source: 'collector', secretFile: tokenFile }],
     }
     await writeFile(inFolder('node.json'), JSON.stringify(config, null, 2))

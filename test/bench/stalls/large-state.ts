@@ -21,9 +21,9 @@ export const sizes = {
 } as const satisfies Record<string, Size>
 
 export const smallPath = (n: number): string =>
-  `/prod/teams/t${String(Math.floor(n / 1000))}/key-${String(n % 1000)}`
+  `/prod/teams/t${Math.floor(n / 1000)}/key-${n % 1000}`
 export const largePrefix = '/prod/routes/'
-export const largePath = (n: number): string => `${largePrefix}table-${String(n)}`
+export const largePath = (n: number): string => `${largePrefix}table-${n}`
 /** Every tenth closed change wrote it, so its history is long. */
 export const busyPath = '/prod/flags/busy'
 /** Written by the first change, and never again. */
@@ -31,14 +31,14 @@ export const oldPath = '/prod/old/value'
 
 export function smallValue(n: number): Json {
   if (n % 4 === 0) return n
-  if (n % 4 === 1) return `host-${String(n)}.example`
+  if (n % 4 === 1) return `host-${n}.example`
   return n % 4 === 2 ? n % 3 === 0 : { timeoutMs: n % 5000, retries: n % 5 }
 }
 
 export function largeValue(seed: number): Json {
   const routes = Array.from({ length: 1350 }, (_, n): [string, Json] => [
-    `route-${String(n)}`,
-    { backend: `pool-${String(seed)}-${String(n * 31)}`, share: n % 100, live: true },
+    `route-${n}`,
+    { backend: `pool-${seed}-${n * 31}`, share: n % 100, live: true },
   ])
   return Object.fromEntries(routes)
 }

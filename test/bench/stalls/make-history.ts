@@ -85,7 +85,7 @@ function change(
 function inChanges(count: number, each: number, put: (n: number) => readonly [string, Json]): void {
   for (let first = 0; first < count; first += each) {
     change(Array.from({ length: Math.min(each, count - first) }, (_, n) => put(first + n)))
-    progress(`${String(first)} of ${String(count)} values`)
+    progress(`${first} of ${count} values`)
   }
 }
 
@@ -96,12 +96,12 @@ inChanges(size.largeValues, 10, (n) => [large.largePath(n), large.largeValue(n)]
 for (let n = 0; n < size.closedChanges; n += 1) {
   if (n % 200 === 0) {
     tick()
-    progress(`${String(n)} of ${String(size.closedChanges)} changes`)
+    progress(`${n} of ${size.closedChanges} changes`)
   }
   const target = n % 10 === 0 ? large.busyPath : large.smallPath((n * 7919) % size.values)
   change([[target, n]], n % 4 === 3 ? 'withdrawn' : 'active')
 }
-for (let n = 0; n < size.openChanges; n += 1) change([[`/prod/open/key-${String(n)}`, n]], 'open')
+for (let n = 0; n < size.openChanges; n += 1) change([[`/prod/open/key-${n}`, n]], 'open')
 tick()
 
 progress('writing the data directories')

@@ -67,7 +67,7 @@ export const rpcRows: readonly Row[] = [
   rpc('Config.List', 'all small values', ({ client }) => client.list('/prod/teams/')),
   rpc('Config.List', 'all large values', ({ client }) => client.list(largePrefix)),
   rpc('Config.List', '20 services at once', (scene) =>
-    times(20, (n) => scene.connect().list(`/prod/teams/t${String(n % 10)}/`)),
+    times(20, (n) => scene.connect().list(`/prod/teams/t${n % 10}/`)),
   ),
   rpc('Config.List', 'old values, with proof', async (scene) =>
     (await proving(scene)).list('/prod/old/'),

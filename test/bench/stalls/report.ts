@@ -41,7 +41,7 @@ export async function runStalls(flags: BenchFlags): Promise<number> {
     const cluster = await startLargeCluster(directory, size)
     const scene = new Scene(cluster, await readPeople(directory, cluster.running.file.clusterId))
     try {
-      print(`${String(cores)} cores, Node ${process.version}; ${JSON.stringify(size)}\n`)
+      print(`${cores} cores, Node ${process.version}; ${JSON.stringify(size)}\n`)
       print(line('longest turn of any node, ms', 'processor', 'wall', 'elections'))
       for (const row of [firstStart, watchers, ...chosen]) {
         progress(row.name)
@@ -79,7 +79,7 @@ const watchers: Row = {
     for (let first = 0; first < scene.cluster.size.watchers; first += watchersOfClient) {
       const client = scene.connect()
       const started = Array.from({ length: watchersOfClient }, async (_, n) => {
-        const reader = { unit: `unit-${String(first + n)}`, labels: [] }
+        const reader = { unit: `unit-${first + n}`, labels: [] }
         const events = client.watch({ prefix: watchedPrefix, reader })
         await events.next()
         void drain(events)
@@ -132,8 +132,8 @@ function summaryOf(figures: readonly Figures[]): string {
   const over = figures.filter(({ processorMs }) => processorMs > goalMs).length
   const elections = figures.reduce((sum, row) => sum + row.elections, 0)
   return [
-    `\nGoal: no turn over ${String(goalMs)} ms, and no election. ` +
-      `Over: ${String(over)} of ${String(figures.length)}. Elections: ${String(elections)}.`,
+    `\nGoal: no turn over ${goalMs} ms, and no election. ` +
+      `Over: ${over} of ${figures.length}. Elections: ${elections}.`,
     'Wall time also counts the time in which the machine ran something else. 0: under 2 ms.',
     ...Object.entries(notMeasured).map(([name, why]) => `Not measured: ${name} ${why}.`),
   ].join('\n')

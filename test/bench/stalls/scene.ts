@@ -102,7 +102,7 @@ export class Scene {
   async fetch(route: string, how: RequestInit = {}, node = this.leader): Promise<Response> {
     const response = await fetch(`http://${node.status}${route}`, how)
     if (response.ok) return response
-    throw new Error(`${route}: ${String(response.status)} ${await response.text()}`)
+    throw new Error(`${route}: ${response.status} ${await response.text()}`)
   }
 
   async get(route: string, how: RequestInit = {}): Promise<string> {

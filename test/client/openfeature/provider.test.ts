@@ -84,10 +84,10 @@ await t.test('rules: attributes first, then a share that only grows', async (t) 
     variant: 'on',
     reason: 'TARGETING_MATCH',
   })
-  const people = Array.from({ length: 2000 }, (_, n) => ({ targetingKey: `person-${String(n)}` }))
+  const people = Array.from({ length: 2000 }, (_, n) => ({ targetingKey: `person-${n}` }))
   const some = await Promise.all(people.map((person) => of('split', person)))
   const share = some.filter(({ value }) => value).length / people.length
-  t.ok(share > 0.25 && share < 0.35, `${String(share)} of them`)
+  t.ok(share > 0.25 && share < 0.35, `${share} of them`)
   t.same(
     new Set(some.map(({ value, reason }) => (value ? reason : `${reason ?? ''} off`))),
     new Set(['SPLIT', 'DEFAULT off']),

@@ -5,7 +5,7 @@ import { evaluateFlag } from '../../../src/client/openfeature/evaluate-flag.js'
 import type { Json } from '../../../src/signing/index.js'
 import '../../property-seed.js'
 
-const readers = Array.from({ length: 2000 }, (_, n) => `user-${String(n)}`)
+const readers = Array.from({ length: 2000 }, (_, n) => `user-${n}`)
 const names = ['a', 'b', 'c', 'd', 'e']
 
 const flagOf = (rules: readonly Json[]): Json => ({
@@ -38,10 +38,7 @@ await t.test('each variant gets its share', (t) => {
     const given = all(splitBy(shares))
     for (const [n, percent] of shares.entries()) {
       const got = percentOf(given, names[n] ?? '')
-      t.ok(
-        Math.abs(got - percent) < 4,
-        `${shares.join('/')}: ${names[n] ?? ''} has ${String(got)} %`,
-      )
+      t.ok(Math.abs(got - percent) < 4, `${shares.join('/')}: ${names[n] ?? ''} has ${got} %`)
     }
   }
   t.end()
@@ -63,7 +60,7 @@ await t.test('two shares that grow take nobody from each other', (t) => {
 await t.test('of more shares that grow, few readers change sides', (t) => {
   const [before, after] = [all(splitBy([10, 10, 10, 10])), all(splitBy([20, 20, 20, 20]))]
   const moved = before.filter((variant, n) => variant !== 'none' && variant !== after[n])
-  t.ok(moved.length < 0.08 * readers.length, `${String(moved.length)} of ${String(readers.length)}`)
+  t.ok(moved.length < 0.08 * readers.length, `${moved.length} of ${readers.length}`)
   t.end()
 })
 

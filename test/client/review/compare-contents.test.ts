@@ -12,7 +12,7 @@ const compare = (before: Json, after: Json) => compareContents(value(before), va
 const drawn = ({ rows }: ContentDifference): string[] =>
   rows.map((row) =>
     'leftOut' in row
-      ? `(${String(row.leftOut)})`
+      ? `(${row.leftOut})`
       : row.mark + row.parts.map(({ text, isMarked }) => (isMarked ? `[${text}]` : text)).join(''),
   )
 const changed = (difference: ContentDifference) =>

@@ -9,7 +9,7 @@ import {
 import { encodeDetached } from '../../../src/signing/index.js'
 import { World, type ProposeFields } from '../../state-machine/world.js'
 
-const timeText = (ms: number): string => `at ${String(ms)}`
+const timeText = (ms: number): string => `at ${ms}`
 
 /** Two revisions of one change, each opened from the bytes that alice has signed. */
 function differenceOf(first: Omit<ProposeFields, 'by'>, second: Omit<ProposeFields, 'by'>) {

@@ -17,7 +17,7 @@ import { casesOf } from '../../property-seed.js'
 import { viewOf } from '../../risk/view.js'
 
 const tree = new Map<string, Json>([
-  ...Array.from({ length: 60 }, (_, n) => [`/prod/other/host-${String(n)}`, n] as const),
+  ...Array.from({ length: 60 }, (_, n) => [`/prod/other/host-${n}`, n] as const),
   ['/prod/api/skip_tls_verify', false],
   ['/prod/api/port', 8443],
   ['/prod/ledger/timeout_ms', 200],
@@ -142,7 +142,7 @@ await t.test('it looks for secrets of known form, too', async (t) => {
 
 await t.test('each portion stays small, however large the subject is', (t) => {
   const edits = Array.from({ length: 100 }, (_, n) => ({
-    path: `/prod/texts/${String(n)}`,
+    path: `/prod/texts/${n}`,
     before: 'x'.repeat(60_000),
     after: undefined,
   }))

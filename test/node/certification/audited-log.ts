@@ -5,7 +5,7 @@ import { verifyStrict } from '../../../src/signing/index.js'
 import { MemoryAuditLogDisk, type TreePoint } from '../../../src/storage/index.js'
 import { nodeAt, World, type WorldOptions } from '../../state-machine/world.js'
 
-export const founders = [1, 2, 3].map((n) => nodeAt(`node-${String(n)}`, 7100 + n))
+export const founders = [1, 2, 3].map((n) => nodeAt(`node-${n}`, 7100 + n))
 
 export function auditedWorld(options: WorldOptions = {}): World {
   return new World({

@@ -149,7 +149,7 @@ await t.test('a gap is filled, wherever it begins', async (t) => {
     })
     backfill.start()
     await until(() => auditLog.gap === null)
-    t.ok(await isWhole(auditLog), `${String(held)} were held`)
+    t.ok(await isWhole(auditLog), `${held} were held`)
     await backfill.stop()
   }
 })
@@ -223,7 +223,7 @@ await t.test('of what the cluster has removed the hashes come, and of nothing el
 
 await t.test('a record edited on the disk is found, and fetched again', async (t) => {
   const rest = () => Promise.resolve()
-  const partial = `p/${String(whole.size % 256)}`
+  const partial = `p/${whole.size % 256}`
   const files = ['entries/000', '0/000', `entries/001.${partial}`, `0/001.${partial}`, `1/000.p/1`]
   for (const file of files) {
     const disk = new MemoryAuditLogDisk()
@@ -273,7 +273,7 @@ await t.test('a hash that has rotted never passes for another history', async (t
   t.same(await auditLog.rootAt(100), right, 'what was written a moment ago needs no disk')
   t.same(await later.rootAt(100), right, 'nor does what was read before')
   for (const size of [1, 255]) {
-    await t.rejects(later.rootAt(size), { code: 'TILES_DAMAGED' }, `the root at ${String(size)}`)
+    await t.rejects(later.rootAt(size), { code: 'TILES_DAMAGED' }, `the root at ${size}`)
   }
   t.equal(damaged, 2)
   t.match(await later.verify(rest), { code: 'TILES_DAMAGED' })

@@ -30,7 +30,7 @@ await t.test('what is applied is certified, also after the leader is gone', asyn
   await write(cluster, 0, 3)
   await until(() => isCertified(cluster))
   const second = certifiedSize(leader)
-  t.ok(second > first, `${String(first)}, then ${String(second)} leaves`)
+  t.ok(second > first, `${first}, then ${second} leaves`)
   for (const node of cluster.running.values()) {
     t.equal(judge(cluster, node, cluster.genesis.nodes, 2).verdict, 'valid')
   }
@@ -196,7 +196,7 @@ function judgeNote(
       const name = `${origin}/node/${id}`
       return `witness ${id} ${keyText(name, noteKeyTypes.cosignature, cosignerKey)}`
     }),
-    `group nodes ${String(quorum)} ${nodes.map(({ id }) => id).join(' ')}`,
+    `group nodes ${quorum} ${nodes.map(({ id }) => id).join(' ')}`,
     'quorum nodes',
   ]
   const policy = parseTrustPolicy(Buffer.from(`${lines.join('\n')}\n`))

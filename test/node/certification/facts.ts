@@ -26,7 +26,7 @@ export function factsOf(
 
 /** A root for each size, and another one for each `branch`. */
 export function rootAt(size: number, branch = 'main'): Uint8Array {
-  return sha256(Buffer.from(`${branch} ${String(size)}`))
+  return sha256(Buffer.from(`${branch} ${size}`))
 }
 
 export function rawOf({ publicKeySpki }: Signer): Uint8Array {

@@ -18,7 +18,7 @@ const least = {
 
 async function fileOf(content: unknown): Promise<string> {
   files += 1
-  const file = join(base, `${String(files)}.json`)
+  const file = join(base, `${files}.json`)
   await writeFile(file, typeof content === 'string' ? content : JSON.stringify(content))
   return file
 }

@@ -234,7 +234,7 @@ await t.test(
           machine.pass(lastsMs)
           const { aheadMs } = machine
           if (aheadMs > Math.max(0, wrongMs)) throw new Error('ahead of the wall clock')
-          if (aheadMs > wrongForMs + 11 * second) throw new Error(`ahead by ${String(aheadMs)}`)
+          if (aheadMs > wrongForMs + 11 * second) throw new Error(`ahead by ${aheadMs}`)
         }
       }),
       { numRuns: 200 },
@@ -253,7 +253,7 @@ await t.test('a clock that stays right is believed in the end, whatever was befo
       }
       machine.wrongMs = 0
       machine.pass(2 * hour + minute)
-      if (machine.aheadMs !== 0) throw new Error(`off by ${String(machine.aheadMs)}`)
+      if (machine.aheadMs !== 0) throw new Error(`off by ${machine.aheadMs}`)
     }),
     { numRuns: 50 },
   )

@@ -29,7 +29,7 @@ await t.test('a follower tells the leader who watches it', (t) => {
   follower.consumers.stop()
   follower.clock.pass(11_000)
   t.equal(follower.sent.length, 2)
-  const many = Array.from({ length: 600 }, (_, i) => ({ name: `s${String(i)}`, prefix: '/' }))
+  const many = Array.from({ length: 600 }, (_, i) => ({ name: `s${i}`, prefix: '/' }))
   const crowded = nodeOf('node-1', many)
   crowded.clock.pass(5_000)
   t.equal(crowded.sent[0]?.[1].length, consumersMax)

@@ -22,7 +22,7 @@ await t.test('log time stands still rather than that a member halts', async (t) 
   // After an idle spell a command brings a Tick along.
   await leader.submit(command(cluster.propose('alice', '/prod/a', 1).message))
   await until(() => leader.status().timeHeldBack !== null)
-  t.match(leader.status().timeHeldBack, `${old} supports up to ${String(featureLevelMax - 1)}`)
+  t.match(leader.status().timeHeldBack, `${old} supports up to ${featureLevelMax - 1}`)
   t.equal(leader.status().machine.featureLevel, featureLevelMax - 1)
 
   cluster.network.builds.delete(old)

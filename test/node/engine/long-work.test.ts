@@ -75,7 +75,7 @@ await t.test('an entry that is broken off ends its batch and begins the next', a
 await t.test('a large state is installed in many turns and small writes', async (t) => {
   const records = [...createMachine(genesis, clusterId).records()]
   for (let n = 0; n < 20_000; n += 1) {
-    records.push([`subject/person/p${String(n)}`, Buffer.from('{"last":1,"leaves":1}')])
+    records.push([`subject/person/p${n}`, Buffer.from('{"last":1,"leaves":1}')])
   }
   const digest = new MultisetDigest()
   for (const [key, value] of records) digest.add(recordHash(key, value))
@@ -102,6 +102,6 @@ await t.test('a large state is installed in many turns and small writes', async 
   const turns = new Turns(defer, () => (steps += 1) / 50)
   await replaceStore(store, portions, { index: 0, term: 0, digest: digest.hex() }, turns)
   t.ok(await store.isWhole())
-  t.ok(most.inWrite <= 1024, `${String(most.inWrite)} in one write`)
-  t.ok(most.inTurn <= 2500, `${String(most.inTurn)} in one turn`)
+  t.ok(most.inWrite <= 1024, `${most.inWrite} in one write`)
+  t.ok(most.inTurn <= 2500, `${most.inTurn} in one turn`)
 })

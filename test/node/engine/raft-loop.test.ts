@@ -231,12 +231,12 @@ function scripted(): {
     clock: systemClock,
     peers: {
       send: (_to, messages) => {
-        for (const message of messages) sent.push(`${message.kind} ${String(message.term)}`)
+        for (const message of messages) sent.push(`${message.kind} ${message.term}`)
       },
     },
-    restore: ({ index }) => sent.push(`restore ${String(index)}`),
+    restore: ({ index }) => sent.push(`restore ${index}`),
     fetchSnapshot: ({ from }) => sent.push(`fetch from ${from}`),
-    apply: (entries) => sent.push(`apply ${String(entries.length)}`),
+    apply: (entries) => sent.push(`apply ${entries.length}`),
     report: () => undefined,
     failed: (thrown) => failures.push(thrown),
   })

@@ -25,7 +25,7 @@ const prod = {
 
 /** Ten, of whom the first stage reaches three. */
 function unitsOf(changeId: string): readonly Reader[] {
-  const all = Array.from({ length: 200 }, (_, n): Reader => ({ unit: `shop-${String(n)}` }))
+  const all = Array.from({ length: 200 }, (_, n): Reader => ({ unit: `shop-${n}` }))
   const isFirst = (unit: Reader): boolean => isReached(stages, 0, changeId, unit)
   return [...all.filter(isFirst).slice(0, 3), ...all.filter((unit) => !isFirst(unit)).slice(0, 7)]
 }

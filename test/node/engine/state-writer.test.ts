@@ -22,7 +22,7 @@ function scene(snapshotEntries = 1000) {
     stateStore: {
       write(writes, { index }) {
         const records = writes.map(({ key, value }) => `${key}=${String(value?.[0])}`)
-        written.push(`${String(index)}: ${records.join(' ')}`)
+        written.push(`${index}: ${records.join(' ')}`)
         return new Promise((resolve, reject) => {
           held.push((failure) => (failure ? reject(failure) : resolve()))
         })
@@ -34,7 +34,7 @@ function scene(snapshotEntries = 1000) {
   const add = (index: number, leaves = Promise.resolve(index)) =>
     writer.add({
       ...{ point: { index, term: 1, digest: '' }, entries: 1, bytes: 10, leaves, configuration },
-      writes: ['meta', `row${String(index)}`].map((key) => ({ key, value: Uint8Array.of(index) })),
+      writes: ['meta', `row${index}`].map((key) => ({ key, value: Uint8Array.of(index) })),
     })
   const endWrite = async (failure?: Error) => {
     await turn()

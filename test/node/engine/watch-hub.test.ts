@@ -9,7 +9,7 @@ function batchAt(revision: number, path: string): WrittenBatch {
   return {
     revision,
     at: 0,
-    changeId: `${String(revision)}${path}`,
+    changeId: `${revision}${path}`,
     written: [
       {
         path,
@@ -119,7 +119,7 @@ await t.test('each reader gets a staged change once, live and after any revision
     const seen: string[] = []
     const wanted = { prefix: '/a/', afterRevision, ...(reader && { reader }) }
     hub.watch(wanted, ({ revision, written }) => {
-      seen.push(`${String(written[0]?.modRevision)}@${String(revision)}`)
+      seen.push(`${String(written[0]?.modRevision)}@${revision}`)
     })
     return seen
   }
@@ -140,7 +140,7 @@ await t.test('each reader gets a staged change once, live and after any revision
       t.same(
         replayed,
         got.filter((each) => Number(each.split('@')[1]) > after),
-        `${name} after ${String(after)}`,
+        `${name} after ${after}`,
       )
     }
   }
@@ -234,7 +234,7 @@ await t.test('a catch-up that finds nothing takes turns, and ends with its watch
   const watch = hub.watch({ prefix: '/a/', afterRevision: 1 }, () => undefined)
   await turn()
   const first = gathered()
-  t.ok(first > 0 && first <= 64, `${String(first)} in the first turn`)
+  t.ok(first > 0 && first <= 64, `${first} in the first turn`)
   t.ok(watch.delivered() < 1, 'it does not count as up to date')
   watch.close()
   await settle()

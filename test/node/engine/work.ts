@@ -23,7 +23,7 @@ export async function write(
         }
       }
     }
-    const { changeId, message } = cluster.propose('alice', `/prod/key-${String(at)}`, at)
+    const { changeId, message } = cluster.propose('alice', `/prod/key-${at}`, at)
     await atLeader(() => leader.submit(command(message)))
     for (const by of ['bob', 'carol'] as const) {
       const approval = await atLeader(() => cluster.approve(by, changeId, leader))
@@ -39,6 +39,6 @@ function isHandover(thrown: unknown): boolean {
 /** One applied index and one state on every running node. */
 export function allAgree(cluster: InProcessCluster): boolean {
   const all = [...cluster.running.values()].map((node) => node.status())
-  const states = all.map(({ machine }) => `${String(machine.appliedIndex)} ${machine.stateDigest}`)
+  const states = all.map(({ machine }) => `${machine.appliedIndex} ${machine.stateDigest}`)
   return new Set(states).size === 1
 }

@@ -69,7 +69,7 @@ function clusterOf(skews: Readonly<Record<string, number>>) {
 }
 
 for (const ms of [6 * minute, -6 * minute, 3 * hour, -3 * hour, year, -year]) {
-  await t.test(`one clock of three is wrong by ${String(ms / minute)} minutes`, (t) => {
+  await t.test(`one clock of three is wrong by ${ms / minute} minutes`, (t) => {
     const cluster = clusterOf({ a: ms, b: 0, c: 40 })
     cluster.pass(3)
     t.same(cluster.offBy(), [0, 0, 0], 'its node judges by that of the others')

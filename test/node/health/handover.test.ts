@@ -64,7 +64,7 @@ await t.test('the more often leaders change, the longer a leader stays', (t) => 
   // Leadership comes back each time: what is wrong is not this node.
   const hour = 3_600
   world.examine(all, hour)
-  t.ok(world.asked.length <= 12, `${String(world.asked.length)} in an hour`)
+  t.ok(world.asked.length <= 12, `${world.asked.length} in an hour`)
   t.ok(world.asked.length >= 5, 'but it does not give up')
   t.end()
 })

@@ -92,7 +92,7 @@ await t.test('an introduction gives a known node no other name or life', (t) => 
 
 await t.test('more strangers than a cluster has nodes are not kept', (t) => {
   const { members, knownIds } = scene(['node-1', 'node-2'])
-  for (let at = 10; at < 100; at += 1) members.introduced(member(`node-${String(at)}`))
+  for (let at = 10; at < 100; at += 1) members.introduced(member(`node-${at}`))
   t.equal(knownIds().length, 1 + 16)
   t.end()
 })

@@ -298,7 +298,7 @@ await t.test('many notices are made in several reads, and each is sent once', as
   const world = new AuditedWorld({ humans: ['alice', 'bob', 'carol'] })
   world.tick(minute)
   for (let n = 0; n < 40; n += 1) {
-    world.carry({ by: 'alice', set: { [`/prod/many/${String(n)}`]: n } }, ['bob', 'carol'])
+    world.carry({ by: 'alice', set: { [`/prod/many/${n}`]: n } }, ['bob', 'carol'])
   }
   const hook = await receiver((_, response) => ok(response))
   const told = new Told(world, hook, ['change.active'])

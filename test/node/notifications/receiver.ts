@@ -50,7 +50,7 @@ export async function receiver(
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
   return {
-    url: `http://127.0.0.1:${String((server.address() as AddressInfo).port)}/hook?token=1`,
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/hook?token=1`,
     received,
     isAnswering: answer !== null,
     async until(count) {

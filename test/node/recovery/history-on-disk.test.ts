@@ -38,7 +38,7 @@ function brokenOffAtEachRow<T>(work: () => T): T {
   let attempts = 0
   return atOnce(
     paced(() => {
-      spend(`attempt ${String(++attempts)}`, attemptBytesMax)
+      spend(`attempt ${++attempts}`, attemptBytesMax)
       return work()
     }),
   )

@@ -83,7 +83,7 @@ await t.test('entries that never end, out of order or of another range are cut o
     found.push(answer.map(({ index }) => index))
   }
   t.same(found, [[4], [3, 4, 5]])
-  t.ok(asked < 10, `${String(asked)} answers were read`)
+  t.ok(asked < 10, `${asked} answers were read`)
 })
 
 await t.test('a snapshot that does not hold the state that it names is not kept', async (t) => {

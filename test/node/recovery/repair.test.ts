@@ -23,7 +23,7 @@ async function found(directory: string): Promise<Founded> {
   return foundCluster({
     directory,
     places: loopbackHosts(3).map((host, at) => ({
-      id: `node-${String(at + 1)}`,
+      id: `node-${at + 1}`,
       host,
       peerPort: 7100,
       clientPort: 7200,

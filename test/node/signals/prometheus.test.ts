@@ -107,7 +107,7 @@ async function answering(t: Test, answers: (query: string) => string): Promise<A
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
   t.teardown(() => server.close())
-  return { url: `http://127.0.0.1:${String((server.address() as AddressInfo).port)}/prom`, seen }
+  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/prom`, seen }
 }
 
 const vectorOf = (...result: readonly object[]): string =>
@@ -191,7 +191,7 @@ await t.test('where nobody can tell when it was scraped, each answer counts', as
 /** Null where none is installed. */
 async function runPrometheus(t: Test, targets: readonly string[]): Promise<string | null> {
   const port = await unusedPort()
-  const listen = `127.0.0.1:${String(port)}`
+  const listen = `127.0.0.1:${port}`
   const scraped = [listen, ...targets].map((target) => `"${target}"`).join(', ')
   const directory = t.testdir({
     'prometheus.yml': [
@@ -257,7 +257,7 @@ await t.test('a real Prometheus scrapes one bad value: one sample is bad', async
   shop.listen(0, '127.0.0.1')
   await once(shop, 'listening')
   t.teardown(() => shop.close())
-  const url = await runPrometheus(t, [`127.0.0.1:${String((shop.address() as AddressInfo).port)}`])
+  const url = await runPrometheus(t, [`127.0.0.1:${(shop.address() as AddressInfo).port}`])
   if (url === null) return
   const link = prometheusAt(url, null)
   const watch = new ScrapeWatch()
@@ -271,7 +271,7 @@ await t.test('a real Prometheus scrapes one bad value: one sample is bad', async
     await delay(20)
   }
   t.equal(values.filter((value) => value === 50).length, 1)
-  t.ok(values.length <= 6, `${String(values.length)} samples of 6 scrapes`)
+  t.ok(values.length <= 6, `${values.length} samples of 6 scrapes`)
 })
 
 async function unusedPort(): Promise<number> {

@@ -69,7 +69,7 @@ await t.test('no scrape of any target is in two samples, and few are in none', (
         const periodMs = targets[0]?.periodMs ?? 0
         // The next question after all were scraped again.
         const least = 1_800_000 / (Math.ceil((periodMs * 4) / 3 / askMs) * askMs + askMs)
-        if (samples.length < Math.floor(least)) throw new Error(`${String(samples.length)} samples`)
+        if (samples.length < Math.floor(least)) throw new Error(`${samples.length} samples`)
       },
     ),
   )
@@ -89,7 +89,7 @@ await t.test('a target that has ended holds nobody up for long', (t) => {
     ])
     if (!watch.see(times)) continue
     watch.taken(second)
-    t.ok(second - latest <= 30, `a sample at ${String(second)} s`)
+    t.ok(second - latest <= 30, `a sample at ${second} s`)
     latest = second
     samples += 1
   }

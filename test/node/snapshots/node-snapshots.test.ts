@@ -30,7 +30,7 @@ await t.test(
     await until(() => seen.length >= 14)
     t.same(
       seen.map(({ written }) => written[0]?.path),
-      Array.from({ length: 14 }, (_, at) => `/prod/key-${String(at)}`),
+      Array.from({ length: 14 }, (_, at) => `/prod/key-${at}`),
       'each activation once, in log order',
     )
     t.ok(cluster.node(behind).status().snapshot.lastRestoreMs !== null)

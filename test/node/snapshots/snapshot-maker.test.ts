@@ -194,7 +194,7 @@ await t.test('an interrupted snapshot leaves nothing and is no failure of the no
     failed: (thrown) => failures.push(thrown),
   })
   const writes = Array.from({ length: 1000 }, (_, at) => ({
-    key: `row/${String(at)}`,
+    key: `row/${at}`,
     value: new Uint8Array([at % 256]),
   }))
   await logStore.write({

@@ -45,7 +45,7 @@ async function judged({ records, shown, machine }: Offered): Promise<string> {
   const peers: Pick<Peers, 'fetch' | 'links'> = {
     links: () =>
       shown.map((_, at) => ({
-        ...{ id: `node-${String(at)}`, address: '', connected: true },
+        ...{ id: `node-${at}`, address: '', connected: true },
         ...{ hello: null, lastError: null },
       })),
     fetch: async function* (from, wanted) {
@@ -188,7 +188,7 @@ await t.test('a state with one other record is refused', async (t) => {
     'the tree is none': changed('tree/state', Uint8Array.of(1)),
     'the tree has another size': changed(
       'tree/state',
-      encoder.encode(tree.replace(`"size":${String(size)}`, `"size":${String(size + 1)}`)),
+      encoder.encode(tree.replace(`"size":${size}`, `"size":${size + 1}`)),
     ),
     'the tree has another root': changed(
       'tree/state',

@@ -54,5 +54,5 @@ export async function collector(t: Pick<Test, 'teardown'>): Promise<Collector> {
     server.close()
   })
   const { port } = server.address() as AddressInfo
-  return { url: `http://127.0.0.1:${String(port)}/v1/traces`, spans }
+  return { url: `http://127.0.0.1:${port}/v1/traces`, spans }
 }

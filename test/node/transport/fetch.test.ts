@@ -99,7 +99,7 @@ await t.test('the reader sets the pace, and a reader that leaves ends the source
     if (read === 100) break
   }
   await eventually(() => ended)
-  t.ok(given < 100 + 200, `${String(given)} parts were made for 100 that were read`)
+  t.ok(given < 100 + 200, `${given} parts were made for 100 that were read`)
 })
 
 await t.test('a refusal keeps its code: gone, busy, silent', async (t) => {

@@ -40,7 +40,7 @@ export const clusterId = 'c1'.repeat(32)
 let lastHost = 0
 export function freshHost(): string {
   lastHost += 1
-  return `127.${String((process.pid >> 8) & 255)}.${String(process.pid & 255)}.${String(lastHost)}`
+  return `127.${(process.pid >> 8) & 255}.${process.pid & 255}.${lastHost}`
 }
 
 export async function newAuthority(name: string): Promise<Authority> {
@@ -65,7 +65,7 @@ export const patient = {
 export async function group(count: number): Promise<PeersOptions[]> {
   const authority = await newAuthority('transport')
   const places = Array.from({ length: count }, (_, number) => ({
-    id: `node-${String(number + 1)}`,
+    id: `node-${number + 1}`,
     incarnation: String(number + 1).repeat(32),
     address: `${freshHost()}:7100`,
   }))
@@ -228,7 +228,7 @@ export async function startPeers(t: Test, options: PeersOptions): Promise<Starte
 
 export function at<T>(list: readonly T[], index: number): T {
   const item = list[index]
-  if (item === undefined) throw new Error(`nothing at ${String(index)}`)
+  if (item === undefined) throw new Error(`nothing at ${index}`)
   return item
 }
 

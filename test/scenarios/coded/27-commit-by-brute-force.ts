@@ -51,7 +51,7 @@ function oneRun(seed: number): void {
       result: { kind: 'matched', matchIndex },
     })
     const expected = committedBySubsets([last, ...matches.values()], oldEntries + 1)
-    assert.equal(core.status().commitIndex, expected, `run ${String(seed)}, step ${String(step)}`)
+    assert.equal(core.status().commitIndex, expected, `run ${seed}, step ${step}`)
   }
 }
 

@@ -75,7 +75,7 @@ export const appliedIndexWithItsData: CodedScenario = {
         const file = join(folder, String(allowed))
         whole = await applyUntilCrash(file, allowed)
         const [applied, counter] = await found(file)
-        assert.equal(applied, counter, `after ${String(allowed)} operations`)
+        assert.equal(applied, counter, `after ${allowed} operations`)
       }
     } finally {
       await rm(folder, { recursive: true, force: true })

@@ -56,7 +56,7 @@ async function opened(directory: string): Promise<string> {
     await stores.logStore.close()
     await stores.stateStore.close()
     await stores.snapshots.close()
-    return `${String(stores.recovered.entries.length)} entries`
+    return `${stores.recovered.entries.length} entries`
   } catch (thrown) {
     if (!(thrown instanceof CountersignError)) throw thrown
     const range = thrown.details['range'] as { readonly from: number; readonly to: number } | null
@@ -74,10 +74,10 @@ export const damagedLogIsNotCut: CodedScenario = {
     const folder = await mkdtemp(join(tmpdir(), 'countersign-scenario-'))
     try {
       const expected: readonly [Harm, string][] = [
-        ['none', `${String(length)} entries`],
+        ['none', `${length} entries`],
         ['rotten', 'STORE_DAMAGED 3 to 3'],
         ['missing', 'STORE_DAMAGED 3 to 3'],
-        ['cut', `STORE_DAMAGED ${String(length)} to ${String(length)}`],
+        ['cut', `STORE_DAMAGED ${length} to ${length}`],
       ]
       for (const [harm, outcome] of expected) {
         const directory = join(folder, harm)

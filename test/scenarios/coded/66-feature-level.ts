@@ -18,7 +18,7 @@ export const featureLevel: CodedScenario = {
       world.tick()
       const answerTo = (command: Command, ...builds: readonly (number | null)[]): string => {
         const members = builds.map((level, at) => ({
-          id: `node-${String(at + 1)}`,
+          id: `node-${at + 1}`,
           featureLevelMax: level,
         }))
         const answer = world.machine.check(command, verifyStrict, members)

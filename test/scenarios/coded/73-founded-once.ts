@@ -18,7 +18,7 @@ async function voteIn(directory: string): Promise<string> {
   await stores.stateStore.close()
   await stores.snapshots.close()
   const { term: votedIn, votedFor } = recovered.hardState
-  return `${String(votedFor)} in ${String(votedIn)}`
+  return `${String(votedFor)} in ${votedIn}`
 }
 
 async function vote(directory: string): Promise<void> {

@@ -145,7 +145,7 @@ const load: Command = (words) => {
   const size = words.takes('bytes') ? words.number('a size') : 1
   return (world) => {
     for (let made = 1; made <= count; made += 1) {
-      const id = world.request(`load ${String(world.requests.size)}`, node)
+      const id = world.request(`load ${world.requests.size}`, node)
       world.step(node, { kind: 'propose', id, payload: bytes('x'.repeat(size)) })
     }
   }
@@ -273,8 +273,8 @@ const write: Command = (words) => {
   return (world) => {
     for (let made = 1; made <= count; made += 1) {
       const next = logIndex(world.replica(node).core.status().lastIndex + 1)
-      const id = world.request(`write ${String(world.requests.size)}`, node)
-      world.step(node, { kind: 'propose', id, payload: bytes(`w${String(next)}`) })
+      const id = world.request(`write ${world.requests.size}`, node)
+      world.step(node, { kind: 'propose', id, payload: bytes(`w${next}`) })
     }
     world.deliver()
   }

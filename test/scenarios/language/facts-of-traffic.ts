@@ -13,7 +13,7 @@ function sent(words: Words): Fact {
   const wanted = words.number('a number of messages')
   return (world) => {
     const number = world.wire.sent.filter((message) => passes(filter, message)).length
-    return { holds: compares(number, comparison, wanted), found: `${String(number)} were sent` }
+    return { holds: compares(number, comparison, wanted), found: `${number} were sent` }
   }
 }
 
@@ -45,7 +45,7 @@ function wordsUntilPart(words: Words): string {
 }
 
 function partsOf(message: Message): Readonly<Record<string, string>> {
-  const at = (index: number, inTerm: number): string => `${String(index)}/${String(inTerm)}`
+  const at = (index: number, inTerm: number): string => `${index}/${inTerm}`
   const head = { term: String(message.term) }
   switch (message.kind) {
     case 'preVote':
@@ -89,7 +89,7 @@ function waiting(words: Words): Fact {
   return (world) => {
     world.start()
     const number = world.wire.waiting.filter((message) => passes(filter, message)).length
-    return { holds: compares(number, comparison, wanted), found: `${String(number)} wait` }
+    return { holds: compares(number, comparison, wanted), found: `${number} wait` }
   }
 }
 

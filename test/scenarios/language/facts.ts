@@ -48,7 +48,7 @@ function numberFact(name: string, words: Words): Fact {
   const ofDisk = diskNumbers[name]
   return ofEach(nodes, (replica) => {
     const value = ofDisk?.(replica.disk) ?? ofStatus?.(replica.core.status()) ?? NaN
-    return { holds: compares(value, comparison, wanted), found: `${name} is ${String(value)}` }
+    return { holds: compares(value, comparison, wanted), found: `${name} is ${value}` }
   })
 }
 
@@ -95,13 +95,11 @@ function nodeFact(read: (replica: Replica) => NodeId | null): FactReader {
 /** `log 3 = 1/1 2/1 3/4` (index/term), `log 3 tail 8/2 9/3`, `log 1..3 same`, `log 2 empty`. */
 const log = (logOf: (replica: Replica) => Replica['log']): FactReader => {
   const textOf = (replica: Replica): string[] =>
-    logOf(replica).entries.map((entry) => `${String(entry.index)}/${String(entry.term)}`)
+    logOf(replica).entries.map((entry) => `${entry.index}/${entry.term}`)
   return (words) => {
     const nodes = words.nodes()
     const how = words.oneOf('=, tail, same or empty', ['=', 'tail', 'same', 'empty'])
-    const wanted = words
-      .positions()
-      .map((position) => `${String(position.index)}/${String(position.term)}`)
+    const wanted = words.positions().map((position) => `${position.index}/${position.term}`)
     return (world) => {
       const logs = nodes.map((id) => textOf(world.replica(id)))
       const expected = how === 'same' ? (logs[0] ?? []) : wanted
@@ -162,7 +160,7 @@ const configCommitted: FactReader = (words) =>
     const { configurationIndex, configurationCommitted } = core.status()
     return {
       holds: configurationCommitted,
-      found: `configuration ${String(configurationIndex)} is not committed`,
+      found: `configuration ${configurationIndex} is not committed`,
     }
   })
 
@@ -216,7 +214,7 @@ const fetching: FactReader = (words) => {
   const wanted = words.takes('none') ? null : words.number('the index of a snapshot')
   return ofEach([id], (replica) => {
     const index = replica.fetching?.snapshot.index ?? null
-    return { holds: index === wanted, found: `fetching ${String(index ?? 'none')}` }
+    return { holds: index === wanted, found: `fetching ${index ?? 'none'}` }
   })
 }
 

@@ -42,7 +42,7 @@ function failureAt(world: World, statement: Statement, thrown: unknown): Scenari
   const { file, line } = statement.place
   const sentence = thrown instanceof Error ? thrown.message : String(thrown)
   return new ScenarioFailure(
-    [`${file}:${String(line)}: ${statement.text}`, `  ${sentence}`, ...standing(world)].join('\n'),
+    [`${file}:${line}: ${statement.text}`, `  ${sentence}`, ...standing(world)].join('\n'),
     { cause: thrown },
   )
 }
@@ -52,12 +52,10 @@ function standing(world: World): string[] {
   return world.all.map((replica) => {
     if (!replica.alive) return `  node ${replica.id}: dead`
     const { role, term, votedFor, leader, commitIndex, appliedIndex } = replica.core.status()
-    const tail = replica.log.entries
-      .slice(-5)
-      .map(({ index, term }) => `${String(index)}/${String(term)}`)
+    const tail = replica.log.entries.slice(-5).map(({ index, term }) => `${index}/${term}`)
     return (
-      `  node ${replica.id}: ${role} term ${String(term)} vote ${votedFor ?? 'none'} ` +
-      `leader ${leader ?? 'none'} commit ${String(commitIndex)} applied ${String(appliedIndex)} ` +
+      `  node ${replica.id}: ${role} term ${term} vote ${votedFor ?? 'none'} ` +
+      `leader ${leader ?? 'none'} commit ${commitIndex} applied ${appliedIndex} ` +
       `log ..${tail.join(' ')}`
     )
   })

@@ -106,7 +106,7 @@ function block(lines: Line[], opened: Place | null): Statement[] {
 function repeatOf(words: Words): number | null {
   if (!words.takes('repeat')) return null
   const times = words.number('a number of times')
-  if (times > repeatsMax) words.fail(`at most ${String(repeatsMax)} times`)
+  if (times > repeatsMax) words.fail(`at most ${repeatsMax} times`)
   words.end()
   return times
 }

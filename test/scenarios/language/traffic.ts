@@ -17,7 +17,7 @@ const tick: Command = (words) => {
     return (world) => {
       const replicas = nodes.map((id) => world.replica(id))
       for (let ticks = 0; replicas.some(({ core }) => core.status().role !== role); ticks += 1) {
-        if (ticks > patienceTicks) throw new Error(`no ${role} in ${String(patienceTicks)} ticks`)
+        if (ticks > patienceTicks) throw new Error(`no ${role} in ${patienceTicks} ticks`)
         world.tick(replicas)
       }
     }
@@ -40,7 +40,7 @@ const run: Command = (words) => {
       world.deliver()
     }
     const last = fact?.(world)
-    if (last?.holds === false) throw new Error(`not within ${String(ticks)} ticks: ${last.found}`)
+    if (last?.holds === false) throw new Error(`not within ${ticks} ticks: ${last.found}`)
   }
 }
 

@@ -10,7 +10,7 @@ export class ParseError extends Error {
   override readonly name = 'ParseError'
 
   constructor(place: Place, sentence: string) {
-    super(`${place.file}:${String(place.line)}: ${sentence}`)
+    super(`${place.file}:${place.line}: ${sentence}`)
   }
 }
 

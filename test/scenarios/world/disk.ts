@@ -54,7 +54,7 @@ export class Disk {
     if (effect.install !== null) {
       const { staged } = this
       if (staged?.meta.index !== effect.install.index) {
-        throw new Error(`snapshot ${String(effect.install.index)} was never fetched`)
+        throw new Error(`snapshot ${effect.install.index} was never fetched`)
       }
       this.save(staged)
       this.staged = null
@@ -66,7 +66,7 @@ export class Disk {
     this.hardState = effect.hardState ?? this.hardState
     if (this.log.lastTerm > this.hardState.term) {
       throw new Error(
-        `an entry of term ${String(this.log.lastTerm)} is on the disk, but its term is ${String(this.hardState.term)}`,
+        `an entry of term ${this.log.lastTerm} is on the disk, but its term is ${this.hardState.term}`,
       )
     }
     return effect

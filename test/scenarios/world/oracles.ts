@@ -74,7 +74,7 @@ export class Oracles {
 
   /** Log matching: one index and term is one entry with one predecessor, on whatever node. */
   appended(node: NodeId, entry: Entry, termBefore: number): void {
-    const place = `${String(entry.index)}/${String(entry.term)}`
+    const place = `${entry.index}/${entry.term}`
     const value = valueOf(entry)
     const known = this.known.get(place)
     if (known === undefined) this.known.set(place, { value, before: termBefore })
@@ -120,7 +120,7 @@ export class Oracles {
   }
 
   private voted(voter: NodeId, inTerm: number, candidate: NodeId): void {
-    const key = `${voter}@${String(inTerm)}`
+    const key = `${voter}@${inTerm}`
     const known = this.votes.get(key)
     if (known !== undefined && known !== candidate) {
       throw new OracleViolation('a node votes once in a term', { voter, inTerm, candidate, known })

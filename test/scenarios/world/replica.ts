@@ -144,7 +144,7 @@ export class Replica {
     const effects = Array.from({ length: count }, () => this.disk.writeNext())
     for (const position of reported) {
       const effect = effects[position - 1] ?? null
-      if (effect === null) throw new Error(`no write ${String(position)} was under way`)
+      if (effect === null) throw new Error(`no write ${position} was under way`)
       this.stepCore({ kind: 'persisted', token: effect.token })
       if (this.life === null) return
       this.around.post(effect.thenSend)
@@ -184,10 +184,10 @@ export class Replica {
   saveSnapshot(index: LogIndex): void {
     const { machine } = this
     if (machine.applied !== index) {
-      throw new Error(`node ${this.id} has applied ${String(machine.applied)}`)
+      throw new Error(`node ${this.id} has applied ${machine.applied}`)
     }
     const snapshotTerm = this.log.termAt(index)
-    if (snapshotTerm === null) throw new Error(`entry ${String(index)} is in no log any more`)
+    if (snapshotTerm === null) throw new Error(`entry ${index} is in no log any more`)
     const { configuration, configurationIndex } = machine
     const meta = { index, term: snapshotTerm, configuration, configurationIndex }
     this.disk.save({ meta, commands: [...machine.commands] })
@@ -290,7 +290,7 @@ export class Replica {
       const stored = [this.disk.staged, this.disk.snapshot].find(
         (snapshot) => snapshot?.meta.index === restore.index,
       )
-      if (!stored) throw new Error(`snapshot ${String(restore.index)} is not on this node`)
+      if (!stored) throw new Error(`snapshot ${restore.index} is not on this node`)
       this.machine = machineFrom(stored.meta, stored.commands)
       this.stepCore({ kind: 'applied', index: restore.index })
     }

@@ -29,7 +29,7 @@ export function applyTo(machine: StateMachine, entry: Entry): void {
   if (entry.kind === 'command') machine.commands.push(new TextDecoder().decode(entry.payload))
   if (entry.kind === 'configuration') {
     const configuration = decodeConfiguration(entry.payload)
-    if (configuration === null) throw new Error(`entry ${String(entry.index)} cannot be decoded`)
+    if (configuration === null) throw new Error(`entry ${entry.index} cannot be decoded`)
     machine.configuration = configuration
     machine.configurationIndex = entry.index
   }

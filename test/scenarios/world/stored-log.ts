@@ -49,9 +49,7 @@ export class StoredLog {
     }
     for (const entry of effect.entries) {
       if (entry.index !== this.lastIndex + 1) {
-        throw new Error(
-          `entry ${String(entry.index)} does not follow ${String(this.lastIndex)}: the log has a gap`,
-        )
+        throw new Error(`entry ${entry.index} does not follow ${this.lastIndex}: the log has a gap`)
       }
       this.entries.push(entry)
     }

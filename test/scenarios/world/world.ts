@@ -31,7 +31,7 @@ export function bytes(text: string): Uint8Array {
 }
 
 export function entryOf({ index, term: entryTerm }: Position): Entry {
-  const payload = bytes(`${String(index)}/${String(entryTerm)}`)
+  const payload = bytes(`${index}/${entryTerm}`)
   return { index, term: entryTerm, kind: 'command', payload }
 }
 

@@ -85,7 +85,7 @@ async function scene(documents: readonly Readers[]) {
     (path) => world.carry({ by: 'alice', set: { [path]: valueOf(path) } }, quorum).changeId,
   )
   for (const [i, document] of documents.entries()) {
-    const set = { [`/sys/readers/r${String(i)}`]: json(document) }
+    const set = { [`/sys/readers/r${i}`]: json(document) }
     world.carry({ by: 'alice', set, kind: 'policy' }, quorum)
   }
   const cluster = new FakeCluster({ world, size: 1 })
@@ -227,7 +227,7 @@ await t.test('a refusal is the same whether anything stands there or not', async
   t.teardown(() => server.close())
   const ask = async (path: string, headers = {}) => {
     const { statusCode, body } = await server.inject({ url: `/config${path}`, headers })
-    return `${String(statusCode)} ${body.replaceAll(path, 'PATH')}`
+    return `${statusCode} ${body.replaceAll(path, 'PATH')}`
   }
   t.match(await ask('/prod/secret/b'), /^401 .*TOKEN_NEEDED/)
   t.equal(await ask('/prod/secret/nothing'), await ask('/prod/secret/b'))

@@ -145,7 +145,7 @@ await t.test('what is no path of the log is not found, and nothing else happens'
   const server = await scene(t)
   for (const path of hostile) {
     const { statusCode } = await server.inject(`/tlog/${path}`)
-    t.ok(statusCode === 404 || statusCode === 400, `${path}: ${String(statusCode)}`)
+    t.ok(statusCode === 404 || statusCode === 400, `${path}: ${statusCode}`)
   }
   const address = await server.listen({ host: '127.0.0.1', port: 0 })
   for (const path of ['/tlog/../../../etc/passwd', '/tlog/tile/0/000/../../../head']) {

@@ -85,10 +85,10 @@ await t.test('each person is asked for what only they can move on', async (t) =>
 await t.test(
   'the most urgent is found among many, also by the last of a large group',
   async (t) => {
-    const humans = Array.from({ length: 30 }, (_, n) => `person-${String(n + 10)}`)
+    const humans = Array.from({ length: 30 }, (_, n) => `person-${n + 10}`)
     const world = new World({ humans: ['alice', ...humans] })
     for (let n = 0; n < 350; n++) {
-      const soon = n === 7 || n === 333 ? { open: `${String(1000 - n)}s` } : {}
+      const soon = n === 7 || n === 333 ? { open: `${1000 - n}s` } : {}
       world.propose({ by: humans[n % 10] ?? '', title: String(n), ...soon })
     }
     world.tick()
@@ -173,7 +173,7 @@ await t.test('a search goes on by its cursor, and a short id finds its change', 
   t.strictSame(titlesOf(first), ['Pool two'])
   const second = await get<SearchAnswer>(`/search?q=pool&limit=1&cursor=${first.next ?? ''}`)
   t.strictSame([titlesOf(second), second.next], [['Pool one'], null])
-  t.strictSame(titlesOf(await get(`/search?from=${String(monday + 1)}&dated=two`)), ['Pool two'])
+  t.strictSame(titlesOf(await get(`/search?from=${monday + 1}&dated=two`)), ['Pool two'])
   t.strictSame(titlesOf(await get<ChangesView>('/changes?id=b634')), ['Short'])
   for (const url of [
     ...[`/search?q=${'q'.repeat(searchLengthMax + 1)}`, '/search?cursor=x', '/search?order=best'],

@@ -63,7 +63,7 @@ async function serve(t: Test, options: LiveOptions): Promise<Served> {
     server.close()
     server.closeAllConnections()
   })
-  return { live, url: `http://127.0.0.1:${String((server.address() as AddressInfo).port)}` }
+  return { live, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` }
 }
 
 /** The same for those who know nothing and for those who follow. */

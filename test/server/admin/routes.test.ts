@@ -169,7 +169,7 @@ await t.test('changes: what, who, where it stands, who could move it', async (t)
       title: 'Done',
       activatedIndex: 77,
       approvedBy: ['bob', 'carol'],
-      paths: Array.from({ length: 25 }, (_, index) => `/p/${String(index)}`),
+      paths: Array.from({ length: 25 }, (_, index) => `/p/${index}`),
     },
   ]
   const answer = await json(server, '/changes')

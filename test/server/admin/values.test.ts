@@ -28,7 +28,7 @@ const placesIn = ({ folders, values }: ValuesAnswer): string[] => [
 ]
 
 const numbered = (prefix: string, count: number): Record<string, Json> =>
-  Object.fromEntries(Array.from({ length: count }, (_, n) => [`${prefix}${String(n)}`, n]))
+  Object.fromEntries(Array.from({ length: count }, (_, n) => [`${prefix}${n}`, n]))
 
 await t.test('a few values are listed whole, many by their folders', async (t) => {
   const { get, write } = scene(t, new World())
@@ -65,7 +65,7 @@ await t.test('pages of any length show each value once, in a folder or in a sear
   await fc.assert(
     fc.asyncProperty(fc.integer({ min: 1, max: 50 }), async (limit) => {
       const expected = paths.toSorted().join()
-      const query = `prefix=/prod/&limit=${String(limit)}`
+      const query = `prefix=/prod/&limit=${limit}`
       return (
         (await all(query)).join() === expected && (await all(`${query}&q=prod`)).join() === expected
       )
@@ -127,7 +127,7 @@ await t.test(
     t.match(await get('/values/current?path=/prod/a'), { entry: { content: { value: 3 } } })
     t.match(await get('/values/current?path=/prod/b'), { entry: null })
 
-    for (let n = 0; n < 70; n++) write({ '/prod/large': `${String(n)}${'x'.repeat(32_000)}` })
+    for (let n = 0; n < 70; n++) write({ '/prod/large': `${n}${'x'.repeat(32_000)}` })
     const cut = await get<HistoryAnswer>('/values/history?path=/prod/large&limit=100')
     t.equal(cut.writes.length, 66)
     t.equal(cut.next, cut.writes.at(-1)?.modRevision)

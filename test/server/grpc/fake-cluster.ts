@@ -49,7 +49,7 @@ export class FakeCluster {
     this.world = options.world ?? new World(options)
     // Clients sign by the wall clock.
     if (options.world === undefined) this.world.tickTo(Date.now())
-    const ids = Array.from({ length: options.size ?? 3 }, (_, i) => `node-${String(i + 1)}`)
+    const ids = Array.from({ length: options.size ?? 3 }, (_, i) => `node-${i + 1}`)
     this.nodes = ids.map((id) => new FakeNode(this, id))
   }
 

@@ -71,7 +71,7 @@ await t.test('what all watches hold together is bounded, and nothing is lost', a
   const changes = 10
   const valueBytes = 30_000
   for (let i = 0; i < changes; i += 1) {
-    const value = `${String(i)}${'x'.repeat(valueBytes)}`
+    const value = `${i}${'x'.repeat(valueBytes)}`
     const { changeId } = world.propose({ by: 'alice', set: { '/prod/big': value } })
     world.approve('bob', changeId)
     world.approve('carol', changeId)
@@ -81,8 +81,8 @@ await t.test('what all watches hold together is bounded, and nothing is lost', a
   }
   // Each watch may always hold one batch, or it could never go on.
   const batchBytes = valueBytes + 2_000
-  t.ok(mostQueued >= bytesMax, `${String(mostQueued)} were held`)
-  t.ok(mostQueued <= bytesMax + got.length * batchBytes, `${String(mostQueued)} were held`)
+  t.ok(mostQueued >= bytesMax, `${mostQueued} were held`)
+  t.ok(mostQueued <= bytesMax + got.length * batchBytes, `${mostQueued} were held`)
   deaf.settings({ initialWindowSize: 1024 * 1024 })
   while (got.some((bytes) => bytes < changes * valueBytes)) await new Promise(setImmediate)
   t.equal(on.apis[0].counters().watchQueueBytes, 0)

@@ -223,7 +223,7 @@ await t.test('noise is slowed down, with the time to wait; others are served', a
   // Signed by alice herself and refused each time: no path is open there.
   const codes: string[] = []
   for (let i = 0; i < 3; i += 1) {
-    const closed = await on.propose('alice', [put(`/closed/${String(i)}`, 1)])
+    const closed = await on.propose('alice', [put(`/closed/${i}`, 1)])
     const fresh = rawClient(t, on.addresses[0])
     const bytes = changesMethods.propose.request.encode(closed)
     const answer = await send(fresh, changesMethods.propose.path, bytes)
@@ -295,7 +295,7 @@ await t.test('a watcher that never reads is cut; memory stays bounded, others go
   for (let i = 0; i < 40; i += 1) {
     const { changeId } = world.propose({
       by: 'alice',
-      set: { '/prod/big': `${String(i)}${'x'.repeat(30_000)}` },
+      set: { '/prod/big': `${i}${'x'.repeat(30_000)}` },
     })
     world.approve('bob', changeId)
     world.approve('carol', changeId)
@@ -425,7 +425,7 @@ await t.test('a large answer that was sent makes room for the next', async (t) =
   const on = await stage(t, { size: 1 })
   const { world } = on.cluster
   for (let i = 0; i < 9; i += 1) {
-    const set = { [`/prod/k${String(i)}`]: 'v'.repeat(32_000) }
+    const set = { [`/prod/k${i}`]: 'v'.repeat(32_000) }
     world.carry({ by: 'alice', set }, ['bob', 'carol'])
   }
   const lists = Array.from({ length: largeAnswersMax + 4 }, () =>

@@ -41,14 +41,12 @@ await t.test('an error stays below 8 KiB of headers, in any script', (t) => {
         undefined,
         { text: long },
         { list: Array.from({ length: 100 }, () => long.slice(0, 100)) },
-        Object.fromEntries(
-          Array.from({ length: 20 }, (_, i) => [`f${String(i)}`, long.slice(0, 128)]),
-        ),
+        Object.fromEntries(Array.from({ length: 20 }, (_, i) => [`f${i}`, long.slice(0, 128)])),
       ]
       for (const details of facts) {
         const sent = statusOf(refusal('STALE_BASE', long, details))
-        const name = `${script} ${String(times)} ${Object.keys(details ?? {}).join()}`
-        t.ok(headerBytes(sent) < 8 * 1024 - 512, `${name}: ${String(headerBytes(sent))}`)
+        const name = `${script} ${times} ${Object.keys(details ?? {}).join()}`
+        t.ok(headerBytes(sent) < 8 * 1024 - 512, `${name}: ${headerBytes(sent)}`)
         t.match(sent, { code: status.FAILED_PRECONDITION, details: /^STALE_BASE: / })
         const [trailer] = sent.metadata.get(refusalTrailer)
         t.match(decodeRefusal(trailer as Buffer), { code: 'STALE_BASE' })

@@ -64,7 +64,7 @@ await t.test('values and lists, with tags that hold as long as they do', async (
   const value = await on.get('/config/prod/x/a')
   t.same([value.status, await value.json()], [200, { b: [1] }])
   t.match(value.headers.get('content-type'), 'application/json')
-  t.equal(value.headers.get('etag'), `"${String(revision)}"`)
+  t.equal(value.headers.get('etag'), `"${revision}"`)
   t.equal(value.headers.get('countersign-revision'), String(on.cluster.appliedIndex))
 
   const list = await on.get('/config/prod/x/')
@@ -86,10 +86,7 @@ await t.test('values and lists, with tags that hold as long as they do', async (
   t.equal((await on.get('/config/prod/x/', tagged)).status, 304, 'others do not matter')
   on.write({ '/prod/x/a': 2 })
   t.equal((await on.get('/config/prod/x/', tagged)).status, 200)
-  t.equal(
-    (await on.get('/config/prod/x/a', { 'if-none-match': `"${String(revision)}"` })).status,
-    200,
-  )
+  t.equal((await on.get('/config/prod/x/a', { 'if-none-match': `"${revision}"` })).status, 200)
 })
 
 await t.test('HEAD is GET without a body, and never a stream', async (t) => {
@@ -112,7 +109,7 @@ await t.test('HEAD is GET without a body, and never a stream', async (t) => {
 
 await t.test('If-None-Match takes lists, weak tags and "*"', async (t) => {
   const on = await scene(t)
-  const tag = `"${String(on.write({ '/prod/x/a': 1 }))}"`
+  const tag = `"${on.write({ '/prod/x/a': 1 })}"`
   const cases: readonly (readonly [string, string, number])[] = [
     ['/config/prod/x/a', tag, 304],
     ['/config/prod/x/a', `W/${tag}`, 304],
@@ -180,7 +177,7 @@ await t.test('only whom the operator lets in', async (t) => {
 await t.test('a request may wait for a change, also for what is not there yet', async (t) => {
   const on = await scene(t)
   const revision = on.write({ '/prod/x/a': 1 })
-  const known = { 'if-none-match': `"${String(revision)}"` }
+  const known = { 'if-none-match': `"${revision}"` }
   const waiting = on.get('/config/prod/x/a?wait=60s', known)
   const absent = on.get('/config/prod/x/b?wait=60s', { 'if-none-match': '"0"' })
   while (on.routes.readers() < 2) await new Promise((next) => setImmediate(next))
@@ -200,7 +197,7 @@ async function changes(answer: Response, count: number): Promise<readonly [strin
   const reader = (answer.body as ReadableStream<Uint8Array>).getReader()
   while (found.length < count) {
     const { value, done } = await reader.read()
-    if (done) throw new Error(`the stream ended after ${String(found.length)} changes`)
+    if (done) throw new Error(`the stream ended after ${found.length} changes`)
     text += new TextDecoder().decode(value)
     const events = text.split('\n\n')
     text = events.pop() ?? ''
@@ -218,7 +215,7 @@ await t.test('readers that stay are let go when the node must not serve any more
   const on = await scene(t, 'loopback', {}, () => {
     if (isIsolated) throw new CountersignError('NODE_ISOLATED', 'ask another one')
   })
-  const tag = `"${String(on.write({ '/prod/x/a': 1 }))}"`
+  const tag = `"${on.write({ '/prod/x/a': 1 })}"`
   const waiting = on.get('/config/prod/x/a?wait=60s', { 'if-none-match': tag })
   const stream = await on.get('/config/prod/x/', { accept: 'text/event-stream' })
   while (on.routes.readers() < 2) await new Promise((next) => setImmediate(next))
@@ -285,8 +282,8 @@ await t.test('a stream goes on where it broke off, also within a revision', asyn
   on.cluster.tick(120_000)
   const two = await changes(await live, 2)
   const [[id, data]] = two as [[string, { readonly revision: number }]]
-  t.equal(id, `${String(data.revision)}.1`)
-  t.match(two[1], [`${String(data.revision)}.2`, { revision: data.revision }])
+  t.equal(id, `${data.revision}.1`)
+  t.match(two[1], [`${data.revision}.2`, { revision: data.revision }])
 
   const after = (lastId: string) =>
     on.get('/config/prod/x/', { ...events, 'last-event-id': lastId })

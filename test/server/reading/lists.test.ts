@@ -116,7 +116,7 @@ await t.test('a writer that never rests does not starve a reader', (t) => {
 
 await t.test('a step reads one value, and none behind the end of the page', (t) => {
   const world = new World()
-  const set = Object.fromEntries(Array.from({ length: 200 }, (_, n) => [`/prod/${String(n)}`, n]))
+  const set = Object.fromEntries(Array.from({ length: 200 }, (_, n) => [`/prod/${n}`, n]))
   world.carry({ by: 'alice', set }, approvers)
   const { reads } = world.machine
   let read = 0
@@ -137,7 +137,7 @@ await t.test('a filter that matches nothing takes steps, and old changes are fou
   const world = new World()
   const ids = Array.from({ length: 300 }, (_, n) => {
     const changeId = `abcd${String(n).padStart(28, '0')}`
-    world.propose({ by: 'alice', changeId, set: { [`/prod/${String(n)}`]: n } })
+    world.propose({ by: 'alice', changeId, set: { [`/prod/${n}`]: n } })
     world.withdraw('alice', changeId)
     return changeId
   })

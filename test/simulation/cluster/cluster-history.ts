@@ -138,7 +138,7 @@ export class ClusterHistory {
       .filter(({ value }) => activated.has(value))
       .map(({ client, path, value, startMs, endMs }): Operation => {
         const put = {
-          client: `${client} ${String(value)}`,
+          client: `${client} ${value}`,
           start: startMs,
           op: 'put' as const,
           key: path,

@@ -26,7 +26,7 @@ await t.test('fixed seeds: safe under faults, and live after them', async (t) =>
   for (const seed of [3, 5, 8, 11, 13, 14]) {
     const report = await simulateCluster(seed, short)
     fixed.set(seed, report)
-    t.ok(report.committed > 0, `seed ${String(seed)}: ${report.digest}`)
+    t.ok(report.committed > 0, `seed ${seed}: ${report.digest}`)
   }
   const total = (what: (report: ClusterReport) => number): number =>
     [...fixed.values()].reduce((sum, report) => sum + what(report), 0)
@@ -38,19 +38,19 @@ await t.test('fixed seeds: safe under faults, and live after them', async (t) =>
 
 await t.test('the nodes change under load and faults', onlyThorough, async (t) => {
   const report = await simulateCluster(26, { nodes: 3, faultyMs: 10_000, membershipEveryMs: 400 })
-  t.ok(report.memberships > 0, `${String(report.memberships)} governed changes of the nodes`)
+  t.ok(report.memberships > 0, `${report.memberships} governed changes of the nodes`)
 })
 
 await t.test('members are replaced while machines die for good, and logs are short', async (t) => {
   let [memberships, lost] = [0, 0]
   for (const seed of [2, 7, 12, 32]) {
-    t.ok(clusterOptionsFromSeed(seed).attrition, `seed ${String(seed)} is drawn for it`)
+    t.ok(clusterOptionsFromSeed(seed).attrition, `seed ${seed} is drawn for it`)
     const report = await simulateCluster(seed, { faultyMs: 10_000 })
     memberships += report.memberships
     lost += report.faults['lost machine'] ?? 0
   }
-  t.ok(memberships > 2, `${String(memberships)} governed changes of the nodes`)
-  t.ok(lost > 2, `${String(lost)} machines lost`)
+  t.ok(memberships > 2, `${memberships} governed changes of the nodes`)
+  t.ok(lost > 2, `${lost} machines lost`)
 })
 
 await t.test('messages come too late by log time, and count for nothing', async (t) => {
@@ -60,11 +60,11 @@ await t.test('messages come too late by log time, and count for nothing', async 
   // Whether it happens to one seed changes with every message that a node sends more.
   for (const seed of [1, 2, 3, 4, 5, 6, 7, 8]) {
     const report = await simulateCluster(seed, options)
-    t.ok(report.activated > 0, `seed ${String(seed)}: ${report.digest}`)
+    t.ok(report.activated > 0, `seed ${seed}: ${report.digest}`)
     expired += report.expired
     if (expired > 0 && !isThorough) break
   }
-  t.ok(expired > 0, `${String(expired)} messages expired`)
+  t.ok(expired > 0, `${expired} messages expired`)
 })
 
 await t.test('clocks that are days off for a moment leave nothing behind', async (t) => {
@@ -72,7 +72,7 @@ await t.test('clocks that are days off for a moment leave nothing behind', async
   // By a year, too: then nobody could sign anything any more. That people can is asked at the end.
   for (const seed of isThorough ? [1, 2, 3] : [1]) {
     const report = await simulateCluster(seed, { ...short, ...shifting })
-    t.ok((report.faults['clock shift'] ?? 0) > 2, `seed ${String(seed)}: ${report.digest}`)
+    t.ok((report.faults['clock shift'] ?? 0) > 2, `seed ${seed}: ${report.digest}`)
   }
 })
 
@@ -171,7 +171,7 @@ for (const [mutant, change, sentence] of mutants) {
         await simulateCluster(seed, { ...calm, ...change, mutant })
       } catch (thrown) {
         t.equal(failureKind(thrown), sentence)
-        t.match((thrown as Error).message, `seed ${String(seed)}: `, 'the seed stands in front')
+        t.match((thrown as Error).message, `seed ${seed}: `, 'the seed stands in front')
         t.match((thrown as Error).message, '"partitionEveryMs"', 'and every option')
         return
       }

@@ -82,7 +82,7 @@ export class Links {
       fetch: (from, wanted) => this.fetch(process, self, from, wanted),
       send: (to, messages) => {
         for (const message of messages) this.observer.sent(message)
-        this.post(self, to, `${String(messages.length)} ${messages[0]?.kind ?? ''}`, (at) => {
+        this.post(self, to, `${messages.length} ${messages[0]?.kind ?? ''}`, (at) => {
           at.events.frame(self, { kind: 'messages', messages })
         })
       },

@@ -160,6 +160,6 @@ export class Operator {
 
   private newNode(): GenesisNode {
     this.lastNumber += 1
-    return foundingNode(`n${String(this.lastNumber)}`)
+    return foundingNode(`n${this.lastNumber}`)
   }
 }

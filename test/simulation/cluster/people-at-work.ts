@@ -270,7 +270,7 @@ export class PersonAtWork {
   }
 
   private path(): string {
-    return `/prod/k${String(this.random.int(1, this.place.options.keys))}`
+    return `/prod/k${this.random.int(1, this.place.options.keys)}`
   }
 
   /** Unique over the run: who reads it knows which write it saw. */

@@ -104,7 +104,7 @@ export function found(count: number, featureLevel: number, sponsor: string | nul
   const name = JSON.stringify([count, featureLevel, sponsor])
   const known = founded.get(name)
   if (known !== undefined) return known
-  const nodes = Array.from({ length: count }, (_, at) => foundingNode(`n${String(at + 1)}`))
+  const nodes = Array.from({ length: count }, (_, at) => foundingNode(`n${at + 1}`))
   const people = [...examplePeople, ...(sponsor === null ? [] : dishonestPeople)]
   const keys = people.map(({ id, uses }) => ({
     keyId: realSigner(id).keyId,
@@ -139,5 +139,5 @@ export function foundingNode(id: string): GenesisNode {
 
 /** A replaced disk is another incarnation of the same id. */
 export function incarnationOf(id: string, disk: number): string {
-  return sha256Hex(Buffer.from(`${id} disk ${String(disk)}`)).slice(0, 32)
+  return sha256Hex(Buffer.from(`${id} disk ${disk}`)).slice(0, 32)
 }

@@ -78,7 +78,7 @@ export async function simulateCluster(
     return await simulation.run()
   } catch (thrown) {
     const message = thrown instanceof Error ? thrown.message : String(thrown)
-    throw new Error(`seed ${String(seed)}: ${message}\n  options: ${JSON.stringify(options)}`, {
+    throw new Error(`seed ${seed}: ${message}\n  options: ${JSON.stringify(options)}`, {
       cause: thrown,
     })
   } finally {
@@ -231,7 +231,7 @@ class ClusterSimulation {
       { length: options.watchers },
       (_, at) =>
         new Watcher(
-          `w${String(at + 1)}`,
+          `w${at + 1}`,
           { schedule, servers, ledger, mutant: options.mutant, violated: world.violated },
           random.fork(),
         ),

@@ -134,7 +134,7 @@ export function examined(
   ]
   const cutAt = judged.remains.anchor?.index ?? 0
   if (cutAt > (snapshots.latest()?.index ?? 0)) {
-    const key = `a snapshot at ${String(cutAt)} or above`
+    const key = `a snapshot at ${cutAt} or above`
     damages.push({ file: 'snapshots', key, problem: 'is missing', range: null })
   }
   if (damages.length === 0) return null

@@ -9,7 +9,7 @@ for (const ailment of ailments) {
         ...{ seed, ailment, acts: true },
         lastsMs: 60_000,
       })
-      t.ok(leftAfterMs !== null && leftAfterMs < 30_000, `seed ${String(seed)}`)
+      t.ok(leftAfterMs !== null && leftAfterMs < 30_000, `seed ${seed}`)
       t.equal(moves, 1)
       t.equal(wronglyIsolated, 0)
       t.equal(lost, 0)

@@ -90,7 +90,7 @@ function ailing(ailment: Ailment, { seeds, seed }: Arguments) {
 function sayIsolated(row: ReturnType<typeof ailing>): string {
   const { isolated, runs, isolatedAfterMs: after, wronglyIsolated } = row
   const when = isolated === 0 ? 'none' : [after.median, after.max].map(seconds).join(', ')
-  return `${when}${isolated === runs ? '' : ` (${String(isolated)} of ${String(runs)})`}; ${String(wronglyIsolated)}`
+  return `${when}${isolated === runs ? '' : ` (${isolated} of ${runs})`}; ${wronglyIsolated}`
 }
 
 function well({ minutes, seed }: Arguments) {
@@ -128,11 +128,11 @@ function main(): number {
     lost += row.lost
     const cells = [
       `${ailment.name}: ${ailment.what}`,
-      `${[after.median, after.p90, after.max].map(seconds).join(', ')}${row.stayed === 0 ? '' : `; ${String(row.stayed)} stayed`}`,
-      `${String(row.movedAgain)} of ${String(row.runs)}`,
+      `${[after.median, after.p90, after.max].map(seconds).join(', ')}${row.stayed === 0 ? '' : `; ${row.stayed} stayed`}`,
+      `${row.movedAgain} of ${row.runs}`,
       sayIsolated(row),
       `${milliseconds(writeMs.watched)}; ${milliseconds(writeMs.unwatched)}`,
-      `${String(row.acknowledged)}, ${String(row.lost)}`,
+      `${row.acknowledged}, ${row.lost}`,
     ]
     console.log(args.json ? JSON.stringify(row) : `| ${cells.join(' | ')} |`)
   }
@@ -142,7 +142,7 @@ function main(): number {
     console.log(
       args.json
         ? JSON.stringify(row)
-        : `\n${String(row.wellMinutes)} minutes of clusters that are well: ${String(row.handovers)} handovers, ${String(row.elections)} elections, ${String(row.isolated)} nodes isolated; ${String(row.acknowledged)} writes acknowledged, ${String(row.lost)} lost`,
+        : `\n${row.wellMinutes} minutes of clusters that are well: ${row.handovers} handovers, ${row.elections} elections, ${row.isolated} nodes isolated; ${row.acknowledged} writes acknowledged, ${row.lost} lost`,
     )
   }
   return lost === 0 ? 0 : 1

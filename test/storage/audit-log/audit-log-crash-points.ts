@@ -121,7 +121,7 @@ export async function auditLogCrashPoints(
       await files.cut(cut(point))
       const wrong = await wrongAfter(files, parts, node, name === 'all unsynced there')
       if (wrong.length > 0) {
-        failures.push(`${life}, ${name}, point ${String(point)}: ${wrong.join(', ')}`)
+        failures.push(`${life}, ${name}, point ${point}: ${wrong.join(', ')}`)
       }
       if (isOver) break
       points += 1
@@ -141,7 +141,7 @@ async function wrongAfter(
   const { applied } = node
   await recover(log, node)
   if (wasOnlyKilled && node.applied < applied) {
-    return [`leaves of ${String(applied)} are lost to a kill`]
+    return [`leaves of ${applied} are lost to a kill`]
   }
   const { gap } = log
   if (gap !== null) await log.fill(gap.from, leavesOf(gap.from, gap.to.size))

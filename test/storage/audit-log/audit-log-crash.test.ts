@@ -10,7 +10,7 @@ const chosen = { every: 20, seed: Number(process.env['PROPERTY_SEED'] ?? '1') }
 for (const life of Object.keys(auditLogLives)) {
   await t.test(life, async (t) => {
     const { points, failures } = await auditLogCrashPoints(life, chosen)
-    t.comment(`${String(points)} crash points`)
+    t.comment(`${points} crash points`)
     t.same(failures, [])
     t.ok(points > 10)
   })

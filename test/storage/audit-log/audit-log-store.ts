@@ -30,7 +30,7 @@ const leaves: AuditLeaf[] = []
 /** The leaf of this index; every third brings a part. */
 export function leafAt(index: number): AuditLeaf {
   return (leaves[index] ??= {
-    bytes: Buffer.from(`leaf ${String(index)} ${'.'.repeat(index % 40)}`),
+    bytes: Buffer.from(`leaf ${index} ${'.'.repeat(index % 40)}`),
     parts: index % 3 === 0 ? [partOf(index)] : [],
   })
 }
@@ -38,7 +38,7 @@ export function leafAt(index: number): AuditLeaf {
 const hashes: Uint8Array[] = []
 const hashAt = (index: number): Uint8Array => (hashes[index] ??= leafHash(leafAt(index).bytes))
 
-export const partOf = (index: number): Uint8Array => Buffer.from(`part of ${String(index)}`)
+export const partOf = (index: number): Uint8Array => Buffer.from(`part of ${index}`)
 
 export function leavesOf(from: number, to: number): readonly AuditLeaf[] {
   return Array.from({ length: to - from }, (_, at) => leafAt(from + at))
@@ -71,32 +71,32 @@ export async function isWhole(t: Test, store: AuditLogStore, size: number): Prom
 export async function wrongIn(store: AuditLogStore, size: number): Promise<readonly string[]> {
   const root = rootOf(treeOf(size))
   const wrong: string[] = []
-  if (store.size !== size) wrong.push(`size of ${String(store.size)}`)
-  if (store.gap !== null) wrong.push(`gap from ${String(store.gap.from)}`)
+  if (store.size !== size) wrong.push(`size of ${store.size}`)
+  if (store.gap !== null) wrong.push(`gap from ${store.gap.from}`)
   const mayLack = (end: number): boolean => end <= store.entriesFrom
   for (const at of new Set([0, 1, size >> 1, size - 2, size - 1, size])) {
     if (at < 0 || at > size) continue
-    if (!same(await store.rootAt(at), rootOf(treeOf(at)))) wrong.push(`root at ${String(at)}`)
+    if (!same(await store.rootAt(at), rootOf(treeOf(at)))) wrong.push(`root at ${at}`)
     const frontier = await store.frontierAt(at)
     if (frontier === null || !same(Buffer.concat(frontier), Buffer.concat(treeOf(at).hashes))) {
-      wrong.push(`frontier at ${String(at)}`)
+      wrong.push(`frontier at ${at}`)
     }
     if (at < size) {
       const entry = await store.entry(at)
       if (!same(entry, leafAt(at).bytes) && !(entry === null && mayLack(at + 1))) {
-        wrong.push(`entry ${String(at)}`)
+        wrong.push(`entry ${at}`)
       }
       const path = await store.inclusion(at, size)
       const proof = { index: BigInt(at), size: BigInt(size), path: path ?? [] }
       if (!verifyInclusion({ ...proof, leafHash: hashAt(at), root })) {
-        wrong.push(`inclusion of ${String(at)}`)
+        wrong.push(`inclusion of ${at}`)
       }
     }
     if (at > 0) {
       const path = await store.consistency(at, size)
       const proof = { first: BigInt(at), second: BigInt(size), path: path ?? [] }
       const roots = { firstRoot: rootOf(treeOf(at)), secondRoot: root }
-      if (!verifyConsistency({ ...proof, ...roots })) wrong.push(`consistency of ${String(at)}`)
+      if (!verifyConsistency({ ...proof, ...roots })) wrong.push(`consistency of ${at}`)
     }
   }
   for (let index = 0; index * 256 < size; index += 1) {
@@ -107,15 +107,15 @@ export async function wrongIn(store: AuditLogStore, size: number): Promise<reado
     const isRight =
       entries?.kind === 'ok' && entries.value.every((each, at) => same(each, right[at]!.bytes))
     const isGone = bundle === null && mayLack(index * 256 + 256)
-    if (!isRight && !isGone) wrong.push(`bundle ${String(index)}`)
+    if (!isRight && !isGone) wrong.push(`bundle ${index}`)
     const hashes = await store.resource(pathOf({ kind: 'hashes', tile }))
     const expected = Buffer.concat(right.map((_, at) => hashAt(index * 256 + at)))
-    if (!same(hashes, expected)) wrong.push(`tile ${String(index)}`)
+    if (!same(hashes, expected)) wrong.push(`tile ${index}`)
   }
   for (let index = 0; index < size; index += 1) {
     for (const part of mayLack(index + 1) ? [] : leafAt(index).parts) {
       const held = await store.resource(`parts/${detachedDigest(part)}`)
-      if (!same(held, part)) wrong.push(`part of ${String(index)}`)
+      if (!same(held, part)) wrong.push(`part of ${index}`)
     }
   }
   return wrong

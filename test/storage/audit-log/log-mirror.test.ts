@@ -40,9 +40,7 @@ async function growTo(mirror: LogMirror, size: number): Promise<void> {
   const from = Number(mirror.held?.checkpoint.size ?? 0n)
   await mirror.expect(signed(size))
   const store = await mirror.openStore()
-  await store.append(
-    Array.from({ length: size - from }, (_, i) => utf8(`entry ${String(from + i)}`)),
-  )
+  await store.append(Array.from({ length: size - from }, (_, i) => utf8(`entry ${from + i}`)))
   await mirror.commit(store, signed(size))
 }
 

@@ -26,7 +26,7 @@ import { NaiveTree } from '../../audit/naive-tree.js'
 const sizeMax = 1400
 const tree = NaiveTree.ofSize(sizeMax)
 const entries = (from: number, to: number): Uint8Array[] =>
-  Array.from({ length: to - from }, (_, i) => utf8(`entry ${String(from + i)}`))
+  Array.from({ length: to - from }, (_, i) => utf8(`entry ${from + i}`))
 const headAt = (size: number) => ({ size: BigInt(size), root: tree.root(size) })
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 const nothing = (): Promise<void> => Promise.resolve()
@@ -116,7 +116,7 @@ await t.test(
         const path = await tiles.read(BigInt(size), (read) =>
           proveInclusion(700n, BigInt(size), read),
         )
-        t.same(path.map(hex), tree.path(700, size).map(hex), `at ${String(size)} without ${tile}`)
+        t.same(path.map(hex), tree.path(700, size).map(hex), `at ${size} without ${tile}`)
       }
     }
     const bundle = files.contents.get('log/tile/entries/001')!
@@ -149,7 +149,7 @@ await t.test('the folder is laid out as C2SP tlog-tiles has it', async (t) => {
 await t.test('what lies ahead of the record is ignored, and written over', async (t) => {
   const files = await grown([300])
   const ahead = await TileStore.open('log', headAt(300), files)
-  await ahead.append(Array.from({ length: 700 }, (_, i) => utf8(`never recorded ${String(i)}`)))
+  await ahead.append(Array.from({ length: 700 }, (_, i) => utf8(`never recorded ${i}`)))
   await t.rejects(
     ahead.commit(() => Promise.reject(new Error('the record is not written'))),
     /the record is not written/,

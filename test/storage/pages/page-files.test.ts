@@ -32,7 +32,7 @@ const coldKey = '~page/7'
 
 /** Of the write that leads to this index: the head, some other keys, and now and then a deletion. */
 function writesAt(index: number): readonly StateWrite[] {
-  const valueOf = (key: string) => Buffer.from(`${key} at ${String(index)}`.padEnd(100, '.'))
+  const valueOf = (key: string) => Buffer.from(`${key} at ${index}`.padEnd(100, '.'))
   const changed = keys.filter((_, at) => index === 1 || index % (at + 1) === 0)
   return [...changed, 'row', ...(index === 2 ? [coldKey] : [])].map((key) => ({
     key,
@@ -95,7 +95,7 @@ await t.test('pages are read as written last, and outdated ones leave the disk',
     await store.verify(noRest)
     await store.close()
     const { length } = await pageFilesIn(directory)
-    t.ok(length > 0 && length <= 9, `${String(length)} files`)
+    t.ok(length > 0 && length <= 9, `${length} files`)
   }
 })
 
@@ -136,7 +136,7 @@ await t.test(
       const store = await open(directory)
       const index = (await store.readApplied())?.index ?? 0
       found.add(index)
-      assert.deepEqual(shownBy(store.reader()), expectedAt(index), `at operation ${String(point)}`)
+      assert.deepEqual(shownBy(store.reader()), expectedAt(index), `at operation ${point}`)
       await writeRange(store, index + 1, index + 1)
       await store.verify(noRest)
       await store.close()

@@ -40,7 +40,7 @@ export function headAt(index: number): SnapshotHead {
 export const manyRecords: Records = [
   ['', bytes('the empty key')],
   ['/a', bytes('')],
-  ...Array.from({ length: 300 }, (_, at) => [`/b/${String(1000 + at)}`, filled(1500, at)] as const),
+  ...Array.from({ length: 300 }, (_, at) => [`/b/${1000 + at}`, filled(1500, at)] as const),
   ['/c', filled(700 * 1024, 7)],
   ['\ud83d\ude00', bytes('beyond one code unit')],
   ['\uffff', bytes('last')],

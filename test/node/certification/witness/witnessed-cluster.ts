@@ -26,7 +26,7 @@ import {
 import { exampleCosigner } from '../../../audit/example-log.js'
 import { monday, nodeAt, World } from '../../../state-machine/world.js'
 
-const founders = [1, 2, 3].map((n) => nodeAt(`node-${String(n)}`, 7100 + n))
+const founders = [1, 2, 3].map((n) => nodeAt(`node-${n}`, 7100 + n))
 
 /** Time that the test lets pass. */
 export class HandClock implements Clock {
@@ -114,7 +114,7 @@ export async function realWitness(t: Test, of: ClusterImage, seed = 1): Promise<
     state,
     wallMs: () => monday,
     onAnswer: ({ old, checkpoint }, { status }) =>
-      answers.push(`${String(old)} -> ${String(checkpoint.size)}: ${String(status)}`),
+      answers.push(`${old} -> ${checkpoint.size}: ${status}`),
   })
   const server = createWitnessServer({
     service,

@@ -55,7 +55,7 @@ export class Defenders {
       // What was not finished would count against the author's limit when it comes to the removal.
       if ((await author.changesOf(author.id, ['OPEN', 'APPROVED'])).length > 8) continue
       const { fields, parts = {} } = random.pick(kindsOfChange)
-      const draft = await author.proposal({ [`/lab/k${String(count)}`]: 'approved' }, fields)
+      const draft = await author.proposal({ [`/lab/k${count}`]: 'approved' }, fields)
       if ((await author.send({ ...draft, parts }))?.kind !== 'accepted') continue
       for (const reviewer of this.reviewers) {
         const change = await reviewer.view(draft.fields['changeId'] as string)

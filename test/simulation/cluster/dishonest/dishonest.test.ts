@@ -23,7 +23,7 @@ await t.test('they activate nothing, and the others remove them', async (t) => {
   const answers = new Set<string>()
   for (const seed of [4, 9]) {
     const report = await simulateCluster(seed, short)
-    t.equal(report.dishonestRemoved, 2, `seed ${String(seed)}: ${report.digest}`)
+    t.equal(report.dishonestRemoved, 2, `seed ${seed}: ${report.digest}`)
     for (const answer of Object.keys(report.dishonestAnswers)) answers.add(answer)
   }
   // Messages that were all malformed would prove nothing.
