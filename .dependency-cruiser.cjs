@@ -81,8 +81,8 @@ const doors = [
 ]
 
 /** A node is wired here; only these files and the front door before them reach into node/. */
-const compose = '^src/server/compose[^/]*\\.ts$'
-const wiring = '^src/server/(compose[^/]*|index)\\.ts$'
+const compose = '^src/server/(compose\\.ts$|start/)'
+const wiring = '^src/server/((compose|index)\\.ts$|start/)'
 
 /** What is bundled, and what it has in the place of packages (cluster/bundle.js). */
 const bundled = [
@@ -163,12 +163,12 @@ const rulesForAll = [
   {
     name: 'node-ports-only',
     comment: 'The ports of a node see it through the types of src/node/ports/.',
-    from: { path: '^src/(node/transport|server/[^/]+)/' },
+    from: { path: '^src/(node/transport|server/[^/]+)/', pathNot: wiring },
     to: { path: '^src/node/', pathNot: '^src/node/(ports|config|transport)/' },
   },
   {
     name: 'only-the-node-is-wired',
-    comment: 'compose.ts is called by src/server/index.ts. Call runNode() instead.',
+    comment: 'Only src/server/index.ts calls compose.ts and start/. Call runNode() instead.',
     from: { pathNot: [wiring, '^test/'] },
     to: { path: compose },
   },
@@ -176,7 +176,7 @@ const rulesForAll = [
     name: 'front-door-is-thin',
     comment: 'src/server/index.ts reads the configuration and calls compose.ts; nothing else.',
     from: { path: '^src/server/index\\.ts$' },
-    to: { path: '^src/', pathNot: ['^src/(base|node)/', '^src/server/[^/]+\\.ts$'] },
+    to: { path: '^src/', pathNot: ['^src/(base|node)/', '^src/server/[^/]+\\.ts$', compose] },
   },
   {
     name: 'nobody-imports-cli',

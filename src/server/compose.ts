@@ -1,12 +1,12 @@
 /**
  * How a node is put together, as a table of contents: `composeNode` is the order of a start, each
- * step stands in the `compose-*.ts` beside this file, and what a stop undoes in stop-order.ts.
+ * step is in start/, and what a stop undoes in stop-order.ts.
  */
-import { startEngine } from './compose-engine.js'
-import { readParts, type StartOptions } from './compose-parts.js'
-import { startPorts } from './compose-ports.js'
-import { examineOwnStores, repairUntilSound } from './compose-repair.js'
-import { startScrub, startWatching } from './compose-watching.js'
+import { startEngine } from './start/engine.js'
+import { readParts, type StartOptions } from './start/parts.js'
+import { startPorts } from './start/ports.js'
+import { examineOwnStores, repairUntilSound } from './start/repair.js'
+import { startScrub, startWatching } from './start/watching.js'
 import { StopOrder } from './stop-order.js'
 
 export interface RunningNode {

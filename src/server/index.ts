@@ -5,7 +5,7 @@ import { CountersignError, errorTable, type ErrorCode, type ErrorRow } from '../
 import { InvariantViolation } from '../base/invariant.js'
 import { workDone } from '../base/work-done.js'
 import { createLogger } from './log-output.js'
-import { composeSurvivor, composeTransfer, type SurvivorWish } from './compose-offline.js'
+import { composeSurvivor, composeTransfer, type SurvivorWish } from './start/offline.js'
 import { composeNode } from './compose.js'
 import { reloadOnHangUp, stopAsked } from './process-signals.js'
 import { tellParentWhenReady } from './tell-parent.js'

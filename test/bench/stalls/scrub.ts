@@ -4,7 +4,7 @@ import { loadNodeConfig } from '../../../src/node/config/index.js'
 import { findSelf, readGenesis } from '../../../src/node/membership/identity.js'
 import { recoverNode } from '../../../src/node/recovery/recover-node.js'
 import { Scrub } from '../../../src/node/recovery/scrub.js'
-import { identityOf } from '../../../src/server/compose-parts.js'
+import { identityOf } from '../../../src/server/start/parts.js'
 import { openStores } from '../../../src/storage/index.js'
 
 const config = await loadNodeConfig({ file: process.argv[2] ?? '', environment: {} })

@@ -1,10 +1,10 @@
 /** Where others reach a node: gRPC for clients, HTTP for probes, metrics and the page. */
-import { Callers, RateLimit } from './access/index.js'
-import type { Engine } from './compose-engine.js'
-import { partLog, type NodeParts } from './compose-parts.js'
-import type { Watching } from './compose-watching.js'
-import { defaultLimits, startApi } from './grpc/index.js'
-import type { StopOrder } from './stop-order.js'
+import { Callers, RateLimit } from '../access/index.js'
+import type { Engine } from './engine.js'
+import { partLog, type NodeParts } from './parts.js'
+import type { Watching } from './watching.js'
+import { defaultLimits, startApi } from '../grpc/index.js'
+import type { StopOrder } from '../stop-order.js'
 
 export async function startPorts(
   parts: NodeParts,
@@ -39,8 +39,8 @@ export async function startPorts(
   ends.set('api', () => api.stop())
 
   // Loaded only now: the HTTP server is no small part of the process, and clients do not wait for it.
-  const { startStatus } = await import('./admin/index.js')
-  const { connect } = await import('../client/index.js')
+  const { startStatus } = await import('../admin/index.js')
+  const { connect } = await import('../../client/index.js')
   // A person who signs on the page of this node need not know which one leads.
   const client = connect({
     addresses: [config.advertise.client],

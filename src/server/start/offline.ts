@@ -1,15 +1,15 @@
 /** What is done with the files of a node without starting one. */
-import type { NodeConfig } from '../node/config/index.js'
-import { findSelf, readGenesis } from '../node/membership/identity.js'
+import type { NodeConfig } from '../../node/config/index.js'
+import { findSelf, readGenesis } from '../../node/membership/identity.js'
 import {
   speakerOf,
   transferBy,
   type TransferResult,
-} from '../node/membership/leadership-transfer.js'
-import { readSurvivor, type Survivor } from '../node/recovery/recover-node.js'
-import { askForTransfer } from '../node/transport/index.js'
-import { openStores, type Successor } from '../storage/index.js'
-import { identityOf } from './compose-parts.js'
+} from '../../node/membership/leadership-transfer.js'
+import { readSurvivor, type Survivor } from '../../node/recovery/recover-node.js'
+import { askForTransfer } from '../../node/transport/index.js'
+import { openStores, type Successor } from '../../storage/index.js'
+import { identityOf } from './parts.js'
 
 export interface SurvivorWish {
   /** The restore that may have ended this node already. */

@@ -1,23 +1,23 @@
 /** The node itself: its state recovered from the stores, consensus, and what both need to run. */
-import { featureLevelPath } from '../approval/index.js'
-import { CountersignError } from '../base/errors.js'
-import { turns } from '../base/turns.js'
-import { commit, version as versionOfBuild } from '../base/version.js'
-import { AnalysisThread } from '../node/analysis/analysis-thread.js'
-import { Diverged } from '../node/certification/divergence.js'
-import { ClusterNode } from '../node/cluster-node.js'
-import type { NodeConfig } from '../node/config/index.js'
-import { startOwnClock, type ClockMemory } from '../node/engine/believed-clock.js'
-import { readServiceKey } from '../node/incidents/own-service.js'
-import { requireKnownKeys } from '../node/membership/identity.js'
-import { HistoryOverwritten, setBackStory } from '../node/membership/other-history.js'
-import { Replaced } from '../node/membership/replaced.js'
-import { shownConfiguration } from '../node/notifications/webhook.js'
-import type { Tracing } from '../node/ports/index.js'
-import { recoverNode, type RecoveredNode } from '../node/recovery/recover-node.js'
-import { Raft } from '../raft/index.js'
-import { verifyStrict } from '../signing/index.js'
-import type { Machine } from '../state-machine/index.js'
+import { featureLevelPath } from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { turns } from '../../base/turns.js'
+import { commit, version as versionOfBuild } from '../../base/version.js'
+import { AnalysisThread } from '../../node/analysis/analysis-thread.js'
+import { Diverged } from '../../node/certification/divergence.js'
+import { ClusterNode } from '../../node/cluster-node.js'
+import type { NodeConfig } from '../../node/config/index.js'
+import { startOwnClock, type ClockMemory } from '../../node/engine/believed-clock.js'
+import { readServiceKey } from '../../node/incidents/own-service.js'
+import { requireKnownKeys } from '../../node/membership/identity.js'
+import { HistoryOverwritten, setBackStory } from '../../node/membership/other-history.js'
+import { Replaced } from '../../node/membership/replaced.js'
+import { shownConfiguration } from '../../node/notifications/webhook.js'
+import type { Tracing } from '../../node/ports/index.js'
+import { recoverNode, type RecoveredNode } from '../../node/recovery/recover-node.js'
+import { Raft } from '../../raft/index.js'
+import { verifyStrict } from '../../signing/index.js'
+import type { Machine } from '../../state-machine/index.js'
 import {
   bootId,
   endDataDirectory,
@@ -34,9 +34,9 @@ import {
   type PeerDiskRecord,
   type SetBackRecord,
   type StateStore,
-} from '../storage/index.js'
-import { identityOf, peersOf, type NodeParts } from './compose-parts.js'
-import type { StopOrder } from './stop-order.js'
+} from '../../storage/index.js'
+import { identityOf, peersOf, type NodeParts } from './parts.js'
+import type { StopOrder } from '../stop-order.js'
 
 export interface Engine {
   readonly node: ClusterNode
@@ -195,7 +195,7 @@ async function startTracingOf(
 ): Promise<Tracing | null> {
   const { url, share } = config.tracing
   if (url === undefined) return null
-  const { startTracing } = await import('../node/tracing/index.js')
+  const { startTracing } = await import('../../node/tracing/index.js')
   const tracing = startTracing({
     url,
     share,

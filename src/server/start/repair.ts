@@ -1,10 +1,10 @@
 /** The stores of a node at its start: examined, and repaired from what other nodes hold until they are sound. */
-import { CountersignError } from '../base/errors.js'
-import { systemClock } from '../node/clock.js'
-import { heldEntries } from '../node/recovery/peer-answers.js'
-import { foundingOf } from '../node/recovery/recover-node.js'
-import { RepairMode, type RepairStorage } from '../node/recovery/repair-mode.js'
-import { createMachine, requireKnownLevel } from '../state-machine/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { systemClock } from '../../node/clock.js'
+import { heldEntries } from '../../node/recovery/peer-answers.js'
+import { foundingOf } from '../../node/recovery/recover-node.js'
+import { RepairMode, type RepairStorage } from '../../node/recovery/repair-mode.js'
+import { createMachine, requireKnownLevel } from '../../state-machine/index.js'
 import {
   examineStores,
   holdingWithDamage,
@@ -17,8 +17,8 @@ import {
   type Disk,
   type ExaminedStores,
   type OpenedStores,
-} from '../storage/index.js'
-import { identityOf, peersOf, type NodeParts } from './compose-parts.js'
+} from '../../storage/index.js'
+import { identityOf, peersOf, type NodeParts } from './parts.js'
 
 /** Throws what no other node can repair. */
 export async function examineOwnStores(parts: NodeParts): Promise<ExaminedStores> {
@@ -75,7 +75,7 @@ async function repair(parts: NodeParts, report: DamageReport, stop: AbortSignal)
       await signedTrees.rely(on).finally(() => signedTrees.close())
     },
   })
-  const { startRepairStatus } = await import('./admin/index.js')
+  const { startRepairStatus } = await import('../admin/index.js')
   const status = await startRepairStatus({
     listen: config.listen.status,
     nodeId: self.id,

@@ -1,7 +1,7 @@
 /** What a node reads before it opens its stores: its configuration, its files, its place in the cluster. */
 import type { Logger } from 'pino'
-import { featureLevelMax, type Genesis } from '../approval/index.js'
-import { pageUrlOf, type NodeConfig } from '../node/config/index.js'
+import { featureLevelMax, type Genesis } from '../../approval/index.js'
+import { pageUrlOf, type NodeConfig } from '../../node/config/index.js'
 import {
   findSelf,
   knownMembers,
@@ -12,16 +12,16 @@ import {
   readTls,
   type AuditKeyFiles,
   type Self,
-} from '../node/membership/identity.js'
-import { configuredWitnesses, type WitnessLink } from '../node/certification/witness-link.js'
-import { systemClock } from '../node/clock.js'
-import { configuredWebhooks, type ConfiguredWebhook } from '../node/notifications/webhook.js'
-import type { PeerMember, Peers } from '../node/ports/index.js'
-import { configuredSources, type ConfiguredSources } from '../node/signals/configured-sources.js'
-import { createPeers } from '../node/transport/index.js'
-import type { Signer } from '../signing/index.js'
-import { powerCutDisk, systemDisk, type Disk } from '../storage/index.js'
-import { defaultLimits, fittingShare, openFilesMax } from './grpc/index.js'
+} from '../../node/membership/identity.js'
+import { configuredWitnesses, type WitnessLink } from '../../node/certification/witness-link.js'
+import { systemClock } from '../../node/clock.js'
+import { configuredWebhooks, type ConfiguredWebhook } from '../../node/notifications/webhook.js'
+import type { PeerMember, Peers } from '../../node/ports/index.js'
+import { configuredSources, type ConfiguredSources } from '../../node/signals/configured-sources.js'
+import { createPeers } from '../../node/transport/index.js'
+import type { Signer } from '../../signing/index.js'
+import { powerCutDisk, systemDisk, type Disk } from '../../storage/index.js'
+import { defaultLimits, fittingShare, openFilesMax } from '../grpc/index.js'
 
 export interface StartOptions {
   readonly config: NodeConfig
