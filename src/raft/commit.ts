@@ -1,13 +1,13 @@
-/** The commit rule, and the commit index of this node. */
+/** The commit rule, and the hand-over of committed entries to the state machine. */
 import { invariant } from '../base/invariant.js'
 import { trace, type Core } from './core.js'
 import { quorumValue } from './majority.js'
 import { logIndex, type Entry, type LogIndex, type SnapshotMeta } from './types.js'
 
 /**
- * The greatest index that a quorum of the configuration in force holds, the own disk counted when
- * this node is a voter, and only when it is of the leader's own term: an older entry on a majority
- * may still be overwritten (3.6.2, figure 3.7).
+ * Commits up to the highest index that a quorum has stored. The leader's own disk counts only if it is a voter. The
+ * entry must be from the current term, because an older entry can still be overwritten even if a majority has it
+ * (3.6.2, figure 3.7).
  */
 export function advanceCommit(core: Core): void {
   if (core.role.kind !== 'leader') return
@@ -21,7 +21,7 @@ export function advanceCommit(core: Core): void {
   }
 }
 
-/** The own reading of the commit index moves; never back, and never beyond the log. */
+/** Raises this node's commit index. A lower index is ignored. */
 export function commitTo(core: Core, index: LogIndex): void {
   if (index <= core.commitIndex) return
   invariant(index <= core.log.lastIndex, 'only what is in the log is committed', { index })
@@ -34,9 +34,8 @@ export function commitTo(core: Core, index: LogIndex): void {
 }
 
 /**
- * The snapshot to restore, once the write that drops the log before it is durable; else null. It goes to the state
- * machine as a whole, after all that was handed out before it; what follows waits until the state machine stands
- * at its index.
+ * Returns the snapshot to restore, once the write that drops the old log is durable; otherwise null. The state machine
+ * restores it after all entries returned earlier. Later entries wait until the restore is reported as applied.
  */
 export function takeRestore(core: Core): SnapshotMeta | null {
   const { restoring } = core
@@ -49,8 +48,8 @@ export function takeRestore(core: Core): SnapshotMeta | null {
 }
 
 /**
- * What goes to the state machine: committed *and* durable here, in order, each once. As many entries as the limit
- * of outstanding bytes allows.
+ * Returns the next entries to apply, in order and each once. They are committed and also durable on this node.
+ * `applyingBytesMax` limits how many are outstanding.
  */
 export function takeApply(core: Core): readonly Entry[] {
   if (core.restoring !== null) return []
@@ -66,15 +65,15 @@ export function takeApply(core: Core): readonly Entry[] {
   return last < first ? [] : core.log.range(first, last)
 }
 
-/** The state machine stands at `index`. */
+/** Records that the state machine has applied up to `index`. */
 export function applied(core: Core, index: LogIndex): void {
   invariant(index <= core.applyingIndex, 'only what was handed out can be applied', {
     index,
     applyingIndex: core.applyingIndex,
   })
   if (index <= core.appliedIndex) return
-  // What was out when an install dropped the log is no longer there to be asked for its bytes; they
-  // are given back together, since nothing is handed out meanwhile.
+  // A snapshot install dropped the log, so the sizes of the outstanding entries are unknown. No entries are added
+  // during a restore, so the count is reset when the last of them is applied.
   if (core.restoring === null) core.applyingBytes -= core.log.payloadBytes(core.appliedIndex, index)
   else if (index === core.applyingIndex) core.applyingBytes = 0
   core.appliedIndex = index

@@ -1,7 +1,6 @@
 /**
- * The state of one node that the verbs of the protocol share. Each verb is a file beside this one;
- * raft.ts dispatches to them. What belongs to one role lives in that role's variant only, so a
- * change of role cannot leave any of it behind.
+ * The mutable Raft state of one node. raft.ts dispatches events to the other files of this folder, which work on it.
+ * Role-specific state is kept in the role's variant, so a role change discards all of it.
  */
 import { definedFields } from '../base/defined-fields.js'
 import { invariant } from '../base/invariant.js'
@@ -26,7 +25,7 @@ import {
   type Term,
 } from './types.js'
 
-/** Two ticks: the pre-vote of the one before has begun for at least one tick. */
+/** With two ticks, the previous node's pre-vote has run for at least one full tick before the next node starts. */
 const turnTicks = 2
 
 interface FollowerState {
@@ -42,57 +41,57 @@ interface PreCandidateState {
 interface CandidateState {
   readonly kind: 'candidate'
   readonly votes: Map<NodeId, boolean>
-  /** Asked by the old leader to take over. */
+  /** The old leader started this election with TimeoutNow. */
   readonly transfer: boolean
-  /** Own vote and term are durable, and the others have been asked. */
+  /** The vote requests are sent. This happens only after the candidate's term and vote are durable. */
   asked: boolean
 }
 
 export interface LeaderState {
   readonly kind: 'leader'
-  /** All members of the configuration in force but this node, and who departs. */
+  /** All other members of the current configuration, plus the nodes in `departing`. */
   readonly peers: Map<NodeId, Progress>
-  /** Removed, and perhaps not told of it yet. */
+  /** Removed nodes that may not know of their removal yet. */
   readonly departing: Set<NodeId>
-  /** When at the latest those who depart are let go; null until the removal is committed. */
+  /** The tick at which replication to departing nodes stops. Null until the removal is committed. */
   farewellUntilTicks: number | null
-  /** Of the learners that shall become voters. */
+  /** Catch-up state of the learners that are to be promoted. */
   readonly catchUps: Map<NodeId, CatchUp>
   readonly reads: ReadQueue
-  /** The no-op that opened this term; nothing is known to be committed before it is. */
+  /** Index of this term's no-op. The leader's commit index may be stale until that entry is committed. */
   readonly termStart: LogIndex
   transfer: Transfer | null
   heartbeatAtTicks: number
   heartbeatDue: boolean
-  /** How long each peer will wait, if its last answer said so (rest.ts). */
+  /** The idle heartbeat interval that each peer offered in its last reply (rest.ts). */
   readonly rests: Map<NodeId, number>
   /** Payload bytes above the commit index. */
   uncommittedBytes: number
 }
 
-/** How a learner that shall become a voter gets on (membership/in-force.ts). */
+/** Progress of a learner towards promotion (membership/in-force.ts). */
 export interface CatchUp {
-  /** Rounds that are over. */
+  /** Number of completed rounds. */
   readonly rounds: number
   readonly caughtUp: boolean
   readonly roundEnd: LogIndex
   readonly roundStartedAtTicks: number
-  /** How long the round before took; null before the first is over. */
+  /** Duration of the previous round. Null until the first round ends. */
   readonly lastRoundTicks: number | null
 }
 
 interface Transfer {
   readonly target: NodeId
   readonly startedAtTicks: number
-  /** TimeoutNow has left. */
+  /** TimeoutNow has been sent. */
   sent: boolean
 }
 
-/** A follower has told its leader that the next heartbeat may come later (rest.ts). */
+/** A follower's offer to wait longer for the next heartbeat (rest.ts). */
 interface Rest {
   readonly session: number
   readonly graceTicks: number
-  /** It has asked for that heartbeat since. */
+  /** The follower has since asked the leader to resume normal heartbeats. */
   readonly isEnded: boolean
 }
 
@@ -114,45 +113,45 @@ export class Core {
 
   commitIndex: LogIndex
   appliedIndex: LogIndex
-  /** Handed out for apply. Invariant: applied <= applying <= commit, and <= durable when taken. */
+  /** Last index passed to the state machine. applied <= applying <= commit, and it was durable when passed. */
   applyingIndex: LogIndex
   applyingBytes = 0
 
-  /** The latest synced snapshot; it covers whatever is cut off. */
+  /** The latest synced snapshot. It covers all compacted entries. */
   snapshot: SnapshotMeta
-  /** The state machine is being replaced by this snapshot: nothing is applied meanwhile. */
+  /** The snapshot that the state machine is being restored from. No entries are applied meanwhile. */
   restoring: { readonly snapshot: SnapshotMeta; readonly handedOut: boolean } | null = null
-  /** The latest offer of a snapshot, and in which session it is answered. */
+  /** The latest snapshot offer received, with the session that the reply must name. */
   offered: { readonly leader: NodeId; readonly term: Term; readonly session: number } | null = null
 
-  /** How far the leader of `verifiedTerm` has shown that the logs agree. */
+  /** The leader of `verifiedTerm` has shown that its log matches this one up to `verifiedIndex`. */
   verifiedTerm: Term = term(0)
   verifiedIndex: LogIndex = logIndex(0)
 
-  /** The first that was followed in this term, also while it is forgotten: there is no second. */
+  /** The leader of the current term. It is kept after `forgetLeader`, because a term has only one leader. */
   leaderOfTerm: NodeId | null = null
   leaderHeardAtTicks = 0
   electionStartedAtTicks = 0
   electionTimeoutTicks = 0
-  /** When the leader last had more than a heartbeat for this node, or a client wanted the leader. */
+  /** The last tick with activity: the leader sent more than a heartbeat, or a client needed the leader. */
   workedAtTicks = 0
   rest: Rest | null = null
-  /** The leader is wanted, and is given up then unless it is heard. */
+  /** A client is waiting. The follower forgets the leader at this tick unless a message from it arrives first. */
   doubtEndsAtTicks: number | null = null
-  /** The leader of this term is not followed for a while: its word is not acknowledged. */
+  /** Messages from the leader of this term are not acknowledged until `untilTicks`. */
   distrusted: { readonly term: Term; readonly untilTicks: number } | null = null
-  /** Somebody without a leader has a shorter log than this one. */
+  /** A node with a less up-to-date log asked for a pre-vote, so this node must not delay its own campaign. */
   isNeeded = false
-  /** Elections in a row in which a rival of the same term was met. */
+  /** Number of consecutive split votes. */
   splitsInRow = 0
-  /** When, and which leader of which term, was last forgotten as gone. */
+  /** The last call of `forgetLeader` that took effect. */
   forgotten: { readonly leader: NodeId; readonly term: Term; readonly atTicks: number } | null =
     null
 
-  /** Voters whose pre-vote was refused for the sake of the leader, and when last. */
+  /** Voters whose pre-vote was rejected because the leader was alive, with the tick of the last rejection. */
   readonly withheldFrom = new Map<NodeId, number>()
 
-  /** Never goes back while the process lives: sessions and read tokens are not used twice. */
+  /** Both counters only grow, so a process never reuses a session or a read token. */
   lastSession = 0
   lastReadToken = 0
 
@@ -168,7 +167,7 @@ export class Core {
         options.electionTicksMax > options.electionTicksMin,
       'heartbeat < least election timeout < greatest election timeout',
     )
-    // The log decides which entries stay in memory.
+    // The entries are dropped here so that the log alone decides which of them stay in memory.
     this.options = { ...options, entries: [] }
     const { electionTicksMin, electionTicksMax, refusalTicksMax } = options
     this.timing = {
@@ -218,7 +217,7 @@ export class Core {
     )
     this.output = new OutputBuffer(hardState, this.leadership(), this.configurations.inForce)
     if (!isInstalled) {
-      // A crash came between the fetch of this snapshot and the write that installs it.
+      // The node crashed after fetching this snapshot and before installing it.
       this.output.install = snapshot
       if (applied < snapshot.index) this.restoring = { snapshot, handedOut: false }
     }
@@ -238,14 +237,14 @@ export class Core {
   }
 
   /**
-   * How long a leader goes without an answer, and anybody without the disk. A shorter election timeout
-   * does not shorten it: answers wait for disks, heartbeats do not.
+   * How long a leader waits for replies, and any node for its disk. An adapted, shorter election timeout does not
+   * shorten this, because replies wait for disk writes and heartbeats do not.
    */
   get patienceTicks(): number {
     return Math.max(this.options.electionTicksMax, this.timing.electionTicksMax)
   }
 
-  /** The disk owes a completion for longer than an election timeout: it stalls. */
+  /** Reports whether a write has been outstanding for longer than `patienceTicks`. */
   diskStalls(): boolean {
     const issuedAt = this.log.unstable.oldestIssuedAtTicks()
     return issuedAt !== null && this.now - issuedAt > this.patienceTicks
@@ -253,9 +252,9 @@ export class Core {
 }
 
 /**
- * One event for each transition, as data. The upper names are those of etcd-io/raft's state trace,
- * which fit the public TLA+ model of Raft; the rest are ours. Left out of that trace: InitState, which
- * the options of the constructor say, and Ready, since each output is one.
+ * One trace event per transition. The first group has the names of etcd-io/raft's state trace, which match the public
+ * TLA+ model of Raft; the rest are ours. We omit its InitState (see the constructor's options) and Ready (each output
+ * is one).
  */
 type TraceName =
   | 'BecomeCandidate'
@@ -328,13 +327,13 @@ const subjects = {
   snapshotOffer: 'Snapshot',
 } as const satisfies Record<Message['kind'], string>
 
-/** Leaves at once. */
+/** Queues a request, which is sent without waiting for the disk. */
 export function send(core: Core, message: RequestMessage): void {
   core.output.send.push(message)
   traceMessage(core, 'Send', message)
 }
 
-/** Leaves behind the disk. */
+/** Queues a reply, which is sent after the pending writes are durable. */
 export function answer(core: Core, message: ReplyMessage): void {
   core.output.replies.push(message)
   traceMessage(core, 'Send', message)

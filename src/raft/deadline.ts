@@ -1,10 +1,10 @@
-/** When time next matters to the core, so that its owner need not wake it for every tick. */
+/** Tells the caller when the core next needs a tick, so that it can sleep until then. */
 import type { Core } from './core.js'
 import { beatTicks, leaderOwesAtTicks } from './rest.js'
 
 /**
- * So many ticks may be handed in at once; fewer start no heartbeat and no election. What else a leader judges by
- * time (its quorum, its disk, a transfer) takes many heartbeats, and is looked at with each.
+ * Returns the number of ticks until the next heartbeat or election. The leader's other timeouts (check-quorum, disk
+ * stall, transfer) span many heartbeats and are checked at each one.
  */
 export function ticksUntilDue(core: Core): number {
   const { role, now } = core
@@ -12,7 +12,7 @@ export function ticksUntilDue(core: Core): number {
     return Math.max(0, role.heartbeatAtTicks + beatTicks(core, role) - now)
   const { heartbeatTicks } = core.options
   const electionAtTicks = core.electionStartedAtTicks + core.electionTimeoutTicks
-  // Silence is counted in short steps: a long one could hide that this process stood still itself.
+  // Once a heartbeat is nearly due, wake in short steps. One long step could hide a pause of this process.
   const stepAtTicks = Math.max(now, leaderOwesAtTicks(core) - Math.floor(heartbeatTicks / 2))
   const atTicks = Math.min(
     electionAtTicks,

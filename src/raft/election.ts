@@ -25,7 +25,7 @@ import {
   type VoteReply,
 } from './types.js'
 
-/** The timer of everybody but the leader. Who may not campaign, or whose disk stalls, waits on. */
+/** Runs the election timer of a non-leader. A node that cannot or should not campaign restarts the timer. */
 export function tickElection(core: Core): void {
   if (core.now - core.electionStartedAtTicks < core.electionTimeoutTicks) return
   if (!mayCampaign(core) || core.diskStalls() || letsOthersGoFirst(core)) {
@@ -36,8 +36,8 @@ export function tickElection(core: Core): void {
 }
 
 /**
- * All nodes may have started at once. A leader that is there is heard within the first wait, and a
- * pre-vote would not disturb it.
+ * Starts an early election, since all nodes may have started together. If there is a leader, its heartbeat arrives
+ * during the initial wait, and a pre-vote would not disrupt it anyway.
  */
 export function campaignAtStart(core: Core): void {
   const isUntouched = core.leaderOfTerm === null && core.currentTerm === core.options.hardState.term
@@ -46,7 +46,7 @@ export function campaignAtStart(core: Core): void {
   if (otherVoters(core).length > 0) core.electionStartedAtTicks += core.timing.refusalTicksMax
 }
 
-/** The timer of the leader: without answers of a majority it steps down. */
+/** Steps down if a majority has not replied in time. */
 export function checkQuorum(core: Core, leader: LeaderState): void {
   const isHeard = (voter: NodeId) => {
     if (voter === core.id) return true
@@ -76,9 +76,9 @@ export function startPreVote(core: Core): void {
 }
 
 /**
- * Asks for votes once term, own vote and the log that it claims are durable. Asking earlier would
- * be faster by one sync, but a crash in between could let this node campaign a second time in the
- * same term with a shorter log, and count a vote that was given for the longer one.
+ * Requests votes once the candidate's term, vote and log are durable. Asking earlier would save one sync. But after a
+ * crash in between, the node could campaign again in the same term with a shorter log, and count a vote that was
+ * granted for the longer one.
  */
 export function askForVotes(core: Core): void {
   const { role } = core
@@ -108,18 +108,18 @@ export function handlePreVote(core: Core, message: PreVote): void {
   if (!granted) core.preVotesRefused += 1
   if (withheld && core.configurations.voters.includes(message.from)) {
     core.withheldFrom.set(message.from, core.now)
-    // A client may wait at the asker alone.
+    // The sender may have a waiting client that this node does not know about.
     doubtLeader(core)
   }
   answer(core, {
     kind: 'preVoteReply',
     from: core.id,
     to: message.from,
-    // A refusal carries the own term, which may free an asker that lags behind.
+    // A rejection carries the current term, so that a sender with a stale term can catch up.
     term: granted ? message.term : core.currentTerm,
     granted,
   })
-  // The asker hears no leader either, and cannot win over this log: do not wait for the timeout.
+  // Neither node has a leader, and the sender's log is behind this one. Campaign without waiting for the timeout.
   const leaderless = core.role.kind === 'preCandidate' || core.role.kind === 'follower'
   if (!withheld && !upToDate && leaderless && core.leader === null) {
     core.isNeeded = true
@@ -141,7 +141,7 @@ function countPreVotes(core: Core): void {
   if (result === 'lost') becomeFollower(core, core.currentTerm, null)
 }
 
-/** The message's term equals the own: raft.ts has taken it over, or the request was withheld. */
+/** If the request has a higher term, raft.ts has already adopted it, unless this node withholds its vote. */
 export function handleVote(core: Core, message: Vote): void {
   const free = core.votedFor === message.from || (core.votedFor === null && core.leader === null)
   const granted = message.term === core.currentTerm && free && core.log.isUpToDate(message)
@@ -161,7 +161,7 @@ export function handleVote(core: Core, message: Vote): void {
   }
 }
 
-/** A vote that comes before anybody was asked is not for this campaign. */
+/** A vote that arrives before the requests were sent belongs to another campaign and is ignored. */
 export function handleVoteReply(core: Core, reply: VoteReply): void {
   if (core.role.kind !== 'candidate' || !core.role.asked) return
   core.role.votes.set(reply.from, reply.granted)
@@ -175,7 +175,7 @@ function countVotes(core: Core): void {
   if (result === 'lost') becomeFollower(core, core.currentTerm, null)
 }
 
-/** The leader hands over: no pre-vote, and no waiting for anybody's timeout (3.10). */
+/** Starts an election at once and without pre-vote, because the leader is transferring leadership (3.10). */
 export function handleTimeoutNow(core: Core, message: TimeoutNow): void {
   if (core.role.kind !== 'follower' || core.role.leader !== message.from) {
     trace(core, 'Refused', { what: 'handover by a node that does not lead', from: message.from })
@@ -193,8 +193,8 @@ function otherVoters(core: Core): readonly NodeId[] {
 }
 
 /**
- * Hands leadership over (3.10). The flag lives in the leader's role, so it ends with it. `to` null: whoever is
- * furthest. A target that is no other voter is refused.
+ * Starts a leadership transfer (3.10) to `to`, or to the most up-to-date voter if `to` is null. The target must be
+ * another voter. The transfer is part of the leader's role state and ends with the role.
  */
 export function startTransfer(core: Core, to: NodeId | null): void {
   const { role } = core
@@ -214,7 +214,7 @@ export function startTransfer(core: Core, to: NodeId | null): void {
   continueTransfer(core)
 }
 
-/** Sends TimeoutNow as soon as the target holds the whole log; until then it is replicated to. */
+/** Sends TimeoutNow as soon as the target has the whole log. */
 export function continueTransfer(core: Core): void {
   if (core.role.kind !== 'leader') return
   const { transfer, peers } = core.role
@@ -229,7 +229,7 @@ export function sendTimeoutNow(core: Core, to: NodeId): void {
   send(core, message)
 }
 
-/** A target that does not take over within an election timeout has failed: this node goes on. */
+/** Aborts a transfer that has not finished within an election timeout. This node stays leader. */
 export function tickTransfer(core: Core, leader: LeaderState): void {
   const { transfer } = leader
   if (transfer === null) return
@@ -238,7 +238,7 @@ export function tickTransfer(core: Core, leader: LeaderState): void {
   trace(core, 'TransferEnd', { target: transfer.target })
 }
 
-/** Longest match; among equals the one heard last, so that a dead peer is not chosen. */
+/** Returns the voter with the highest match index. Ties go to the most recent reply, which avoids dead peers. */
 export function furthestVoter(core: Core, leader: LeaderState): NodeId | null {
   let best: NodeId | null = null
   for (const peer of core.configurations.inForce.configuration.voters) {
@@ -256,25 +256,25 @@ export function furthestVoter(core: Core, leader: LeaderState): NodeId | null {
   return best
 }
 
-/** An unhealthy node lets the others go first, but not for longer than so many election timeouts. */
+/** An unhealthy node lets other nodes campaign first, for at most this many election timeouts. */
 const yieldedTimeouts = 3
 
 /**
- * How long this node waits for others. The node adapts it to what it measures, so each has its own and no two need
- * to agree: safety rests on terms, votes and logs alone. That somebody is elected rests on this: a leader is heard
- * several times within the least timeout that any node may have, and a node that hears none campaigns in the end.
+ * Adopts timing that the node derived from its own measurements. Nodes need not agree on timing, because safety depends
+ * only on terms, votes and logs. Liveness needs two things: several heartbeats fit into the shortest timeout that any
+ * node may use, and a node that gets none eventually campaigns.
  */
 export function retime(core: Core, timing: RaftTiming): void {
   core.timing = timing
   if (core.role.kind !== 'leader' && core.electionTimeoutTicks >= timing.electionTicksMax) {
     const { electionStartedAtTicks } = core
     restartElectionTimer(core)
-    // During a rest the timer has not begun yet.
+    // While the follower is idle, the timer's start lies in the future (rest.ts).
     core.electionStartedAtTicks = Math.max(core.now, electionStartedAtTicks)
   }
 }
 
-/** Who cannot win over this log asks in vain: then nobody is let go first. */
+/** An unhealthy node yields, unless a node that cannot win against its log has already tried. */
 function letsOthersGoFirst(core: Core): boolean {
   const { yields, electionTicksMax } = core.timing
   const leaderlessTicks = core.now - core.leaderHeardAtTicks

@@ -1,4 +1,4 @@
-/** What a follower does with AppendEntries and heartbeats of its leader (3.5). */
+/** The follower's handling of AppendEntries and heartbeats (3.5). */
 import { invariant } from '../base/invariant.js'
 import { commitTo } from './commit.js'
 import { answer, trace, type Core } from './core.js'
@@ -36,15 +36,15 @@ export function handleAppend(core: Core, message: Append): void {
   takeEntries(core, kept)
   const lastIndex = logIndex(prevIndex + entries.length)
   verifyUpTo(core, lastIndex)
-  // An entry beyond what this append covers may be a stale suffix of another leader.
+  // Entries after those of this append may be a stale suffix from another leader, so they are not committed.
   commitTo(core, logIndex(Math.min(message.commit, lastIndex)))
   reply(core, message, { kind: 'matched', matchIndex: lastIndex })
 }
 
 /**
- * The part of an append that lies after the own anchor. What lies before is committed, so every
- * leader holds the same (leader completeness, 3.6.3): null, when it is all of the append, and then
- * this node agrees with the leader up to the commit index.
+ * Returns the part of an append after this log's anchor, or null if nothing is left. Earlier entries are committed, so
+ * every leader has the same ones (Leader Completeness, 3.6.3). With null, the logs therefore match up to the commit
+ * index.
  */
 function afterAnchor(core: Core, message: Append): Append | null {
   const { anchor } = core.log
@@ -69,7 +69,7 @@ function afterAnchor(core: Core, message: Append): Append | null {
   }
 }
 
-/** Says where the logs may agree: the last own position of a term not above the one asked for. */
+/** Rejects with a hint where the logs may match: the last local position whose term is at most `prevTerm`. */
 function rejectAppend(core: Core, message: Append): void {
   const { log } = core
   const hint = log.lastWithTermAtMost(message.prevIndex, message.prevTerm) ?? log.anchor
@@ -81,7 +81,7 @@ function rejectAppend(core: Core, message: Append): void {
   })
 }
 
-/** A late or repeated append removes nothing: only a differing term at an index does (3.5). */
+/** Appends the new entries. Only a term conflict truncates the log; a late or duplicate append never does (3.5). */
 function takeEntries(core: Core, message: Append): void {
   const fresh = message.entries.findIndex((entry) => !core.log.matches(entry))
   if (fresh < 0) return
@@ -105,7 +105,7 @@ function takeEntries(core: Core, message: Append): void {
 
 export function handleHeartbeat(core: Core, message: Heartbeat): void {
   if (!followLeader(core, message.from)) return
-  // Capped by what this leader has verified here: a wiped disk under an old id is no crash.
+  // Commit only what this leader has verified here. The disk may have been wiped while the node kept its id.
   const known = core.verifiedTerm === core.currentTerm ? core.verifiedIndex : core.commitIndex
   commitTo(core, logIndex(Math.min(message.commit, known)))
   const reply: HeartbeatReply = {
@@ -120,7 +120,7 @@ export function handleHeartbeat(core: Core, message: Heartbeat): void {
   answer(core, restTicks === 0 ? reply : { ...reply, restTicks })
 }
 
-/** The leader of the current term has shown that the logs agree up to `index`. */
+/** Records that the current leader's log matches this one up to `index`. */
 function verifyUpTo(core: Core, index: LogIndex): void {
   if (core.verifiedTerm !== core.currentTerm) {
     core.verifiedTerm = core.currentTerm
@@ -143,8 +143,8 @@ function reply(core: Core, message: Append, result: AppendReply['result']): void
 }
 
 /**
- * Entries follow prevIndex without a gap, in terms that never fall nor exceed the leader's, and
- * configurations can be read.
+ * Checks that entries follow prevIndex without a gap, that their terms never decrease or exceed the leader's, and that
+ * configuration entries can be decoded.
  */
 function isWellFormed(message: Append): boolean {
   let { prevIndex: index, prevTerm: lastTerm } = message
@@ -160,8 +160,8 @@ function isWellFormed(message: Append): boolean {
 }
 
 /**
- * A message of this term's leader has come. Returns false when it must not be acknowledged: the
- * node distrusts this leader, or the message contradicts what is known of this term.
+ * Handles any message from the current term's leader. Returns false if the message must not be acknowledged, because
+ * this node distrusts the leader or knows another leader for this term.
  */
 export function followLeader(core: Core, leader: NodeId): boolean {
   const { distrusted } = core
@@ -169,7 +169,7 @@ export function followLeader(core: Core, leader: NodeId): boolean {
     trace(core, 'Refused', { what: 'distrusted leader', from: leader })
     return false
   }
-  // A node that led this term and stepped down follows nobody in it either.
+  // This also covers a node that led this term itself and stepped down.
   if (core.leaderOfTerm !== null && core.leaderOfTerm !== leader) {
     trace(core, 'Refused', { what: 'second leader of one term', from: leader })
     return false
@@ -183,25 +183,25 @@ export function followLeader(core: Core, leader: NodeId): boolean {
 }
 
 /**
- * While the leader was heard within the least election timeout, no vote and no pre-vote is given:
- * a node that comes back, or was removed, cannot disturb (4.2.3). A leader withholds as long as it
- * leads; check-quorum bounds that.
+ * A node grants no vote or pre-vote within the minimum election timeout after a message from the leader. This stops
+ * rejoining or removed nodes from disrupting the cluster (4.2.3). A leader never grants one; check-quorum bounds how
+ * long that lasts.
  */
 export function withholdsVotes(core: Core): boolean {
   if (core.role.kind === 'leader') return true
   return core.leader !== null && silentTicks(core) < core.timing.electionTicksMin
 }
 
-/** A rest that this node has granted is no silence. */
+/** Ticks since the leader's last message, not counting the extra time that this idle follower allowed it. */
 function silentTicks(core: Core): number {
   return core.now - core.leaderHeardAtTicks - (core.rest?.graceTicks ?? 0)
 }
 
 /**
- * The leader is gone: its port refused a redial, or it was wanted and stayed silent. Forgetting it in
- * the same term ends the withholding too, else nobody would grant. A false alarm is harmless: the
- * others still hear the leader, and its next heartbeat restores it here. One leader of one term is
- * forgotten at most once in the least election timeout, so a flapping link makes no stream of pre-votes.
+ * Forgets a leader that seems dead: its port refused a reconnect, or it stayed silent while a client waited. This also
+ * ends vote withholding, so that an election can succeed. A false alarm is harmless: the other nodes still withhold
+ * their votes, and the next heartbeat restores the leader here. The same leader is forgotten at most once per minimum
+ * election timeout, so a flapping link cannot cause a flood of pre-votes.
  */
 export function forgetLeader(core: Core, peer: NodeId, why: 'refused' | 'silent'): void {
   if (core.role.kind !== 'follower' || core.role.leader !== peer) return
@@ -228,10 +228,10 @@ export function tickDoubt(core: Core): void {
 }
 
 /**
- * Nothing of this leader is acknowledged for two election timeouts. When a majority does the same,
- * the leader loses its quorum within the first of them; when it does not, the node goes back and
- * catches up, since a doubt that lasted the whole term would cost the cluster a member and could
- * never be dispelled. A node that still doubts then says so again. Returns whether there was a leader.
+ * Stops acknowledging the leader for two election timeouts. If a majority does the same, check-quorum deposes the
+ * leader within the first. Otherwise this node follows it again and catches up, because distrust for the whole term
+ * would cost the cluster a member with no way to recover. The caller repeats the event if the reason persists. Returns
+ * false if there is no leader.
  */
 export function distrustLeader(core: Core): boolean {
   if (core.role.kind !== 'follower' || core.role.leader === null) return false

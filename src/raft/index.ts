@@ -1,8 +1,8 @@
 /**
- * The consensus core: pure, synchronous, one event in, one batch of effects out.
+ * The Raft core. It is pure and synchronous: events go in, and batches of effects come out.
  *
- * Numbers of sections and figures in this folder are those of D. Ongaro's dissertation, "Consensus:
- * Bridging Theory and Practice" (2014).
+ * Section and figure numbers in this folder refer to D. Ongaro's dissertation, "Consensus: Bridging Theory and
+ * Practice" (2014).
  */
 export { Raft } from './raft.js'
 export { logIndex, term } from './types.js'
@@ -53,6 +53,6 @@ export type {
   VoteReply,
 } from './types.js'
 
-// For running the safety checks beside the node: tests, and a tripwire in production.
+// The safety checks run in tests, and as a tripwire in production.
 export { InvariantChecker } from './invariants.js'
 export type { RaftFacts } from './invariants.js'

@@ -1,7 +1,7 @@
 /**
- * The safety argument of one node, executable: what must hold at any point, and between any two
- * points in the order of time. Cheap enough to run after every step: nothing here walks the log.
- * The sentences are stable text. After LogCabin's RaftConsensusInvariants and openraft's list.
+ * Executable safety invariants of one node: some hold in every state, others between an earlier and a later state. None
+ * scans the log, so they can run after every step. Their descriptions are stable text. Modelled on LogCabin's
+ * RaftConsensusInvariants and openraft's list.
  */
 import { InvariantViolation } from '../base/invariant.js'
 import { isSound, membersOf, votesIn } from './membership/configuration.js'
@@ -18,7 +18,7 @@ import {
 
 export interface RaftFacts {
   readonly id: NodeId
-  /** The configuration in force and the committed one, with the indexes of their entries. */
+  /** The current and the committed configuration, with the indexes of their entries. */
   readonly configuration: Configuration
   readonly configurationIndex: LogIndex
   readonly committedConfiguration: Configuration
@@ -27,15 +27,15 @@ export interface RaftFacts {
   readonly term: Term
   readonly votedFor: NodeId | null
   readonly leader: NodeId | null
-  /** What the disk holds for certain. */
+  /** The term and vote that are synced to disk. */
   readonly durableTerm: Term
   readonly durableVotedFor: NodeId | null
-  /** Index of the latest synced snapshot, and where the log was cut. */
+  /** Index of the latest synced snapshot, and the last compacted index. */
   readonly snapshotIndex: LogIndex
   readonly anchorIndex: LogIndex
-  /** Of the snapshot that replaces the state machine just now. */
+  /** Index of the snapshot that is being restored, if any. */
   readonly restoringIndex: LogIndex | null
-  /** Where each term of the log begins, ascending; the first begins at the anchor. */
+  /** The first index of each term in the log, ascending. The first run starts at the anchor. */
   readonly termRuns: readonly { readonly term: Term; readonly first: LogIndex }[]
   readonly lastIndex: LogIndex
   readonly durableIndex: LogIndex
@@ -43,9 +43,9 @@ export interface RaftFacts {
   readonly applyingIndex: LogIndex
   readonly appliedIndex: LogIndex
   readonly applyingBytes: number
-  /** Of a candidate: who has granted, itself included once its own vote is durable. */
+  /** The votes that a candidate has received. Its own is included once it is durable. */
   readonly grantedVotes: readonly NodeId[]
-  /** Of a leader: index of the no-op that opened its term. */
+  /** Index of the no-op that started a leader's term. */
   readonly termStart: LogIndex | null
   readonly uncommittedBytes: number
   readonly peers: readonly PeerStatus[]
@@ -266,21 +266,21 @@ export const stepChecks: readonly StepCheck[] = [
       before.term !== after.term ||
       after.peers.every((peer) => {
         const old = before.peers.find(({ id }) => id === peer.id)
-        // Only a new session starts again, and it starts at nothing.
+        // Only a new session resets the match index, and it resets it to 0.
         return old === undefined || peer.matchIndex >= old.matchIndex || peer.matchIndex === 0
       }),
   ],
 ]
 
-/** Watches one node over time. A restarted node gets a new one. */
+/** Checks one node's states in order. A restarted node needs a new checker. */
 export class InvariantChecker {
   private before: RaftFacts | null = null
   private leaderOfTerm: { readonly term: Term; readonly leader: NodeId } | null = null
 
-  /** Throws InvariantViolation with the first sentence that does not hold. */
+  /** Throws InvariantViolation for the first invariant that does not hold. */
   check(at: RaftFacts): void {
     const { before } = this
-    // Runs after every step of every node: the facts of a report are gathered only for a report.
+    // This runs after every step, so error details are built only on failure.
     for (const [sentence, holds] of pointChecks) {
       if (!holds(at)) throw new InvariantViolation(sentence, { at })
     }
@@ -293,7 +293,7 @@ export class InvariantChecker {
     this.before = at
   }
 
-  /** A leader may be forgotten and found again, but it stays the only one of its term. */
+  /** Checks that a term keeps its leader, even if the node forgot the leader in between. */
   private rememberLeader(at: RaftFacts): void {
     if (at.leader === null) return
     const known = this.leaderOfTerm
@@ -315,14 +315,14 @@ function ownVoteIsDurable(at: RaftFacts): boolean {
 
 function hasPeersOfRole(at: RaftFacts): boolean {
   if (at.role !== 'leader') return at.peers.length === 0
-  // Those who depart are followed for a while as well.
+  // The leader may track more peers than members, because it keeps departing nodes for a while.
   const isFollowed = (id: NodeId): boolean => at.peers.some((peer) => peer.id === id)
   return (
     !isFollowed(at.id) && membersOf(at.configuration).every((id) => id === at.id || isFollowed(id))
   )
 }
 
-/** Voters change only into a joint configuration and out of it (4.3). */
+/** Voters change only by entering or leaving a joint configuration (4.3). */
 function isOneStep(before: Configuration, after: Configuration): boolean {
   if (before.outgoing.length > 0) {
     return after.outgoing.length === 0 && areSame(before.voters, after.voters)
@@ -348,7 +348,7 @@ function leaderHasCommitted(at: RaftFacts): boolean {
   return held <= at.commitIndex || termAt(at, held) !== at.term
 }
 
-/** Term 0 for index 0, for an index beyond the log, and for one before its anchor. */
+/** Returns 0 for index 0 and for an index outside the log. */
 function termAt(at: RaftFacts, index: number): Term {
   if (index > at.lastIndex) return term(0)
   return at.termRuns.findLast((run) => run.first <= index)?.term ?? term(0)

@@ -1,10 +1,9 @@
 /**
- * The log of one node from its anchor on, and what of it is durable. Old applied entries are released from memory,
- * and read from the disk when a peer needs them.
+ * One node's log, and how much of it is durable. Old applied entries are released from memory and read from disk when a
+ * peer needs them.
  *
- * The anchor is the position before the first entry that is kept (chapter 5): its index and term
- * are known, as an append that follows it must be checked; before it nothing is known. At and below
- * the anchor everything is committed, applied here, and covered by a snapshot.
+ * The anchor is the last compacted position (chapter 5). Its index and term are kept for the consistency check of the
+ * next append. Everything up to the anchor is committed, applied and covered by a snapshot.
  */
 import { invariant } from '../base/invariant.js'
 import { origin } from './membership/configuration.js'
@@ -18,26 +17,26 @@ import {
 } from './types.js'
 
 /**
- * Share of an entry in a message limit. 32 bytes stand for index, term, kind and framing, so that
- * many tiny entries do not outgrow the limit of the transport.
+ * The size of an entry for message limits. The 32 bytes cover index, term, kind and framing, so that many tiny entries
+ * cannot exceed the transport's limit.
  */
 export function entryBytes(entry: Entry): number {
   return entry.payload.length + 32
 }
 
-/** Reading from the disk blocks the node, so a message carries no more released entries than this. */
+/** Disk reads block the node, so one message carries at most this many released entries. */
 const readAtOnce = 512
 
 export class Log {
   readonly unstable: Unstable
   private position: LogAnchor
-  /** Entries up to here are not in memory; never below the anchor. */
+  /** Entries up to this index are not in memory. It is never below the anchor. */
   private released: LogIndex
   /** The entries after `released`. */
   private entries: Entry[] = []
   /** The configuration entries after the anchor. They are never released. */
   private configurations: Entry[] = []
-  /** Of each entry after the anchor: payload bytes from the beginning of the process up to and with it. */
+  /** For each entry after the anchor, the cumulative payload bytes up to and including it. */
   private bytesUpTo: number[] = []
   private bytesAtAnchor = 0
   private readonly runs: TermRuns
@@ -57,7 +56,7 @@ export class Log {
     return this.position
   }
 
-  /** Of the first entry that is kept, or that will be. */
+  /** Index of the first entry after the anchor. In an empty log, that entry does not exist yet. */
   get firstIndex(): LogIndex {
     return logIndex(this.position.index + 1)
   }
@@ -74,7 +73,7 @@ export class Log {
     return this.unstable.durableIndex
   }
 
-  /** Null beyond the end, and before the anchor, where it is not known any more. */
+  /** Returns null for an index before the anchor or after the last entry. */
   termAt(index: LogIndex): Term | null {
     if (!this.isReleased(index)) return this.entries[index - this.released - 1]?.term ?? null
     return this.runs.lastWithTermAtMost(index, this.lastTerm)?.term ?? null
@@ -96,30 +95,30 @@ export class Log {
     return entry
   }
 
-  /** The last configuration entry at or below `index`, if it lies after the anchor. */
+  /** Returns the last configuration entry after the anchor and at or below `index`. */
   configurationUpTo(index: LogIndex): Entry | undefined {
     return this.configurations.findLast((entry) => entry.index <= index)
   }
 
-  /** False before the anchor: what is not known proves nothing. */
+  /** Returns false for a position before the anchor, whose term is unknown. */
   matches(position: LogPosition): boolean {
     return this.termAt(position.index) === position.term
   }
 
-  /** Is a log with this end at least as up to date as this one? (3.6.1: term first, then length) */
+  /** Reports whether a log with this end is at least as up-to-date as this log (3.6.1). */
   isUpToDate(end: { readonly lastIndex: LogIndex; readonly lastTerm: Term }): boolean {
     if (end.lastTerm !== this.lastTerm) return end.lastTerm > this.lastTerm
     return end.lastIndex >= this.lastIndex
   }
 
-  /** Entries from `first` to `last`, both included; none of them is released. */
+  /** Returns the entries from `first` to `last` inclusive. They must be in memory. */
   range(first: LogIndex, last: LogIndex): Entry[] {
     this.checkKept(first)
     invariant(!this.isReleased(first), 'entries that are not applied are in memory', { first })
     return this.entries.slice(first - this.released - 1, last - this.released)
   }
 
-  /** From `first` on as many as fit into `bytesMax`, but at least one when there is one. */
+  /** Returns as many entries from `first` as fit into `bytesMax`, but at least one if there is any. */
   rangeWithin(first: LogIndex, bytesMax: number): Entry[] {
     this.checkKept(first)
     const entries: Entry[] = []
@@ -134,7 +133,7 @@ export class Log {
     return entries
   }
 
-  /** Keeps between one and two times `bytesHeld` of the entries up to `applied` in memory. */
+  /** Releases applied entries from memory, keeping between one and two times `bytesHeld` of them. */
   release(applied: LogIndex, bytesHeld: number): void {
     if (this.readEntry === undefined) return
     if (this.payloadBytes(this.released, applied) <= 2 * bytesHeld) return
@@ -143,14 +142,14 @@ export class Log {
     this.releaseTo(to)
   }
 
-  /** Payload bytes of the entries after `after` up to and with `last`; both are kept positions. */
+  /** Returns the payload bytes in (`after`, `last`]. Neither index may be before the anchor. */
   payloadBytes(after: LogIndex, last: LogIndex): number {
     return last <= after ? 0 : this.bytesTo(last) - this.bytesTo(after)
   }
 
   /**
-   * The last position at or below `index` whose term is at most `maxTerm`: the back-tracking step
-   * of both sides (3.5). It skips a whole term at once. Null when it lies before the anchor.
+   * Returns the last position at or below `index` whose term is at most `maxTerm`, or null if it is before the anchor.
+   * Leader and follower both use this to backtrack a whole term at a time (3.5).
    */
   lastWithTermAtMost(index: LogIndex, maxTerm: Term): LogPosition | null {
     return this.runs.lastWithTermAtMost(logIndex(Math.min(index, this.lastIndex)), maxTerm)
@@ -160,7 +159,7 @@ export class Log {
     for (const entry of entries) this.push(entry)
   }
 
-  /** Removes everything after `index`. The caller has made sure that none of it is committed. */
+  /** Removes all entries after `index`. The caller ensures that none of them is committed. */
   truncateAfter(index: LogIndex): void {
     invariant(
       index >= this.released && index <= this.lastIndex,
@@ -174,10 +173,7 @@ export class Log {
     this.unstable.truncateAfter(index)
   }
 
-  /**
-   * Drops the entries up to and with `to`, which becomes the anchor. They are durable, so no write
-   * that is still to come needs them.
-   */
+  /** Drops the entries up to and including `to`, the new anchor. They must be durable, so no later write needs them. */
   purge(to: LogIndex): void {
     if (to <= this.position.index) return
     const toTerm = this.termAt(to)
@@ -195,8 +191,8 @@ export class Log {
   }
 
   /**
-   * Drops everything; the log restarts after a snapshot. `commonIndex`: up to here the old log and
-   * the snapshot's history are the same, so what the disk holds of it stays true.
+   * Drops the whole log, which restarts after a snapshot. The old log and the snapshot's history agree up to
+   * `commonIndex`, so that much still counts as durable.
    */
   reset(anchor: LogAnchor, commonIndex: LogIndex): void {
     this.position = { index: anchor.index, term: anchor.term }
@@ -262,22 +258,21 @@ export class Log {
 interface WriteInFlight {
   readonly token: number
   readonly issuedAtTicks: number
-  /** Last index that this write and all before it make durable. */
+  /** The last index that is durable once this write completes. */
   lastIndex: LogIndex
 }
 
 /**
- * What the disk knows of the log. Three marks, each at or above the one before: durable (a completion has come),
- * handed (given to the writer), and the end of the log itself.
+ * Tracks how much of the log is on disk: durableIndex (write completed) <= handedIndex (passed to the writer) <= last
+ * index.
  *
- * A truncation lowers every mark and the end of every write in flight at once. So a late completion cannot vouch
- * for entries that were cut off after its write was issued, even when the same entries have come back at the same
- * indexes since.
+ * A truncation lowers both marks and the end of every write in flight. A late completion therefore cannot mark entries
+ * as durable that were truncated after the write was issued, even if the same entries were appended again since.
  */
 class Unstable {
   durableIndex: LogIndex
   private handedIndex: LogIndex
-  /** Lowest truncation since the last write, null when none has touched what was handed out. */
+  /** The lowest truncation since the last write. Null if none affected entries already passed to the writer. */
   private truncatedAfter: LogIndex | null = null
   private readonly inFlight: WriteInFlight[] = []
 
@@ -298,9 +293,9 @@ class Unstable {
   }
 
   /**
-   * The log was dropped and restarts after `anchorIndex`; only what old and new history share, up
-   * to `commonIndex`, keeps its marks. So a write of the old log that completes late vouches for
-   * nothing, and the anchor itself is durable when the write that drops the old log is.
+   * Handles a log that was dropped and restarts after `anchorIndex`. Only the shared history up to `commonIndex` stays
+   * durable, so a late completion for the old log adds nothing. The anchor becomes durable with the write that drops
+   * the old log.
    */
   restartAfter(anchorIndex: LogIndex, commonIndex: LogIndex): void {
     this.truncatedAfter = null
@@ -315,7 +310,7 @@ class Unstable {
     return this.truncatedAfter !== null || this.handedIndex < lastIndex
   }
 
-  /** What the next write must hold: remove all after `truncateAfter`, then write from `first`. */
+  /** Returns the work of the next write: remove all entries after `truncateAfter`, then write from `first`. */
   take(lastIndex: LogIndex): {
     readonly truncateAfter: LogIndex | null
     readonly first: LogIndex
@@ -330,7 +325,7 @@ class Unstable {
     this.inFlight.push({ token, issuedAtTicks, lastIndex: this.handedIndex })
   }
 
-  /** The writer is one FIFO: a completion covers all writes before it; a late one says nothing. */
+  /** Writes complete in FIFO order, so a completion covers all earlier writes and a late one changes nothing. */
   completed(token: number): void {
     let write = this.inFlight[0]
     while (write !== undefined && write.token <= token) {
@@ -344,7 +339,7 @@ class Unstable {
     })
   }
 
-  /** When the oldest write without completion was issued; null when the disk owes nothing. */
+  /** Returns when the oldest outstanding write was issued, or null if there is none. */
   oldestIssuedAtTicks(): number | null {
     return this.inFlight[0]?.issuedAtTicks ?? null
   }
@@ -361,8 +356,8 @@ interface TermRun {
 }
 
 /**
- * Where each term of a log begins: the log's outline, small however long the log is. The first run begins at the
- * log's anchor; what lies before is not known any more.
+ * The first index of each term in the log. This stays small however long the log is. The first run starts at the
+ * anchor.
  */
 class TermRuns {
   /** Ascending in term and in first index; never empty. */
@@ -377,7 +372,7 @@ class TermRuns {
     return (this.runs.at(-1) as TermRun).term
   }
 
-  /** Does not change afterwards, and costs nothing while the terms stay the same. */
+  /** Returns an immutable copy, which is cached until the runs change. */
   list(): readonly TermRun[] {
     this.shown ??= [...this.runs]
     return this.shown
@@ -389,7 +384,7 @@ class TermRuns {
     this.shown = null
   }
 
-  /** `index` is not before the anchor. */
+  /** `index` must not be before the anchor. */
   truncateAfter(index: LogIndex): void {
     let last = this.runs.at(-1)
     while (last !== undefined && last.first > index) {
@@ -399,7 +394,7 @@ class TermRuns {
     }
   }
 
-  /** The log begins after `anchor`, a position that is in it. */
+  /** Drops the runs before `anchor`, which must be a position in the log. */
   purge(anchor: LogAnchor): void {
     const later = this.runs.findIndex((run) => run.first > anchor.index)
     this.runs.splice(0, later < 0 ? this.runs.length : later, {
@@ -409,13 +404,12 @@ class TermRuns {
     this.shown = null
   }
 
-  /** Nothing but the anchor is left. */
   reset(anchor: LogAnchor): void {
     this.runs.splice(0, this.runs.length, { term: anchor.term, first: anchor.index })
     this.shown = null
   }
 
-  /** Binary search; null when every such position lies before the anchor. */
+  /** Uses binary search. Returns null if the position is before the anchor. */
   lastWithTermAtMost(index: LogIndex, maxTerm: Term): LogPosition | null {
     let low = 0
     let high = this.runs.length

@@ -1,23 +1,23 @@
 /**
- * Arithmetic of majorities. Recomputed by sorting each time: with at most nine voters an
- * incremental structure saves nothing, and one has cost a peer project a safety bug.
+ * Quorum arithmetic. Values are sorted on each call: with at most nine voters an incremental structure saves nothing,
+ * and one has caused a safety bug in another Raft implementation.
  */
 import type { Configuration, NodeId } from './types.js'
 
-/** Whom a decision asks: a majority of the voters and, while joint, one of the outgoing ones. */
+/** The voter sets that each need a majority. `outgoing` is empty unless the configuration is joint. */
 export type Halves = Pick<Configuration, 'voters' | 'outgoing'>
 
 export function majorityOf(voterCount: number): number {
   return Math.floor(voterCount / 2) + 1
 }
 
-/** The greatest value that a majority has reached; `values` holds one value for each voter. */
+/** Returns the highest value that a majority has reached. `values` has one value per voter. */
 export function majorityValue(values: readonly number[]): number {
   const descending = [...values].sort((a, b) => b - a)
   return descending[majorityOf(values.length) - 1] ?? 0
 }
 
-/** The greatest value that a quorum has reached: while joint, a majority of either half (4.3). */
+/** Returns the highest value that a quorum has reached. Joint consensus needs a majority of both sets (4.3). */
 export function quorumValue(halves: Halves, valueOf: (voter: NodeId) => number): number {
   const incoming = majorityValue(halves.voters.map(valueOf))
   if (halves.outgoing.length === 0) return incoming
@@ -31,8 +31,8 @@ export function hasQuorum(halves: Halves, holds: (voter: NodeId) => boolean): bo
 type VoteResult = 'won' | 'lost' | 'pending'
 
 /**
- * Judges an election: `votes` maps a voter to granted or refused; who is missing is undecided, and
- * who is no voter does not count. While joint, both halves must be won, and one lost is enough.
+ * Counts an election. Voters missing from `votes` are undecided, and non-voters are ignored. Under joint consensus the
+ * candidate must win both sets, and loses if it loses either.
  */
 export function voteResult(halves: Halves, votes: ReadonlyMap<NodeId, boolean>): VoteResult {
   if (hasQuorum(halves, (voter) => votes.get(voter) === true)) return 'won'

@@ -1,9 +1,9 @@
 /**
- * Everything that leaves the core, in two queues.
+ * Collects the core's output. Messages go into one of two queues.
  *
- * `send` promises nothing about this node's disk and leaves at once: a leader sends while it
- * writes (dissertation 10.2.1). `replies` acknowledge, so their type fits only into the persist
- * effect, behind the disk. What a drain of the inbox makes is one effect: the group commit.
+ * Requests in `send` promise nothing about this node's disk and go out at once, so a leader replicates while it writes
+ * (10.2.1). `replies` acknowledge state, so they travel inside the persist effect and go out after the write. All
+ * events of one batch share one persist effect (group commit).
  */
 import { invariant } from '../base/invariant.js'
 import type { Log } from './log.js'
@@ -30,14 +30,14 @@ export class OutputBuffer {
   reads: ReadOutcome[] = []
   memberships: MembershipOutcome[] = []
   trace: TraceEvent[] = []
-  /** The latest wish counts: a newer offer makes an older one moot. */
+  /** Only the latest request is kept, since a newer offer supersedes an older one. */
   fetchSnapshot: Output['fetchSnapshot'] = null
-  /** For the next write: the log has restarted after this snapshot. */
+  /** The snapshot that the next write installs. */
   install: SnapshotMeta | null = null
-  /** For the next write: the log was cut up to here. */
+  /** The index up to which the next write compacts the log. */
   purgeTo: LogIndex | null = null
 
-  /** What the disk holds for certain. Term and vote of it decide what a candidate may count. */
+  /** The hard state that is synced to disk. A candidate counts votes only once its own vote is in it. */
   durableHardState: HardState
   private handedHardState: HardState
   private lastToken = 0
@@ -52,14 +52,14 @@ export class OutputBuffer {
     this.reportedConfiguration = configuration
   }
 
-  /** Everything since the last time as one write, or null when there is nothing to write or say. */
+  /** Returns all changes since the last call as one write, or null if there are no changes and no replies. */
   takePersist(log: Log, current: HardState, nowTicks: number): PersistEffect | null {
     const { install, purgeTo } = this
     const hasLogWork = install !== null || purgeTo !== null || log.unstable.hasWork(log.lastIndex)
     const moved =
       current.term !== this.handedHardState.term ||
       current.votedFor !== this.handedHardState.votedFor
-    // The commit index alone is not worth a sync: it is found again after a restart.
+    // A new commit index alone is not worth a sync, because the node learns it again after a restart.
     const hardState =
       moved || (hasLogWork && current.commit !== this.handedHardState.commit) ? current : null
     if (!hasLogWork && hardState === null && this.replies.length === 0) return null
@@ -86,7 +86,7 @@ export class OutputBuffer {
     }
   }
 
-  /** A write and all before it are durable. A completion that comes again says nothing new. */
+  /** Records that a write and all earlier ones are durable. A repeated completion changes nothing. */
   completed(token: number): void {
     invariant(token <= this.lastToken, 'only a write that was asked for completes', { token })
     let first = this.hardStatesInFlight[0]
@@ -97,7 +97,7 @@ export class OutputBuffer {
     }
   }
 
-  /** The leadership when it differs from what was reported last. */
+  /** Returns `current` if it changed since the last call. */
   takeLeadership(current: Leadership): Leadership | null {
     const before = this.reportedLeadership
     if (
@@ -111,14 +111,14 @@ export class OutputBuffer {
     return current
   }
 
-  /** The configuration in force when it is another one than was reported last. */
+  /** Returns `current` if it changed since the last call. */
   takeConfiguration(current: ConfigurationInForce): ConfigurationInForce | null {
     if (current === this.reportedConfiguration) return null
     this.reportedConfiguration = current
     return current
   }
 
-  /** Nothing waits beside what a write, the state machine or a reader of leadership is told. */
+  /** True if `takeQueues` has nothing to return. */
   get hasEmptyQueues(): boolean {
     return (
       this.fetchSnapshot === null &&

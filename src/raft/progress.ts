@@ -1,33 +1,31 @@
 /**
- * What a leader knows of one peer's log, and every transition of it.
+ * The leader's view of one peer's log. A peer is in one of three states:
  *
- * Probe: it is not known where the logs agree; one append at a time looks for the place, at most
- * one between two heartbeat replies. Replicate: they agree, appends are sent ahead within a window.
- * Snapshot: what the peer needs is compacted away; appends rest until a match shows that the logs
- * meet again (chapter 5).
+ * - probe: the leader searches for the point where the logs match, with one append in flight at a time.
+ * - replicate: the logs match, and appends are pipelined within a window.
+ * - snapshot: the entries that the peer needs are compacted. Appends pause until it reports a match (chapter 5).
  *
- * Invariant: matchIndex < nextIndex. Entries between them are in flight.
+ * Invariant: matchIndex < nextIndex. The entries between them are in flight.
  */
 import { invariant } from '../base/invariant.js'
 import { logIndex, type LogIndex, type SnapshotMeta } from './types.js'
 
 type ProgressState =
-  /** `awaiting`: the probe is out; wait for its answer or for the next heartbeat reply. */
+  /** `awaiting`: a probe was sent. The next one waits for its reply or for a heartbeat reply. */
   | { readonly kind: 'probe'; readonly awaiting: boolean }
-  /** `nudge`: something may be lost; the next append goes out even when it is empty. */
+  /** `nudge`: an append may have been lost, so the next one is sent even if it is empty. */
   | { readonly kind: 'replicate'; readonly nudge: boolean }
   | SnapshotState
 
 interface SnapshotState {
   readonly kind: 'snapshot'
   /**
-   * What the peer is being fed; the log behind it stays. The same one is offered again while that
-   * holds, in later sessions too, so that newer ones do not make a long transfer start over. Null:
-   * the next offer decides.
+   * The snapshot being transferred, which pins the log after it. The same snapshot is offered again, also in later
+   * sessions, so that newer snapshots do not restart a long transfer. If null, the next offer picks the latest.
    */
   readonly pending: {
     readonly snapshot: SnapshotMeta
-    /** Of the first offer, or of the furthest part that the peer has taken since. */
+    /** The tick of the first offer, or of the transfer's last progress. */
     readonly sinceTicks: number
     readonly fedBytes: number
   } | null
@@ -38,11 +36,11 @@ interface SnapshotState {
 export class Progress {
   matchIndex: LogIndex = logIndex(0)
   nextIndex: LogIndex
-  /** Answers of an older session are void: the stream, or the disk behind it, may be another. */
+  /** Replies from an older session are ignored, because the peer may have restarted with another disk. */
   session: number
-  /** Tick of the last answer of this session. */
+  /** Tick of the last reply in this session. */
   heardAtTicks: number
-  /** Highest commit index that an append has carried; saves an empty append for each commit. */
+  /** The highest commit index sent in an append. It avoids sending an empty append for every commit. */
   sentCommit: LogIndex = logIndex(0)
   readonly inflights: Inflights
   private state: ProgressState = { kind: 'probe', awaiting: false }
@@ -61,19 +59,18 @@ export class Progress {
     return this.state.kind
   }
 
-  /** A snapshot is to be offered now. */
   get offerDue(): boolean {
     return this.state.kind === 'snapshot' && this.state.offerDue
   }
 
-  /** The log after this index is kept for the peer, since that tick; null when none is. */
+  /** The index after which the log is kept for this peer's snapshot transfer, or null if there is no transfer. */
   get pin(): { readonly index: LogIndex; readonly sinceTicks: number } | null {
     if (this.state.kind !== 'snapshot' || this.state.pending === null) return null
     const { snapshot, sinceTicks } = this.state.pending
     return { index: snapshot.index, sinceTicks }
   }
 
-  /** May an append go out now, given the end of the log and the commit index? */
+  /** Reports whether an append should be sent now. */
   wantsAppend(lastIndex: LogIndex, commit: LogIndex): boolean {
     if (this.state.kind === 'probe') return !this.state.awaiting
     if (this.state.kind === 'snapshot') return false
@@ -82,7 +79,7 @@ export class Progress {
     return this.sentCommit < commit && this.sentCommit < this.nextIndex - 1
   }
 
-  /** May the append carry entries? An empty one passes a full window. */
+  /** Reports whether the next append may carry entries. An empty append is allowed even with a full window. */
   hasRoom(): boolean {
     return this.state.kind === 'probe' || !this.inflights.isFull()
   }
@@ -93,7 +90,7 @@ export class Progress {
     readonly commit: LogIndex
   }): void {
     invariant(this.state.kind !== 'snapshot', 'no append goes to a peer that needs a snapshot')
-    // The receiver takes no commit beyond what the append verified.
+    // The follower commits no further than the last entry of the append.
     this.sentCommit = logIndex(Math.max(this.sentCommit, Math.min(append.commit, append.lastIndex)))
     if (this.state.kind === 'probe') {
       this.state = { kind: 'probe', awaiting: true }
@@ -107,9 +104,8 @@ export class Progress {
   }
 
   /**
-   * The logs agree up to `index`; the own log is kept after `anchorIndex`. Whatever snapshot led to
-   * it, an older or a newer one than the last offered, a match from the anchor on is enough to
-   * append to.
+   * Records that the logs match up to `index`. A match at or after the leader's `anchorIndex` ends the snapshot state,
+   * whichever snapshot the peer installed.
    */
   matched(index: LogIndex, anchorIndex: LogIndex): void {
     const grown = index > this.matchIndex
@@ -122,15 +118,15 @@ export class Progress {
       this.inflights.clear()
       this.state = { kind: 'replicate', nudge: false }
     } else if (grown && this.state.pending === null) {
-      // It took in a snapshot behind which the log is gone already: offer the latest at once.
+      // The peer installed a snapshot, but the entries after it are already compacted. Offer the latest one.
       this.state = { ...this.state, offerDue: true }
     }
     this.check()
   }
 
   /**
-   * The append after `rejectedIndex` did not fit; `fitIndex` is where the logs may agree. Returns
-   * whether it told anything new: an answer that came late or twice changes nothing.
+   * Handles the rejection of the append after `rejectedIndex`. `fitIndex` is where the logs may match. Returns false
+   * for a late or duplicate reply, which changes nothing.
    */
   rejected(rejectedIndex: LogIndex, fitIndex: LogIndex): boolean {
     if (rejectedIndex <= this.matchIndex || this.state.kind === 'snapshot') return false
@@ -150,8 +146,8 @@ export class Progress {
   }
 
   /**
-   * The peer lives. A lost probe is sent again; a lost tail is found by an empty append; an offer
-   * that is older than `offerAgainTicks` may be lost as well, or its transfer has failed.
+   * Uses a heartbeat reply to retry what may be lost: a probe, the last appends (found by an empty append), or a
+   * snapshot offer older than `offerAgainTicks`, whose transfer may also have failed.
    */
   heartbeatAnswered(nowTicks: number, offerAgainTicks: number): void {
     switch (this.state.kind) {
@@ -168,14 +164,14 @@ export class Progress {
     }
   }
 
-  /** The log does not hold the entry before `nextIndex` any more. */
+  /** Enters the snapshot state, because the entry before `nextIndex` is compacted. */
   needSnapshot(nowTicks: number): void {
     this.inflights.clear()
     this.sentCommit = logIndex(0)
     this.state = { kind: 'snapshot', pending: null, offeredAtTicks: nowTicks, offerDue: true }
   }
 
-  /** An offer leaves now. Returns what it is of: the one that is under way, else the latest. */
+  /** Records an offer and returns its snapshot: the one already being transferred, or else `latest`. */
   offer(latest: SnapshotMeta, nowTicks: number): SnapshotMeta {
     invariant(this.state.kind === 'snapshot', 'a snapshot is offered to a peer that needs one')
     const pending = this.state.pending ?? { snapshot: latest, sinceTicks: nowTicks, fedBytes: 0 }
@@ -183,7 +179,7 @@ export class Progress {
     return pending.snapshot
   }
 
-  /** The peer takes the offered snapshot. What it took before already is no progress. */
+  /** Records the progress of a snapshot transfer. Bytes that the peer fetches again do not count. */
   fed({ index, bytes }: { readonly index: LogIndex; readonly bytes: number }, now: number): void {
     if (this.state.kind !== 'snapshot' || this.state.pending === null) return
     const { pending } = this.state
@@ -191,18 +187,19 @@ export class Progress {
     this.state = { ...this.state, pending: { ...pending, sinceTicks: now, fedBytes: bytes } }
   }
 
-  /** The log is not kept any longer for the transfer; the next offer is of the latest snapshot. */
+  /** Stops keeping the log for the transfer. The next offer uses the latest snapshot. */
   unpin(): void {
     if (this.state.kind === 'snapshot') this.state = { ...this.state, pending: null }
   }
 
   /**
-   * A new stream stands, perhaps to a process that has lost its disk. Nothing that was answered
-   * before counts any more; the search starts where the logs agreed last, or goes on where it was:
-   * a peer that has answered nothing yet may well hold everything. Is it too far, the hint of the
-   * rejection leads back. A peer that needed a snapshot still does: the same one is offered at once,
-   * and the log stays behind it, else a link that flaps faster than the transfer takes would make it
-   * start over each time. A peer that got another one meanwhile answers the offer with a match.
+   * Starts a session for a new stream. The peer may have lost its disk, so earlier replies no longer count.
+   *
+   * Probing resumes at the last match, or continues where it was, since a peer that has not replied yet may still have
+   * everything. If that is too far, the rejection's hint leads back.
+   *
+   * A peer in the snapshot state is offered the same snapshot at once and keeps its pin. Otherwise a flapping link
+   * would restart the transfer each time. A peer that no longer needs the snapshot replies with a match.
    */
   startSession(session: number): void {
     this.session = session
@@ -234,10 +231,10 @@ interface Window {
   readonly inflightBytesMax: number
 }
 
-/** The window of append messages that one peer has not answered, counted in messages and bytes. */
+/** The window of unacknowledged appends to one peer, limited in messages and in bytes. */
 export class Inflights {
   private readonly window: Window
-  /** Ascending in lastIndex; answered ones leave at the front. */
+  /** Ordered by lastIndex. Acknowledged appends are removed from the front. */
   private sent: Inflight[] = []
   bytes = 0
 
@@ -249,7 +246,7 @@ export class Inflights {
     return this.sent.length
   }
 
-  /** A message larger than the whole byte window may still travel alone. */
+  /** A message larger than the whole byte window can still be sent alone. */
   isFull(): boolean {
     return (
       this.sent.length >= this.window.inflightMessagesMax ||
@@ -262,7 +259,7 @@ export class Inflights {
     this.bytes += bytes
   }
 
-  /** Everything up to `index` is answered. */
+  /** Frees the appends that are acknowledged up to `index`. */
   freeTo(index: LogIndex): void {
     let freed = 0
     for (const message of this.sent) {

@@ -54,17 +54,16 @@ import {
 import type { RaftFacts } from './invariants.js'
 
 /**
- * No node misses a million elections, and terms end at 2^53: a peer that could take everybody there
- * with one message would leave no term for any later campaign.
+ * No node misses a million elections. Without this limit, one message could raise every node's term to 2^53 and leave
+ * no term for later elections.
  */
 const termsAheadMax = 2 ** 20
 
 /**
- * One node of the consensus group: events in, effects out, nothing else. It knows no clock, disk or
- * network; the same state and the same event give the same result.
+ * One Raft node as a deterministic state machine, without clock, disk or network.
  *
- * The caller drains its inbox through `step` and then takes everything that came of it as one
- * batch. Throws InvariantViolation when its own state is impossible: the process must end.
+ * The caller passes a batch of events to `step`, then collects their effects with `takeOutput`. An InvariantViolation
+ * means that the node's state is corrupt, and the process must exit.
  */
 export class Raft {
   private readonly core: Core
@@ -106,7 +105,7 @@ export class Raft {
         return
       case 'peerRefused':
         forgetLeader(core, event.peer, 'refused')
-        // Whose turn it is need not wait for the next tick.
+        // If this node is first in the campaign order, it starts without waiting for the next tick.
         if (core.role.kind !== 'leader') tickElection(core)
         return
       case 'leaderWanted':
@@ -133,7 +132,7 @@ export class Raft {
     }
   }
 
-  /** Everything since the last call, or null when there is nothing to do. */
+  /** Returns all effects since the last call, or null if there are none. */
   takeOutput(): Output | null {
     const { core } = this
     if (core.role.kind === 'leader') finishDrain(core, core.role)
@@ -151,7 +150,7 @@ export class Raft {
       restore === null &&
       apply.length === 0 &&
       core.output.hasEmptyQueues
-    // Most drains of an idle node are a tick that asks for nothing.
+    // This is the common case on an idle node, where most batches are a single tick.
     if (isEmpty) return null
     const {
       send,
@@ -161,7 +160,7 @@ export class Raft {
       fetchSnapshot,
       trace: traced,
     } = core.output.takeQueues()
-    // Named one by one: V8 makes a spread with more behind it a slow object.
+    // The fields are listed because V8 builds a slow object from a spread followed by more fields.
     return {
       send,
       persist,
@@ -177,7 +176,7 @@ export class Raft {
     }
   }
 
-  /** Until then nothing happens unless an event comes. */
+  /** Returns how many ticks the caller may sleep if no event arrives. */
   ticksUntilDue(): number {
     return ticksUntilDue(this.core)
   }
@@ -186,28 +185,28 @@ export class Raft {
     return statusOf(this.core)
   }
 
-  /** Of the kept log from `first` on, as many as fit into `bytesMax`; for a peer's repair. */
+  /** Returns the durable entries from `first` that fit into `bytesMax`. Peers use them to repair their logs. */
   durableEntries(first: LogIndex, bytesMax: number): readonly Entry[] {
     const { log } = this.core
     if (first < log.firstIndex || first > log.durableIndex) return []
     return log.rangeWithin(first, bytesMax).filter(({ index }) => index <= log.durableIndex)
   }
 
-  /** Null where the log does not hold the index: not yet, or not any more. */
+  /** Returns null if the index is compacted or beyond the log. */
   termAt(index: LogIndex): Term | null {
     return this.core.log.termAt(index)
   }
 
-  /** The state that the checks of invariants.ts speak about. */
+  /** Returns the state that invariants.ts checks. */
   facts(): RaftFacts {
     return factsOf(this.core)
   }
 }
 
-/** What a leader sends is formed here, once for a whole drain. */
+/** Builds the leader's messages, once per batch of events. */
 function finishDrain(core: Core, leader: LeaderState): void {
   continueChange(core, leader)
-  // Before the own no-op is committed, the leader does not know what is committed (6.4).
+  // The leader's commit index may be stale until its no-op is committed (6.4).
   if (core.commitIndex >= leader.termStart && leader.reads.open(core.commitIndex)) {
     leader.heartbeatDue = true
     trace(core, 'ReadToken', { token: leader.reads.latestToken })
@@ -286,8 +285,8 @@ function receive(core: Core, message: Message): void {
 }
 
 /**
- * Anybody may ask: a node that joins does not know yet whom its leader's configuration names, and a
- * node may be led by one that it does not know. Answers count only of those who are asked.
+ * Replies count only if they come from a member. Requests are accepted from any node, because a node that is joining or
+ * behind may not know its leader's configuration yet.
  */
 function isStrangersAnswer(core: Core, message: Message): boolean {
   switch (message.kind) {
@@ -304,7 +303,10 @@ function isStrangersAnswer(core: Core, message: Message): boolean {
   }
 }
 
-/** The terms of a pre-vote and of its consent are those of a campaign that has not begun. */
+/**
+ * Reports whether a higher term in the message must be adopted. A pre-vote and its grant carry the term of an election
+ * that has not started.
+ */
 function movesTerm(core: Core, message: Message): boolean {
   switch (message.kind) {
     case 'preVote':
@@ -318,7 +320,7 @@ function movesTerm(core: Core, message: Message): boolean {
   }
 }
 
-/** Who lags behind in term is told so, whatever it asked: else it could stay stuck for ever. */
+/** Replies to a request from an older term with the current term, so that its sender does not stay stuck. */
 function answerStale(core: Core, message: Message): void {
   const head = { from: core.id, to: message.from, term: core.currentTerm }
   let reply: ReplyMessage

@@ -1,15 +1,15 @@
 /**
- * Linearizable reads without a log entry (dissertation 6.4). The leader proves with one round of
- * heartbeats that it was still the leader after a read came in. The proof is bound to a token that
- * the leader makes itself: it only grows, and an answer counts only in the leader's own term. A
- * client's id is never the token, since a client may repeat it while old answers are on their way.
+ * ReadIndex: linearizable reads without a log entry (6.4). One round of heartbeats confirms that the node was still
+ * leader after a read arrived. The heartbeats carry an increasing token that the leader generates, and replies count
+ * only in its term. A client's request id cannot serve as the token, because the client may reuse it while old replies
+ * are in flight.
  */
 import { quorumValue, type Halves } from './majority.js'
 import type { LogIndex, NodeId } from './types.js'
 
 interface ReadBatch {
   readonly token: number
-  /** Commit index when the token was made: what the answer must include. */
+  /** The commit index when the token was issued. The read must see at least this index. */
   readonly index: LogIndex
   readonly ids: readonly number[]
 }
@@ -18,13 +18,13 @@ export class ReadQueue {
   private readonly self: NodeId
   private readonly acked = new Map<NodeId, number>()
   private lastToken: number
-  /** Without a token yet: they wait for the end of the drain, or for the own-term commit. */
+  /** Reads without a token. They wait for the end of the batch, or for the first commit of this term. */
   private fresh: number[] = []
-  /** Ascending in token. */
+  /** Reads that wait for a quorum, ordered by token. */
   private asked: ReadBatch[] = []
   private confirmed: ReadBatch[] = []
 
-  /** `lastToken` continues the count of this process, so that no token is ever used twice. */
+  /** `lastToken` is the last token that this process issued, so that none is reused. */
   constructor(self: NodeId, lastToken: number) {
     this.self = self
     this.lastToken = lastToken
@@ -39,14 +39,14 @@ export class ReadQueue {
     return this.lastToken
   }
 
-  /** Highest token a peer has acknowledged; for the invariants. */
+  /** The highest acknowledged token, for the invariant checks. */
   get ackedTokenMax(): number {
     let max = 0
     for (const token of this.acked.values()) max = Math.max(max, token)
     return max
   }
 
-  /** Token for heartbeats to carry, 0 when no read waits for an acknowledgement. */
+  /** The token for the next heartbeats, or 0 if no read waits for a quorum. */
   get tokenToSend(): number {
     return this.asked.length > 0 ? this.lastToken : 0
   }
@@ -55,7 +55,7 @@ export class ReadQueue {
     this.fresh.push(id)
   }
 
-  /** Gives all fresh reads one token. Returns whether there were any. */
+  /** Issues one token for all new reads. Returns false if there were none. */
   open(commit: LogIndex): boolean {
     if (this.fresh.length === 0) return false
     this.lastToken += 1
@@ -65,21 +65,21 @@ export class ReadQueue {
     return true
   }
 
-  /** A token that was never made is a stray message: ignored. */
+  /** Ignores an old token, and one that was never issued. */
   acknowledge(peer: NodeId, token: number): void {
     if (token <= (this.acked.get(peer) ?? 0) || token > this.lastToken) return
     this.acked.set(peer, token)
   }
 
-  /** Who is no member any more acknowledges nothing. */
+  /** Drops the acknowledgement of a removed member. */
   forget(peer: NodeId): void {
     this.acked.delete(peer)
   }
 
   /**
-   * Confirms what a quorum of the configuration in force has acknowledged. It need not be the one
-   * in which the token was made: a rival that was elected before would have had a quorum of this
-   * configuration or of the one next to it, and any two of these meet (4.3).
+   * Confirms the reads that a quorum of the current configuration has acknowledged. The token may have been issued
+   * under another configuration. That is safe: a rival elected earlier had a quorum of this configuration or an
+   * adjacent one, and such quorums overlap (4.3).
    */
   confirm(halves: Halves): void {
     let batch = this.asked[0]
@@ -92,7 +92,7 @@ export class ReadQueue {
     }
   }
 
-  /** Confirmed reads whose index the state machine has reached; each is given out once. */
+  /** Removes and returns the confirmed reads whose index is applied. */
   takeReady(applied: LogIndex): readonly { readonly id: number; readonly index: LogIndex }[] {
     if (this.confirmed.length === 0) return []
     const ready = this.confirmed.filter((batch) => batch.index <= applied)
@@ -101,7 +101,7 @@ export class ReadQueue {
     return ready.flatMap((batch) => batch.ids.map((id) => ({ id, index: batch.index })))
   }
 
-  /** Every read that has no answer, when leadership ends. */
+  /** Removes and returns all pending reads. Called when the leader steps down. */
   takeAll(): number[] {
     const ids = [...this.confirmed, ...this.asked].flatMap((batch) => batch.ids)
     ids.push(...this.fresh)

@@ -1,4 +1,4 @@
-/** The leader's side: proposals, what each peer is sent, and what its answers say (3.5). */
+/** The leader's side of log replication: proposals, appends and their replies (3.5). */
 import { invariant } from '../base/invariant.js'
 import { advanceCommit } from './commit.js'
 import { send, trace, type Core, type LeaderState } from './core.js'
@@ -32,15 +32,15 @@ export function propose(core: Core, id: number, payload: Uint8Array): void {
 
 function refusalOf(core: Core, payload: Uint8Array): 'NOT_LEADER' | 'BUSY' | null {
   if (core.role.kind !== 'leader') return 'NOT_LEADER'
-  // Soon another node leads, or this one goes on: either way the same bytes may come again.
+  // A transfer ends soon, with or without success, and the client can then retry.
   if (core.role.transfer !== null) return 'BUSY'
   const { uncommittedBytes } = core.role
   const limit = core.options.limits.uncommittedBytesMax
-  // A payload larger than the whole limit still passes when nothing else waits.
+  // A payload larger than the whole limit is accepted if nothing else is uncommitted.
   return uncommittedBytes > 0 && uncommittedBytes + payload.length > limit ? 'BUSY' : null
 }
 
-/** Forms what each peer may be sent now: once a drain, so that proposals share messages. */
+/** Sends each peer what it is due. This runs once per batch, so that proposals share messages. */
 export function sendAppends(core: Core, leader: LeaderState): void {
   for (const [peer, progress] of leader.peers) {
     if (leader.heartbeatDue) sendHeartbeat(core, leader, peer, progress)
@@ -48,7 +48,7 @@ export function sendAppends(core: Core, leader: LeaderState): void {
       const isFromDisk = core.log.isReleased(progress.nextIndex)
       if (progress.nextIndex > core.log.anchor.index) sendAppend(core, peer, progress)
       else needSnapshot(core, peer, progress)
-      // One read of the disk for each drain: the peer's answer brings the next.
+      // Read from disk only once per batch. The peer's reply triggers the next read.
       if (isFromDisk) break
     }
     if (progress.offerDue) offerSnapshot(core, peer, progress)
@@ -56,7 +56,6 @@ export function sendAppends(core: Core, leader: LeaderState): void {
   leader.heartbeatDue = false
 }
 
-/** What precedes the entries that this peer needs is compacted away (chapter 5). */
 function needSnapshot(core: Core, peer: NodeId, progress: Progress): void {
   progress.needSnapshot(core.now)
   traceProgress(core, peer, progress)
@@ -100,7 +99,7 @@ function sendHeartbeat(core: Core, leader: LeaderState, peer: NodeId, progress: 
   send(core, message)
 }
 
-/** The peer's progress when the answer belongs to its present session, else null. */
+/** Records a reply and returns the peer's progress. Returns null for a reply from an old session. */
 function answered(
   core: Core,
   leader: LeaderState,
@@ -131,7 +130,7 @@ export function handleAppendReply(core: Core, reply: AppendReply): void {
     advanceCommit(core)
   } else {
     const fit = core.log.lastWithTermAtMost(result.hintIndex, result.hintTerm)
-    // Where no kept position can fit, the next append would follow what is compacted away.
+    // If no retained position can match, point before the anchor, so that the peer gets a snapshot.
     progress.rejected(result.rejectedIndex, fit?.index ?? logIndex(core.log.anchor.index - 1))
   }
   if (progress.kind !== before) traceProgress(core, reply.from, progress)

@@ -1,19 +1,18 @@
 /**
- * Heartbeats on demand. While a cluster has nothing to do they are most of its cost, and nobody would gain by a
- * quick election; while a client waits, the election timeout is most of the outage.
+ * Adaptive heartbeats. In an idle cluster, heartbeats are most of the cost and a fast election helps no client. While a
+ * client waits, the election timeout is most of the outage. Two mechanisms address this:
  *
- * Rest: a follower without work says in its answer that the next heartbeat may come later, and waits that much
- * longer. The leader beats slowly only while every peer says so each time; an older build never does.
+ * - Rest: an idle follower offers a longer heartbeat interval in its reply, and extends its timeout to match. The
+ *   leader slows down only while every peer makes that offer in every reply. Older builds never do.
+ * - Doubt: when a client contacts a follower, the follower ends its rest and gives the leader a short deadline.
  *
- * Doubt: a follower that a client turns to ends its rest, and gives the leader a short time to be heard.
- *
- * Both only move timers, and the safety of Raft never depends on time.
+ * Both only move timers, and Raft's safety does not depend on timing.
  */
 import { answer, type Core, type LeaderState } from './core.js'
 import { mayCampaign } from './membership/in-force.js'
 import type { Heartbeat, NodeId } from './types.js'
 
-/** From one heartbeat of this leader to the next. */
+/** Returns the leader's current heartbeat interval. */
 export function beatTicks(core: Core, leader: LeaderState): number {
   let ticks = core.timing.restTicks
   for (const [peer, progress] of leader.peers) {
@@ -24,13 +23,13 @@ export function beatTicks(core: Core, leader: LeaderState): number {
   return Math.max(ticks, core.options.heartbeatTicks)
 }
 
-/** So much later than usual the next answer of this peer may come. */
+/** Returns how much later than usual this peer's next reply may arrive. */
 export function graceTicksOf(core: Core, leader: LeaderState, peer: NodeId): number {
   const restTicks = Math.min(leader.rests.get(peer) ?? 0, core.options.electionTicksMin)
   return Math.max(0, restTicks - core.options.heartbeatTicks)
 }
 
-/** This heartbeat was followed. Returns how long the next one may take; 0: as usual. */
+/** Starts a rest if the follower is idle. Returns the heartbeat interval to offer, or 0 for the usual one. */
 export function offerRest(core: Core, { session, readToken }: Heartbeat): number {
   if (readToken > 0) core.workedAtTicks = core.now
   const { restTicks } = core.timing
@@ -41,12 +40,12 @@ export function offerRest(core: Core, { session, readToken }: Heartbeat): number
   return restTicks
 }
 
-/** By when the next word of the leader is owed. */
+/** Returns the tick by which the leader's next heartbeat should arrive. */
 export function leaderOwesAtTicks(core: Core): number {
   return core.leaderHeardAtTicks + core.options.heartbeatTicks + (core.rest?.graceTicks ?? 0)
 }
 
-/** Somebody waits for the leader. Its next word ends the doubt (follower.ts). */
+/** Ends the rest and sets a short deadline, because a client is waiting. Any message from the leader clears it. */
 export function doubtLeader(core: Core): void {
   const { role, rest, timing } = core
   if (role.kind !== 'follower' || role.leader === null) return

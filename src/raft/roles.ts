@@ -1,4 +1,4 @@
-/** Every change of role, and nothing else. Messages that follow from one are made elsewhere. */
+/** Role transitions and the election timer. Other files send the messages that follow a transition. */
 import { invariant } from '../base/invariant.js'
 import { trace, type Core, type LeaderState } from './core.js'
 import { followMembers } from './membership/in-force.js'
@@ -13,15 +13,15 @@ export function restartElectionTimer(core: Core): void {
     electionTicksMin + Math.floor(core.options.random() * (electionTicksMax - electionTicksMin))
 }
 
-/** Lets the election start within [0, refusalTicksMax] ticks, so that two nodes seldom collide. */
+/** Starts an election after a random delay of up to refusalTicksMax, so that two nodes rarely collide. */
 export function campaignSoon(core: Core): void {
   campaignWithin(core, core.timing.refusalTicksMax)
 }
 
 /**
- * Two candidates of one term have met: neither may get a majority, and with a dead node among the
- * voters neither would hear of it. Both try again soon, over a range that doubles each time, so
- * that nodes far from each other get apart as well; then the ordinary timeout takes over.
+ * Retries soon after meeting another candidate of the same term. The vote may be split, and if a voter is dead neither
+ * candidate would learn that. The random range doubles with each split, so that distant nodes separate too, until the
+ * ordinary timeout takes over.
  */
 export function campaignAfterSplit(core: Core): void {
   core.splitsInRow += 1
@@ -30,14 +30,13 @@ export function campaignAfterSplit(core: Core): void {
 }
 
 /**
- * Everybody but `lost` may campaign: in turn, in the order of their ids, far enough apart for the
- * one before to be through, and none later than refusalTicksMax. Chance would let two of them meet
- * now and then, which costs a whole election more. Viewstamped Replication settles the next primary
- * by a fixed order as well; here the order is only who tries first, and a node with a longer log
- * refuses and tries itself.
+ * Schedules this node's campaign by its position among the voters' ids, leaving out the `lost` leader. Turns are far
+ * enough apart for the previous node to finish, and none is later than refusalTicksMax. Random delays would sometimes
+ * collide, which costs another election. Viewstamped Replication also picks the next primary by a fixed order. Here the
+ * order only decides which node tries first: a node with a longer log rejects it and campaigns itself.
  *
- * A peer that asked this node a moment ago, while it still heard the leader, was refused and waits for
- * its timeout now: its turn is over.
+ * A peer whose pre-vote this node just rejected, while the leader still seemed alive, is now waiting for its timeout
+ * and is skipped.
  */
 export function campaignInTurn(core: Core, lost: NodeId | null): void {
   const { turnTicks, refusalTicksMax } = core.timing
@@ -82,14 +81,14 @@ export function becomeFollower(core: Core, newTerm: Term, leader: NodeId | null)
   trace(core, 'BecomeFollower', { leader })
 }
 
-/** Asks whether it could win, without touching the term (9.6). */
+/** A pre-candidate checks whether it could win, without incrementing its term (9.6). */
 export function becomePreCandidate(core: Core): void {
   core.role = { kind: 'preCandidate', votes: new Map([[core.id, true]]) }
   restartElectionTimer(core)
   trace(core, 'BecomePreCandidate')
 }
 
-/** The own vote is cast here but counts only when it is durable. */
+/** The candidate votes for itself here, but counts that vote only once it is durable. */
 export function becomeCandidate(core: Core, transfer: boolean): void {
   core.currentTerm = term(core.currentTerm + 1)
   core.votedFor = core.id
@@ -101,7 +100,7 @@ export function becomeCandidate(core: Core, transfer: boolean): void {
   trace(core, 'BecomeCandidate')
 }
 
-/** Opens the term with a no-op, since nothing older is committed by counting (3.6.2). */
+/** Starts the term with a no-op, because entries of earlier terms are never committed by counting replicas (3.6.2). */
 export function becomeLeader(core: Core): void {
   const { log } = core
   const noop: Entry = {
@@ -134,7 +133,7 @@ export function becomeLeader(core: Core): void {
   trace(core, 'BecomeLeader')
 }
 
-/** A read that has no proof yet gets none any more: the client asks the next leader. */
+/** Fails the pending reads of a leader that steps down. Clients retry at the next leader. */
 function failReads(core: Core, leader: NodeId | null): void {
   if (core.role.kind !== 'leader') return
   core.lastReadToken = core.role.reads.latestToken

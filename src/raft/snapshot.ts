@@ -1,8 +1,7 @@
 /**
- * Snapshots between nodes (chapter 5). The leader offers its latest one to a peer whose entries are
- * compacted away; the content travels outside the core; the peer installs it and acknowledges with
- * an ordinary match. A snapshot holds committed state only, so it stays valid when the leader or the
- * term changes while it is on its way.
+ * Snapshot transfer and log compaction (chapter 5). The leader offers its latest snapshot to a peer that needs
+ * compacted entries. The peer fetches the content outside the core, installs it, and replies with an ordinary match. A
+ * snapshot holds only committed state, so it stays valid if the leader or the term changes during the transfer.
  */
 import { invariant } from '../base/invariant.js'
 import { commitTo } from './commit.js'
@@ -35,7 +34,7 @@ export function offerSnapshot(core: Core, peer: NodeId, progress: Progress): voi
   send(core, message)
 }
 
-/** Each offer that helps is handed on, a repeated one too: the fetch before it may have failed. */
+/** Requests a fetch for every useful offer, even a repeated one, because the previous fetch may have failed. */
 export function handleSnapshotOffer(core: Core, message: SnapshotOffer): void {
   const { from, snapshot, session } = message
   const { index, configuration, configurationIndex } = snapshot
@@ -51,12 +50,12 @@ export function handleSnapshotOffer(core: Core, message: SnapshotOffer): void {
 }
 
 /**
- * Of three cases: what is committed here already is ignored; where the log holds the snapshot's last
- * entry, the entries behind it are worth keeping; else the whole log gives way, whether it is too
- * short or in conflict (figure 5.3, steps 6 to 8). Then the leader learns where the logs meet.
+ * Handles a fetched snapshot (figure 5.3, steps 6 to 8) and tells the leader where the logs match. A snapshot within
+ * the commit index is ignored. If the log contains the snapshot's last entry, the log is kept. Otherwise the log is too
+ * short or conflicts, and is discarded.
  */
 export function snapshotFetched(core: Core, snapshot: SnapshotMeta): void {
-  // The fetch may have outlived a leader whose term this node never made durable.
+  // The snapshot may come from a leader whose term this node never persisted.
   if (snapshot.term > core.currentTerm) becomeFollower(core, snapshot.term, null)
   if (core.log.matches(snapshot)) commitTo(core, snapshot.index)
   if (snapshot.index > core.commitIndex) install(core, snapshot)
@@ -69,7 +68,7 @@ function install(core: Core, snapshot: SnapshotMeta): void {
     term: snapshot.term,
     lastIndex: core.log.lastIndex,
   })
-  // A campaign under way claims the log that is dropped now.
+  // A running campaign advertises the log that is about to be dropped, so it must end.
   if (core.role.kind !== 'follower') becomeFollower(core, core.currentTerm, null)
   core.log.reset(snapshot, core.commitIndex)
   core.commitIndex = snapshot.index
@@ -81,7 +80,7 @@ function install(core: Core, snapshot: SnapshotMeta): void {
   trace(core, 'InstallSnapshot', { index: snapshot.index, term: snapshot.term })
 }
 
-/** Leaves behind the disk, with the write of an install when there is one. */
+/** Replies to the last offer. If a snapshot is being installed, the reply waits for that write. */
 function acknowledge(core: Core): void {
   const { offered } = core
   if (offered === null || offered.leader !== core.leader || offered.term !== core.currentTerm) {
@@ -93,13 +92,13 @@ function acknowledge(core: Core): void {
     to: offered.leader,
     term: core.currentTerm,
     session: offered.session,
-    // All that is committed here is in the leader's log too (leader completeness, 3.6.3).
+    // The leader's log has every entry that is committed here (Leader Completeness, 3.6.3).
     result: { kind: 'matched', matchIndex: core.commitIndex },
   }
   answer(core, reply)
 }
 
-/** A snapshot of the own state machine is synced and verified. An older one changes nothing. */
+/** Records that a local snapshot is synced and verified. An older snapshot is ignored. */
 export function snapshotSaved(core: Core, snapshot: SnapshotMeta): void {
   if (snapshot.index <= core.snapshot.index) return
   invariant(
@@ -118,7 +117,7 @@ export function snapshotSaved(core: Core, snapshot: SnapshotMeta): void {
   trace(core, 'SnapshotSaved', { index: snapshot.index, term: snapshot.term })
 }
 
-/** A transfer that gets on keeps its pin, however long it takes. */
+/** Renews the pin of a transfer that makes progress, so that a slow transfer does not time out. */
 export function snapshotServed(
   core: Core,
   { peer, index, bytes }: Omit<Extract<Event, { kind: 'snapshotServed' }>, 'kind'>,
@@ -127,7 +126,7 @@ export function snapshotServed(
   core.role.peers.get(peer)?.fed({ index, bytes }, core.now)
 }
 
-/** The committed configuration at an index after the latest snapshot; the log between is kept. */
+/** Returns the committed configuration at `index`, which must be after the latest snapshot. */
 function committedAt(core: Core, index: LogIndex): ConfigurationInForce {
   const { snapshot, log, configurations } = core
   if (configurations.committed.index <= index) return configurations.committed
@@ -138,19 +137,19 @@ function committedAt(core: Core, index: LogIndex): ConfigurationInForce {
     : { configuration, index: entry.index }
 }
 
-/** A write removes each purged entry by its key. The rest follows in the drain that its completion brings. */
+/** Entries are deleted key by key, so one write purges at most this many. Its completion triggers the next. */
 const purgedAtOnce = 2048
 
 /**
- * Cuts off what a synced snapshot covers of the own log (5.1), less a tail for followers that are a little behind,
- * and less what is pinned. It does so in memory and asks for the same on disk, with the next write. Memory need
- * not wait for the disk: what goes is durable, applied, and in a snapshot; a crash before the write brings back a
- * log that is merely longer. Once a drain, after the messages of the drain are formed.
+ * Compacts the log up to the latest synced snapshot (5.1). It keeps a tail for slightly lagging followers, and all
+ * pinned entries. Entries leave memory at once and the disk with the next write. That is safe because they are applied
+ * and in a snapshot: a crash before the write only leaves a longer log. Runs once per batch, after the messages are
+ * built.
  */
 export function compact(core: Core): void {
   const { snapshot, log, appliedIndex } = core
   const covered = snapshot.index - core.options.limits.keptEntries
-  // While a restore is under way, applied lies below the anchor.
+  // During a restore, appliedIndex is below the anchor.
   const allowed = unpinned(core, logIndex(Math.min(covered, appliedIndex)))
   const target = logIndex(Math.min(allowed, log.anchor.index + purgedAtOnce))
   if (target <= log.anchor.index) return
@@ -160,9 +159,9 @@ export function compact(core: Core): void {
 }
 
 /**
- * How far below `target` the pins allow to cut. A pin keeps what a follower needs that is being fed a snapshot: a
- * transfer slower than the retention would else find the log behind it cut each time, and start over for ever. It
- * ends with time and bytes, here, so that no peer holds the log for ever.
+ * Returns how far the pins allow compaction, at most to `target`. A pin keeps the entries that a follower needs after
+ * its snapshot transfer. Without it, a transfer slower than compaction would restart forever. Pins expire here by time
+ * and by size, so that no peer blocks compaction indefinitely.
  */
 function unpinned(core: Core, target: LogIndex): LogIndex {
   if (core.role.kind !== 'leader') return target

@@ -1,4 +1,4 @@
-/** The node as others see it: for operators, and for the invariants. */
+/** Read-only views of the core, for operators and for the invariant checks. */
 import type { Core } from './core.js'
 import type { RaftFacts } from './invariants.js'
 import { catchUpStatus } from './membership/in-force.js'
@@ -32,7 +32,7 @@ export function statusOf(core: Core): RaftStatus {
     counters: {
       electionsStarted: core.electionsStarted,
       electionsWon: core.electionsWon,
-      // Whatever ended them: a majority of refusals, another leader, a higher term, the timeout.
+      // Every finished election that was not won: rejected, timed out, or ended by another leader or a higher term.
       electionsLost:
         core.electionsStarted - core.electionsWon - (core.role.kind === 'candidate' ? 1 : 0),
       preVotesRefused: core.preVotesRefused,

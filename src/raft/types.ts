@@ -1,6 +1,6 @@
 /**
- * The vocabulary of the consensus core: terms of D. Ongaro, "Consensus: Bridging Theory and
- * Practice" (2014). Everything is plain readonly data; `kind` tells members of a union apart.
+ * The types of the Raft core, named as in D. Ongaro, "Consensus: Bridging Theory and Practice" (2014). All are plain
+ * readonly data, and `kind` discriminates the unions.
  */
 export type Term = number & { readonly brand: 'Term' }
 export type LogIndex = number & { readonly brand: 'LogIndex' }
@@ -10,8 +10,8 @@ export const term = (value: number): Term => value as Term
 export const logIndex = (value: number): LogIndex => value as LogIndex
 
 /**
- * `noop` opens a leader's term (dissertation 6.4); `command` belongs to the state machine; the
- * payload of `configuration` is an encoded {@link Configuration} (membership/configuration.ts).
+ * A `noop` starts a leader's term (6.4). A `command` is for the state machine. The payload of a `configuration` is an
+ * encoded {@link Configuration}.
  */
 export type EntryKind = 'noop' | 'command' | 'configuration'
 
@@ -22,7 +22,7 @@ export interface Entry {
   readonly payload: Uint8Array
 }
 
-/** One record, always written whole: a term without its vote is how nodes vote twice. */
+/** Always written as one record. If the term were stored without the vote, a node could vote twice. */
 export interface HardState {
   readonly term: Term
   readonly votedFor: NodeId | null
@@ -32,25 +32,24 @@ export interface HardState {
 export type Role = 'follower' | 'preCandidate' | 'candidate' | 'leader'
 
 /**
- * Who takes part. In force on a node from the moment it is in its log, committed or not (4.1).
- * Each list is sorted and names an id once. Who is about to turn from a voter into a learner stands
- * among the learners already, and votes until the voters are switched; else no learner is a voter.
+ * The cluster's members. A node uses a configuration as soon as it is in its log, committed or not (4.1). Each list is
+ * sorted and has no duplicates. A node is both voter and learner only while it is being demoted: it votes until the
+ * voters are switched.
  */
 export interface Configuration {
   readonly voters: readonly NodeId[]
-  /** While joint (4.3): the voters of the configuration that is being left. Else empty. */
+  /** The voters of C_old during joint consensus (4.3). Otherwise empty. */
   readonly outgoing: readonly NodeId[]
-  /** They receive the log and count in no majority. */
+  /** Non-voting members, which only receive the log. */
   readonly learners: readonly NodeId[]
   /**
-   * The voters to switch to as soon as each of them that is a learner has caught up (4.2.1) and a
-   * majority of them answers: a duty of every leader, which it reads off the log. Null: nothing is
-   * planned.
+   * The planned voters, or null. Any leader switches to them once the learners among them have caught up (4.2.1) and a
+   * majority of them is reachable.
    */
   readonly target: readonly NodeId[] | null
 }
 
-/** What a snapshot stands for; its content is the state machine's. */
+/** A snapshot's position and configuration. Its content belongs to the state machine. */
 export interface SnapshotMeta {
   readonly index: LogIndex
   readonly term: Term
@@ -59,7 +58,7 @@ export interface SnapshotMeta {
   readonly configurationIndex: LogIndex
 }
 
-/** The position before the first entry that is kept. */
+/** The last compacted position, directly before the first retained entry. */
 export interface LogAnchor {
   readonly index: LogIndex
   readonly term: Term
@@ -70,7 +69,7 @@ export interface LogAnchor {
 interface Addressed {
   readonly from: NodeId
   readonly to: NodeId
-  /** Current term of the sender; in `preVote` the term that it would campaign in. */
+  /** The sender's current term. In `preVote`, the term that it would campaign in. */
   readonly term: Term
 }
 
@@ -84,13 +83,13 @@ export interface Vote extends Addressed {
   readonly kind: 'vote'
   readonly lastIndex: LogIndex
   readonly lastTerm: Term
-  /** The sender was asked by the leader to take over (3.10): vote withholding does not apply. */
+  /** Set in a leadership transfer (3.10). Voters then grant their vote even though the leader is alive. */
   readonly transfer: boolean
 }
 
 export interface Append extends Addressed {
   readonly kind: 'append'
-  /** Replication session: grows with each new stream to the follower, echoed in the reply. */
+  /** The replication session. It increases with each new stream to the follower, and the reply echoes it. */
   readonly session: number
   readonly prevIndex: LogIndex
   readonly prevTerm: Term
@@ -101,9 +100,9 @@ export interface Append extends Addressed {
 export interface Heartbeat extends Addressed {
   readonly kind: 'heartbeat'
   readonly session: number
-  /** Never beyond what the follower is known to hold: min(match, commit). */
+  /** min(matchIndex, commitIndex), so that it never exceeds what the follower is known to have. */
   readonly commit: LogIndex
-  /** Leader-made read token (6.4), 0 when no read waits. */
+  /** The leader's ReadIndex token (6.4), or 0 if no read is waiting. */
   readonly readToken: number
 }
 
@@ -112,8 +111,8 @@ export interface TimeoutNow extends Addressed {
 }
 
 /**
- * The log no longer holds what the follower needs: it shall fetch this snapshot from the sender,
- * outside the core, and answer with the AppendReply `matched` when it is installed (5, 4.1).
+ * Sent in place of InstallSnapshot when the follower needs compacted entries. The follower fetches the snapshot from
+ * the sender outside the core, installs it, and replies with the AppendReply `matched` (5, 4.1).
  */
 export interface SnapshotOffer extends Addressed {
   readonly kind: 'snapshotOffer'
@@ -138,9 +137,9 @@ export interface AppendReply extends Addressed {
     | { readonly kind: 'matched'; readonly matchIndex: LogIndex }
     | {
         readonly kind: 'rejected'
-        /** prevIndex of the append that did not fit. */
+        /** The prevIndex of the rejected append. */
         readonly rejectedIndex: LogIndex
-        /** Where the follower's log could fit: an index and the term it has there. */
+        /** A position in the follower's log where the logs may match. */
         readonly hintIndex: LogIndex
         readonly hintTerm: Term
       }
@@ -150,16 +149,16 @@ export interface HeartbeatReply extends Addressed {
   readonly kind: 'heartbeatReply'
   readonly session: number
   readonly readToken: number
-  /** The next heartbeat may take so long (rest.ts). Absent: it is expected as usual. */
+  /** The longer heartbeat interval that an idle follower offers (rest.ts). */
   readonly restTicks?: number
 }
 
 /**
- * Messages that promise nothing about the sender's disk and may leave at once. A `vote` is among
- * them because the core makes it only after the candidate's own vote is durable.
+ * Messages that need not wait for the sender's disk. This includes `vote`, because the core creates it only after the
+ * candidate's own vote is durable.
  */
 export type RequestMessage = PreVote | Vote | Append | Heartbeat | TimeoutNow | SnapshotOffer
-/** Messages that acknowledge: only the second queue, after the disk, accepts this type. */
+/** Messages that acknowledge state. They are sent only after the pending writes are durable. */
 export type ReplyMessage = PreVoteReply | VoteReply | AppendReply | HeartbeatReply
 export type Message = RequestMessage | ReplyMessage
 
@@ -170,24 +169,23 @@ export type Event =
   | { readonly kind: 'receive'; readonly message: Message }
   | { readonly kind: 'propose'; readonly id: number; readonly payload: Uint8Array }
   | { readonly kind: 'read'; readonly id: number }
-  /** A persist effect and the guard record behind it are durable. */
+  /** The persist effect with this token is durable, and so is the guard record written after it. */
   | { readonly kind: 'persisted'; readonly token: number }
-  /** The state machine has applied up to here. */
+  /** The state machine has applied up to `index`. */
   | { readonly kind: 'applied'; readonly index: LogIndex }
-  /** A new stream to this peer stands: a new replication session. */
+  /** A new stream to this peer is open, which starts a new replication session. */
   | { readonly kind: 'peerConnected'; readonly peer: NodeId }
-  /** The peer's stream broke and its port refused a redial: its process is gone. */
+  /** The peer's stream broke and its port refused a reconnect, so its process is gone. */
   | { readonly kind: 'peerRefused'; readonly peer: NodeId }
-  /** A client waits for the leader, and has turned to this node. */
+  /** A client that needs the leader has contacted this node. */
   | { readonly kind: 'leaderWanted' }
-  /** Since its start this node has heard from every other voter: no leader is worth a timeout. */
+  /** Every other voter has been reachable since this node started, so it need not wait a full election timeout. */
   | { readonly kind: 'votersPresent' }
-  /** Hand leadership over, to the named or to the most up-to-date voter (3.10). */
+  /** Transfers leadership to `to`, or to the most up-to-date voter if null (3.10). */
   | { readonly kind: 'transferLeadership'; readonly to: NodeId | null }
   /**
-   * Make these the voters and learners. New voters become learners first and are promoted by the
-   * leader when they have caught up. `basedOn`: index of the configuration entry that the asker
-   * knew, an optimistic lock; null: whichever.
+   * Changes the voters and learners. New voters join as learners and are promoted once they have caught up. `basedOn`
+   * is an optimistic lock: the index of the configuration that the caller saw, or null for any.
    */
   | {
       readonly kind: 'changeMembership'
@@ -196,18 +194,18 @@ export type Event =
       readonly voters: readonly NodeId[]
       readonly learners: readonly NodeId[]
     }
-  /** A snapshot of the own state machine is synced and verified: the log may be cut. */
+  /** A local snapshot is synced and verified, so the log may be compacted. */
   | { readonly kind: 'snapshotSaved'; readonly snapshot: SnapshotMeta }
-  /** A peer's snapshot is fetched, synced and verified, and waits to be installed. */
+  /** A peer's snapshot is fetched, synced and verified, and can be installed. */
   | { readonly kind: 'snapshotFetched'; readonly snapshot: SnapshotMeta }
   /**
-   * The node distrusts this leader (it stalls log time): do not acknowledge it for two election
-   * timeouts of this term, and campaign. Say it again when the reason still stands then.
+   * The leader stalls log time. The core stops acknowledging it for two election timeouts, and campaigns. The caller
+   * repeats the event if the problem persists.
    */
   | { readonly kind: 'distrustLeader' }
-  /** What the node has measured asks for another timing than that of the start. */
+  /** Replaces the timing with one that the node derived from its measurements. */
   | { readonly kind: 'retime'; readonly timing: RaftTiming }
-  /** A peer fetches this snapshot here, and takes bytes up to there: its pin lives on by that. */
+  /** A peer has fetched this snapshot up to offset `bytes`, which renews its pin on the log. */
   | {
       readonly kind: 'snapshotServed'
       readonly peer: NodeId
@@ -218,24 +216,22 @@ export type Event =
 // ---- effects out --------------------------------------------------------------------------
 
 /**
- * One write of the single FIFO writer. `thenSend` may leave only when the write and all before it
- * are durable. An effect may hold replies alone: then there is nothing to write, but the order
- * still holds. Every effect is answered by one `persisted` event with its token, that of replies
- * alone too.
+ * One write for the single FIFO writer. `thenSend` may be sent only when this write and all earlier ones are durable.
+ * An effect may hold only replies, which still wait for the earlier writes. The caller answers every effect with one
+ * `persisted` event.
  */
 export interface PersistEffect {
   readonly token: number
   /** Null when unchanged. */
   readonly hardState: HardState | null
-  /** Entries after this index are removed before `entries` are written; null when none. */
+  /** Entries after this index are removed before `entries` are written. */
   readonly truncateAfter: LogIndex | null
   readonly entries: readonly Entry[]
   /**
-   * Before anything else of this effect: the whole log is dropped and restarts after this snapshot,
-   * which the snapshot store holds already. Null: none is installed.
+   * If set, the whole log is dropped first and restarts after this snapshot, which is already in the snapshot store.
    */
   readonly install: SnapshotMeta | null
-  /** Entries up to this index are removed; a synced snapshot covers them. Null when none. */
+  /** Entries up to this index are removed. A synced snapshot covers them. */
   readonly purgeTo: LogIndex | null
   readonly thenSend: readonly ReplyMessage[]
 }
@@ -247,7 +243,7 @@ export type ProposalOutcome =
       readonly index: LogIndex
       readonly term: Term
     }
-  /** Certain: nothing was appended. BUSY: the byte limit, or leadership is being handed over. */
+  /** Nothing was appended. BUSY means that the byte limit is reached or a leadership transfer is running. */
   | {
       readonly id: number
       readonly kind: 'refused'
@@ -256,7 +252,7 @@ export type ProposalOutcome =
     }
 
 export type ReadOutcome =
-  /** Answer once the state machine has applied `index` (the core has already waited for it). */
+  /** The read may be served now. The core has already waited for the state machine to apply `index`. */
   | { readonly id: number; readonly kind: 'ready'; readonly index: LogIndex }
   | { readonly id: number; readonly kind: 'failed'; readonly leader: NodeId | null }
 
@@ -268,9 +264,10 @@ export type MembershipOutcome =
       readonly term: Term
     }
   /**
-   * Certain: nothing was appended. PENDING: another change is under way (`pendingIndex`), or the
-   * own no-op is not committed. STALE: `basedOn` is no longer the latest. INVALID: no voter is
-   * left, an id is named twice.
+   * Nothing was appended.
+   * - PENDING: another change is in progress (`pendingIndex`), or the leader's no-op is not committed.
+   * - STALE: `basedOn` is not the latest configuration.
+   * - INVALID: there is no voter, or an id is empty or repeated.
    */
   | {
       readonly id: number
@@ -280,7 +277,7 @@ export type MembershipOutcome =
       readonly pendingIndex: LogIndex | null
     }
 
-/** The configuration in force, and the index of its entry (0: the founding one). */
+/** A configuration and the index of its entry. The cluster's first configuration has index 0. */
 export interface ConfigurationInForce {
   readonly configuration: Configuration
   readonly index: LogIndex
@@ -292,26 +289,26 @@ export interface Leadership {
   readonly leader: NodeId | null
 }
 
-/** Everything that one drain of the inbox made; taken as one immutable batch. */
+/** The effects of one batch of events. */
 export interface Output {
-  /** Leaves at once, in this order. */
+  /** Messages to send at once, in this order. */
   readonly send: readonly RequestMessage[]
   readonly persist: PersistEffect | null
   /**
-   * The state machine is replaced by this snapshot, after all that was handed out to apply before;
-   * answered by `applied` with its index, and nothing is handed out until then. It stands in the
-   * snapshot store, and the write that drops the log before it is durable.
+   * The snapshot to restore the state machine from, after all earlier `apply` entries. The caller answers with
+   * `applied` at its index, and gets no entries until then. The snapshot is in the snapshot store, and the write that
+   * drops the old log is durable.
    */
   readonly restore: SnapshotMeta | null
-  /** Committed and durable on this node, in order, each handed out once. */
+  /** Entries to apply, in order and each once. They are committed, and durable on this node. */
   readonly apply: readonly Entry[]
   readonly proposals: readonly ProposalOutcome[]
   readonly reads: readonly ReadOutcome[]
   readonly memberships: readonly MembershipOutcome[]
   /**
-   * Fetch this snapshot from this peer, then say `snapshotFetched`. Said again with each offer: a
-   * fetch of the same index that is under way goes on, one that failed resumes, one of an older
-   * index gives way. A failed fetch says nothing: the leader offers again.
+   * Asks the caller to fetch this snapshot and then report `snapshotFetched`. It repeats with each offer: a running
+   * fetch of the same index continues, a failed one resumes, and one of an older index is abandoned. Failures need no
+   * event, because the leader offers again.
    */
   readonly fetchSnapshot: { readonly from: NodeId; readonly snapshot: SnapshotMeta } | null
   /** Set when role, term or leader changed. */
@@ -321,7 +318,7 @@ export interface Output {
   readonly trace: readonly TraceEvent[]
 }
 
-/** One transition as data; a caller can write it as NDJSON. Names: see core.ts. */
+/** One transition, ready to be written as NDJSON. core.ts lists the names. */
 export interface TraceEvent {
   readonly name: string
   readonly nid: NodeId
@@ -331,103 +328,106 @@ export interface TraceEvent {
   readonly facts?: Readonly<Record<string, unknown>>
 }
 
-/** How long a node waits for others, in ticks. */
+/** The timing that a node can adapt while it runs, in ticks. */
 export interface RaftTiming {
   /** The election timeout is drawn from [min, max) each time. */
   readonly electionTicksMin: number
   readonly electionTicksMax: number
-  /** After a refused redial the others campaign in turn, so far apart. */
+  /** The gap between the followers' campaigns after the leader's port refused a reconnect. */
   readonly turnTicks: number
-  /** ... and none later than this. */
+  /** The longest delay before such a campaign. */
   readonly refusalTicksMax: number
-  /** Between two heartbeats while there is no work (rest.ts). 0: as with work. */
+  /** The heartbeat interval of an idle cluster (rest.ts). 0 means the usual interval. */
   readonly restTicks: number
-  /** A leader that is wanted is given up when its word is overdue for so long. 0: never. */
+  /** How long a heartbeat may be overdue while a client waits, before the leader is forgotten. 0 disables this. */
   readonly doubtTicks: number
-  /** It is unhealthy, and lets others campaign first. */
+  /** The node is unhealthy and lets others campaign first. */
   readonly yields: boolean
 }
 
 // ---- construction and status --------------------------------------------------------------
 
-/** Gives the durable entry of this index and term, or throws. */
+/** Returns the durable entry with this index and term, or throws. */
 export type ReadEntry = (index: LogIndex, term: Term) => Entry
 
 export interface RaftOptions {
   readonly id: NodeId
   /**
-   * The latest synced snapshot; before the first one `foundingSnapshot(voters)`. One that the log
-   * does not hold (a crash came between its fetch and its install) is installed at once.
+   * The latest synced snapshot, or `initialSnapshot(voters)` if there is none. If the log does not contain its last
+   * entry, the node crashed between fetch and install, and the core installs it at once.
    */
   readonly snapshot: SnapshotMeta
-  /** Where the log was cut; at or below the snapshot. `origin` when it never was. */
+  /** The last compacted position, at or below the snapshot. `origin` if the log was never compacted. */
   readonly anchor: LogAnchor
   readonly hardState: HardState
-  /** The durable log after the anchor, unbroken. */
+  /** The durable entries after the anchor, without gaps. */
   readonly entries: readonly Entry[]
-  /** Reads an applied entry from the disk. Absent: the whole log stays in memory. */
+  /** Reads an applied entry from disk. Without it, the whole log stays in memory. */
   readonly readEntry?: ReadEntry
-  /** What the state machine has applied already; not below the anchor. */
+  /** The last index that the state machine has applied. It must not be below the anchor. */
   readonly applied: LogIndex
-  /** The timing of the start. Whom a leader waits for, it never waits for shorter than this. */
+  /** The initial timing. A leader never waits less than this for its peers, even after `retime`. */
   readonly heartbeatTicks: number
   readonly electionTicksMin: number
   readonly electionTicksMax: number
-  /** After a refused redial the pre-vote starts within [0, max] ticks. */
+  /** The longest delay before a pre-vote after the leader's port refused a reconnect. */
   readonly refusalTicksMax: number
   readonly limits: RaftLimits
   /** Uniform in [0, 1). The only source of randomness. */
   readonly random: () => number
-  /** Trace events are made only when asked for. */
+  /** Enables trace events. */
   readonly trace: boolean
 }
 
 export interface RaftLimits {
-  /** Bytes of one append message: payloads, and 32 for the rest of each entry. One always fits. */
+  /** Size limit of one append: the payloads plus 32 bytes per entry. A single entry may exceed it. */
   readonly appendBytesMax: number
   /** Unacknowledged append messages to one peer. */
   readonly inflightMessagesMax: number
   readonly inflightBytesMax: number
-  /** Payload bytes not yet committed; above it proposals are refused with BUSY. */
+  /** Limit on uncommitted payload bytes. Above it, proposals are refused with BUSY. */
   readonly uncommittedBytesMax: number
-  /** Payload bytes handed out for apply and not yet applied. */
+  /** Limit on payload bytes passed to the state machine and not yet applied. */
   readonly applyingBytesMax: number
   /** Entries kept below a snapshot, so that a slow follower needs no snapshot. */
   readonly keptEntries: number
-  /** Who is fed a snapshot keeps the log behind it from being cut: so long without progress... */
+  /** How long a snapshot transfer that makes no progress may hold back compaction. */
   readonly pinTicksMax: number
-  /** ... and up to so many payload bytes. */
+  /** How many payload bytes a snapshot transfer may keep from being compacted. */
   readonly pinnedBytesMax: number
 }
 
 export interface PeerStatus {
   readonly id: NodeId
   readonly state: 'probe' | 'replicate' | 'snapshot'
-  /** False: a learner. */
+  /** False for a learner. */
   readonly votes: boolean
   readonly matchIndex: LogIndex
   readonly nextIndex: LogIndex
   readonly inflightMessages: number
   readonly inflightBytes: number
-  /** Of the snapshot that it is being fed: nobody may remove it yet. Null: none is. */
+  /** Index of the snapshot being transferred to this peer, if any. That snapshot must not be deleted yet. */
   readonly fedIndex: LogIndex | null
-  /** Ticks since this peer was last heard. */
+  /** Ticks since this peer's last reply. */
   readonly silentTicks: number
-  /** Of a learner that shall be promoted. Null otherwise. */
+  /** Set for a learner that is to be promoted. */
   readonly catchUp: CatchUpStatus | null
 }
 
-/** How far a learner that shall be promoted is (4.2.1), and why it is none yet. */
+/** A learner's progress towards promotion (4.2.1), and what still blocks it. */
 export interface CatchUpStatus {
   readonly rounds: number
   readonly caughtUp: boolean
-  /** A round has to be shorter than `roundTicksMax`; null before the first is over. */
+  /** Null until the first round ends. Promotion needs a round shorter than `roundTicksMax`. */
   readonly lastRoundTicks: number | null
   readonly roundTicksMax: number
   /**
-   * `silent`: it does not answer. `round`: its first round is not over. `slow`: its last round took
-   * too long. `others`: another learner of the plan has not caught up. `majority`: too few of the
-   * new voters answer. Null: nothing, it is promoted with the next answer.
+   * What blocks the promotion. Null if nothing does.
+   * - `silent`: the learner does not reply.
+   * - `round`: its first round has not ended.
+   * - `slow`: its last round took too long.
+   * - `others`: another learner of the same change has not caught up.
+   * - `majority`: too few of the new voters are reachable.
    */
   readonly waitsFor: 'silent' | 'round' | 'slow' | 'others' | 'majority' | null
 }
@@ -441,9 +441,8 @@ export interface RaftStatus {
   readonly voters: readonly NodeId[]
   readonly configuration: Configuration
   readonly configurationIndex: LogIndex
-  /** The configuration in force is committed. */
   readonly configurationCommitted: boolean
-  /** First index that the log still holds (it may be last + 1), and the latest synced snapshot. */
+  /** The first index in the log. It is lastIndex + 1 if the log is empty. */
   readonly firstIndex: LogIndex
   readonly snapshotIndex: LogIndex
   readonly lastIndex: LogIndex
@@ -454,11 +453,11 @@ export interface RaftStatus {
   readonly logBytes: number
   readonly uncommittedBytes: number
   readonly pendingReads: number
-  /** Only of a leader; empty otherwise. */
+  /** Empty unless this node is the leader. */
   readonly peers: readonly PeerStatus[]
   readonly transferTarget: NodeId | null
   readonly timing: RaftTiming
-  /** So much later than usual the leader's next heartbeat may come: this node rests. */
+  /** How much later than usual the next heartbeat may arrive, because this follower is idle (rest.ts). */
   readonly graceTicks: number
   readonly counters: {
     readonly electionsStarted: number

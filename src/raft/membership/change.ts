@@ -1,7 +1,6 @@
 /**
- * A change of the members, asked of the leader: what is refused, and the entry that begins it.
- * Every change of voters goes through a joint configuration (4.3), that of one voter too: there is
- * one path, and it is the one that the dissertation proves.
+ * Membership changes on the leader. Every change of voters uses joint consensus (4.3), even for a single voter, so
+ * there is only one code path to get right.
  */
 import { advanceCommit } from '../commit.js'
 import { trace, type Core, type LeaderState } from '../core.js'
@@ -47,8 +46,8 @@ export function changeMembership(core: Core, change: MembershipChange): void {
 }
 
 /**
- * Appends a configuration, which is in force with that: it exempts itself from the limit of
- * uncommitted bytes, since a change may be what lets the waiting entries commit.
+ * Appends a configuration, which takes effect at once. It is exempt from `uncommittedBytesMax`, because the change may
+ * be what allows the waiting entries to commit.
  */
 function appendConfiguration(
   core: Core,
@@ -60,12 +59,12 @@ function appendConfiguration(
   leader.uncommittedBytes += payload.length
   trace(core, 'ChangeConf', { index, configuration })
   appendToLog(core, [{ index, term: core.currentTerm, kind: 'configuration', payload }])
-  // Fewer voters may hold more: entries before this one may be committed by it.
+  // A smaller set of voters may already have a majority for earlier entries.
   advanceCommit(core)
   return index
 }
 
-/** The voters of the target, with the old ones beside them; who is left over learns (4.3). */
+/** Returns C_old,new (4.3). Learners that the target does not promote stay learners. */
 export function jointStep(current: Configuration, target: readonly NodeId[]): Configuration {
   return {
     voters: target,
@@ -75,15 +74,15 @@ export function jointStep(current: Configuration, target: readonly NodeId[]): Co
   }
 }
 
-/** C_new of a joint configuration. */
+/** Returns C_new of a joint configuration. */
 export function finalStep(joint: Configuration): Configuration {
   return { ...joint, outgoing: [] }
 }
 
 /**
- * The first entry of a change. Voters who are new and not known to keep up become learners first,
- * and the wish is written down beside them; so it is when no majority of the wanted voters answers,
- * since a switch would end all commits. Else voters that change take over jointly, at once.
+ * Returns the first configuration of a change. It is joint at once if all new voters are caught-up learners and a
+ * majority of the new voters is reachable. Otherwise the switch could stall commits, so the new voters are added as
+ * learners and the goal is recorded in `target`.
  */
 export function firstStep(
   current: Configuration,
@@ -116,7 +115,7 @@ function refusalOf(core: Core, change: MembershipChange): Refusal | null {
   if (!isCommitted || isJoint(inForce.configuration)) {
     return { code: 'PENDING', pendingIndex: inForce.index }
   }
-  // Without an own-term commit a leader may build on a configuration that another one has replaced.
+  // Until it commits an entry of its own term, a leader might build on a configuration that was replaced.
   if (core.commitIndex < core.role.termStart) return { code: 'PENDING', pendingIndex: null }
   if (change.basedOn !== null && change.basedOn !== inForce.index) {
     return { code: 'STALE', pendingIndex: null }
@@ -124,7 +123,7 @@ function refusalOf(core: Core, change: MembershipChange): Refusal | null {
   return null
 }
 
-/** It holds the whole log and was heard lately: no round is needed to know it. */
+/** Reports whether a learner replied recently, and either has the whole log or finished a fast round. */
 function keepsUp(core: Core, leader: LeaderState, learner: NodeId): boolean {
   const progress = leader.peers.get(learner)
   if (progress === undefined || !isHeard(core, progress)) return false
@@ -134,10 +133,10 @@ function keepsUp(core: Core, leader: LeaderState, learner: NodeId): boolean {
 }
 
 /**
- * Begins the switch to the voters of the plan when it can succeed, and leaves a joint configuration. What is due
- * is read off the configuration in force each time: so every leader goes on with what another one has begun (4.3).
- * Only when that configuration and an entry of the own term are committed, and not while leadership is being
- * handed over.
+ * Takes the next step of a membership change: enters the joint configuration when the target is ready, or leaves it.
+ * The step is derived from the current configuration, so a new leader finishes what its predecessor began (4.3).
+ * Nothing happens during a leadership transfer, or until that configuration and an entry of the current term are
+ * committed.
  */
 export function continueChange(core: Core, leader: LeaderState): void {
   advanceCatchUps(core, leader)
@@ -155,8 +154,8 @@ export function continueChange(core: Core, leader: LeaderState): void {
 }
 
 /**
- * A leader that is no voter any more has led without counting itself, until the configuration that
- * leaves it out was committed. Now it goes, and names the furthest voter to follow it (4.2.2).
+ * A leader that is no longer a voter keeps leading, without counting itself, until its removal is committed. Then it
+ * transfers leadership to the most up-to-date voter and steps down (4.2.2).
  */
 export function stepDownIfRemoved(core: Core, leader: LeaderState): void {
   if (!isSettled(core, leader)) return

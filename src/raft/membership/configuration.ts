@@ -1,4 +1,4 @@
-/** Configurations as values: who is in them, and which majorities they ask for. */
+/** Configurations: their members, their validity, their history in the log and their encoding. */
 import { invariant } from '../../base/invariant.js'
 import {
   logIndex,
@@ -13,7 +13,7 @@ import {
   type SnapshotMeta,
 } from '../types.js'
 
-/** The position before the first entry of a log that was never cut. */
+/** The anchor of a log that was never compacted. */
 export const origin: LogAnchor = { index: logIndex(0), term: term(0) }
 
 export function configurationOf(
@@ -23,7 +23,7 @@ export function configurationOf(
   return { voters: sorted(voters), outgoing: [], learners: sorted(learners), target: null }
 }
 
-/** Genesis is the snapshot at index 0: its voters are the first configuration. */
+/** Returns the snapshot at index 0, which holds the cluster's first configuration. */
 export function foundingSnapshot(
   voters: readonly NodeId[],
   learners: readonly NodeId[] = [],
@@ -39,22 +39,22 @@ export function isJoint(configuration: Configuration): boolean {
   return configuration.outgoing.length > 0
 }
 
-/** Every voter of either half, each once. */
+/** All voters, including the outgoing ones, without duplicates. */
 export const votersOf = remembered(({ voters, outgoing }) => union(voters, outgoing))
 
-/** Everybody who receives the log. */
+/** All nodes that receive the log. */
 export const membersOf = remembered((configuration) =>
   union(votersOf(configuration), configuration.learners),
 )
 
-/** Is this node a voter of either half? */
+/** Reports whether the node is a voter, including an outgoing one. */
 export function votesIn(configuration: Configuration, id: NodeId): boolean {
   return configuration.voters.includes(id) || configuration.outgoing.includes(id)
 }
 
 /**
- * What every configuration in a log keeps to: a voter at least, sorted lists that name an id once,
- * no learner that stays a voter, and a plan only of a configuration that is not joint.
+ * Checks what every configuration in a log must satisfy: at least one voter, sorted lists without duplicates, no
+ * learner that stays a voter, and no `target` while joint.
  */
 export const isSound = remembered(({ voters, outgoing, learners, target }) => {
   if (voters.length === 0 || ![voters, outgoing, learners, target ?? []].every(isSorted)) {
@@ -83,7 +83,7 @@ function union(one: readonly NodeId[], other: readonly NodeId[]): readonly NodeI
   return sorted([...new Set([...one, ...other])])
 }
 
-/** Asked with every message, and never another answer: a configuration does not change. */
+/** Memoizes a function of a configuration. These run for every message, and configurations are immutable. */
 function remembered<T>(
   compute: (configuration: Configuration) => T,
 ): (configuration: Configuration) => T {
@@ -98,22 +98,21 @@ function remembered<T>(
   }
 }
 
-/** In rising order, and so without a repetition. */
+/** Checks for strictly ascending order, which also rules out duplicates. */
 function isSorted(ids: readonly NodeId[]): boolean {
   return ids.every((id, at) => at === 0 || (ids[at - 1] ?? '') < id)
 }
 
 /**
- * The configurations of one log: the committed one, and those that are in the log above it. The
- * one in force is the last of them, committed or not (4.1). Kept as a list, so that a truncation
- * finds what was in force before, however many it takes away.
+ * The latest committed configuration and the uncommitted ones after it. The last one is in force, whether committed or
+ * not (4.1). They are kept as a list so that a truncation can fall back past any number of them.
  */
 export class ConfigurationHistory {
   private latestCommitted: ConfigurationInForce
-  /** Above the commit index, ascending. */
+  /** The configurations above the commit index, ascending. */
   private uncommitted: ConfigurationInForce[] = []
 
-  /** The snapshot's configuration is the committed one at its index; entries below add nothing. */
+  /** Starts from the snapshot's configuration and ignores older configuration entries. */
   constructor(snapshot: SnapshotMeta, entries: RaftOptions['entries'], commit: LogIndex) {
     this.latestCommitted = ofSnapshot(snapshot)
     this.appended(entries.filter((entry) => entry.index > snapshot.configurationIndex))
@@ -132,17 +131,17 @@ export class ConfigurationHistory {
     return this.uncommitted.length === 0
   }
 
-  /** Of the configuration in force: every voter of either half. */
+  /** All voters of the current configuration, including the outgoing ones. */
   get voters(): readonly NodeId[] {
     return votersOf(this.inForce.configuration)
   }
 
-  /** Of the configuration in force: everybody who receives the log. */
+  /** All nodes that receive the log in the current configuration. */
   get members(): readonly NodeId[] {
     return membersOf(this.inForce.configuration)
   }
 
-  /** Returns whether another configuration is in force now; so do the other verbs. */
+  /** Returns whether the configuration in force changed, as `truncatedAfter` and `restored` do. */
   appended(entries: readonly Entry[]): boolean {
     const before = this.inForce
     for (const { kind, index, payload } of entries) {
@@ -161,7 +160,7 @@ export class ConfigurationHistory {
     return this.inForce !== before
   }
 
-  /** What is committed is never taken away again, so older ones are not needed. */
+  /** Drops older configurations, since a committed one is never truncated. */
   committedTo(index: LogIndex): void {
     let next = this.uncommitted[0]
     while (next !== undefined && next.index <= index) {
@@ -171,7 +170,7 @@ export class ConfigurationHistory {
     }
   }
 
-  /** The log restarts after this snapshot: its configuration replaces every other one. */
+  /** Replaces the whole history with the configuration of an installed snapshot. */
   restored(snapshot: SnapshotMeta): boolean {
     const before = this.inForce
     this.uncommitted = []
@@ -187,14 +186,14 @@ function ofSnapshot(snapshot: SnapshotMeta): ConfigurationInForce {
 }
 
 /**
- * A configuration as the payload of its entry: JSON in UTF-8, members in alphabetical order, no
- * white space. One configuration has one encoding, so equal configurations are equal bytes.
+ * Encodes a configuration as UTF-8 JSON with sorted keys and no white space, so that equal configurations have equal
+ * bytes.
  */
 export function encodeConfiguration(configuration: Configuration): Uint8Array {
   return new TextEncoder().encode(textOf(configuration))
 }
 
-/** Null when these are not the bytes that {@link encodeConfiguration} makes of a sound one. */
+/** Returns null unless the bytes are exactly what {@link encodeConfiguration} gives for a valid configuration. */
 export function decodeConfiguration(payload: Uint8Array): Configuration | null {
   const text = textFrom(payload)
   if (text === null) return null

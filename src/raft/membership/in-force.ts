@@ -1,6 +1,6 @@
 /**
- * The configuration in force follows the log: what is appended, cut off or installed may bring
- * another one, at once and whether or not it is committed (4.1).
+ * Keeps the configuration in step with the log. An append, a truncation or a snapshot install can change it, and the
+ * change takes effect at once, committed or not (4.1).
  */
 import { trace, type CatchUp, type Core, type LeaderState } from '../core.js'
 import { Progress } from '../progress.js'
@@ -25,22 +25,22 @@ export function truncateLog(core: Core, index: LogIndex): void {
   if (core.configurations.truncatedAfter(index)) takeForce(core)
 }
 
-/** The log has been replaced by what comes after this snapshot. */
+/** Adopts the configuration of a snapshot that replaced the log. */
 export function restoreConfiguration(core: Core, snapshot: SnapshotMeta): void {
   if (core.configurations.restored(snapshot)) takeForce(core)
 }
 
 /**
- * Learners never campaign, nor does who knows that it was removed. Who loses its vote by an entry
- * that is not known to be committed still may, a learner to be as well: it counts nowhere, but
- * perhaps it alone holds that entry, and refuses its vote to all whose log is shorter (4.2.2).
+ * Learners and nodes that know they were removed never campaign. A node that loses its vote through an entry not known
+ * to be committed still may. Its own vote does not count, but it may be the only node with that entry, and would then
+ * deny its vote to every other candidate (4.2.2).
  */
 export function mayCampaign(core: Core): boolean {
   const { inForce, committed } = core.configurations
   return votesIn(inForce.configuration, core.id) || votesIn(committed.configuration, core.id)
 }
 
-/** Who campaigns never comes here: an append or an install makes it a follower before. */
+/** This is never called on a candidate, because an append or an install first makes it a follower. */
 function takeForce(core: Core): void {
   const { configuration, index } = core.configurations.inForce
   trace(core, 'ApplyConfChange', { index, configuration })
@@ -48,9 +48,9 @@ function takeForce(core: Core): void {
 }
 
 /**
- * Everybody in the configuration in force has a progress. Who is in it no longer keeps the one it
- * has for a while, so that it may learn of its removal and keep quiet (4.2.3); it counts in nothing.
- * Who comes back starts in a new session: an answer of the time before is void.
+ * Gives every member a Progress. A removed node keeps its Progress for a while, so that it can learn of its removal and
+ * not disrupt the cluster (4.2.3); it counts in no quorum. A node that is added again gets a new session, so its old
+ * replies are ignored.
  */
 export function followMembers(core: Core, leader: LeaderState): void {
   const { members } = core.configurations
@@ -70,8 +70,8 @@ export function followMembers(core: Core, leader: LeaderState): void {
 }
 
 /**
- * Who was removed is let go once the removal is committed and it was told so, and at the latest an
- * election timeout afterwards: it may be gone already, or far behind.
+ * Stops replicating to a removed node once it has been sent the commit of its removal. The node may be down or far
+ * behind, so the leader gives up one election timeout after that commit.
  */
 export function letGo(core: Core, leader: LeaderState): void {
   if (leader.departing.size === 0 || !core.configurations.isCommitted) return
@@ -89,18 +89,17 @@ export function letGo(core: Core, leader: LeaderState): void {
   }
 }
 
-/** Learners of the configuration in force that its target makes voters. */
+/** Returns the learners that the current `target` promotes to voters. */
 function promotedOf(core: Core): readonly NodeId[] {
   const { voters, target } = core.configurations.inForce.configuration
   return (target ?? []).filter((id) => !voters.includes(id))
 }
 
 /**
- * Learners that shall become voters catch up in rounds (4.2.1), from the configuration that plans it on, or from
- * the beginning of a leadership. A round is over when the learner holds what the leader's log held when the round
- * began. A round shorter than the least election timeout shows that it keeps up: as a voter it would stall commits
- * for less than an election would. There is no limit of rounds; who does not get there stays a learner, and the
- * status shows why.
+ * Starts catch-up rounds (4.2.1) for the learners to be promoted, when the configuration or the leader changes. A round
+ * ends when the learner has all entries that the leader had at its start. A round shorter than the minimum election
+ * timeout shows that the learner keeps up: as a voter, it would delay commits less than an election does. The number of
+ * rounds is unlimited. A slow learner stays a learner, and the status shows why.
  */
 function followCatchUps(core: Core, leader: LeaderState): void {
   const promoted = promotedOf(core)
@@ -112,7 +111,7 @@ function followCatchUps(core: Core, leader: LeaderState): void {
   }
 }
 
-/** Ends the rounds that are over. Who falls silent has to show again that it keeps up. */
+/** Ends the completed rounds. A learner that stops replying has to catch up again. */
 export function advanceCatchUps(core: Core, leader: LeaderState): void {
   for (const [id, catchUp] of leader.catchUps) {
     const progress = leader.peers.get(id)
@@ -131,8 +130,8 @@ export function isHeard(core: Core, progress: Progress): boolean {
 }
 
 /**
- * May these voters take over now? Once the change is joint, nothing commits without a majority of
- * them, so a leader does not begin it while too few answer.
+ * Reports whether a majority of `voters` replied recently. A joint configuration cannot commit without that majority,
+ * so the leader does not enter it before.
  */
 export function majorityIsHeard(
   core: Core,
@@ -168,7 +167,7 @@ function startRound(core: Core, rounds: number): CatchUp {
   }
 }
 
-/** Null for who is no learner that shall be promoted. */
+/** Returns null unless the node is a learner that is to be promoted. */
 export function catchUpStatus(core: Core, leader: LeaderState, id: NodeId): CatchUpStatus | null {
   const catchUp = leader.catchUps.get(id)
   const progress = leader.peers.get(id)
@@ -179,7 +178,7 @@ export function catchUpStatus(core: Core, leader: LeaderState, id: NodeId): Catc
   return { rounds, caughtUp, lastRoundTicks, roundTicksMax, waitsFor }
 }
 
-/** In the order in which the promotion asks for it (change.ts). */
+/** Returns the first unmet condition for promotion, in the order that change.ts checks them. */
 function whatLacks(
   core: Core,
   leader: LeaderState,
