@@ -224,7 +224,7 @@ const rulesForAll = [
   },
   {
     name: 'up-launches',
-    comment: 'src/cli/commands/up.ts may import cluster/launch.ts and nothing else outside src/.',
+    comment: 'src/cli/cluster/up.ts may import src/provisioning/launcher/launch.ts and nothing else outside src/.',
     from: { path: '^src/cli/commands/up\\.ts$' },
     to: { path: '^(cluster|test)/', pathNot: '^cluster/launch\\.ts$' },
   },

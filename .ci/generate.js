@@ -44,12 +44,12 @@ async function makePages() {
     status: await built('server/admin/limits.js'),
     http: await built('server/http/limits.js'),
     reading: await built('server/reading/limits.js'),
-    edge: await built('edge/limits.js'),
-    admission: await built('admission/limits.js'),
+    edge: await built('daemons/edge/limits.js'),
+    admission: await built('daemons/admission/limits.js'),
     consumer: await built('client/config/limits.js'),
     deployments: await built('client/deployments/limits.js'),
-    witness: await built('cli/witness/limits.js'),
-    monitor: await built('cli/audit/limits.js'),
+    witness: await built('daemons/witness/limits.js'),
+    monitor: await built('client/audit-log/limits.js'),
     settings,
   }
   const commandLine = await commandLinePage(readFileSync(path.join(root, 'docs/cli.md'), 'utf8'), {

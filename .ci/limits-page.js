@@ -480,7 +480,7 @@ const sections = [
   },
   {
     title: 'Edge replicas',
-    source: 'src/edge/limits.ts',
+    source: 'src/daemons/edge/limits.ts',
     intro: 'The other limits of its gRPC port are those of a node.',
     values: ({ edge: { edgeApiLimits, usualPace, ...others } }) => ({
       ...{ ...edgeApiLimits, ...usualPace },
@@ -511,7 +511,7 @@ const sections = [
   },
   {
     title: 'Kubernetes admission',
-    source: 'src/admission/limits.ts',
+    source: 'src/daemons/admission/limits.ts',
     intro:
       'Its copy has the limits of an edge. See [Kubernetes admission](kubernetes-admission.md).',
     values: ({ admission }) => admission.admissionLimits,
@@ -572,7 +572,7 @@ const sections = [
   },
   {
     title: 'Witness port',
-    source: 'src/cli/witness/limits.ts',
+    source: 'src/daemons/witness/limits.ts',
     intro: 'Plain HTTP. See [Witnesses](audit.md#witnesses).',
     values: ({ witness }) => witness,
     rows: {
@@ -586,7 +586,7 @@ const sections = [
   },
   {
     title: 'Following a log',
-    source: 'src/cli/audit/limits.ts',
+    source: 'src/client/audit-log/limits.ts',
     intro:
       'For `countersign audit` when it reads a log over HTTP. The limits of proofs and notes apply too.',
     values: ({ monitor }) => monitor,

@@ -9,7 +9,7 @@ const waiting = [
   { folders: ['cli'], parts: 2 },
   { folders: ['node'], parts: 2 },
   { folders: ['process'], parts: 6 },
-  { folders: ['client', 'edge', 'admission'] },
+  { folders: ['client', 'formats', 'provisioning', 'daemons'] },
   { folders: ['server', 'wire', 'base'] },
   { folders: ['storage'] },
   { folders: ['cluster'] },

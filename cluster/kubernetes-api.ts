@@ -21,7 +21,7 @@ import {
   issueNodeCertificate,
   makeAuthority,
   type Authority,
-} from '../src/cli/founding/authority.js'
+} from '../src/provisioning/authority.js'
 
 const host = '127.0.0.1'
 const readyWithinMs = 120_000

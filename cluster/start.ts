@@ -1,7 +1,7 @@
 /** `npm start`: three nodes on this machine; the first run makes the example cluster. */
 import path from 'node:path'
-import { readClusterFile } from './cluster-file.js'
-import { runCluster } from './launch.js'
+import { readClusterFile } from '../src/provisioning/launcher/cluster-file.js'
+import { runCluster } from '../src/provisioning/launcher/launch.js'
 import { runProgram } from './program.js'
 
 const program = path.resolve(import.meta.dirname, '../src/cli/main.js')

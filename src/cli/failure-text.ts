@@ -2,7 +2,7 @@
 import { errorTable, type CountersignError } from '../base/errors.js'
 import { plainWords } from '../client/review/index.js'
 import { escapeLine, escapeSentence, type Style } from './terminal-text.js'
-import { timeText } from './time.js'
+import { timeText } from '../base/time-text.js'
 
 export interface FailureContext {
   /** The command has `--local`, so it can answer without a leader. */

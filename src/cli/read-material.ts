@@ -12,10 +12,10 @@ import {
   type Passphrase,
 } from '../signing/key-file.js'
 import { readClusterDirectory, readFailure, type ClusterDirectory } from '../client/index.js'
-import { readBytes, readTextFile } from './documents/read-text.js'
+import { readBytes, readTextFile } from '../formats/documents/read-text.js'
 import type { CliEnvironment } from './environment.js'
 import { escapeLine, shellWord, shortPath } from './terminal-text.js'
-import { badInput, cancelled } from './failures.js'
+import { badInput, cancelled } from '../base/failures.js'
 
 export async function readMaterial(
   environment: CliEnvironment,

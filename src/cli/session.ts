@@ -10,10 +10,10 @@ import type {
 } from '../client/index.js'
 import type { AsyncSigner } from '../signing/index.js'
 import { escapeLine, shellWord } from './terminal-text.js'
-import { cancelled, usage } from './failures.js'
+import { cancelled, usage } from '../base/failures.js'
 import { createOutput, type Output } from './output.js'
 import type { OwnKey } from './people/own-key.js'
-import { lengthText, parseTime } from './time.js'
+import { lengthText, parseTime } from '../base/time-text.js'
 import type { SharedOptions } from './shared-options.js'
 import type { CliEnvironment } from './environment.js'
 
@@ -112,7 +112,7 @@ export function createSession(
       // Without a cluster there is nothing to sign for: say that first.
       const folder = await session.cluster()
       const { person, signer } = await (await ownKey()).signatory()
-      const { signerFor } = await import('./restore/drill.js')
+      const { signerFor } = await import('./drill.js')
       return { person, signer: signerFor(folder, signer) }
     },
     async author() {

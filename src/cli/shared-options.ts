@@ -2,8 +2,8 @@
 import { Option, type Command } from 'commander'
 import type { Label, Reader, Stage } from '../approval/index.js'
 import { listIn, normalizeSigns } from '../base/text.js'
-import { usage } from './failures.js'
-import { parseDurationText } from './time.js'
+import { usage } from '../base/failures.js'
+import { parseDurationText } from '../base/time-text.js'
 
 export interface SharedOptions {
   readonly dir?: string

@@ -3,7 +3,7 @@
  * command take options that its subcommand never reads, and takes a shared option out of the place of a value.
  */
 import type { Command, Option } from 'commander'
-import { usage } from './failures.js'
+import { usage } from '../base/failures.js'
 import { gather } from './shared-options.js'
 
 /** Call it once the command has its options. The same value twice loses nothing, so that is allowed. */

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { decodePolicy, policySchema, schemaFaults, type Rule } from '../../src/approval/index.js'
-import { parseYaml } from '../../src/cli/documents/read-document.js'
+import { parseYaml } from '../../src/formats/documents/read-document.js'
 import type { Json } from '../../src/signing/index.js'
 import { readRepositoryFile } from '../house/repository.js'
 

@@ -3,7 +3,7 @@ import { CountersignError, errorCodes, errorTable, type ErrorCode } from '../../
 import { commandGroups, type CommandRows } from '../../src/cli/command-table.js'
 import { explain } from '../../src/cli/failure-text.js'
 import { createOutput, failureJson } from '../../src/cli/output.js'
-import { toExitCode } from '../../src/cli/failures.js'
+import { toExitCode } from '../../src/base/failures.js'
 import { readRepositoryFile } from '../house/repository.js'
 import { run } from './terminal.js'
 

@@ -7,7 +7,7 @@ import {
   authorityPem,
   issueNodeCertificate,
   makeAuthority,
-} from '../../src/cli/founding/authority.js'
+} from '../../src/provisioning/authority.js'
 import { connect, type CountersignClient } from '../../src/client/index.js'
 import { FakeCluster } from '../server/grpc/fake-cluster.js'
 import { callClock, plentyMs } from './call-clock.js'

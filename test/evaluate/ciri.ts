@@ -5,7 +5,7 @@
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
-import { readConfiguration } from '../../src/cli/configuration-file.js'
+import { readConfiguration } from '../../src/formats/settings/configuration-file.js'
 import { checkSettings, type Setting } from '../../src/risk/index.js'
 import type { Section } from './section.js'
 

@@ -3,11 +3,11 @@
  * read in quadratic time, they would outlast the limit of the test.
  */
 import t from 'tap'
-import { parseTyped, parseValues } from '../../src/cli/documents/read-values.js'
-import { remarksOn, valueAt } from '../../src/cli/documents/written.js'
-import { parseTemplate } from '../../src/cli/file-agent/template.js'
-import { readSeries } from '../../src/cli/incidents/read-series.js'
-import { parseMoment } from '../../src/cli/parse-moment.js'
+import { parseTyped, parseValues } from '../../src/formats/settings/read-values.js'
+import { remarksOn, valueAt } from '../../src/formats/settings/scalars.js'
+import { parseTemplate } from '../../src/daemons/file-agent/template.js'
+import { readSeries } from '../../src/formats/series/read-series.js'
+import { parseMoment } from '../../src/formats/parse-moment.js'
 
 const numbers = (count: number): readonly string[] =>
   Array.from({ length: count }, (_, n) => String(n))

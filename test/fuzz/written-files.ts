@@ -1,12 +1,12 @@
 /** What people and their tools write: settings in every format, samples, times, templates. */
 import assert from 'node:assert/strict'
 import { decodeText } from '../../src/base/text.js'
-import { parseYaml } from '../../src/cli/documents/read-document.js'
-import { parseTyped, parseValues, type Format } from '../../src/cli/documents/read-values.js'
-import { Misread, remarksOn, valueAt, type Written } from '../../src/cli/documents/written.js'
-import { parseTemplate } from '../../src/cli/file-agent/template.js'
-import { readSeries } from '../../src/cli/incidents/read-series.js'
-import { parseMoment } from '../../src/cli/parse-moment.js'
+import { parseYaml } from '../../src/formats/documents/read-document.js'
+import { parseTyped, parseValues, type Format } from '../../src/formats/settings/read-values.js'
+import { Misread, remarksOn, valueAt, type Written } from '../../src/formats/settings/scalars.js'
+import { parseTemplate } from '../../src/daemons/file-agent/template.js'
+import { readSeries } from '../../src/formats/series/read-series.js'
+import { parseMoment } from '../../src/formats/parse-moment.js'
 import { canonicalText, type Json } from '../../src/signing/index.js'
 import { refusedWith, utf8, type Parser, type Target } from './target.js'
 

@@ -90,10 +90,10 @@ const rulesForAll: readonly Violation[] = [
     content: value('node:net'),
   },
   { rule: 'only-up-launches', file: 'src/node/tested.ts', content: value('../../test/helper.js') },
-  { rule: 'only-up-launches', file: 'src/cli/down.ts', content: value('../../cluster/launch.js') },
+  { rule: 'only-up-launches', file: 'src/cli/down.ts', content: value('../../src/provisioning/launcher/launch.js') },
   {
     rule: 'up-launches',
-    file: 'src/cli/commands/up.ts',
+    file: 'src/cli/cluster/up.ts',
     content: value('../../../cluster/other.js'),
   },
   {
@@ -153,7 +153,7 @@ export const bystanders: Readonly<Record<string, string>> = {
   'src/risk/models/index.ts': 'export const used = 1\n',
   'src/wire/generated/code.ts': 'export type T = 1\n',
   'src/wire/hen.ts': value('./egg.js'),
-  'cluster/launch.ts': 'export const used = 1\n',
+  'src/provisioning/launcher/launch.ts': 'export const used = 1\n',
   'cluster/other.ts': 'export const used = 1\n',
   'test/helper.ts': 'export const used = 1\n',
 }

@@ -14,7 +14,7 @@ import {
 import { KubernetesApi, type ApiAnswer } from '../../cluster/kubernetes-api.js'
 import { Stage } from '../../cluster/stage.js'
 import { listOf } from '../../src/base/unknown-json.js'
-import { approvalsOf, imageOf, pathOf, pod, podSpec } from '../admission/objects.js'
+import { approvalsOf, imageOf, pathOf, pod, podSpec } from '../daemons/admission/objects.js'
 
 const api = await KubernetesApi.start()
 t.teardown(() => api.stop())

@@ -14,8 +14,8 @@ import {
   withAnalyser,
   withDetectors,
   type Founding,
-} from '../../src/cli/founding/genesis.js'
-import { genesisKey } from '../../src/cli/founding/material.js'
+} from '../../src/provisioning/genesis.js'
+import { genesisKey } from '../../src/provisioning/cluster-folder.js'
 import {
   composeDecision,
   composePropose,

@@ -9,7 +9,7 @@ import t from 'tap'
 import { Stage, type Outcome } from '../../cluster/stage.js'
 import { connect, readClusterDirectory } from '../../src/client/index.js'
 import { openConfig } from '../../src/client/config/index.js'
-import { authorityOf } from '../../src/cli/founding/authority.js'
+import { authorityOf } from '../../src/provisioning/authority.js'
 import { identityOf } from '../base/certificates/pairs.js'
 import { isThorough } from '../thorough.js'
 

@@ -6,7 +6,7 @@
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
-import { launch } from '../../cluster/launch.js'
+import { launch } from '../../src/provisioning/launcher/launch.js'
 import { loopbackHosts } from '../../cluster/loopback.js'
 import { runProgram } from '../../cluster/program.js'
 

@@ -3,7 +3,7 @@ import path from 'node:path'
 import t from 'tap'
 import { startServer, type ServerProcess } from '../../cluster/server-process.js'
 import { Stage } from '../../cluster/stage.js'
-import type { EdgeStatus } from '../../src/edge/index.js'
+import type { EdgeStatus } from '../../src/daemons/edge/index.js'
 
 type Edge = ServerProcess & { readonly url: string }
 

@@ -5,7 +5,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import path from 'node:path'
 import t from 'tap'
-import { launch, type RunningCluster } from '../../cluster/launch.js'
+import { launch, type RunningCluster } from '../../src/provisioning/launcher/launch.js'
 import { loopbackHosts } from '../../cluster/loopback.js'
 import { runProgram } from '../../cluster/program.js'
 import {

@@ -9,7 +9,7 @@ import t from 'tap'
 import { runProgram } from '../../cluster/program.js'
 import { startWitness } from '../../cluster/witness-process.js'
 import { cosignatureVerifier, parseCheckpoint } from '../../src/audit/index.js'
-import { originHash } from '../../src/cli/witness/server.js'
+import { originHash } from '../../src/daemons/witness/server.js'
 import {
   decodeVerifierKey,
   parseNote,

@@ -7,7 +7,7 @@ import {
   toBase64,
   type JsonObject,
 } from '../../../src/signing/index.js'
-import { launch } from '../../launch.js'
+import { launch } from '../../../src/provisioning/launcher/launch.js'
 import { loopbackHosts } from '../../loopback.js'
 import { countersignIn } from '../../stage.js'
 import type { AttackRecord } from '../attack-record.js'

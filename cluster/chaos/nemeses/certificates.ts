@@ -7,7 +7,7 @@ import {
   issueNodeCertificate,
   readAuthority,
   type Authority,
-} from '../../../src/cli/founding/authority.js'
+} from '../../../src/provisioning/authority.js'
 import { nodeFolder } from '../arena.js'
 import { mustCome, pause, type Nemesis } from '../nemesis.js'
 import { wholeChange } from '../whole-change.js'

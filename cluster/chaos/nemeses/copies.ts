@@ -1,7 +1,7 @@
 /** Folders of nodes where they do not belong: put back from an older image, or started twice. */
 import { cp, rm } from 'node:fs/promises'
 import path from 'node:path'
-import { NodeProcess } from '../../node-process.js'
+import { NodeProcess } from '../../../src/provisioning/launcher/node-process.js'
 import { configure, nodeFolder, type Arena } from '../arena.js'
 import { mustCome, pause, type Nemesis } from '../nemesis.js'
 import { viewOf } from '../node-views.js'

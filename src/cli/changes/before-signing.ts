@@ -8,10 +8,10 @@ import {
 } from '../../client/index.js'
 import type { ShownDiff } from '../../client/review/index.js'
 import type { AsyncSigner } from '../../signing/index.js'
-import { badInput } from '../failures.js'
+import { badInput } from '../../base/failures.js'
 import { unchangedPaths } from '../present/diff.js'
 import { reviewLines, signatoryLines, type Reviewed } from '../present/review.js'
-import { isDrillFolder, refuseProductionChange } from '../restore/drill.js'
+import { isDrillFolder, refuseProductionChange } from '../drill.js'
 import type { Session } from '../session.js'
 
 /** Shows what the signature will cover, then `remarks` on it, and waits for a yes. */

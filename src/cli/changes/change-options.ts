@@ -6,12 +6,12 @@ import { definedFields } from '../../base/defined-fields.js'
 import type { ProposedOp } from '../../client/index.js'
 import { withoutLastBreak } from '../../base/text.js'
 import { sha256Hex, type Json } from '../../signing/index.js'
-import { readDeployment, type Deployment } from '../deployment.js'
-import { Fields } from '../documents/fields.js'
-import { windowsInUtc } from '../documents/policy-windows.js'
-import { readDocument } from '../documents/read-document.js'
-import { readBytes, readTextFile } from '../documents/read-text.js'
-import { parseTyped, readValues } from '../documents/read-values.js'
+import { readDeployment, type Deployment } from './deployment.js'
+import { Fields } from '../../formats/documents/fields.js'
+import { windowsInUtc } from '../../formats/documents/policy-windows.js'
+import { readDocument } from '../../formats/documents/read-document.js'
+import { readBytes, readTextFile } from '../../formats/documents/read-text.js'
+import { parseTyped, readValues } from '../../formats/settings/read-values.js'
 import {
   inFormat,
   isNames,
@@ -20,14 +20,14 @@ import {
   shortened,
   valueAt,
   type Written,
-} from '../documents/written.js'
-import { badInput, usage } from '../failures.js'
-import { momentText, parseMoment, parseMomentInFile } from '../parse-moment.js'
+} from '../../formats/settings/scalars.js'
+import { badInput, usage } from '../../base/failures.js'
+import { momentText, parseMoment, parseMomentInFile } from '../../formats/parse-moment.js'
 import { sealOps } from '../sealing/seal-ops.js'
-import { maskedValue } from '../settings/secrets.js'
+import { maskedValue } from '../../client/import/secrets.js'
 import type { Session } from '../session.js'
 import { gather, parseStage } from '../shared-options.js'
-import { parseDurationText } from '../time.js'
+import { parseDurationText } from '../../base/time-text.js'
 import { mergeRequests, type ChangeRequest } from './change-request.js'
 
 export interface ChangeOptions {

@@ -1,6 +1,6 @@
 /** What a person wants to change, gathered from options and files, before it meets the cluster. */
 import type { ProposalRequest } from '../../client/index.js'
-import type { Deployment } from '../deployment.js'
+import type { Deployment } from './deployment.js'
 
 export interface ChangeRequest extends ProposalRequest {
   readonly deployment?: Deployment

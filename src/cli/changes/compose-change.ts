@@ -11,8 +11,8 @@ import {
   type ProposeInput,
 } from '../../client/index.js'
 import type { ChangeRequest } from './change-request.js'
-import { badInput, usage } from '../failures.js'
-import { momentText } from '../parse-moment.js'
+import { badInput, usage } from '../../base/failures.js'
+import { momentText } from '../../formats/parse-moment.js'
 import type { Reviewed } from '../present/review.js'
 import { findChangeIds } from './open-change.js'
 import type { Author } from '../session.js'

@@ -29,7 +29,7 @@ import {
   type OpenChange,
 } from './open-change.js'
 import type { OpenSession } from '../command-module.js'
-import { cancelled, usage } from '../failures.js'
+import { cancelled, usage } from '../../base/failures.js'
 import { decisionSheet } from '../present/change-sheet.js'
 import {
   decisionQuestion,
@@ -48,11 +48,11 @@ import {
   reportSubmitted,
   type Outcome,
 } from './outcome.js'
-import { isDrillFolder, refuseProductionChange } from '../restore/drill.js'
+import { isDrillFolder, refuseProductionChange } from '../drill.js'
 import { readRollbackWrites } from './rollback-writes.js'
 import type { Author, Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
-import { timeText } from '../time.js'
+import { timeText } from '../../base/time-text.js'
 
 export interface DecideOptions {
   readonly comment?: string

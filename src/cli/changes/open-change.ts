@@ -21,13 +21,13 @@ import {
 import { shortCode } from '../../signing/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import { unasked, verifiedDiff } from './old-values.js'
-import { usage } from '../failures.js'
+import { usage } from '../../base/failures.js'
 import { isShownAsDiff } from '../present/diff.js'
 import type { Reviewed } from '../present/review.js'
 import type { Session } from '../session.js'
 import { gather } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
-import { timeText } from '../time.js'
+import { timeText } from '../../base/time-text.js'
 import { isOpenState } from '../present/state.js'
 
 export interface OpenChange {

@@ -18,7 +18,7 @@ import type { DecisionWord } from '../present/review.js'
 import { rolloutLines } from '../present/rollout.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
-import { timeText } from '../time.js'
+import { timeText } from '../../base/time-text.js'
 
 /** What became of a message that was sent, and what can happen next. */
 export async function reportSubmitted(

@@ -12,7 +12,7 @@ import {
 import { fact } from '../present/review.js'
 import { checkNamedFile } from '../receipt/check-file.js'
 import { escapeLine, type Style } from '../terminal-text.js'
-import { distanceText, timeText } from '../time.js'
+import { distanceText, timeText } from '../../base/time-text.js'
 
 export const policyOption = [
   '--policy <file>',

@@ -13,7 +13,7 @@ import {
   type Digest,
 } from '../../client/deployments/index.js'
 import { readFailure } from '../../client/index.js'
-import { badInput } from '../failures.js'
+import { badInput } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import { shellWord } from '../terminal-text.js'
 

@@ -1,235 +1,207 @@
-/** The gate: find or propose the change for a deployment, wait for it, and verify its receipt. */
-import { setTimeout as delay } from 'node:timers/promises'
-import type { Hex16 } from '../../approval/index.js'
-import { asksForLineage } from '../../audit/receipt/index.js'
-import { CountersignError, errorTable, type ErrorCode } from '../../base/errors.js'
-import { shortId } from '../../base/short-id.js'
+import { access, constants, stat, writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import type { Command } from 'commander'
+import type { ProvenLevel, Trust } from '../../audit/receipt/index.js'
+import type { CountersignError } from '../../base/errors.js'
 import {
-  isClosedAsTwin,
-  plainWords,
-  revocationIn,
-  type Objection,
-} from '../../client/review/index.js'
-import type { ChangeView } from '../../state-machine/index.js'
-import { explain } from '../failure-text.js'
-import type { Output } from '../output.js'
-import { isOpenState } from '../present/state.js'
+  deploymentValue,
+  readDeploymentValue,
+  shortDigest,
+  type Deployment,
+} from '../../client/deployments/index.js'
+import { readTrustPolicy, trustInFolder } from '../audit/trust.js'
+import { requestedByOption, requestersOf } from '../changes/requesters.js'
+import type { OpenSession } from '../command-module.js'
+import {
+  approvalJson,
+  approvalLines,
+  policyOption,
+  provenLevelOption,
+} from './approval.js'
+import {
+  artifactArgument,
+  readArtifact,
+  readTarget,
+  targetOption,
+  usualReceiptFile,
+} from './artifact.js'
+import { ciRunOf, withoutCredentials, type CiRun } from './ci-run.js'
+import { Gate, type GateRequest } from './run-gate.js'
+import { badInput, usage } from '../../base/failures.js'
+import { createOutput } from '../output.js'
 import type { Session } from '../session.js'
-import { escapeLine } from '../terminal-text.js'
-import { parseTime } from '../time.js'
-import { approvalIn, type Trusted, type VerifiedApproval } from './approval.js'
-import { askMajority } from './ask-majority.js'
-import { Progress, waitsFor } from './progress.js'
-import { changeIdFor, proposeDeployment, type DeploymentRequest } from './propose-deployment.js'
-import { asksFor, objectionFor, standingOf, type Asker, type Unasked } from './standing.js'
-import { votersOf } from './voters.js'
+import { addTextOptions, type TextOptions } from '../shared-options.js'
+import { parseDurationText, parseTime } from '../../base/time-text.js'
 
-export interface GateRequest extends DeploymentRequest, Trusted {
-  readonly waitMs: number
-  /** The first digits of the change whose rejection, withdrawal or revocation is to be asked about again. */
+interface Options extends TextOptions {
+  readonly for: string
+  readonly receipt: string
+  readonly wait: string
+  readonly open?: string
   readonly again?: string
-  /** Address of the page, if people do not open a node's own. */
+  readonly name?: string
+  readonly repository?: string
+  readonly commit?: string
   readonly page?: string
-  /** The word of the node that answers is enough for "not revoked". */
-  readonly trustsOneNode: boolean
+  readonly model?: string
+  readonly requestedBy?: readonly string[]
+  readonly trustOneNode?: true
+  readonly policy?: string
+  readonly level: ProvenLevel
 }
 
-export interface Passed {
-  readonly approval: VerifiedApproval
-  readonly receipt: Uint8Array
+export function define(command: Command, open: OpenSession): void {
+  command
+    .argument(...artifactArgument)
+    .requiredOption(...targetOption)
+    .option('--wait <time>', 'how long to wait for the approvals; 0 asks and does not wait', '1h')
+    .option('--receipt <file>', 'write the receipt to this file', usualReceiptFile)
+  addTextOptions(command)
+    .option('--open <time>', 'time to collect approvals, if shorter than in the policy')
+    .option('--again <change>', 'ask again after this change was rejected, withdrawn or revoked')
+    .option('--name <text>', 'name of the artifact (default: that of the image or file)')
+    .option('--repository <url>', 'where its source is (default: from the CI system)')
+    .option('--commit <hash>', 'what it was built from (default: from the CI system)')
+    .option('--page <url>', 'address of the web page, for the link (default: $COUNTERSIGN_PAGE)')
+    .option('--model <name>', 'for an AI agent: the model that asks')
+    .option(...requestedByOption)
+    .option(
+      '--trust-one-node',
+      'do not ask a majority of the nodes whether the approval was revoked',
+    )
+    .option(...policyOption)
+    .addOption(provenLevelOption())
+    .addHelpText('after', remarks)
+    .action(async (text: string, options: Options) => {
+      const session = open()
+      const { environment, output } = session
+      // Otherwise a closed pipe ends the program with 0, which here means "deploy".
+      environment.outliveOutput()
+      const request = await requestOf(session, text, options)
+      const file = session.resolve(options.receipt)
+      await refuseUnwritable(file, session.resolve(text))
+      const { clusterId } = await session.cluster()
+      const client = await session.client({ proven: false, asItself: true })
+      const log = createOutput(environment, { json: false, command: () => 'gate' })
+      const stop = new AbortController()
+      const done = environment.onInterrupt(() => {
+        stop.abort()
+        client.close()
+      })
+      const asker = { client, clusterId, person: session.person() }
+      const gate = new Gate({ ...asker, session, log, signal: stop.signal }, request)
+      const { approval, receipt } = await gate.pass().finally(done)
+      await writeFile(file, receipt).catch((thrown: unknown) => {
+        throw unwritable(file, thrown)
+      })
+      const how = { style: output.style, nowMs: environment.wallMs() }
+      output.result(approvalJson(approval, options.receipt), () =>
+        approvalLines(approval, options.receipt, how),
+      )
+    })
 }
 
-interface Surroundings extends Asker {
-  readonly session: Session
-  /** For people, also beside `--json`. */
-  readonly log: Output
-  readonly signal: AbortSignal
+const remarks = `
+Running it again is safe: it finds the same change. Exit codes:
+    0  approved; the receipt is verified and written
+    8  the cluster did not answer within --wait
+   12  rejected or withdrawn
+   13  expired
+   14  stale: the path, the change or its rules were changed
+   15  not decided within --wait; the change stays open
+   16  the approval was revoked
+  130  interrupted; the change stays open
+See docs/deployments.md.`
+
+async function requestOf(session: Session, text: string, options: Options): Promise<GateRequest> {
+  const { variables } = session.environment
+  const { title, reason, open, model, level, wait } = options
+  const run = ciRunOf(variables)
+  const page = options.page ?? variables['COUNTERSIGN_PAGE'] ?? ''
+  return {
+    deployment: await deploymentOf(session, text, options, run),
+    level,
+    trust: await trustOf(session, options),
+    waitMs: wait === '0' ? 0 : parseTime(wait),
+    reasons: [reason, run.started].flatMap((line) => (line?.trim() ? line : [])),
+    requesters: requestersOf(session, options.requestedBy),
+    trustsOneNode: options.trustOneNode === true,
+    ...againOf(options),
+    ...(title !== undefined && { title }),
+    ...(open !== undefined && { open: parseDurationText(open) }),
+    ...(model !== undefined && { model }),
+    ...(page !== '' && { page: page.replace(/\/+$/, '') }),
+  }
 }
 
-/** No watch reports decisions, so the change is read again and again. People take minutes: a second is enough. */
-const pauseMs = { first: 100, most: 1000 }
-
-/** Each lost race is a proposal that the next look finds. So many in a row mean that the ids are held on purpose. */
-const racesMax = 16
-
-const objectionCodes: Readonly<Record<Objection['kind'], ErrorCode>> = {
-  rejected: 'DEPLOYMENT_REJECTED',
-  withdrawn: 'DEPLOYMENT_WITHDRAWN',
-  revoked: 'DEPLOYMENT_REVOKED',
+async function deploymentOf(
+  session: Session,
+  text: string,
+  { for: target, name, repository, commit }: Options,
+  run: CiRun,
+): Promise<Deployment> {
+  readTarget(target)
+  const artifact = await readArtifact(session, text)
+  const read = readDeploymentValue(
+    deploymentValue({
+      target,
+      digest: artifact.digest,
+      artifact: name ?? artifact.name ?? shortDigest(artifact.digest),
+      source: {
+        ...run.source,
+        ...(repository !== undefined && { repository: withoutCredentials(repository) }),
+        ...(commit !== undefined && { commit }),
+      },
+    }),
+  )
+  if (read.kind === 'ok') return read.deployment
+  throw badInput(
+    `The deployment is not valid: ${read.why}.`,
+    'Set it with --name, --repository or --commit.',
+  )
 }
 
-export class Gate {
-  readonly #around: Surroundings
-  readonly #request: GateRequest
-  readonly #progress: Progress
-  /** The change that is waited for, and its address on the page. */
-  #followed: { readonly changeId: Hex16; readonly url: string } | null = null
-  #racesLost = 0
-
-  constructor(around: Surroundings, request: GateRequest) {
-    this.#around = around
-    this.#request = request
-    this.#progress = new Progress(around.log, () => around.session.environment.wallMs())
+async function trustOf(session: Session, { policy, level }: Options): Promise<Trust> {
+  if (policy !== undefined) {
+    return { kind: 'policy', policy: await readTrustPolicy(session.resolve(policy)) }
   }
-
-  /** Resolves only with a verified approval. */
-  async pass(): Promise<Passed> {
-    const { signal } = this.#around
-    const endMs = performance.now() + this.#request.waitMs
-    for (let pause = pauseMs.first; ; pause = Math.min(2 * pause, pauseMs.most)) {
-      const outcome = await this.#look().catch((thrown: unknown) => CountersignError.from(thrown))
-      if (signal.aborted) throw this.#interrupted()
-      const isError = outcome instanceof CountersignError
-      if (!isError && 'approval' in outcome) return outcome
-      if (isError && !errorTable[outcome.code].retryable) throw outcome
-      const leftMs = endMs - performance.now()
-      if (leftMs <= 0) throw isError ? this.#unanswered(outcome) : this.#pending(outcome)
-      if (isError) this.#progress.away(outcome)
-      await delay(Math.min(pause, leftMs), undefined, { signal }).catch(() => undefined)
-    }
-  }
-
-  /** Does all that can be done now. A change is one that is still open. */
-  async #look(): Promise<Passed | ChangeView> {
-    const { client, clusterId } = this.#around
-    const { deployment } = this.#request
-    while (this.#followed === null) {
-      const standing = await standingOf(this.#around, deployment)
-      if (standing.kind === 'approved') return this.#verify(standing.changeId)
-      if (standing.kind === 'unasked') await this.#propose(standing)
-      else {
-        const { changeId, title, author } = standing.change
-        await this.#follow(changeId, 'Found', ` by ${author}: ${escapeLine(title)}`)
-      }
-    }
-    const { value: change } = await client.getChange(this.#followed.changeId)
-    this.#progress.seen(change)
-    if (isOpenState(change.state) && asksFor(change, clusterId, deployment)) return change
-    // The value decides: another change may have approved the same digest, or this one may be revoked already.
-    const standing = await standingOf(this.#around, deployment)
-    if (standing.kind === 'approved') return this.#verify(standing.changeId)
-    const isOverruled = change.activation !== undefined || isClosedAsTwin(change)
-    const objection =
-      isOverruled && standing.kind === 'unasked'
-        ? standing.objection
-        : objectionFor(this.#around, change)
-    throw objection === null ? this.#lapsed(change) : this.#refused(objection)
-  }
-
-  async #propose(standing: Unasked): Promise<void> {
-    const { again, deployment } = this.#request
-    const { objection } = standing
-    if (objection !== null && (again === undefined || !objection.changeId.startsWith(again))) {
-      throw this.#refused(objection)
-    }
-    if (this.#racesLost >= racesMax) {
-      const message = 'Other changes keep taking the id or the path of this deployment.'
-      throw this.#failure('DEPLOYMENT_STALE', message, 'See who proposes them: countersign changes')
-    }
-    const changeId = changeIdFor(this.#around.clusterId, deployment, standing, this.#racesLost)
-    if (await proposeDeployment(this.#around, this.#request, { changeId, standing })) {
-      await this.#follow(changeId, 'Proposed', '.')
-    } else this.#racesLost += 1
-  }
-
-  async #follow(changeId: Hex16, how: string, rest: string): Promise<void> {
-    const url = `${this.#request.page ?? (await this.#pageOfNode())}/#/changes/${changeId}`
-    this.#followed = { changeId, url }
-    this.#progress.say(
-      `${how} change ${shortId(changeId)}${rest}`,
-      `Review it at ${escapeLine(url)}`,
+  if (level === 'witnessed') {
+    throw usage(
+      '--level witnessed needs a trust policy, because genesis.json lists no witnesses.',
+      'Add --policy <file>. `countersign audit policy` prints one.',
     )
   }
+  return trustInFolder(await session.cluster())
+}
 
-  /** Of a node that answers. */
-  async #pageOfNode(): Promise<string> {
-    const { session, client } = this.#around
-    const { nodes } = await session.cluster()
-    const status = await client.status().catch(() => undefined)
-    const node = nodes.find(({ id }) => id === status?.nodeId) ?? nodes[0]
-    return `http://${node?.status ?? ''}`
+/** An empty one is none, so that a job can pass on a parameter that is mostly not set. */
+function againOf({ again = '', reason = '' }: Options): { readonly again?: string } {
+  if (again === '') return {}
+  if (!/^[0-9a-f]{8,32}$/i.test(again)) {
+    throw usage(
+      `--again ${again}: this is not a change id.`,
+      'Give the first 8 digits or more. The gate prints them when it refuses.',
+    )
   }
+  if (reason.trim() === '') {
+    throw usage('--again needs a reason.', 'Add --reason "...": say what is different now.')
+  }
+  return { again: again.toLowerCase() }
+}
 
-  async #verify(changeId: Hex16): Promise<Passed> {
-    const { deployment, level, trust } = this.#request
-    const lineage = asksForLineage(trust)
-    const receipt = await this.#around.client.receipt(changeId, { level, lineage })
-    const name = `The receipt of change ${shortId(changeId)}`
-    const approval = approvalIn({ name, bytes: receipt }, this.#request, deployment)
-    if (!this.#request.trustsOneNode) await this.#confirm({ receipt, approval })
-    return { receipt, approval }
-  }
+/** Before the wait, not after it. */
+async function refuseUnwritable(file: string, artifact: string): Promise<void> {
+  if (file === artifact) throw usage('The receipt would overwrite the artifact.')
+  const found = await stat(file).catch(() => null)
+  if (found?.isDirectory() === true) throw unwritable(file, 'it is a folder')
+  await access(found === null ? path.dirname(file) : file, constants.W_OK).catch(
+    (thrown: unknown) => {
+      throw unwritable(file, thrown)
+    },
+  )
+}
 
-  async #confirm({ receipt, approval }: Passed): Promise<void> {
-    const { session, client, signal } = this.#around
-    const cluster = await session.cluster()
-    const { nodes, caNow: ca } = cluster
-    const reader = await session.readAs()
-    const timeoutMs = parseTime(session.options.timeout ?? '10s')
-    const dissent = await askMajority({
-      approval,
-      timeoutMs,
-      signal,
-      voters: await votersOf(client, receipt, cluster, this.#request.trust),
-      addresses: [...new Set([...client.addresses, ...nodes.map((node) => node.client)])],
-      dial: (address, nodeCertified) =>
-        session.environment.connect({
-          addresses: [address],
-          ca,
-          deadlineMs: timeoutMs,
-          nodeCertified,
-          ...reader,
-        }),
-    })
-    if (dissent === null) return
-    const objection = revocationIn(dissent.write)
-    throw this.#refused({ ...objection, text: `${dissent.nodeId} says: ${objection.text}` })
-  }
-
-  #refused({ kind, changeId, text }: Objection): CountersignError {
-    const next = `Running the job again does not change this. To ask the approvers again, add --again ${shortId(changeId)} --reason "..."`
-    return this.#failure(objectionCodes[kind], text, next, changeId)
-  }
-
-  /** It ended without an approval, and nobody has said no. */
-  #lapsed({ changeId, state, closed, author }: ChangeView): CountersignError {
-    const id = shortId(changeId)
-    const next = 'Run the job again. It proposes a new change.'
-    const why = closed?.reason === undefined ? '' : ` ${plainWords(closed.reason.message)}`
-    if (state === 'EXPIRED') {
-      return this.#failure('DEPLOYMENT_EXPIRED', `Change ${id} has expired.${why}`, next)
-    }
-    const message =
-      closed === undefined
-        ? `Change ${id} was revised by ${author}, and is not for this deployment any more.`
-        : `Change ${id} is ${state.toLowerCase()}.${why}`
-    return this.#failure('DEPLOYMENT_STALE', message, next)
-  }
-
-  #pending(change: ChangeView): CountersignError {
-    const message = `Change ${shortId(change.changeId)} is still open. ${waitsFor(change)}`
-    const next = 'Run the job again, or give a longer --wait. It goes on with the same change.'
-    return this.#failure('DEPLOYMENT_PENDING', message, next)
-  }
-
-  /** One exit code, whatever was the last reason to try again. */
-  #unanswered(error: CountersignError): CountersignError {
-    const { next: own } = error.details
-    const next = `${typeof own === 'string' ? own : 'Check the cluster with `countersign status`.'} Running the job again is safe.`
-    return this.#failure('DEPLOYMENT_UNANSWERED', `${explain(error).message} (${error.code})`, next)
-  }
-
-  #interrupted(): CountersignError {
-    const id = this.#followed?.changeId.slice(0, 8)
-    const stays = id === undefined ? '' : ` Change ${id} is not withdrawn.`
-    const next = 'Run the same command again to go on.'
-    return this.#failure('CANCELLED', `Interrupted.${stays} ${next}`, next)
-  }
-
-  #failure(code: ErrorCode, message: string, next: string, about?: Hex16): CountersignError {
-    const { target, digest } = this.#request.deployment
-    const changeId = about ?? this.#followed?.changeId ?? null
-    const url = changeId === this.#followed?.changeId ? this.#followed.url : null
-    return new CountersignError(code, message, { details: { target, digest, changeId, url, next } })
-  }
+function unwritable(file: string, thrown: unknown): CountersignError {
+  const why = thrown instanceof Error ? thrown.message : String(thrown)
+  return badInput(`${file} cannot be written: ${why}`, 'Name another file with --receipt.')
 }

@@ -6,7 +6,7 @@ import { explain } from '../failure-text.js'
 import type { Output } from '../output.js'
 import { explanationLines, isOpenState } from '../present/state.js'
 import { escapeLine } from '../terminal-text.js'
-import { lengthText, timeText } from '../time.js'
+import { lengthText, timeText } from '../../base/time-text.js'
 
 /** Some CI systems end a job that is silent for ten minutes. */
 const quietMs = { first: 60_000, most: 300_000 }

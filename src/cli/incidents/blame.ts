@@ -1,107 +1,105 @@
-import type { CountersignClient } from '../../client/index.js'
-import type { Direction, Series } from '../../incidents/index.js'
-import type { Json } from '../../signing/index.js'
-import type { ChangeView } from '../../state-machine/index.js'
-import { Fields } from '../documents/fields.js'
-import { badInput } from '../failures.js'
-import { readSamplesText, readSeries } from './read-series.js'
-import { looksLikeTime, readTimes } from './sample-times.js'
+import type { Command } from 'commander'
+import { shortId } from '../../base/short-id.js'
+import {
+  activationTime,
+  changesMax,
+  readSamples,
+  recentChanges,
+  type Samples,
+} from './blame-input.js'
+import type { OpenSession } from '../command-module.js'
+import { escapeLine } from '../terminal-text.js'
+import { parseMoment } from '../../formats/parse-moment.js'
+import { parseTime, timeText } from '../../base/time-text.js'
+import { blame } from '../../incidents/index.js'
+import { readServices } from '../../risk/index.js'
 
-/** Each of them is asked for by a call of its own. */
-export const changesMax = 200
-const callsAtOnce = 10
-
-/** Changes that took effect between the two moments, the newest first. */
-export async function recentChanges(
-  client: CountersignClient,
-  between: { readonly from: number; readonly to: number },
-  local: boolean,
-): Promise<readonly ChangeView[]> {
-  const { value: listed } = await client.listChanges({
-    // One that was rolled back since is the most likely cause.
-    states: ['ACTIVE', 'ROLLED_BACK'],
-    limit: changesMax,
-    local,
-  })
-  const found: ChangeView[] = []
-  for (let at = 0; at < listed.length; at += callsAtOnce) {
-    const some = listed.slice(at, at + callsAtOnce)
-    const read = await Promise.all(
-      some.map(({ changeId }) => client.getChange(changeId, { local })),
-    )
-    found.push(...read.map(({ value }) => value))
-  }
-  return found.filter((change) => {
-    const activatedAt = activationTime(change)
-    return activatedAt >= between.from && activatedAt <= between.to
-  })
+interface Options {
+  readonly at?: string
+  readonly within: string
+  readonly samples?: string
+  readonly local?: true
 }
 
-export const activationTime = ({ activation }: ChangeView): number => activation?.at ?? 0
+const noSamples: Samples = { signal: '', direction: 'either', series: [] }
 
-export interface Samples {
-  readonly signal: string
-  readonly direction: Direction
-  readonly series: readonly Series[]
+export function define(command: Command, open: OpenSession): void {
+  command
+    .argument('<service>', 'the unhealthy service, as named under /sys/services/')
+    .option('--at <moment>', 'when the alert was raised (default: now)')
+    .option('--within <time>', 'how far back to look for changes', '1d')
+    .option('--samples <file>', 'measurements of the signal; see docs/rollback.md for the format')
+    .option('--local', 'read from any node, without a majority; may be out of date')
+    .action(async (service: string, options: Options) => {
+      const { output, client: connect, resolve, environment } = open()
+      const to =
+        options.at === undefined
+          ? environment.wallMs()
+          : parseMoment(options.at, environment.wallMs())
+      const from = to - parseTime(options.within)
+      const { signal, direction, series } =
+        options.samples === undefined ? noSamples : await readSamples(resolve(options.samples))
+      const client = await connect()
+      output.progress('reading the latest changes ...')
+      const local = options.local === true
+      const [changes, documents] = await Promise.all([
+        recentChanges(client, { from, to }, local),
+        client.list('/sys/services/', { local }),
+      ])
+      const services = readServices({
+        valueAt: () => undefined,
+        under: () =>
+          documents.value.flatMap(({ path, content }) =>
+            content.kind === 'value' ? [[path, content.value] as const] : [],
+          ),
+      })
+      const { culprit, lead, ranking } = blame({
+        alert: { at: to, service, signal, direction },
+        suspects: changes.map((change) => ({
+          id: change.changeId,
+          services: change.paths.flatMap((path) =>
+            services.readersOf(path).map(({ name }) => name),
+          ),
+          stages: [{ at: activationTime(change) }],
+        })),
+        calls: [...services.byName.values()].flatMap(({ name, calls }) =>
+          calls.map((call) => ({ caller: name, callee: call.service })),
+        ),
+        series,
+      })
+      const known = new Map(changes.map((change) => [change.changeId, change]))
+      const ranked = ranking.map(({ id, score, votes, vetoes }) => ({
+        changeId: id,
+        title: known.get(id)?.title ?? '',
+        state: known.get(id)?.state ?? 'ACTIVE',
+        scorePpm: score,
+        votes: votes.map((vote) => ({ ...vote })),
+        vetoes: [...vetoes],
+      }))
+      output.result(
+        { service, at: to, culprit: culprit ?? null, leadPpm: lead, ranking: ranked },
+        () =>
+          ranked.flatMap(({ changeId, title, state, scorePpm, votes, vetoes }) => [
+            `${output.style.bold(shortId(changeId))}  ${(scorePpm / 1_000_000).toFixed(2)}  ${escapeLine(title)}${
+              state === 'ROLLED_BACK' ? '  (rolled back)' : ''
+            }`,
+            ...votes.map(({ reason }) => `  ${escapeLine(reason)}`),
+            ...vetoes.map((reason) => `  ruled out: ${escapeLine(reason)}`),
+          ]),
+      )
+      if (!services.byName.has(service)) {
+        output.note(
+          `/sys/services/${escapeLine(service)} does not exist, so the ranking cannot use the call graph.`,
+        )
+      }
+      if (changes.length === 0) {
+        output.note(`No change took effect between ${timeText(from)} and ${timeText(to)}.`)
+      } else if (culprit === undefined) {
+        output.note('No change is a clear cause. Use the ranking as a hint where to look first.')
+      }
+    })
+    .addHelpText('after', remarks)
 }
 
-const directions: readonly Direction[] = ['up', 'down', 'either']
-
-/**
- * JSON, not the YAML of documents: measurements have fractions, which nothing that is signed may have. In the
- * exports of monitoring systems and spreadsheets each series is called like its service.
- */
-export async function readSamples(file: string): Promise<Samples> {
-  const text = await readSamplesText(file)
-  if (!/^\s*\{[^]*"signal"\s*:/.test(text)) {
-    const series = (await readSeries(file, text)).map(({ name, samples }) => ({
-      service: /\bservice(?:_name)?="([^"]+)"/.exec(name)?.[1] ?? name,
-      signal: '',
-      samples: samples.filter(({ value }) => !Number.isNaN(value)),
-    }))
-    return { signal: '', direction: 'either', series }
-  }
-  const fields = new Fields(parse(text, file), '')
-  const signal = fields.text('signal')
-  const wanted = fields.text('direction')
-  const direction = directions.find((each) => each === wanted)
-  if (direction === undefined) throw badInput('direction must be up, down or either.')
-  const series = fields
-    .list('series')
-    .map((one, at) => readOneSeries(new Fields(one, `series[${at}]`), signal))
-  fields.end()
-  return { signal, direction, series }
-}
-
-function readOneSeries(fields: Fields, signal: string): Series {
-  const samples = fields.list('samples').map((sample, at) => {
-    if (isPair(sample)) return { at: millisOf(sample[0]), value: sample[1] }
-    const place = `${fields.place('samples')}[${at}]`
-    throw badInput(`${place} must be [milliseconds since 1970, value].`)
-  })
-  const series = {
-    service: fields.text('service'),
-    signal,
-    ...fields.givenTexts(['caller', 'unit']),
-    samples: samples.sort((a, b) => a.at - b.at),
-  }
-  fields.end()
-  return series
-}
-
-/** Whatever counts since 1970, from seconds to nanoseconds. */
-function millisOf(time: number): number {
-  const text = String(time)
-  return looksLikeTime(text) ? (readTimes({ cells: [text], placeOf: () => text })[0] ?? time) : time
-}
-
-const isPair = (sample: Json): sample is [number, number] =>
-  Array.isArray(sample) && sample.length === 2 && sample.every((each) => typeof each === 'number')
-
-function parse(text: string, file: string): Json {
-  try {
-    return JSON.parse(text) as Json
-  } catch {
-    throw badInput(`${file} is not JSON.`, 'See docs/rollback.md for the format.')
-  }
-}
+const remarks = `
+Ranks the latest ${changesMax} changes that took effect. It does not roll anything back.`

@@ -12,7 +12,7 @@ import { fact } from '../present/review.js'
 import { valueText } from './signals.js'
 import { table } from '../columns.js'
 import { escapeLine, type Style } from '../terminal-text.js'
-import { distanceText, timeText } from '../time.js'
+import { distanceText, timeText } from '../../base/time-text.js'
 
 interface ReadDetection {
   readonly detection: DetectionView

@@ -1,6 +1,6 @@
 import type { IncidentState } from '../../state-machine/index.js'
 import type { Style } from '../terminal-text.js'
-import { lengthText } from '../time.js'
+import { lengthText } from '../../base/time-text.js'
 
 export function incidentStateText(state: IncidentState, style: Style): string {
   if (state === 'open') return style.red(state)

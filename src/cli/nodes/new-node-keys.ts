@@ -3,8 +3,8 @@ import { generateKeyPairSync, randomBytes } from 'node:crypto'
 import { chmod, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { generateSigner, writeKeyFile } from '../../signing/key-file.js'
-import { usage } from '../failures.js'
-import { draftBeside, refuseExisting, syncFolder, writeFileSynced } from '../founding/draft.js'
+import { usage } from '../../base/failures.js'
+import { draftBeside, refuseExisting, syncFolder, writeFileSynced } from '../../base/durable-files.js'
 import {
   eachNodeKey,
   nodeKeyNames,
@@ -12,8 +12,8 @@ import {
   requestCode,
   signNodeRequest,
   type NodeRequest,
-} from '../founding/node-request.js'
-import { isHost, parsePlace } from '../founding/places.js'
+} from '../../provisioning/node-request.js'
+import { isHost, parsePlace } from '../../provisioning/node-addresses.js'
 import type { Session } from '../session.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 

@@ -10,20 +10,20 @@ import type { ClusterFile, ClusterNode, CountersignClient, ProposedOp } from '..
 import { nodeCode } from '../../client/review/index.js'
 import { shortCode, type Json } from '../../signing/index.js'
 import { composeChange } from '../changes/compose-change.js'
-import { nodePath, openChangeOf, readNodes } from '../documents/governed-documents.js'
-import { badInput, usage } from '../failures.js'
-import { addedNode, enrolledNode, serviceSteps } from '../founding/added-node.js'
-import { usualKeyFile } from '../founding/authority.js'
-import { enrolmentFileOf } from '../founding/enrolment.js'
+import { nodePath, openChangeOf, readNodes } from '../governed-documents.js'
+import { badInput, usage } from '../../base/failures.js'
+import { addedNode, enrolledNode, serviceSteps } from '../../provisioning/added-node.js'
+import { usualKeyFile } from '../../provisioning/authority.js'
+import { enrolmentFileOf } from '../../provisioning/enrolment.js'
 import {
   readNodeRequest,
   requestCode,
   requestLine,
   type NodeRequest,
-} from '../founding/node-request.js'
-import { hostPort, type NodePlace } from '../founding/places.js'
+} from '../../provisioning/node-request.js'
+import { hostPort, type NodePlace } from '../../provisioning/node-addresses.js'
 import { proposeChange } from '../changes/propose-change.js'
-import { replaceFile } from '../replace-file.js'
+import { replaceFile } from '../../base/replace-file.js'
 import type { Session } from '../session.js'
 import { gather, addTextOptions, type TextOptions } from '../shared-options.js'
 

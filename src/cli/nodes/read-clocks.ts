@@ -1,9 +1,9 @@
 /** What the nodes say of time: the cluster's, and that of their own clocks. */
 import { CountersignError } from '../../base/errors.js'
 import type { CountersignClient } from '../../client/index.js'
-import { badInput } from '../failures.js'
-import { momentText } from '../parse-moment.js'
-import { lengthText } from '../time.js'
+import { badInput } from '../../base/failures.js'
+import { momentText } from '../../formats/parse-moment.js'
+import { lengthText } from '../../base/time-text.js'
 import { askEveryNode } from './ask-every-node.js'
 
 /** Clocks that are kept by a time service differ by less. */

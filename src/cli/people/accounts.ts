@@ -1,7 +1,7 @@
 /** Accounts of people in other systems, such as `github:bob`, as they are typed. */
 import { isAccount, type Person } from '../../approval/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
-import { usage } from '../failures.js'
+import { usage } from '../../base/failures.js'
 import { gather } from '../shared-options.js'
 
 export const accountOption = [

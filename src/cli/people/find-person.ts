@@ -2,10 +2,10 @@
 import type { Person, PersonKey } from '../../approval/index.js'
 import type { CountersignClient } from '../../client/index.js'
 import { nearest } from '../../node/config/index.js'
-import type { Governance } from '../documents/governed-documents.js'
-import { badInput } from '../failures.js'
-import { timeText } from '../time.js'
-import type { KeyRequest } from './key-request.js'
+import type { Governance } from '../governed-documents.js'
+import { badInput } from '../../base/failures.js'
+import { timeText } from '../../base/time-text.js'
+import type { KeyRequest } from './key-request-file.js'
 
 export function findPerson({ people, governed }: Governance, text: string): Person {
   const byId = governed.person(text)

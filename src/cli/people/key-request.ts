@@ -1,325 +1,40 @@
-/**
- * A key request: the public half of a key and its own signature over an `ack`, which proves that
- * its holder has the private half. It holds no secret; the proposer of the identity change needs it.
- */
-import { existsSync } from 'node:fs'
-import { mkdir } from 'node:fs/promises'
-import path from 'node:path'
-import {
-  decodeBody,
-  featureLevelMax,
-  isId,
-  type KeyUse,
-  type PersonKey,
-} from '../../approval/index.js'
-import { shortId } from '../../base/short-id.js'
-import { listIn } from '../../base/text.js'
-import { composeAck, signAsync, type ClusterDirectory } from '../../client/index.js'
-import {
-  decodePersonKey,
-  descriptionOf,
-  envelopeFromJson,
-  envelopeToJson,
-  shortCode,
-  toBase64,
-  verifyEnvelope,
-  type Json,
-  type AsyncSigner,
-  type KeyDescription,
-} from '../../signing/index.js'
-import { Fields } from '../documents/fields.js'
-import { badInput, usage } from '../failures.js'
-import { replaceFile } from '../replace-file.js'
-import type { Session } from '../session.js'
-import { shellWord, shortPath } from '../terminal-text.js'
-import { readAccounts } from './accounts.js'
-import { agentPrefix } from './ssh-keys.js'
+import type { Command } from 'commander'
+import type { OpenSession } from '../command-module.js'
+import { accountOption, readAccounts } from './accounts.js'
+import { clusterFor, defaultUses, writeKeyRequest, ownerOf, usesOf } from './key-request-file.js'
+import { openNamedKey, usualKeyFile } from './own-key.js'
 
-/** `algorithm` and `authenticator` only for a passkey or security key. */
-export interface KeyRequest extends KeyDescription {
-  readonly format: 1
-  readonly person: string
-  readonly keyId: string
-  readonly uses: readonly KeyUse[]
-  /** In CI systems, as the holder says. The proof does not cover them: approvers read them in the change. */
-  readonly accounts?: readonly string[]
-  /** DSSE envelope of the `ack`. */
-  readonly proof: Json
+interface Options {
+  readonly uses: string
+  readonly account?: readonly string[]
+  readonly clusterId?: string
 }
 
-export async function makeKeyRequest(
-  holder: { readonly clusterId: string; readonly person: string; readonly nowMs: number },
-  signer: AsyncSigner,
-  uses: readonly KeyUse[],
-): Promise<KeyRequest> {
-  const { clusterId, person, nowMs } = holder
-  const ack = composeAck({
-    clusterId,
-    person,
-    keyId: signer.keyId,
-    notAfter: nowMs + proofLifetimeMs,
-  })
-  return {
-    format: 1,
-    person,
-    keyId: signer.keyId,
-    ...(signer.description ?? { publicKey: toBase64(signer.publicKeySpki) }),
-    uses: [...uses].sort(),
-    proof: envelopeToJson((await signAsync(ack, signer)).envelope),
-  }
-}
-
-/** What the proof of a request names that was made before there was a cluster: good for its founding only. */
-export const noCluster = '0'.repeat(64)
-
-/** A signed message may be valid for 30 days at most; a day is kept for clocks that differ. */
-const proofLifetimeMs = 29 * 86_400_000
-
-export function decodeKeyRequest(document: Json, file: string): KeyRequest {
-  const fields = new Fields(document, '')
-  if (fields.whole('format') !== 1) throw badInput(`${file} is not a key request of format 1.`)
-  const request: KeyRequest = {
-    format: 1,
-    person: fields.text('person'),
-    keyId: fields.text('keyId'),
-    ...descriptionIn(fields, fields.text('publicKey')),
-    // The nodes refuse a use that does not exist, or does not suit the person's kind.
-    uses: fields.texts('uses') as KeyUse[],
-    ...(fields.has('accounts') && { accounts: readAccounts(fields.texts('accounts')) }),
-    proof: fields.any('proof') ?? null,
-  }
-  fields.end()
-  const key = decodePersonKey(request)
-  if (key.kind === 'refused') throw badInput(`${file}: ${key.refusal.message}`)
-  if (key.keyId !== request.keyId) throw badInput(`${file}: keyId does not match publicKey.`)
-  const proof = envelopeFromJson(request.proof)
-  if (proof.kind === 'refused') throw badInput(`${file}: ${proof.refusal.message}`)
-  if (!verifyEnvelope(proof.envelope, key.publicKey)) {
-    throw badInput(`${file}: the proof was not signed with this key.`)
-  }
-  return request
-}
-
-/** Unchecked: `decodePersonKey` takes any JSON in these fields. */
-export function descriptionIn(fields: Fields, publicKey: string): KeyDescription {
-  const [algorithm, authenticator] = [fields.any('algorithm'), fields.any('authenticator')]
-  return {
-    ...(algorithm !== undefined && { algorithm }),
-    publicKey,
-    ...(authenticator !== undefined && { authenticator }),
-  } as unknown as KeyDescription
-}
-
-/** Nodes refuse a proof that was made for another cluster; this says so with what to do. */
-export function refuseOtherCluster(request: KeyRequest, clusterId: string, file: string): void {
-  const envelope = envelopeFromJson(request.proof)
-  if (envelope.kind === 'refused') throw badInput(`${file}: ${envelope.refusal.message}`)
-  const decoded = decodeBody(envelope.envelope, featureLevelMax)
-  if (decoded.kind === 'refused') throw badInput(`${file}: ${decoded.refusal.message}`)
-  const madeFor = decoded.signed.body.clusterId
-  if (madeFor === clusterId) return
-  const { person } = request
-  throw badInput(
-    madeFor === noCluster
-      ? `${file} was created without a cluster. It can only be used to found one.`
-      : `${file} was created for another cluster, ${shortId(madeFor)}.`,
-    `Ask ${person} to run \`countersign key request --as ${person} --cluster-id ${clusterId}\` and send you the new file.`,
-  )
-}
-
-export function keyDocument(request: KeyRequest): PersonKey {
-  return {
-    keyId: request.keyId,
-    person: request.person,
-    algorithm: 'ed25519',
-    ...descriptionOf(request),
-    uses: request.uses,
-    proof: request.proof,
-    status: 'active',
-  }
-}
-
-/** The public half of a key on its way to those who let it in: the request file, and what happens with it next. */
-export const defaultUses = 'approve,propose'
-
-export interface HeldKey {
-  readonly person: string
-  readonly signer: AsyncSigner
-  /** Its file, or what `--key` calls it in the ssh-agent. */
-  readonly keyFile: string
-  /** It is one of the person's ssh keys: nothing is written beside it. */
-  readonly isSsh?: boolean
-  readonly uses: readonly KeyUse[]
-  readonly accounts: readonly string[]
-  readonly isProtected: boolean
-}
-
-/** Whose key it is: the argument, else `--as`. */
-export function ownerOf(session: Session, argument: string | undefined): string {
-  const person = argument ?? session.person()
-  if (person === undefined) {
-    throw usage(
-      'The owner of the key is missing.',
-      'Add --as <person>. An id may contain a-z, 0-9 and "-".',
+export function define(command: Command, open: OpenSession): void {
+  command
+    .argument('[person]', 'owner of the key (default: --as)')
+    .option(
+      '--uses <list>',
+      'what the key may sign: propose, approve, detect, analyse',
+      defaultUses,
     )
-  }
-  if (!isId(person)) {
-    const near = person.toLowerCase().replace(/[^a-z0-9]+/g, '-')
-    const next = isId(near) ? ` For example: ${near}` : ''
-    throw usage(`"${person}" is not a valid id.`, `An id may contain a-z, 0-9 and "-".${next}`)
-  }
-  if (argument !== undefined && session.options.as !== undefined && session.options.as !== person) {
-    throw usage(`Two owners are named: ${person} and ${session.options.as}.`, 'Name only one.')
-  }
-  return person
-}
-
-export function usesOf(text: string): KeyUse[] {
-  const known: readonly KeyUse[] = ['propose', 'approve', 'detect', 'analyse']
-  return [...new Set(listIn(text))].map((word) => {
-    const use = known.find((each) => each === word)
-    if (use === undefined)
-      throw usage(`"${word}" is not a key use. Choose from: ${known.join(', ')}.`)
-    return use
-  })
-}
-
-/** The cluster that the request is for. Undefined: there is none yet; then it is good for a founding. */
-export async function clusterFor(
-  session: Session,
-  clusterId: string | undefined,
-): Promise<{ readonly clusterId: string; readonly material?: ClusterDirectory } | undefined> {
-  if (clusterId !== undefined && !/^[0-9a-f]{64}$/.test(clusterId)) {
-    throw badInput(
-      `"${clusterId}" is not a cluster id.`,
-      'A cluster id has 64 hex digits. `countersign genesis` shows it.',
+    .option(
+      '--cluster-id <id>',
+      'the cluster that the key is for (default: the one in --dir, if any)',
     )
-  }
-  const material = await session.clusterIfThere()
-  if (material === undefined) return clusterId === undefined ? undefined : { clusterId }
-  if (clusterId === undefined || clusterId === material.clusterId) {
-    return { clusterId: material.clusterId, material }
-  }
-  return { clusterId }
-}
-
-/** Where new keys and their requests go. */
-export function keyFolder(
-  session: Session,
-  cluster: Awaited<ReturnType<typeof clusterFor>>,
-): string {
-  return cluster?.material === undefined
-    ? session.resolve('.')
-    : path.join(session.directory, 'people')
-}
-
-/** Writes the request, shows it and the key, and says what each situation asks for next. */
-export async function writeKeyRequest(
-  session: Session,
-  key: HeldKey,
-  cluster: Awaited<ReturnType<typeof clusterFor>>,
-): Promise<void> {
-  const { person, signer, keyFile, uses, accounts, isProtected } = key
-  const holder = {
-    clusterId: cluster?.clusterId ?? noCluster,
-    person,
-    nowMs: session.environment.wallMs(),
-  }
-  const request = {
-    ...(await makeKeyRequest(holder, signer, uses)),
-    ...(accounts.length > 0 && { accounts }),
-  }
-  const beside = key.isSsh ? path.join(keyFolder(session, cluster), person) : keyFile
-  const requestFile = `${beside.replace(/\.key\.pem$|\.pem$/, '')}.key-request.json`
-  await mkdir(path.dirname(requestFile), { recursive: true, mode: 0o700 })
-  await replaceFile(requestFile, `${JSON.stringify(request, null, 2)}\n`)
-  const { output } = session
-  output.result(
-    {
-      person,
-      keyId: signer.keyId,
-      ...descriptionOf(request),
-      uses: request.uses,
-      keyFile,
-      requestFile,
-      clusterId: cluster?.clusterId ?? null,
-    },
-    () => [
-      `key of ${person}  ${signer.keyId}`,
-      `  private key  ${keyFile}${isProtected ? ' (protected by a passphrase)' : ''}`,
-      `  request      ${requestFile}`,
-      `  public key   ${toBase64(signer.publicKeySpki)}`,
-      `  can          ${request.uses.join(', ')}`,
-      `  cluster      ${cluster?.clusterId ?? 'none yet: the request can only found one'}`,
-      `  short code   ${shortCode(signer.keyId)}`,
-    ],
-  )
-  output.note(
-    key.isSsh
-      ? 'The private key stays where it is. Do not forward its agent to a machine whose administrators should not sign as you.'
-      : 'Keep the private key secret. The request contains no secret.',
-    ...(await nextSteps(session, { ...key, requestFile }, cluster)),
-  )
-}
-
-async function nextSteps(
-  session: Session,
-  { person, uses, requestFile, keyFile }: HeldKey & { readonly requestFile: string },
-  cluster: Awaited<ReturnType<typeof clusterFor>>,
-): Promise<string[]> {
-  const isInAgent = keyFile.startsWith(agentPrefix)
-  const key = shellWord(isInAgent ? keyFile : shortPath(session.environment, keyFile))
-  if (cluster === undefined) {
-    return [
-      'To found a cluster: send the request to the person who runs `countersign init`.',
-      'To join a running cluster: this request will not work there. Ask for the',
-      'cluster folder (cluster.json, genesis.json, ca.pem), and write a new request:',
-      `  countersign key request --as ${person} --key ${key} --dir <folder>`,
-    ]
-  }
-  const { material } = cluster
-  const usualFile = path.join(session.directory, 'people', `${person}.key.pem`)
-  const withKey =
-    keyFile === usualFile || (isInAgent && !existsSync(usualFile)) ? '' : ` --key ${key}`
-  const isKnown = material === undefined ? undefined : await isPerson(session, material, person)
-  // A colleague has the file under its name; the owner may propose a further key from here.
-  const sent = shellWord(path.basename(requestFile))
-  const here = shellWord(shortPath(session.environment, requestFile))
-  const add = `  countersign person add ${person} ${kindOf(uses)} --key-file ${sent}`
-  const more = [
-    `  countersign key add ${person} --key-file ${here}        to add a second key`,
-    `  countersign key replace ${person} --key-file ${here}    to replace an old or lost key`,
-  ]
-  return [
-    isKnown === false
-      ? 'Next: send the request to a colleague who may add people. They run'
-      : 'Next: you or a colleague who may add keys runs',
-    ...(isKnown === true ? [] : [add]),
-    ...(isKnown === undefined ? [`or, if ${person} is already in the cluster:`] : []),
-    ...(isKnown === false ? [] : more),
-    `When that change is active, run: countersign key ack --as ${person}${withKey}`,
-  ]
-}
-
-/** Undefined when nobody answers, and the founding document does not tell. */
-async function isPerson(
-  session: Session,
-  { genesis }: ClusterDirectory,
-  person: string,
-): Promise<boolean | undefined> {
-  if (genesis.people.some(({ id }) => id === person)) return true
-  try {
-    // The key may be so new that nobody knows it.
-    const client = await session.client({ proven: false, asNobody: true })
-    const { value } = await client.list(`/sys/people/${person}`, { local: true, deadlineMs: 1_500 })
-    return value.length > 0
-  } catch {
-    return undefined
-  }
-}
-
-/** Who only proposes may be anybody: an agent, or a service that brings what another cluster proves. */
-function kindOf(uses: readonly KeyUse[]): string {
-  if (uses.includes('approve')) return '--group <group>'
-  return uses.includes('propose') ? '--kind <human|agent|service>' : '--kind service'
+    .option(...accountOption)
+    .addHelpText(
+      'after',
+      '\nUse it for a key that was created without a cluster, or for another cluster.\nWorks offline.',
+    )
+    .action(async (argument: string | undefined, options: Options) => {
+      const session = open()
+      const person = ownerOf(session, argument)
+      const uses = usesOf(options.uses)
+      const accounts = readAccounts(options.account)
+      const cluster = await clusterFor(session, options.clusterId)
+      const named = session.options.key ?? usualKeyFile(session, person)
+      const key = await openNamedKey(session, named, { person })
+      await writeKeyRequest(session, { ...key, person, uses, accounts }, cluster)
+    })
 }

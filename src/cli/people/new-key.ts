@@ -2,10 +2,10 @@ import { access } from 'node:fs/promises'
 import path from 'node:path'
 import type { Person, PersonKey, PersonKind } from '../../approval/index.js'
 import { shortCode } from '../../signing/index.js'
-import type { Governance } from '../documents/governed-documents.js'
-import { readDocument } from '../documents/read-document.js'
-import { readTextFile } from '../documents/read-text.js'
-import { badInput, usage } from '../failures.js'
+import type { Governance } from '../governed-documents.js'
+import { readDocument } from '../../formats/documents/read-document.js'
+import { readTextFile } from '../../formats/documents/read-text.js'
+import { badInput, usage } from '../../base/failures.js'
 import { readSigner } from '../read-material.js'
 import type { Session } from '../session.js'
 import { withAccounts } from './accounts.js'
@@ -16,7 +16,7 @@ import {
   makeKeyRequest,
   refuseOtherCluster,
   type KeyRequest,
-} from './key-request.js'
+} from './key-request-file.js'
 import { putKey, putPerson, revokeKey, type IdentityPlan } from './propose-identity.js'
 
 /** A further key of somebody; those that `instead` names are revoked in the same change. */

@@ -13,7 +13,7 @@ import {
 import type { AsyncSigner } from '../../signing/index.js'
 import { needsPassphrase } from '../../signing/key-file.js'
 import { fingerprintOf, readOpenSshKey, readPublicKeyLine } from '../../signing/ssh/index.js'
-import { badInput, usage } from '../failures.js'
+import { badInput, usage } from '../../base/failures.js'
 import { nextWithoutPerson, peekKeyFile, peopleWithKeys, readSigner } from '../read-material.js'
 import type { SharedOptions } from '../shared-options.js'
 import { escapeLine, shortPath } from '../terminal-text.js'

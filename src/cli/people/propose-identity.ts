@@ -28,8 +28,8 @@ import { findApprovalGaps as findingsOfGaps, type Finding } from '../../risk/ind
 import type { Json } from '../../signing/index.js'
 import { composeChange } from '../changes/compose-change.js'
 import { proposeChange } from '../changes/propose-change.js'
-import { readGovernance, type Governance } from '../documents/governed-documents.js'
-import { badInput } from '../failures.js'
+import { readGovernance, type Governance } from '../governed-documents.js'
+import { badInput } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import type { TextOptions } from '../shared-options.js'
 import {
@@ -38,7 +38,7 @@ import {
   evaluateOpenChange,
   readChanges,
   type AffectedChange,
-} from '../what-if.js'
+} from '../../client/review/what-if.js'
 
 export interface IdentityPlan {
   readonly ops: readonly ProposedOp[]

@@ -13,7 +13,7 @@ import {
 import type { ActionView, ChangeView, DecisionView } from '../../state-machine/index.js'
 import type { OpenChange } from '../changes/open-change.js'
 import { escapeLine, type Style } from '../terminal-text.js'
-import { distanceText, timeText } from '../time.js'
+import { distanceText, timeText } from '../../base/time-text.js'
 import { explanationLines, ratificationLines, stateText, isOpenState } from './state.js'
 import { fact, reviewLines, type DecisionWord } from './review.js'
 import { diffLines, namesOf, revisionDifferenceLines } from './diff.js'

@@ -4,7 +4,7 @@ import { keyKindText, needText, nodeCode, valueLines } from '../../client/review
 import { shortCode, type Json } from '../../signing/index.js'
 import { table } from '../columns.js'
 import { escapeLine } from '../terminal-text.js'
-import { timeText } from '../time.js'
+import { timeText } from '../../base/time-text.js'
 import { ruleFacts } from './rule-facts.js'
 
 export function genesisLines(genesis: Genesis): string[] {

@@ -1,7 +1,7 @@
 /** An unhealthy member: what is wrong with it, and what happens next. */
 import type { NodeHealthView, PeerStatusView, StatusView } from '../../client/index.js'
 import { escapeLine } from '../terminal-text.js'
-import { lengthText } from '../time.js'
+import { lengthText } from '../../base/time-text.js'
 
 /** Null: it is healthy. `leads`: it is the leader. */
 export function healthText(

@@ -9,7 +9,7 @@ import type {
   RolloutView,
 } from '../../state-machine/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
-import { distanceText, lengthText, timeText } from '../time.js'
+import { distanceText, lengthText, timeText } from '../../base/time-text.js'
 
 interface Options {
   readonly style: Style

@@ -5,7 +5,7 @@ import { groupSeats, lacksApprovals, plainWords, rejectersOf } from '../../clien
 import { compareCodeUnits } from '../../signing/index.js'
 import type { ChangeView, Explanation, ReviewSummary } from '../../state-machine/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
-import { distanceText, timeText } from '../time.js'
+import { distanceText, timeText } from '../../base/time-text.js'
 
 export function stateText(state: ChangeState, style: Style): string {
   switch (state) {

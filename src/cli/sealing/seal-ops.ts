@@ -2,8 +2,8 @@
 import { CountersignError } from '../../base/errors.js'
 import { decodeText, withoutLastBreak } from '../../base/text.js'
 import { recipientsOf, sealValue, type ProposedOp } from '../../client/index.js'
-import { readBytes, readTextFile } from '../documents/read-text.js'
-import { badInput, cancelled, usage } from '../failures.js'
+import { readBytes, readTextFile } from '../../formats/documents/read-text.js'
+import { badInput, cancelled, usage } from '../../base/failures.js'
 import type { Session } from '../session.js'
 
 interface SealOptions {

@@ -11,7 +11,7 @@ import { previewLines, tierIn, worstIn } from '../present/risk.js'
 import { needText, requestersText } from '../../client/review/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
-import { nextIdOf, type ImportOrigin } from './earlier-imports.js'
+import { nextIdOf, type ImportOrigin } from '../../client/import/earlier-imports.js'
 
 export interface Prepared extends Questioned {
   readonly message: Composed<ProposeBody>

@@ -5,7 +5,7 @@ import { escapeLine, type Style } from '../terminal-text.js'
 import { incidentStateText, tookText } from '../incidents/incident-state.js'
 import { ratificationText, stateText } from '../present/state.js'
 import { rolloutText } from '../present/rollout.js'
-import { distanceText, timeText } from '../time.js'
+import { distanceText, timeText } from '../../base/time-text.js'
 import {
   leaderStatus,
   newestStatus,

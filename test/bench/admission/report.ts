@@ -6,7 +6,7 @@ import https from 'node:https'
 import { registerWebhook, runWebhook } from '../../../cluster/admission-webhook.js'
 import { KubernetesApi } from '../../../cluster/kubernetes-api.js'
 import { Stage } from '../../../cluster/stage.js'
-import { approvalsOf, imageOf, pod, post, reviewBody } from '../../admission/objects.js'
+import { approvalsOf, imageOf, pod, post, reviewBody } from '../../daemons/admission/objects.js'
 import { progress, type BenchFlags } from '../command-line.js'
 import { cores, cpuSeconds, percentile, residentMiB } from '../cost.js'
 

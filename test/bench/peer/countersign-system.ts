@@ -2,7 +2,7 @@
 import path from 'node:path'
 import type { CountersignClient } from '../../../src/client/index.js'
 import { changesMethods, configMethods } from '../../../src/wire/index.js'
-import type { NodeProcess } from '../../../cluster/node-process.js'
+import type { NodeProcess } from '../../../src/provisioning/launcher/node-process.js'
 import { startBenchCluster, type BenchCluster } from '../bench-cluster.js'
 import { approval, freshPath, proposal, rulesDigestOf, withdrawal } from '../messages.js'
 import { MemberCalls } from './member-calls.js'

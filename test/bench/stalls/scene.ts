@@ -1,7 +1,7 @@
 /** What the rows of the benchmark act with: clients, people, and the steps that many of them share. */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { ClusterNode } from '../../../cluster/cluster-file.js'
+import type { ClusterNode } from '../../../src/provisioning/launcher/cluster-file.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import {
   composeAction,

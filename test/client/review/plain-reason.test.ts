@@ -2,7 +2,7 @@
 import t from 'tap'
 import { decodeLeaf, parseCheckpoint } from '../../../src/audit/index.js'
 import { decodeExcerpt } from '../../../src/audit/receipt/index.js'
-import { findingLine } from '../../../src/cli/audit/checkpoint.js'
+import { findingLine } from '../../../src/client/audit-log/checkpoint.js'
 import { plainReason } from '../../../src/client/review/index.js'
 import { utf8 } from '../../audit/example-log.js'
 

@@ -5,7 +5,7 @@ import {
   checkDivergence,
   looksLikeDivergence,
   type DivergenceReport,
-} from '../../../src/cli/audit/verify-file.js'
+} from '../../../src/client/audit-log/verify-file.js'
 import { MultisetDigest, recordHash } from '../../../src/state-machine/index.js'
 import { Diverged, type Divergence } from '../../../src/node/certification/divergence.js'
 import { encodeCanonical, fromBase64, type Json } from '../../../src/signing/index.js'

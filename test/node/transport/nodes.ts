@@ -6,7 +6,7 @@ import {
   issueNodeCertificate,
   makeAuthority,
   type Authority,
-} from '../../../src/cli/founding/authority.js'
+} from '../../../src/provisioning/authority.js'
 import type {
   CopySeen,
   LeaderKnown,

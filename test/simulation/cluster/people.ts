@@ -7,7 +7,7 @@
 import { createHash, createPrivateKey, createPublicKey, sign } from 'node:crypto'
 import type { Genesis, GenesisNode } from '../../../src/approval/index.js'
 import { decodeGenesis } from '../../../src/approval/index.js'
-import { exampleFounding, examplePeople, makeGenesis } from '../../../src/cli/founding/genesis.js'
+import { exampleFounding, examplePeople, makeGenesis } from '../../../src/provisioning/genesis.js'
 import {
   encodeCanonical,
   keyIdOf,

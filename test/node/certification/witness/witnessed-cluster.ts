@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { pino } from 'pino'
 import type { Test } from 'tap'
-import { createWitnessServer, WitnessService } from '../../../../src/cli/witness/server.js'
+import { createWitnessServer, WitnessService } from '../../../../src/daemons/witness/server.js'
 import { listenOn } from '../../../../src/server/http/index.js'
 import { cosignerKeyOf } from '../../../../src/audit/index.js'
 import type {

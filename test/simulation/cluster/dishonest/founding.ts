@@ -3,7 +3,7 @@
  * each operator alone may veto and roll back: the most that a policy gives to one person.
  */
 import type { Person, PersonKey, Rule } from '../../../../src/approval/index.js'
-import type { Founding } from '../../../../src/cli/founding/genesis.js'
+import type { Founding } from '../../../../src/provisioning/genesis.js'
 
 export const member = 'mallory'
 export const agent = 'rogue'

@@ -1,0 +1,96 @@
+import type { Duration } from '../approval/index.js'
+import { normalizeSigns } from './text.js'
+import { usage } from './failures.js'
+
+/** For people: UTC to the second. */
+export function timeText(ms: number): string {
+  if (!Number.isFinite(ms) || Math.abs(ms) > 8.64e15) return String(ms)
+  return new Date(ms)
+    .toISOString()
+    .replace('T', ' ')
+    .replace(/\.\d+Z$/, 'Z')
+}
+
+/** `in 3h 20m`, `5m ago`, `now`: two units at most. */
+export function distanceText(ms: number, nowMs: number): string {
+  const seconds = Math.round(Math.abs(ms - nowMs) / 1000)
+  if (seconds < 1) return 'now'
+  const text = lengthText(seconds)
+  return ms > nowMs ? `in ${text}` : `${text} ago`
+}
+
+/** Whole seconds in two units at most. */
+export function lengthText(seconds: number): string {
+  const parts: string[] = []
+  let rest = seconds
+  for (const [unit, size] of shownUnits) {
+    const count = Math.floor(rest / size)
+    rest -= count * size
+    if (count > 0) parts.push(`${count}${unit}`)
+    if (parts.length === 2 || (parts.length === 1 && unit === 'm')) break
+  }
+  return parts.join(' ')
+}
+
+const shownUnits = [
+  ['d', 86_400],
+  ['h', 3_600],
+  ['m', 60],
+  ['s', 1],
+] as const
+
+/** `500ms`, `10s`, `2m`, `8h30m`, `3d`, and in words: `3 days`, `2 hours 30 minutes`; in milliseconds. */
+export function parseTime(text: string): number {
+  const words = normalizeSigns(text)
+    .toLowerCase()
+    .replace(/^for\s+/, '')
+  if (/\d\s*(months?|mo|years?|y)\b/.test(words)) {
+    throw usage(`"${text}" has no fixed length.`, 'Write it in days or weeks, e.g. 30d.')
+  }
+  const parts = [...words.matchAll(partForm)]
+  if (parts.length === 0 || parts.map(([part]) => part).join('') !== words) {
+    throw usage(
+      `"${text}" is not a duration.`,
+      'Write it as 500ms, 10s, 2m, 8h30m, 3d, or in words: 3 days.',
+    )
+  }
+  return parts.reduce((total, [, count, unit]) => total + Number(count) * msOf(unit ?? ''), 0)
+}
+
+const partForm = /(\d{1,6})\s*([a-z]+)(?:\s+and\s+|,\s*|\s+(?=\d)|(?=\d)|$)/g
+
+/** The same as signed documents have it: `3 days` is `3d`. What has their form already stays as it was typed. */
+export function parseDurationText(text: string): Duration {
+  if (/^(\d{1,5}d)?(\d{1,5}h)?(\d{1,5}m)?(\d{1,5}s)?$/.test(text) && text !== '') return text
+  let rest = parseTime(text)
+  const parts: string[] = []
+  for (const [unit, size] of signedUnits) {
+    const count = Math.floor(rest / size)
+    rest -= count * size
+    if (count > 0) parts.push(`${count}${unit}`)
+  }
+  if (rest > 0) throw usage(`"${text}" must be a whole number of seconds.`)
+  return parts.length === 0 ? '0s' : parts.join('')
+}
+
+const signedUnits = [
+  ['d', 86_400_000],
+  ['h', 3_600_000],
+  ['m', 60_000],
+  ['s', 1_000],
+] as const
+
+function msOf(unit: string): number {
+  const found = units.find(({ names }) => names.includes(unit))
+  if (found !== undefined) return found.ms
+  throw usage(`"${unit}" is not a unit of time.`, 'Use ms, s, m (minutes), h, d or w.')
+}
+
+const units: readonly { readonly names: readonly string[]; readonly ms: number }[] = [
+  { names: ['ms', 'millisecond', 'milliseconds'], ms: 1 },
+  { names: ['s', 'sec', 'secs', 'second', 'seconds'], ms: 1_000 },
+  { names: ['m', 'min', 'mins', 'minute', 'minutes'], ms: 60_000 },
+  { names: ['h', 'hr', 'hrs', 'hour', 'hours'], ms: 3_600_000 },
+  { names: ['d', 'day', 'days'], ms: 86_400_000 },
+  { names: ['w', 'week', 'weeks'], ms: 604_800_000 },
+]

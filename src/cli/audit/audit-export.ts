@@ -1,0 +1,106 @@
+import { Option, type Command } from 'commander'
+import { exportFormats, shortOrigin } from '../../audit/index.js'
+import { altered, chainAt, checkExport, exportedLeaves, ExportFile } from '../../client/audit-log/export-log.js'
+import { servedLogOf } from './trust.js'
+import { openLogSource } from '../../client/audit-log/log-source.js'
+import type { OpenSession } from '../command-module.js'
+import { escapeLine } from '../terminal-text.js'
+import { badInput, usage } from '../../base/failures.js'
+import type { Session } from '../session.js'
+import { version } from '../../base/version.js'
+
+type Format = keyof typeof exportFormats
+
+interface Options {
+  readonly format: Format
+  readonly from?: string
+  readonly out?: string
+  readonly check?: string
+}
+
+export function define(command: Command, open: OpenSession): void {
+  const formats = Object.keys(exportFormats)
+  command
+    .argument(
+      '[place]',
+      'mirror folder or log address, e.g. http://<node>/tlog (default: a node of the cluster)',
+    )
+    .addOption(new Option('--format <name>', 'output format').choices(formats).default('jsonl'))
+    .option('--from <index>', 'index of the first leaf to export (default: 0)')
+    .option('--out <file>', 'append new leaves to this file (default: stdout)')
+    .option(
+      '--check <file>',
+      'check an earlier jsonl export; with [place], also compare it with the log',
+    )
+    .addHelpText('after', remarks)
+    .action(async (place: string | undefined, options: Options) => {
+      const session = open()
+      if (options.check !== undefined) await check(session, place, options.check)
+      else await write(session, place, options)
+    })
+}
+
+const remarks = `
+Each line has the index and hash of its leaf, and a hash chain over all leaves
+so far. This lets a collector detect gaps. --check names the first line that is
+missing or altered, and exits with 9 (EXPORT_ALTERED).`
+
+async function write(session: Session, place: string | undefined, options: Options): Promise<void> {
+  const { output, environment, resolve } = session
+  const { format, out } = options
+  if (out === undefined && output.json)
+    throw usage('With --json the export must go to a file.', 'Add --out <file>.')
+  const first = indexIn(options.from ?? '0')
+  const log = place ?? (await servedLogOf(session, new AbortController().signal))
+  const source = await openLogSource(log, resolve)
+  const { size, origin } = source.signed.checkpoint
+  const { line } = exportFormats[format]
+  const file =
+    out === undefined ? null : await ExportFile.open(resolve(out), exportFormats[format], first)
+  try {
+    const from = file?.next ?? first
+    if (from > size) {
+      throw badInput(`Cannot export from leaf ${from}: the log has only ${size} leaves.`)
+    }
+    for await (const leaves of exportedLeaves(source, from)) {
+      const text = leaves.map((leaf) => `${line(leaf, version())}\n`).join('')
+      if (file === null) environment.stdout.write(text)
+      else await file.append(text)
+      output.progress(`${String(leaves.at(-1)?.index)} of ${size} leaves`)
+    }
+    if (file === null) return
+    const result = { origin, from: String(from), size: String(size), file: resolve(out ?? '') }
+    const range = from === size ? 'no new leaves' : `leaves ${from} to ${size - 1n}`
+    output.result(result, () => [
+      `${range} of ${escapeLine(shortOrigin(origin))}: ${escapeLine(out ?? '')}`,
+    ])
+  } finally {
+    await file?.close()
+  }
+}
+
+async function check(session: Session, place: string | undefined, name: string): Promise<void> {
+  const { output, resolve } = session
+  const file = resolve(name)
+  const { first, last } = await checkExport(file, (lines) => {
+    output.progress(`${lines} lines checked`)
+  })
+  if (place !== undefined) {
+    const chain = await chainAt(await openLogSource(place, resolve), last.index)
+    if (chain === null) throw altered(name, `leaf ${last.index}: the log has no such leaf`)
+    if (chain !== last.chain) throw altered(name, 'its leaves do not match the log')
+  }
+  const result = { first: first.index, last: last.index, chain: last.chain, against: place ?? null }
+  output.result(result, () => [
+    `${output.style.green('intact')}  ${escapeLine(name)}: leaves ${first.index} to ${last.index}, no gap, none altered in the whole file`,
+    `  chain  ${last.chain}`,
+    place === undefined
+      ? '  To detect a complete rewrite, give a mirror or a log address too.'
+      : `  the leaves match ${escapeLine(place)}`,
+  ])
+}
+
+function indexIn(text: string): bigint {
+  if (/^(0|[1-9]\d{0,14})$/.test(text)) return BigInt(text)
+  throw usage(`--from: "${text}" is not an index.`)
+}

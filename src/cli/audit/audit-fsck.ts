@@ -1,0 +1,44 @@
+import type { Command } from 'commander'
+import { shortOrigin } from '../../audit/index.js'
+import { toHex } from '../../signing/index.js'
+import { checkTiles } from '../../storage/index.js'
+import { mirrorOr, policyOr } from './trust.js'
+import { accepted, cosignatureJson, cosignatureLine, findingLine } from '../../client/audit-log/checkpoint.js'
+import { openMirror } from '../../client/audit-log/mirror.js'
+import type { OpenSession } from '../command-module.js'
+import { escapeLine } from '../terminal-text.js'
+
+export function define(command: Command, open: OpenSession): void {
+  command
+    .argument('[mirror]', 'folder made by `countersign audit monitor` (default: <dir>/mirror)')
+    .option('--policy <file>', 'trust policy (default: a majority of the founding nodes)')
+    .addHelpText('after', remarks)
+    .action(async (named: string | undefined, options: { readonly policy?: string }) => {
+      const session = open()
+      const { output } = session
+      const policy = await policyOr(session, options.policy, { isOnline: false })
+      const mirror = await openMirror(mirrorOr(session, named))
+      const directory = named ?? mirror.directory
+      const { checkpoint, tiles } = mirror
+      const { findings, cosignatures } = accepted(mirror, policy, `${directory}/checkpoint`)
+      await checkTiles(tiles, checkpoint.root, (entries) => {
+        output.progress(`${entries} of ${checkpoint.size} entries checked`)
+      })
+      const result = {
+        origin: checkpoint.origin,
+        size: String(checkpoint.size),
+        root: toHex(checkpoint.root),
+        findings,
+        cosignatures: cosignatures.map(cosignatureJson),
+      }
+      output.result(result, () => [
+        `${output.style.green('intact')}  ${escapeLine(directory)}: ${result.size} entries of ${escapeLine(shortOrigin(result.origin))}`,
+        ...findings.map(findingLine),
+        ...cosignatures.map(cosignatureLine),
+      ])
+    })
+}
+
+const remarks = `
+Hashes every entry and tile, and compares the result with the signed root. Names
+the first damaged file and exits with 9 (TILES_DAMAGED). Works offline.`

@@ -1,0 +1,149 @@
+import { setTimeout as delay } from 'node:timers/promises'
+import type { Command } from 'commander'
+import { shortOrigin } from '../../audit/index.js'
+import { CountersignError, type ErrorCode } from '../../base/errors.js'
+import { toHex } from '../../signing/index.js'
+import { LogMirror } from '../../storage/index.js'
+import { mirrorOr, policyOr, servedLogOf } from './trust.js'
+import { followOnce, type Round } from '../../client/audit-log/follow-log.js'
+import { everySecondsMax } from '../../client/audit-log/limits.js'
+import { logAddress, LogClient } from '../../client/audit-log/log-client.js'
+import { progressLine } from '../../client/audit-log/log-source.js'
+import type { OpenSession } from '../command-module.js'
+import { escapeLine } from '../terminal-text.js'
+import { usage } from '../../base/failures.js'
+import { failureJson, type Output } from '../output.js'
+import { countOption } from '../shared-options.js'
+import type { Session } from '../session.js'
+
+interface Options {
+  readonly policy?: string
+  readonly mirror?: string
+  readonly every?: number
+  readonly once?: true
+}
+
+export function define(command: Command, open: OpenSession): void {
+  command
+    .argument(
+      '[url]',
+      'address of the log, e.g. http://<node>/tlog (default: a node of the cluster)',
+    )
+    .option('--policy <file>', 'trust policy (default: a majority of the nodes of the cluster)')
+    .option(
+      '--mirror <dir>',
+      'folder for the copy of the log (default: mirror in the cluster folder)',
+    )
+    .option('--every <seconds>', 'time between checks (default: 60)', countOption)
+    .option('--once', 'check once and exit')
+    .addHelpText('after', remarks)
+    .action(async (url: string | undefined, options: Options) => {
+      if (options.once === true && options.every !== undefined) {
+        throw usage('Use either --once or --every, not both.')
+      }
+      if ((options.every ?? 0) > everySecondsMax) {
+        throw usage(`--every can be at most ${everySecondsMax} seconds.`)
+      }
+      await monitor(open(), url === undefined ? undefined : logAddress(url), options)
+    })
+}
+
+const remarks = `
+Exit codes:
+  11     the log contradicts itself; the evidence is in <mirror>/alarms/
+  8      the log is not reachable
+  9, 10  the trust policy does not accept the checkpoint
+Without --once, 8, 9 and 10 are only warnings, and the monitor tries again.
+
+With --json each event is one line. result.event is one of:
+  started, fetching, grew, unchanged, unavailable, refused, stopped.`
+
+async function monitor(
+  session: Session,
+  named: string | undefined,
+  options: Options,
+): Promise<void> {
+  const { output, environment } = session
+  if (options.once !== true) environment.outliveOutput()
+  const stop = new AbortController()
+  const policy = await policyOr(session, options.policy, { isOnline: true })
+  const url = named ?? (await servedLogOf(session, stop.signal))
+  const mirror = await LogMirror.open(mirrorOr(session, options.mirror))
+  const done = environment.onInterrupt(() => {
+    stop.abort()
+  })
+  const { signal } = stop
+  try {
+    sayStarted(output, url, mirror)
+    const client = new LogClient({ url, signal, wait })
+    const look = (): Promise<Round> =>
+      followOnce({
+        client,
+        mirror,
+        policy,
+        url,
+        signal,
+        wait,
+        wallMs: () => environment.wallMs(),
+        onFetched: progressLine(session, (fetched) => {
+          if (output.json) output.result({ event: 'fetching', ...fetched }, () => [])
+        }),
+      })
+    if (options.once === true) sayRound(output, await look())
+    else await checkRepeatedly(output, look, (options.every ?? 60) * 1000, signal)
+  } catch (thrown) {
+    if (!signal.aborted || thrown instanceof CountersignError) throw thrown
+  } finally {
+    done()
+    await mirror.close()
+  }
+  if (signal.aborted) output.result({ event: 'stopped' }, () => ['stopped'])
+}
+
+/** Until it is interrupted, or something happens that the next look cannot cure. */
+async function checkRepeatedly(
+  output: Output,
+  look: () => Promise<Round>,
+  everyMs: number,
+  signal: AbortSignal,
+): Promise<void> {
+  for (;;) {
+    try {
+      sayRound(output, await look())
+    } catch (thrown) {
+      if (!(thrown instanceof CountersignError) || !passing.includes(thrown.code)) throw thrown
+      output.warn(`${thrown.code}: ${escapeLine(thrown.message)}`)
+      const event = thrown.code === 'LOG_UNAVAILABLE' ? 'unavailable' : 'refused'
+      if (output.json) output.result({ event, error: failureJson(thrown) }, () => [])
+    }
+    await wait(everyMs, signal)
+  }
+}
+
+/** Neither damage nor contradiction: the next checkpoint may be in order. */
+const passing: readonly ErrorCode[] = [
+  ...(['LOG_UNAVAILABLE', 'CHECKPOINT_MALFORMED'] as const),
+  ...(['CHECKPOINT_INVALID', 'CHECKPOINT_UNDECIDED'] as const),
+]
+
+const wait = (ms: number, signal: AbortSignal): Promise<void> => delay(ms, undefined, { signal })
+
+function sayStarted(output: Output, url: string, { directory, held }: LogMirror): void {
+  const origin = held?.checkpoint.origin ?? null
+  const size = held === null ? null : String(held.checkpoint.size)
+  output.result({ event: 'started', url, mirror: directory, origin, size }, () => [
+    origin === null
+      ? `following ${escapeLine(url)} into a new mirror`
+      : `following ${escapeLine(url)} from entry ${String(size)} of ${escapeLine(shortOrigin(origin))}`,
+  ])
+}
+
+function sayRound(output: Output, { from, checkpoint }: Round): void {
+  const { origin, size, root } = checkpoint
+  const facts = { origin, from: String(from), size: String(size), root: toHex(root) }
+  if (from === size) {
+    output.result({ event: 'unchanged', ...facts }, () => [`unchanged  ${facts.size} entries`])
+    return
+  }
+  output.result({ event: 'grew', ...facts }, () => [`grew       ${facts.from} -> ${facts.size}`])
+}

@@ -1,0 +1,109 @@
+import type { Command } from 'commander'
+import {
+  decodeGenesis,
+  checkRecoveryByGenesis,
+  isDrill,
+  originOf,
+  type Genesis,
+} from '../../approval/index.js'
+import { parseTrustPolicy, renderTrustPolicy, type TrustPolicy } from '../../audit/index.js'
+import { policyOfNodes, type RestoreDocument } from '../../audit/receipt/index.js'
+import { decodeVerifierKey, verifyStrict, type VerifierKey } from '../../signing/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { genesisOr } from './trust.js'
+import type { OpenSession } from '../command-module.js'
+import { badInput } from '../../base/failures.js'
+import { readRestoreFile } from '../../provisioning/restore/restore-file.js'
+import { gather } from '../shared-options.js'
+
+interface Options {
+  readonly genesis?: string
+  readonly restore?: string
+  readonly witness?: readonly string[]
+}
+
+export function define(command: Command, open: OpenSession): void {
+  command
+    .option(
+      '--genesis <file>',
+      'genesis.json of the cluster (default: the one in the cluster folder)',
+    )
+    .option('--restore <file>', 'signed document of the last restore')
+    .option('--witness <vkey>', 'verifier key of an external witness (repeatable)', gather)
+    .addHelpText('after', remarks)
+    .action(async ({ genesis: file, restore, witness: keys = [] }: Options) => {
+      const session = open()
+      const { output, resolve } = session
+      const decoded = decodeGenesis(await genesisOr(session, file))
+      if (decoded.kind === 'refused') throw badInput(`${file ?? ''}: ${decoded.refusal.message}`)
+      const { genesis, clusterId } = decoded
+      const named = file === undefined ? (await session.cluster()).restores : []
+      const begun = restore === undefined ? null : await begunBy(resolve(restore), decoded, named)
+      const ofNodes = policyOfNodes(
+        originOf(genesis, clusterId, begun?.body.epoch),
+        begun?.body.nodes ?? genesis.nodes,
+      )
+      const policy = renderTrustPolicy({
+        ...(keys.length === 0 ? ofNodes : withOutsiders(ofNodes, keys)),
+        ...(begun && { restores: [begun.name] }),
+      })
+      // Two witnesses with one key, or one that is a node, are refused by the parser.
+      const read = parseTrustPolicy(new TextEncoder().encode(policy))
+      if (read.kind === 'refused')
+        throw badInput(`The trust policy would not be valid: ${read.why}.`)
+      output.result({ policy }, () => policy.trimEnd().split('\n'))
+    })
+}
+
+const remarks = `
+The policy requires cosignatures from a majority of the founding nodes. With
+--witness it also requires a majority of the witnesses.
+
+Nodes that joined later are not listed. Add their keys to the file, or verify
+receipts with --genesis, which follows changes of the nodes.
+
+With --restore the policy believes that restore, so take the file only from the
+cluster's operators.`
+
+/** `named`: by the cluster folder. Throws NOT_APPROVED if genesis knows too few signers of any other restore. */
+async function begunBy(
+  file: string,
+  cluster: { readonly genesis: Genesis; readonly clusterId: string },
+  named: readonly string[],
+): Promise<RestoreDocument> {
+  const restore = await readRestoreFile(file)
+  if (named.includes(restore.name)) return restore
+  if (isDrill(restore.body)) {
+    throw badInput(
+      `${file} is a restore drill, which counts only in the folder of that drill.`,
+      'To practise, point --dir to that folder and leave out --genesis.',
+    )
+  }
+  const recovery = checkRecoveryByGenesis(restore.signed, cluster, verifyStrict)
+  if (recovery.kind === 'refused') throw CountersignError.fromRefusal(recovery.refusal)
+  return restore
+}
+
+/** As many of them as a node waits for before it calls a checkpoint witnessed. */
+function withOutsiders(nodes: TrustPolicy, texts: readonly string[]): TrustPolicy {
+  const outsiders = new Map(texts.map((text, at) => [`outside-${at + 1}`, keyOf(text)]))
+  const members = [...outsiders.keys()]
+  return {
+    ...nodes,
+    witnesses: new Map([...nodes.witnesses, ...[...outsiders].map(asWitness)]),
+    groups: new Map([
+      ...nodes.groups,
+      ['outside', { threshold: Math.floor(members.length / 2) + 1, members }],
+      ['both', { threshold: 2, members: [...nodes.groups.keys(), 'outside'] }],
+    ]),
+    quorum: 'both',
+  }
+}
+
+const asWitness = ([name, key]: readonly [string, VerifierKey]) => [name, { key }] as const
+
+function keyOf(text: string): VerifierKey {
+  const key = decodeVerifierKey(text)
+  if (key.kind === 'refused') throw badInput(`--witness ${text}: ${key.why}.`)
+  return key.value
+}

@@ -1,0 +1,123 @@
+import type { Command } from 'commander'
+import { shortOrigin } from '../../audit/index.js'
+import { whyNotBelieved } from '../../audit/receipt/index.js'
+import { CountersignError } from '../../base/errors.js'
+import type { LogReplay } from '../../state-machine/index.js'
+import { toHex } from '../../signing/index.js'
+import { genesisOr, servedLogOf } from './trust.js'
+import { openLogSource, type LogSource } from '../../client/audit-log/log-source.js'
+import { replayLog } from '../../client/audit-log/replay-log.js'
+import type { OpenSession } from '../command-module.js'
+import { restoreNames } from '../receipt/check-file.js'
+import { restoreOption } from '../shared-options.js'
+import { escapeLine } from '../terminal-text.js'
+import { timeText } from '../../base/time-text.js'
+
+interface Options {
+  readonly genesis?: string
+  readonly restore?: readonly string[]
+}
+
+export function define(command: Command, open: OpenSession): void {
+  command
+    .argument(
+      '[place]',
+      'mirror folder or log address, e.g. http://<node>/tlog (default: a node of the cluster)',
+    )
+    .option('--genesis <file>', 'genesis.json to trust (default: the one in the cluster folder)')
+    .option(...restoreOption)
+    .addHelpText('after', remarks)
+    .action(async (named: string | undefined, options: Options) => {
+      const session = open()
+      const { output } = session
+      const genesis = await genesisOr(session, options.genesis)
+      const ofFolder = options.genesis === undefined ? (await session.cluster()).restores : []
+      const restores = [...ofFolder, ...restoreNames(options.restore)]
+      const place = named ?? (await servedLogOf(session, new AbortController().signal))
+      const source = await openLogSource(place, session.resolve)
+      const { size } = source.signed.checkpoint
+      const replayed = await replayLog(source, genesis, (leaves) => {
+        output.progress(`${leaves} of ${size} leaves`)
+      })
+      const { replay } = replayed
+      const undecided = replayed.undecided ?? whyUnfounded(replay, restores)
+      const result = resultOf(source, replay, undecided)
+      if (undecided !== null) {
+        output.note(...linesOf(replay))
+        const message = `${place}, ${extentText(result)}: ${undecided}`
+        throw new CountersignError('REPLAY_UNDECIDED', message, { details: { ...result } })
+      }
+      output.result(result, () => [
+        `${output.style.green('valid')}  ${escapeLine(place)}: ${extentText(result)} in ${escapeLine(shortOrigin(result.origin))}`,
+        ...linesOf(replay),
+      ])
+    })
+}
+
+const remarks = `
+Replays the log in a new state machine and checks every signature, decision and
+policy. The replay must produce the same leaves, states and tree.
+
+Exit codes:
+   9  REPLAY_DIFFERS: a leaf breaks the rules; the first one is named
+  10  REPLAY_UNDECIDED: data is missing, so not all leaves were verified`
+
+/** The people who restore a cluster can put anything into its state. */
+function whyUnfounded({ epoch }: LogReplay, restores: readonly string[]): string | null {
+  if (epoch === null || restores.includes(epoch.name)) return null
+  return whyNotBelieved(epoch.name, 'option')
+}
+
+/** Sizes are uint64, which no JSON number holds: they are texts. */
+function resultOf({ signed }: LogSource, replay: LogReplay, undecided: string | null) {
+  const { checkpoint } = signed
+  const { machine, unjudged, older, epoch } = replay
+  const status = machine?.status() ?? null
+  return {
+    verdict: undecided === null ? 'valid' : 'undecided',
+    origin: checkpoint.origin,
+    size: String(checkpoint.size),
+    root: toHex(checkpoint.root),
+    judged: String(unjudged?.from ?? replay.size),
+    unjudged,
+    older,
+    epoch,
+    post: toHex(machine?.audit()?.post ?? new Uint8Array()),
+    logTime: status?.logTime ?? null,
+    changesByState: status?.changesByState ?? null,
+  }
+}
+
+function extentText({ judged, size }: ReturnType<typeof resultOf>): string {
+  return judged === size ? `all ${size} leaves verified` : `${judged} of ${size} leaves verified`
+}
+
+function linesOf({ machine, unjudged, older, epoch }: LogReplay): readonly string[] {
+  const lines: string[] = []
+  if (epoch !== null) {
+    const by = epoch.signers?.join(', ') ?? 'people who are not in genesis'
+    lines.push(`  the cluster was restored: epoch ${epoch.epoch}, signed by ${by}`)
+  }
+  if (older !== null) {
+    lines.push(
+      `  the cluster is older than its log: ${older.records} records existed at entry ${older.index}.`,
+      '  The log cannot show who approved them.',
+    )
+  }
+  if (unjudged !== null) {
+    const { from, signatures, unknownKeys } = unjudged
+    lines.push(
+      `  from leaf ${from} on, only signatures were checked: ${signatures} valid, ${unknownKeys} by unknown keys`,
+    )
+  }
+  if (machine !== null) {
+    const { logTime, changesByState } = machine.status()
+    lines.push(`  log time ${timeText(logTime)}; changes: ${statesText(changesByState)}`)
+  }
+  return lines
+}
+
+function statesText(states: Readonly<Record<string, number>>): string {
+  const some = Object.entries(states).filter(([, count]) => count > 0)
+  return some.map(([state, count]) => `${count} ${state}`).join(', ') || 'none'
+}

@@ -1,0 +1,218 @@
+import type { Command } from 'commander'
+import {
+  checkProof,
+  leafHash,
+  parseProofFile,
+  type Finding,
+  type ProofFile,
+  type ProofReport,
+  type Verdict,
+} from '../../audit/index.js'
+import { CountersignError, type ErrorCode } from '../../base/errors.js'
+import { textBytes } from '../../base/text.js'
+import { looksLikeReceipt, receiptBytesMax, type ReceiptLevel } from '../../audit/receipt/index.js'
+import { toHex } from '../../signing/index.js'
+import { plainReason } from '../../client/review/index.js'
+import { cosignatureJson, cosignatureLine, findingLine, reasonOf } from '../../client/audit-log/checkpoint.js'
+import {
+  checkDivergence,
+  checkStateFile,
+  looksLikeDivergence,
+  looksLikeStateProof,
+  provenStateLine,
+} from '../../client/audit-log/verify-file.js'
+import { genesisOr, policyOr, trustOr } from './trust.js'
+import type { OpenSession } from '../command-module.js'
+import { escapeLine } from '../terminal-text.js'
+import { usage } from '../../base/failures.js'
+import { readBytes, readJsonBytes } from '../../formats/documents/read-text.js'
+import { checkNamedFile } from '../receipt/check-file.js'
+import { levelOption } from '../receipt/options.js'
+import type { Session } from '../session.js'
+import { restoreOption } from '../shared-options.js'
+
+interface Options {
+  readonly policy?: string
+  readonly genesis?: string
+  readonly restore?: readonly string[]
+  readonly leaf?: string
+  readonly level?: ReceiptLevel
+}
+
+interface File {
+  readonly name: string
+  readonly bytes: Uint8Array
+}
+
+export function define(command: Command, open: OpenSession): void {
+  command
+    .argument('<file>', 'a receipt, a .tlog-proof file, a state proof, or diverged.json of a node')
+    .option('--policy <file>', 'trust policy: the logs and witnesses to trust')
+    .option('--genesis <file>', 'genesis.json to trust (default: the one in the cluster folder)')
+    .option(...restoreOption)
+    .addOption(levelOption())
+    .option('--leaf <file>', 'the bytes of the entry; needed for a .tlog-proof file')
+    .addHelpText('after', remarks)
+    .action(async (name: string, options: Options) => {
+      const session = open()
+      const bytes = textBytes(await readBytes(session.resolve(name), receiptBytesMax))
+      await verifierOf(bytes)(session, { name, bytes }, options)
+    })
+}
+
+const remarks = `
+Works offline. Exit codes:
+   0  valid
+   2  wrong command line, genesis.json or trust policy
+   3  the file is not a receipt or a proof
+   8  not witnessed yet
+   9  invalid
+  10  cannot tell: something is missing`
+
+function verifierOf(bytes: Uint8Array): typeof verifyProof {
+  if (looksLikeStateProof(bytes)) return verifyState
+  if (looksLikeDivergence(bytes)) return verifyDivergence
+  return looksLikeReceipt(bytes) ? verifyReceipt : verifyProof
+}
+
+async function verifyReceipt(session: Session, file: File, options: Options): Promise<void> {
+  const { policy, genesis, level, leaf } = options
+  if ((policy !== undefined && genesis !== undefined) || leaf !== undefined) {
+    throw usage(
+      'A receipt is verified with either --genesis or --policy, and without --leaf.',
+      'Use only `--genesis genesis.json` or only `--policy <file>`.',
+    )
+  }
+  const trust = await trustOr(session, options)
+  const { result, lines, failure } = checkNamedFile(file, trust, level)
+  const { output } = session
+  if (failure !== null) {
+    output.note(...lines)
+    throw failure
+  }
+  output.result(result, () => [
+    `${output.style.green('valid')}  ${escapeLine(file.name)}`,
+    ...lines,
+  ])
+}
+
+async function verifyDivergence(session: Session, { name, bytes }: File, options: Options) {
+  const { policy, genesis, level, leaf } = options
+  if ((policy ?? level ?? leaf) !== undefined) {
+    throw usage(
+      'The evidence of a diverged node is verified with genesis.json alone.',
+      'Use only `--genesis <file>`.',
+    )
+  }
+  const { output } = session
+  const report = checkDivergence(bytes, await genesisOr(session, genesis))
+  const lines = report.findings.map(findingLine)
+  if (report.verdict !== 'valid') {
+    output.note(...lines)
+    throw new CountersignError(failureCodes[report.verdict], sentenceOf(name, report), {
+      details: { ...report },
+    })
+  }
+  output.result(report, () => [
+    `${output.style.green('valid')}  ${escapeLine(name)}`,
+    ...lines,
+    `${escapeLine(report.node)} signed a different history than its cluster`,
+  ])
+}
+
+async function verifyState(session: Session, file: File, options: Options): Promise<void> {
+  const trusted = await trustedBy(session, options)
+  if (options.leaf !== undefined) throw usage('A state proof includes its leaf. Leave out --leaf.')
+  const { proof, report } = checkStateFile(session.resolve(file.name), file.bytes, trusted)
+  const { path, record, leaf, inclusion } = proof
+  const result = { ...resultOf(inclusion, report, leafHash(leaf)), path, record }
+  sayReport(session, file.name, { report, result, lines: () => [provenStateLine(proof)] })
+}
+
+async function verifyProof(
+  session: Session,
+  { name, bytes }: File,
+  options: Options,
+): Promise<void> {
+  const trusted = await trustedBy(session, options)
+  const { leaf } = options
+  const proof = parseProofFile(bytes)
+  if (proof.kind === 'refused') {
+    throw new CountersignError(
+      'PROOF_MALFORMED',
+      `${session.resolve(name)}: ${plainReason(proof.why)}.`,
+    )
+  }
+  const hash = leaf === undefined ? null : leafHash(await readJsonBytes(session.resolve(leaf)))
+  const report = checkProof(proof.value, trusted, hash)
+  sayReport(session, name, { report, result: resultOf(proof.value, report, hash) })
+}
+
+async function trustedBy(session: Session, { policy, genesis, level }: Options) {
+  if (genesis !== undefined || level !== undefined) {
+    throw usage(
+      'A proof file is verified with a trust policy, not with --genesis or --level.',
+      'Use `--policy <file>`.',
+    )
+  }
+  return policyOr(session, policy, { isOnline: false })
+}
+
+/** `lines` are asked for only when the file is valid. */
+function sayReport(
+  { output }: Session,
+  name: string,
+  said: {
+    readonly report: ProofReport
+    readonly result: object
+    readonly lines?: () => readonly string[]
+  },
+): void {
+  const { report, result, lines = () => [] } = said
+  if (report.verdict !== 'valid') {
+    output.note(...report.findings.map(findingLine))
+    throw new CountersignError(failureCodes[report.verdict], sentenceOf(name, report), {
+      details: { ...result },
+    })
+  }
+  output.result(result, () => [
+    `${output.style.green('valid')}  ${escapeLine(name)}`,
+    ...lines(),
+    ...report.findings.map(findingLine),
+    ...report.cosignatures.map(cosignatureLine),
+  ])
+}
+
+const failureCodes: Readonly<Record<Exclude<Verdict, 'valid'>, ErrorCode>> = {
+  invalid: 'PROOF_INVALID',
+  undecided: 'PROOF_UNDECIDED',
+}
+
+/** Sizes and indices are uint64, which no JSON number holds: they are texts. */
+function resultOf(
+  { index, checkpoint }: ProofFile,
+  { verdict, findings, cosignatures }: ProofReport,
+  hash: Uint8Array | null,
+) {
+  return {
+    verdict,
+    origin: checkpoint.origin,
+    size: String(checkpoint.size),
+    root: toHex(checkpoint.root),
+    index: String(index),
+    leafHash: hash === null ? null : toHex(hash),
+    findings,
+    cosignatures: cosignatures.map(cosignatureJson),
+  }
+}
+
+function sentenceOf(
+  file: string,
+  {
+    verdict,
+    findings,
+  }: { readonly verdict: Verdict; readonly findings: readonly Finding<string>[] },
+): string {
+  const what = verdict === 'invalid' ? 'is not valid' : 'cannot be verified'
+  return `${file} ${what}: ${reasonOf(verdict, findings)}.`
+}

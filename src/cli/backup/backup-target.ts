@@ -1,0 +1,151 @@
+/**
+ * How new a backup must be. Whatever the cluster has committed is in the log of at least one node of every majority.
+ * So each node is asked for its checkpoint once it has applied its whole log, and the largest of a majority's answers
+ * covers all that was certified when the backup began.
+ */
+import { checkCheckpoint, type TrustPolicy } from '../../audit/index.js'
+import { pause } from '../../base/backoff.js'
+import { CountersignError } from '../../base/errors.js'
+import type { CountersignClient } from '../../client/index.js'
+import { checkpointIn } from '../../client/audit-log/checkpoint.js'
+import { trustedLogAt, type TrustedLog } from '../audit/trust.js'
+import type { Session } from '../session.js'
+import { parseTime } from '../../base/time-text.js'
+
+/** What one node has said. */
+export interface NodeAnswer extends TrustedLog {
+  readonly nodeId: string
+  readonly address: string
+  /** The size of its checkpoint; 0 if it has none that the policy accepts. */
+  readonly size: bigint
+  /** It has applied all that its log held when it was asked. */
+  readonly isCurrent: boolean
+}
+
+export interface BackupTarget {
+  /** The newest first. */
+  readonly answers: readonly NodeAnswer[]
+  /** Voters that did not confirm, if they are too many; null when a majority has. */
+  readonly missing: readonly string[] | null
+  /** Why the last node that gave no answer did not. */
+  readonly failure: CountersignError | null
+}
+
+/** Once enough have answered, a silent node is waited for no longer than this. */
+const graceMs = 1_000
+const againMs = 200
+
+export interface TargetWish {
+  /** In place of the nodes of today. */
+  readonly given: TrustedLog | undefined
+  /** One answer is enough. */
+  readonly isAdvisory: boolean
+  readonly signal: AbortSignal
+}
+
+/** Takes `--timeout` at most. */
+export async function askNodes(session: Session, wish: TargetWish): Promise<BackupTarget> {
+  const { nodes } = await session.cluster()
+  const addresses = new Set([
+    ...(session.options.address ?? []),
+    ...nodes.map(({ client }) => client),
+  ])
+  const found = new Map<string, NodeAnswer>()
+  let failure: CountersignError | null = null
+  const target = (): BackupTarget => {
+    const answers = [...found.values()].sort((a, b) => b.epoch - a.epoch || Number(b.size - a.size))
+    const voters = answers[0]?.voters ?? nodes.map(({ id }) => id)
+    const missing = voters.filter((id) => found.get(id)?.isCurrent !== true)
+    return { answers, missing: missing.length * 2 < voters.length ? null : missing, failure }
+  }
+  const isEnough = (): boolean => (wish.isAdvisory ? found.size > 0 : target().missing === null)
+
+  const over = new AbortController()
+  const signal = AbortSignal.any([wish.signal, over.signal])
+  const end = (): void => {
+    over.abort()
+  }
+  const timers = [setTimeout(end, parseTime(session.options.timeout ?? '10s'))]
+  const askAt = async (address: string): Promise<void> => {
+    const node = await nodeAt(session, address, { ...wish, signal })
+    while (!signal.aborted) {
+      const answer = await node.ask().catch((thrown: unknown) => {
+        if (!(thrown instanceof CountersignError)) throw thrown
+        if (thrown.code !== 'CANCELLED') failure = thrown
+        return null
+      })
+      if (answer !== null) found.set(answer.nodeId, answer)
+      if (isEnough()) timers.push(setTimeout(end, graceMs))
+      if (answer?.isCurrent === true || isEnough()) break
+      await pause(againMs, signal)
+    }
+    node.close()
+  }
+  try {
+    await Promise.all([...addresses].map(askAt))
+  } finally {
+    end()
+    for (const timer of timers) clearTimeout(timer)
+  }
+  wish.signal.throwIfAborted()
+  return target()
+}
+
+/** A client for one address, which verifies what it reads and takes the node's own state. */
+export async function dialNode(
+  session: Session,
+  address: string,
+  nodeCertified: (nodeId: string | null) => void = () => undefined,
+): Promise<CountersignClient> {
+  const { caNow: ca, genesisBytes: genesis, restores } = await session.cluster()
+  return session.environment.connect({
+    addresses: [address],
+    ca,
+    trust: { genesis, restores },
+    local: true,
+    nodeCertified,
+    deadlineMs: parseTime(session.options.timeout ?? '10s'),
+  })
+}
+
+interface AskedNode {
+  /** Null: what answers there is no node. */
+  readonly ask: () => Promise<NodeAnswer | null>
+  readonly close: () => void
+}
+
+async function nodeAt(
+  session: Session,
+  address: string,
+  { given, signal }: TargetWish,
+): Promise<AskedNode> {
+  // A node counts only under the name in its certificate.
+  const names = new Set<string | null>()
+  const client = await dialNode(session, address, (nodeId) => names.add(nodeId))
+  let end = Infinity
+  const ask = async (): Promise<NodeAnswer | null> => {
+    // Entries that came later need not be applied, nor those that were cut off since.
+    end = Math.min(end, (await client.status(address, { signal })).lastIndex)
+    const served = await client.checkpoint(address, { signal }).catch((thrown: unknown) => {
+      if (CountersignError.from(thrown).code === 'NOT_CERTIFIED') return null
+      throw thrown
+    })
+    const log = given ?? (await trustedLogAt(client, await session.cluster(), signal))
+    const [nodeId = null, ...others] = names
+    if (nodeId === null || others.length > 0) return null
+    const size = served === null ? 0n : acceptedSize(served.checkpoint, log.policy, address)
+    const isCurrent = size > 0n && (served?.revision ?? 0) >= end
+    return { ...log, nodeId, address, size, isCurrent }
+  }
+  return {
+    ask,
+    close: () => {
+      client.close()
+    },
+  }
+}
+
+function acceptedSize(note: Uint8Array, policy: TrustPolicy, place: string): bigint {
+  const signed = checkpointIn(note, place)
+  return checkCheckpoint(signed, policy).verdict === 'valid' ? signed.checkpoint.size : 0n
+}

@@ -1,0 +1,206 @@
+import path from 'node:path'
+import type { Command } from 'commander'
+import {
+  limits,
+  readOldCluster,
+  stateOldCluster,
+  type GenesisNode,
+  type OldCluster,
+} from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { planEpoch } from '../../state-machine/index.js'
+import { compareCodeUnits } from '../../signing/index.js'
+import { keepMaterial } from '../../provisioning/restore/backup-folder.js'
+import { readClusterDirectory } from '../../client/index.js'
+import type { OpenSession } from '../command-module.js'
+import { badInput, usage } from '../../base/failures.js'
+import { addedNode, enrolledNode, type AddedNodeRequest } from '../../provisioning/added-node.js'
+import { usualKeyFile } from '../../provisioning/authority.js'
+import { exists } from '../../base/durable-files.js'
+import { planNodes, requestLine } from '../../provisioning/node-request.js'
+import type { NodeAt } from '../../provisioning/node-certificate.js'
+import {
+  addSourceOptions,
+  endedCluster,
+  livingNodes,
+  livingText,
+  type SourceOptions,
+} from '../../provisioning/restore/ended-cluster.js'
+import { momentText } from '../../formats/parse-moment.js'
+import { aheadText, clocksDifferMs } from '../nodes/read-clocks.js'
+import {
+  restoreFileOf,
+  restoreJson,
+  restoreLines,
+  unsigned,
+  writeRestoreFile,
+} from '../../provisioning/restore/restore-file.js'
+import { noteSource } from '../../provisioning/restore/restore-source.js'
+import { gather } from '../shared-options.js'
+
+interface Options extends SourceOptions {
+  readonly node?: readonly string[]
+  readonly reason?: string
+  readonly oldClusterIsGone?: true
+  readonly drill?: true
+  readonly listen?: string
+  readonly alsoName?: readonly string[]
+  readonly caKey?: string
+}
+
+export function define(command: Command, open: OpenSession): void {
+  addSourceOptions(command)
+    .option(
+      '--node <request | id=host>',
+      'a new node, with an id that was never used before, in any form that `init` takes; repeatable',
+      gather,
+    )
+    .option('--reason <text>', 'why you restore; recorded permanently in the audit log')
+    .option(
+      '--old-cluster-is-gone',
+      'continue even if old nodes answer; they shut down when they learn of the restore',
+    )
+    .option('--drill', 'practise a restore; the old cluster keeps running and is not affected')
+    .option(
+      '--listen <address>',
+      'listen on this address instead of the host, e.g. 0.0.0.0 in containers',
+    )
+    .option(
+      '--also-name <name>',
+      'another name or address that clients connect to; repeatable',
+      gather,
+    )
+    .option('--ca-key <file>', "the CA's private key (default: <dir>/ca.key.pem)")
+    .addHelpText('after', remarks)
+    .action(async (options: Options) => {
+      const session = open()
+      const { output, directory, environment } = session
+      const { node = [], reason, backup } = options
+      if (node.length === 0)
+        throw usage(
+          'The new nodes are missing.',
+          'Add --node <id=host> for each. We recommend three.',
+        )
+      if (reason === undefined)
+        throw usage(
+          'Give a reason for the restore.',
+          'Add --reason "...". People read it before they sign.',
+        )
+      if (options.oldClusterIsGone && options.drill)
+        throw usage('Use --drill or --old-cluster-is-gone, not both.')
+      if (readOldCluster(reason).old !== null)
+        throw usage(
+          'The reason must not say in brackets what became of the old cluster.',
+          'Use --drill or --old-cluster-is-gone for that.',
+        )
+      const places = await planNodes(node, session.resolve)
+      // The material may be lost with everything else.
+      if (backup !== undefined && !(await exists(path.join(directory, 'cluster.json')))) {
+        await keepMaterial(directory, await readClusterDirectory(session.resolve(backup)))
+      }
+      const cluster = await session.cluster()
+      const ended = await endedCluster(session, options)
+      const used = new Set([...ended.records].map(([key]) => key))
+      const again = places.find(({ id }) => used.has(`node/${id}`))
+      if (again !== undefined) {
+        throw usage(
+          `The node id ${again.id} was already used in this cluster.`,
+          'Choose an id that was never used before.',
+        )
+      }
+      output.progress('checking whether the old nodes still run')
+      const living = await livingNodes(ended, cluster)
+      const old = oldCluster(living, options)
+      const said = stateOldCluster(reason, old)
+      if (Buffer.byteLength(said) > limits.recoveryReasonBytesMax)
+        throw usage('The reason is too long.', 'Shorten --reason.')
+      const nodes: GenesisNode[] = []
+      for (const place of places) {
+        output.progress(`creating ${place.id}`)
+        const folder = path.join(directory, 'nodes', place.id)
+        // With another document it would begin with another state than its neighbours.
+        if (await exists(path.join(folder, 'data'))) {
+          throw badInput(
+            `${folder} was created by an earlier restore.`,
+            'Choose another id for this node.',
+          )
+        }
+        const wanted: AddedNodeRequest = {
+          cluster,
+          place,
+          owner: 'restored',
+          role: 'voter',
+          members: [],
+          dataLater: true,
+          folder,
+          authorityKeyFile:
+            options.caKey === undefined ? usualKeyFile(directory) : session.resolve(options.caKey),
+          ...(options.listen !== undefined && { listen: options.listen }),
+          alsoNames: options.alsoName ?? [],
+          nowMs: environment.wallMs(),
+        }
+        const { request } = place
+        if (request !== undefined) output.note(requestLine(request))
+        nodes.push(
+          await (request === undefined ? addedNode(wanted) : enrolledNode(wanted, request)),
+        )
+      }
+      const at = environment.wallMs()
+      const wish = {
+        nodes: nodes.sort((a, b) => compareCodeUnits(a.id, b.id)),
+        reason: said,
+        term: ended.term + 1,
+        at,
+      }
+      const goesOn = planEpoch(ended, wish)
+      const isAhead = goesOn.logTime > at + clocksDifferMs
+      const body = isAhead ? planEpoch(ended, { ...wish, logTime: at }) : goesOn
+      if (isAhead) {
+        output.warn(
+          `the old cluster's time was ${aheadText(goesOn.logTime, at)} ahead of this machine's clock. The new cluster starts at ${momentText(at)}. Check that this time is correct.`,
+        )
+      }
+      const signed = unsigned(body)
+      const file = restoreFileOf(session)
+      await writeRestoreFile(file, signed)
+      await noteSource(session, options)
+      const need = ended.genesis.floor.sys
+      output.result({ file, from: ended.from, needed: need, ...restoreJson(body, signed) }, () => [
+        ...restoreLines(body, signed, { nowMs: at }),
+        `  document      ${file}`,
+      ])
+      output.note(
+        `Next: ${need} people who can approve node changes sign it, each on their own computer, with a copy of what you restore from:`,
+        `  countersign restore sign restore.json --as <person> ${backup === undefined ? '--survivor <node.json>' : '--backup <folder>'}`,
+        'Then run `countersign restore finish` here, with the same --backup or --survivor.',
+      )
+    })
+}
+
+/** What is said of it to those who sign. Throws OLD_CLUSTER_ANSWERS. */
+function oldCluster(
+  living: readonly NodeAt[],
+  { oldClusterIsGone, drill }: Pick<Options, 'oldClusterIsGone' | 'drill'>,
+): OldCluster {
+  if (drill) return 'lives'
+  if (oldClusterIsGone) return 'gone'
+  if (living.length === 0) return 'silent'
+  throw new CountersignError(
+    'OLD_CLUSTER_ANSWERS',
+    `The old cluster still answers: ${livingText(living)}. A restore would create two clusters with the same id.`,
+    {
+      details: {
+        nodes: living.map(({ id }) => id),
+        next:
+          'If a majority of the old nodes works, nothing is lost: do not restore. Otherwise stop these nodes and run ' +
+          'this again. If you cannot stop them, add --old-cluster-is-gone. To practise, add --drill.',
+      },
+    },
+  )
+}
+
+const remarks = `
+Do not restore if a majority of the old nodes works or can be repaired: nothing
+is lost then. This step does not change the old cluster and starts nothing.
+It refuses while an old node answers, because there would be two clusters with
+the same id. The signers also confirm that the old nodes are gone.`

@@ -1,0 +1,78 @@
+import { rename } from 'node:fs/promises'
+import path from 'node:path'
+import type { Command } from 'commander'
+import { certificatesIn, summaryOf } from '../../base/certificates.js'
+import { askNodes, issuerUsedBy, spreadCa } from '../../provisioning/replace-certificates.js'
+import type { OpenSession } from '../command-module.js'
+import { escapeLine } from '../terminal-text.js'
+import { badInput } from '../../base/failures.js'
+import { comingKeyName } from '../../provisioning/authority.js'
+import { exists } from '../../base/durable-files.js'
+
+interface Options {
+  readonly withoutSilent?: true
+}
+
+export function define(command: Command, open: OpenSession): void {
+  command
+    .option('--without-silent', 'continue even if a node does not answer; it may be locked out')
+    .addHelpText('after', remarks)
+    .action(async (options: Options) => {
+      const session = open()
+      const { directory, output } = session
+      const cluster = await session.cluster()
+      const authorities = certificatesIn(cluster.ca)
+      const kept = authorities.at(-1)
+      if (kept === undefined || authorities.length < 2) {
+        throw badInput(
+          'There is only one CA, so there is no old one to drop.',
+          'To replace it, begin with `countersign certificate new-ca`.',
+        )
+      }
+      const { fingerprint, endsAtMs } = summaryOf(kept)
+      const answers = await askNodes(session)
+      const old = [...answers.values()].filter((answer) => issuerUsedBy(answer) !== fingerprint)
+      if (old.length > 0) {
+        const ids = old.map(({ nodeId }) => nodeId).join(' ')
+        throw badInput(
+          `A certificate from the old CA is still in use on ${ids.replaceAll(' ', ', ')}. The other nodes would refuse it.`,
+          `Renew it first: \`countersign certificate renew ${ids}\`.`,
+        )
+      }
+      const silent = cluster.nodes.filter(({ id }) => !answers.has(id)).map(({ id }) => id)
+      if (silent.length > 0 && options.withoutSilent !== true) {
+        throw badInput(
+          `No answer from ${silent.join(', ')}. A certificate from the old CA may still be in use there.`,
+          'Start the node and try again. If it has a new certificate or will never return, add --without-silent.',
+        )
+      }
+      // Before the wait for the nodes: an interruption there must leave the key of the remaining CA in place.
+      const coming = path.join(directory, comingKeyName)
+      const usual = path.join(directory, 'ca.key.pem')
+      if (await exists(coming)) {
+        if (await exists(usual)) await rename(usual, path.join(directory, 'ca.old.key.pem'))
+        await rename(coming, usual)
+      }
+      const spread = await spreadCa(
+        session,
+        cluster,
+        `${kept.toString().trimEnd()}\n`,
+        ({ certificates }) => certificates.filter(({ kind }) => kind === 'ca').length === 1,
+      )
+      const ca = path.join(directory, 'ca.pem')
+      const endsAt = new Date(endsAtMs).toISOString()
+      output.result({ ca, fingerprint, endsAt, nodes: spread.nodes }, () => [
+        `only the new CA is trusted now, valid until ${endsAt.slice(0, 10)}: ${escapeLine(ca)}`,
+        ...spread.lines,
+      ])
+      output.note(
+        'Send the new ca.pem to people, services and edges.',
+        'Destroy every copy of the private key of the old CA.',
+      )
+    })
+}
+
+const remarks = `
+The last step of replacing a CA. It refuses while a node uses a certificate from
+the old CA. Renew the certificates of edges first, or their clients will refuse
+them.`

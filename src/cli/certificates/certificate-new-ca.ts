@@ -1,0 +1,68 @@
+import { rm } from 'node:fs/promises'
+import path from 'node:path'
+import type { Command } from 'commander'
+import { certificatesIn, summaryOf } from '../../base/certificates.js'
+import { spreadCa, trusts } from '../../provisioning/replace-certificates.js'
+import type { OpenSession } from '../command-module.js'
+import { escapeLine, shellWord } from '../terminal-text.js'
+import { badInput } from '../../base/failures.js'
+import { authorityPem, comingKeyName, makeAuthority } from '../../provisioning/authority.js'
+import { refuseExisting, writeFileSynced } from '../../base/durable-files.js'
+
+interface Options {
+  readonly out?: string
+}
+
+export function define(command: Command, open: OpenSession): void {
+  command
+    .option('--out <file>', `file for its private key (default: <dir>/${comingKeyName})`)
+    .addHelpText('after', remarks)
+    .action(async ({ out }: Options) => {
+      const session = open()
+      const cluster = await session.cluster()
+      if (certificatesIn(cluster.ca).length > 1) {
+        throw badInput(
+          'A new CA already exists next to the old one.',
+          'Continue with `countersign certificate renew`, then `countersign certificate drop-ca`.',
+        )
+      }
+      const usual = path.join(session.directory, comingKeyName)
+      const keyFile = out === undefined ? usual : session.resolve(out)
+      // What an interrupted run has left is the key of no CA that anybody knows.
+      if (out === undefined) await rm(usual, { force: true })
+      else await refuseExisting([keyFile])
+      const authority = await makeAuthority(cluster.name, { wallMs: session.environment.wallMs() })
+      const { certificate, privateKey } = await authorityPem(authority)
+      await writeFileSynced(keyFile, privateKey, 0o600)
+      const [made] = certificatesIn(certificate)
+      const fingerprint = made === undefined ? '' : summaryOf(made).fingerprint
+      const spread = await spreadCa(
+        session,
+        cluster,
+        `${cluster.ca.trimEnd()}\n${certificate}`,
+        (answer) => trusts(answer, fingerprint),
+      )
+      const ca = path.join(session.directory, 'ca.pem')
+      const endsAt = authority.validity.notAfter.toISOString()
+      const result = { ca, caKey: keyFile, fingerprint, endsAt, nodes: spread.nodes }
+      session.output.result(result, () => [
+        `new CA, valid until ${endsAt.slice(0, 10)}, trusted together with the old one: ${escapeLine(ca)}`,
+        ...spread.lines,
+      ])
+      const keyAgain = out === undefined ? '' : ` --ca-key ${shellWord(out)}`
+      const again = `${keyAgain}${session.dirAgain}`
+      session.output.note(
+        'Next:',
+        '  1. Send ca.pem to people, services and edges. It contains both CAs.',
+        `  2. countersign certificate renew${again}`,
+        `     For each edge: countersign certificate renew edge.pem${again}`,
+        `  3. countersign certificate drop-ca${session.dirAgain}`,
+        '     Then send out ca.pem again.',
+        `Keep ${escapeLine(keyFile)} offline. It can issue node certificates.`,
+      )
+    })
+}
+
+const remarks = `
+No connection is interrupted. Certificates from both CAs are accepted until you
+run \`certificate drop-ca\`.`

@@ -1,0 +1,276 @@
+import { mkdir, readFile } from 'node:fs/promises'
+import path from 'node:path'
+import type { Command } from 'commander'
+import { certificatesIn, dayMs, summaryOf } from '../../base/certificates.js'
+import { textIn } from '../../base/text.js'
+import {
+  askNodes,
+  hostOf,
+  namesIn,
+  namesOf,
+  nodePlaces,
+  placeIn,
+  replaceFile,
+  shownBy,
+  trusts,
+  useOf,
+  type CertificatePlace,
+  type Use,
+} from '../../provisioning/replace-certificates.js'
+import type { ClusterDirectory } from '../../client/index.js'
+import type { OpenSession } from '../command-module.js'
+import { escapeLine, shellWord } from '../terminal-text.js'
+import { badInput, usage } from '../../base/failures.js'
+import {
+  authorityOf,
+  certifyNodeKey,
+  issueNodeCertificate,
+  issueServerCertificate,
+  usualKeyFile,
+  type Authority,
+  type Validity,
+} from '../../provisioning/authority.js'
+import { certifiedFor } from '../../provisioning/enrolment.js'
+import type { Session } from '../session.js'
+import { gather } from '../shared-options.js'
+
+interface Options {
+  readonly caKey?: string
+  readonly alsoName?: readonly string[]
+  readonly days?: string
+}
+
+export function define(command: Command, open: OpenSession): void {
+  command
+    .argument(
+      '[what...]',
+      'node ids, node folders, or certificate files of edges (default: all nodes)',
+    )
+    .option('--ca-key <file>', "the CA's private key (default: <dir>/ca.key.pem)")
+    .option(
+      '--also-name <name>',
+      'another name or address that clients connect to; repeatable',
+      gather,
+    )
+    .option('--days <n>', 'how many days they are valid (default: as long as the CA)')
+    .addHelpText('after', remarks)
+    .action(async (what: readonly string[], options: Options) => {
+      const session = open()
+      const { output, eachNodeMs } = session
+      const cluster = await session.cluster()
+      const keyFile =
+        options.caKey === undefined
+          ? usualKeyFile(session.directory)
+          : session.resolve(options.caKey)
+      const authority = await authorityOf(cluster, keyFile)
+      const validity = validityOf(authority, options.days, session.environment.wallMs())
+      const places = await placesOf(session, cluster, what)
+      await refuseOtherCa(session, authority, keyFile)
+      const made = []
+      for (const place of places) {
+        const names = [...(await namesFor(place, cluster, eachNodeMs)), ...(options.alsoName ?? [])]
+        const pair = await issue(authority, { place, names, validity })
+        await put(place, pair, cluster.ca)
+        made.push({ place, ends: validity.notAfter, ...fingerprintOf(pair) })
+      }
+      output.progress('waiting for the nodes to load the certificates ...')
+      const renewed = await Promise.all(
+        made.map(async ({ place, ends, fingerprint }) => {
+          const node = cluster.nodes.find(({ id }) => id === place.node)
+          const isHere = node !== undefined && place.copyTo === undefined
+          const use = isHere ? await useOf(node, fingerprint, eachNodeMs) : null
+          return { place, ends, use }
+        }),
+      )
+      output.result(
+        {
+          renewed: renewed.map(({ place, ends, use }) => ({
+            ...(place.node !== null && { node: place.node }),
+            certificate: place.certificate,
+            certificateKey: place.kept === undefined ? place.key : '',
+            endsAt: ends.toISOString(),
+            ...(use !== null && { inUse: use === 'in use' }),
+          })),
+        },
+        () =>
+          renewed.flatMap(({ place, ends, use }) => [
+            `${escapeLine(place.node ?? place.certificate)}  valid until ${ends.toISOString().slice(0, 10)}${use === 'in use' ? ', in use' : ''}`,
+            ...stepsFor(place, use),
+          ]),
+      )
+    })
+}
+
+const remarks = `
+The certificates keep their names and addresses. A running node loads the new
+files within seconds, and no connection is interrupted. The old files are kept
+as *.old. This also works after the old certificates have expired.
+A node with a file in <dir>/enrolments keeps its key, which stays on its machine.`
+
+function stepsFor(place: CertificatePlace, use: Use | null): readonly string[] {
+  if (place.copyTo !== undefined) {
+    const from = shellWord(path.dirname(place.certificate))
+    const to = shellWord(place.node ?? '')
+    const key = place.kept === undefined ? ' certificate.key.pem' : ''
+    return [
+      '  Copy the files into the folder of the node:',
+      `    tar -C ${from} -cz ca.pem certificate.pem${key} | ssh ${shellWord(place.copyTo)} 'tar -C ${to} -xz'`,
+      `  Then delete ${from}.`,
+    ]
+  }
+  if (use === null || use === 'in use') return []
+  const files = [place.certificate, place.key, place.ca ?? ''].map(escapeLine).join(' ')
+  return [
+    use === 'no answer'
+      ? '  The node does not answer. It loads the files when it starts. If it runs on another machine, copy them into its folder there:'
+      : '  The node still uses another certificate. Copy these files into its folder on its machine. It loads them automatically:',
+    `    ${files}`,
+  ]
+}
+
+function validityOf(authority: Authority, days: string | undefined, nowMs: number): Validity {
+  const { notAfter } = authority.validity
+  if (notAfter.getTime() <= nowMs) {
+    throw badInput(
+      `This CA expired on ${notAfter.toISOString().slice(0, 10)}. Its certificates are no longer accepted.`,
+      'Replace it: `countersign certificate new-ca`.',
+    )
+  }
+  if (days === undefined) return authority.validity
+  if (!/^[1-9]\d{0,4}$/.test(days)) throw usage(`--days ${days} is not a number of days.`)
+  const endsAtMs = Math.min(nowMs + Number(days) * dayMs, notAfter.getTime())
+  // Clocks may be apart.
+  return { notBefore: new Date(nowMs - dayMs / 24), notAfter: new Date(endsAtMs) }
+}
+
+async function placesOf(
+  session: Session,
+  cluster: ClusterDirectory,
+  what: readonly string[],
+): Promise<readonly CertificatePlace[]> {
+  const { directory, resolve } = session
+  const known = await nodePlaces(directory)
+  const all = new Set([...cluster.nodes.map(({ id }) => id), ...known.keys()])
+  const ids = what.length === 0 ? [...all] : what
+  return Promise.all(
+    ids.map(async (name): Promise<CertificatePlace> => {
+      const place = known.get(name) ?? (await placeIn(resolve(name)))
+      if (place !== null) return place
+      if (name.endsWith('.pem')) {
+        const certificate = resolve(name)
+        const key = certificate.replace(/\.pem$/, '.key.pem')
+        return { node: null, ca: null, certificate, key }
+      }
+      const node = cluster.nodes.find(({ id }) => id === name)
+      if (node === undefined) {
+        throw badInput(
+          `"${name}" is not a node id, a node folder or a certificate file.`,
+          `Nodes: ${cluster.nodes.map(({ id }) => id).join(', ')}.`,
+        )
+      }
+      const folder = path.join(directory, 'renewed', name)
+      await mkdir(folder, { recursive: true, mode: 0o700 })
+      const [ca, certificate, key] = ['ca.pem', 'certificate.pem', 'certificate.key.pem'].map(
+        (file) => path.join(folder, file),
+      )
+      const files = { ca: ca ?? '', certificate: certificate ?? '', key: key ?? '' }
+      const kept = await certifiedFor(directory, name)
+      return { node: name, ...files, copyTo: hostOf(node), ...(kept && { kept }) }
+    }),
+  )
+}
+
+/** Those of now; of a node that is elsewhere, what it shows, and at least where it is dialled. */
+async function namesFor(
+  { node: id, certificate, kept }: CertificatePlace,
+  { nodes }: ClusterDirectory,
+  waitMs: number,
+): Promise<readonly string[]> {
+  const before = await namesIn(certificate)
+  if (before !== null) return before
+  const node = nodes.find((each) => each.id === id)
+  if (node === undefined) {
+    throw badInput(
+      `${certificate} is not a certificate.`,
+      'To create one for an edge: `countersign edge certificate`.',
+    )
+  }
+  const shown = await shownBy(node, waitMs)
+  const names = shown === null || shown === 'nobody' ? null : namesOf(shown.subjectAltName)
+  // A node that keeps its keys does not choose its names, and anybody can answer in its place.
+  return [...(namesOf(kept?.subjectAltName) ?? names ?? []), hostOf(node)]
+}
+
+/** Without `privateKey`, the node keeps the key that it has. */
+interface Renewed {
+  readonly certificate: string
+  readonly privateKey?: string
+}
+
+async function issue(
+  authority: Authority,
+  {
+    place: { node, kept },
+    names,
+    validity,
+  }: {
+    readonly place: CertificatePlace
+    readonly names: readonly string[]
+    readonly validity: Validity
+  },
+): Promise<Renewed> {
+  if (node === null) return issueServerCertificate(authority, names, validity)
+  const subject = { id: node, names, validity }
+  if (kept === undefined) return issueNodeCertificate(authority, subject)
+  return { certificate: await certifyNodeKey(authority, subject, kept.tlsKey) }
+}
+
+async function put(place: CertificatePlace, pair: Renewed, ca: string): Promise<void> {
+  const { ca: caFile } = place
+  const trusted =
+    caFile === null
+      ? null
+      : await readFile(caFile)
+          .then(textIn)
+          .catch(() => null)
+  if (caFile !== null && trusted !== ca) await replaceFile(caFile, ca)
+  // A node takes them only together, so it does not matter that one comes first.
+  if (pair.privateKey !== undefined) await replaceFile(place.key, pair.privateKey, 0o600)
+  await replaceFile(place.certificate, pair.certificate)
+}
+
+function fingerprintOf({ certificate }: Renewed): { readonly fingerprint: string } {
+  const [own] = certificatesIn(certificate)
+  return { fingerprint: own === undefined ? '' : summaryOf(own).fingerprint }
+}
+
+/**
+ * While two CAs are there, certificates of the old one would have to be renewed again, and a node that does not know
+ * the new one would refuse peers with its certificates.
+ */
+async function refuseOtherCa(
+  session: Session,
+  authority: Authority,
+  keyFile: string,
+): Promise<void> {
+  const { ca } = await session.cluster()
+  const authorities = certificatesIn(ca)
+  const coming = authorities.at(-1)
+  const [own] = certificatesIn(authority.certificate.toString('pem'))
+  if (authorities.length < 2 || coming === undefined || own === undefined) return
+  const { fingerprint } = summaryOf(own)
+  if (fingerprint !== summaryOf(coming).fingerprint) {
+    throw badInput(
+      `${keyFile} is the key of the old CA, which is being replaced.`,
+      'Use the key of the new CA: --ca-key <file>.',
+    )
+  }
+  const behind = [...(await askNodes(session)).values()].filter(
+    (answer) => trusts(answer, fingerprint) === false,
+  )
+  if (behind.length === 0) return
+  throw badInput(
+    `${behind.map(({ nodeId }) => nodeId).join(', ')} would refuse the new certificates, because ca.pem there does not have the new CA.`,
+    `Copy ${path.join(session.directory, 'ca.pem')} into the folder of each of these nodes, then run this again.`,
+  )
+}

@@ -1,0 +1,50 @@
+import type { Command } from 'commander'
+import type { OpenSession } from '../command-module.js'
+import { openChange } from './open-change.js'
+import { countOption } from '../shared-options.js'
+import { movedText } from '../present/change-sheet.js'
+import { changeLines } from '../present/diff.js'
+import { plainJson } from '../present/plain-json.js'
+import { shortCode } from '../../signing/index.js'
+import { isOpenState } from '../present/state.js'
+
+export function define(command: Command, open: OpenSession): void {
+  command
+    .argument('<change>', 'change id or a prefix of it')
+    .option('--revision <number>', 'an earlier revision of the change', countOption)
+    .addHelpText(
+      'after',
+      '\nAn open change is compared with the values that it was proposed on. For a\nclosed change, it shows what the change wrote or would have written.',
+    )
+    .action(async (text: string, options: { readonly revision?: number }) => {
+      const session = open()
+      const { output } = session
+      const found = await openChange(session, await session.client(), text, options)
+      const { reviewed, change, moved, revision } = found
+      const isOpen = isOpenState(change.state)
+      // Whatever became of the change, a revision before its last one was never written.
+      const isPassed = !isOpen && reviewed.body.revision < change.revision
+      output.result(
+        {
+          changeId: change.changeId,
+          changeRevision: reviewed.body.revision,
+          state: change.state,
+          contentDigest: reviewed.contentDigest,
+          shortCode: shortCode(reviewed.contentDigest),
+          diff: plainJson(reviewed.diff),
+          moved,
+          revision,
+        },
+        () => [
+          ...changeLines(
+            reviewed.diff,
+            output.style,
+            isPassed ? 'SUPERSEDED' : change.state,
+            reviewed.body.kind,
+          ),
+          output.style.dim(`short code ${shortCode(reviewed.contentDigest)}`),
+        ],
+      )
+      if (moved.length > 0) output.warn(movedText(moved))
+    })
+}

@@ -1,0 +1,96 @@
+import type { Command } from 'commander'
+import { definedFields } from '../../base/defined-fields.js'
+import { shortId } from '../../base/short-id.js'
+import {
+  addChangeOptions,
+  emergencyOption,
+  readRequest,
+  type ChangeOptions,
+} from './change-options.js'
+import { needText, plainWords } from '../../client/review/index.js'
+import type { OpenSession } from '../command-module.js'
+import { titleOf } from '../../client/index.js'
+import { composeChange } from './compose-change.js'
+import { verifiedSheet } from './old-values.js'
+import { escapeLine } from '../terminal-text.js'
+import { plainJson } from '../present/plain-json.js'
+import { reviewLines } from '../present/review.js'
+import { previewLines, tierIn } from '../present/risk.js'
+import { rollbackLines } from '../present/rollout.js'
+import { needPreview } from './before-signing.js'
+import { maskSecrets, pathsWithSecrets } from '../../client/import/secrets.js'
+import { shortCode } from '../../signing/index.js'
+
+export function define(command: Command, open: OpenSession): void {
+  addChangeOptions(command)
+    .addOption(emergencyOption)
+    .addHelpText(
+      'after',
+      '\nTakes the same options as `propose`. It asks nothing and writes nothing.',
+    )
+    .action(async (options: ChangeOptions) => {
+      const session = open()
+      const { output } = session
+      const { signer } = await session.signer()
+      const author = await session.author()
+      const client = await session.client()
+      const asked = await readRequest(options, session)
+      // Nobody else reads it.
+      const request = { ...asked, title: titleOf(asked) ?? 'Preview' }
+      const { message, reviewed: claimed } = await composeChange(client, request, author)
+      const composed = await verifiedSheet(session, claimed)
+      const { value: preview, revision } = await needPreview(client, message, signer)
+      const secrets = pathsWithSecrets(composed.diff, [preview.risk])
+      const reviewed = {
+        ...composed,
+        diff: maskSecrets(composed.diff, secrets),
+        rollbackDiff: maskSecrets(composed.rollbackDiff, secrets),
+      }
+      output.result(
+        {
+          verdict: preview.result.kind,
+          ...(preview.result.kind === 'refused' && { refusal: preview.result.refusal }),
+          contentDigest: reviewed.contentDigest,
+          shortCode: shortCode(reviewed.contentDigest),
+          diff: plainJson(reviewed.diff),
+          rules: plainJson(preview.rules),
+          rulesDigest: preview.rulesDigest,
+          ...(preview.explanation !== undefined && { explanation: plainJson(preview.explanation) }),
+          ...definedFields({ deployment: reviewed.deploymentRisk }),
+          wayBack: preview.wayBack === undefined ? null : plainJson(preview.wayBack),
+          transitions: plainJson(preview.events.filter((event) => event.kind === 'stateChanged')),
+          risk: preview.risk,
+          revision,
+        },
+        () => {
+          const { style } = output
+          const lines = [...reviewLines(reviewed, style), '']
+          if (preview.result.kind === 'refused') {
+            const { code, message: why } = preview.result.refusal
+            lines.push(
+              `${style.red('would be refused')}: ${escapeLine(plainWords(why))} ${style.dim(`(${escapeLine(code)})`)}`,
+            )
+          } else {
+            lines.push(style.green('would be accepted'))
+          }
+          for (const { policy, rule } of preview.rules) {
+            lines.push(
+              `  rule ${escapeLine(policy)}/${escapeLine(rule.id)}: ${needText(rule, tierIn(preview.risk))}`,
+            )
+          }
+          for (const event of preview.events) {
+            if (event.kind !== 'stateChanged') continue
+            lines.push(`  change ${shortId(event.changeId)} would go ${event.from} -> ${event.to}`)
+          }
+          const rollback = rollbackLines(preview.wayBack, {
+            style,
+            nowMs: session.environment.wallMs(),
+            isStaged: asked.stages !== undefined,
+          })
+          if (rollback.length > 0) lines.push('', ...rollback)
+          if (preview.risk !== null) lines.push('', ...previewLines(preview.risk, style))
+          return lines
+        },
+      )
+    })
+}

@@ -1,0 +1,42 @@
+import type { Command } from 'commander'
+import { requestOf, type CountersignClient } from '../../client/index.js'
+import {
+  addChangeOptions,
+  emergencyOption,
+  readRequest,
+  type ChangeOptions,
+} from './change-options.js'
+import { mergeRequests, type ChangeRequest } from './change-request.js'
+import { openChange } from './open-change.js'
+import { proposeChange } from './propose-change.js'
+import type { Session } from '../session.js'
+import type { OpenSession } from '../command-module.js'
+import { composeChange } from './compose-change.js'
+
+export function define(command: Command, open: OpenSession): void {
+  addChangeOptions(command)
+    .addOption(emergencyOption)
+    .option('--like <change>', 'copy an earlier change, based on the current values')
+    .action(async (options: ChangeOptions & { readonly like?: string }) => {
+      const session = open()
+      const author = await session.author()
+      const client = await session.client()
+      const wanted = await readRequest(options, session)
+      const request =
+        options.like === undefined
+          ? wanted
+          : mergeRequests(await requestLike(session, client, options.like, wanted), wanted)
+      await proposeChange(session, () => composeChange(client, request, author))
+    })
+}
+
+/** Everything that an earlier change said, unless an option replaces it. */
+async function requestLike(
+  session: Session,
+  client: CountersignClient,
+  text: string,
+  wanted: ChangeRequest,
+): Promise<ChangeRequest> {
+  const { opened } = await openChange(session, client, text, { showsDiff: false })
+  return requestOf(opened, wanted.ops.length > 0)
+}

@@ -1,0 +1,69 @@
+import type { Command } from 'commander'
+import { nextRevisionOf, requestOf } from '../../client/index.js'
+import { addChangeOptions, readRequest, type ChangeOptions } from './change-options.js'
+import { mergeRequests } from './change-request.js'
+import type { OpenSession } from '../command-module.js'
+import { CountersignError } from '../../base/errors.js'
+import { checkCodes, codeOption, findChangeId, openChange } from './open-change.js'
+import { composeChange, type ComposedChange } from './compose-change.js'
+import { proposeChange } from './propose-change.js'
+import { isOpenState, proposeAgainText } from '../present/state.js'
+
+type Options = ChangeOptions & { readonly auto?: true; readonly code?: readonly string[] }
+
+export function define(command: Command, open: OpenSession): void {
+  addChangeOptions(command.argument('<change>', 'change id or a prefix of it'))
+    .option('--auto', 'activate automatically after approval; undoes --manual')
+    .option(...codeOption)
+    .addHelpText('after', remarks)
+    .action(async (text: string, options: Options) => {
+      const session = open()
+      const author = await session.author()
+      const { clusterId, person } = author
+      const client = await session.client()
+      const changeId = await findChangeId(client, text)
+      const wanted = await readRequest(options, session)
+
+      async function compose(): Promise<ComposedChange> {
+        const found = await openChange(session, client, changeId, {
+          asker: person,
+          showsDiff: false,
+        })
+        const { change, opened } = found
+        if (!isOpenState(change.state)) {
+          throw new CountersignError(
+            'NOT_OPEN',
+            `The change is ${change.state}. Only an open change can be revised.`,
+            {
+              details: {
+                changeId,
+                next: proposeAgainText(change),
+              },
+            },
+          )
+        }
+        checkCodes([found], options.code ?? [])
+        const merged = {
+          ...mergeRequests(requestOf(opened, wanted.ops.length > 0), wanted),
+          ...(change.kind === 'emergency' && { emergency: true as const }),
+        }
+        const composed = await composeChange(
+          client,
+          options.auto === true ? { ...merged, activate: 'auto' } : merged,
+          author,
+          nextRevisionOf(change, { clusterId }),
+        )
+        return { ...composed, previous: opened }
+      }
+
+      await proposeChange(session, compose)
+    })
+}
+
+const remarks = `
+--set, --delete and --file replace all operations of the change. Without them,
+the operations stay and are based on the current values. Title, reason, schedule
+and the rest stay unless you give new ones.
+Only the change's authors can revise it. Others use \`countersign propose --like\`.
+Approvals do not carry over: everybody must approve the new revision.
+--code makes sure that you revise the revision that you have read.`

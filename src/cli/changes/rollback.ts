@@ -1,0 +1,51 @@
+import type { Command } from 'commander'
+import { definedFields } from '../../base/defined-fields.js'
+import { checkCodes, codeOption, findChangeId, openChange } from './open-change.js'
+import type { OpenSession } from '../command-module.js'
+import { composeChange } from './compose-change.js'
+import { decide, type DecideOptions } from './decide.js'
+import { proposeChange } from './propose-change.js'
+import { requestOfInverse } from '../../client/index.js'
+import type { Session } from '../session.js'
+
+type Options = DecideOptions & { readonly propose?: true; readonly title?: string }
+
+export function define(command: Command, open: OpenSession): void {
+  command
+    .argument('<change>', 'change id or a prefix of it')
+    .option('--comment <text>', 'the reason, stored with the rollback')
+    .option(...codeOption)
+    .option('--propose', 'propose the rollback as a new change that needs approvals')
+    .option('--title <text>', 'with --propose: the title of the new change')
+    .addHelpText('after', remarks)
+    .action(async (text: string, options: Options) => {
+      const session = open()
+      if (options.propose === true) await proposeInverse(session, text, options)
+      else await decide(session, 'rollback', [text], options)
+    })
+}
+
+async function proposeInverse(
+  session: Session,
+  text: string,
+  { comment, title, code = [] }: Options,
+): Promise<void> {
+  const author = await session.author()
+  const client = await session.client()
+  const changeId = await findChangeId(client, text)
+  await proposeChange(session, async () => {
+    const found = await openChange(session, client, changeId, { showsDiff: false })
+    checkCodes([found], code)
+    const request = {
+      ...(await requestOfInverse(client, found.change)),
+      ...definedFields({ title, reason: comment }),
+    }
+    const composed = await composeChange(client, request, author)
+    return { ...composed, reviewed: { ...composed.reviewed, targetTitle: found.opened.body.title } }
+  })
+}
+
+const remarks = `
+Approving a change also approves its rollback, if the policy has one. During the
+bake time, the people that the policy names can restore the previous values at
+once. Later, or if the policy has no rollback, use --propose.`

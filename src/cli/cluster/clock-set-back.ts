@@ -1,0 +1,56 @@
+import type { Command } from 'commander'
+import { clockPath, levelOfClock } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
+import { CountersignError } from '../../base/errors.js'
+import type { OpenSession } from '../command-module.js'
+import { composeChange } from '../changes/compose-change.js'
+import { momentText } from '../../formats/parse-moment.js'
+import { proposeChange } from '../changes/propose-change.js'
+import { aheadText, clockList, readClocks, timeToSet } from '../nodes/read-clocks.js'
+import { readFreezes } from '../governed-documents.js'
+import { addTextOptions, type TextOptions } from '../shared-options.js'
+
+export function define(command: Command, open: OpenSession): void {
+  addTextOptions(command)
+    .addHelpText(
+      'after',
+      '\nUse this when the cluster\u2019s time (log time) is ahead because most node clocks\nwere wrong. Correct the clocks first. The change needs approval like any other.',
+    )
+    .action(async ({ title, reason }: TextOptions) => {
+      const session = open()
+      const { output, environment } = session
+      const author = await session.author()
+      const client = await session.client()
+      const clocks = await readClocks(client, session.eachNodeMs)
+      const { logTime, featureLevel } = clocks
+      const nowMs = environment.wallMs()
+      const backTo = timeToSet(clocks, nowMs)
+      if (featureLevel < levelOfClock) throw levelMissing(featureLevel)
+      output.note(
+        `The cluster's time is ${momentText(logTime)}, ${aheadText(logTime, backTo)} ahead. ${clockList(clocks)}.`,
+      )
+      // A freeze that was added while the time was ahead may start later than its author meant.
+      for (const { id, from } of await readFreezes(client)) {
+        if (from <= nowMs) continue
+        output.warn(
+          `the freeze ${id} does not start until ${momentText(from)}. If it should apply now, lift it and add it again after the time is corrected.`,
+        )
+      }
+      const request = {
+        ops: [{ action: 'put', path: clockPath, value: backTo } as const],
+        title: title ?? `Set the cluster's time back by ${aheadText(logTime, backTo)}`,
+        ...definedFields({ reason }),
+        asserts: [],
+        dependsOn: [],
+      }
+      await proposeChange(session, () => composeChange(client, request, author), {
+        json: { backTo, logTime },
+      })
+    })
+}
+
+function levelMissing(level: number): CountersignError {
+  const message = `Setting the time back needs feature level ${levelOfClock}. The cluster is at level ${level}.`
+  const next = `Upgrade all nodes, then raise the level: countersign propose --set /sys/cluster/featureLevel=${levelOfClock}`
+  return new CountersignError('FEATURE_LEVEL', message, { details: { next } })
+}

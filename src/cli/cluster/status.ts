@@ -1,0 +1,220 @@
+import type { Command } from 'commander'
+import { levelOfSafeguards, noiseAcknowledgedPath } from '../../approval/index.js'
+import { shortId } from '../../base/short-id.js'
+import type { AuditLogStatusView, StatusView } from '../../client/index.js'
+import { plainWords } from '../../client/review/index.js'
+import type { OpenSession } from '../command-module.js'
+import { CountersignError } from '../../base/errors.js'
+import { table } from '../columns.js'
+import { escapeLine, type Style } from '../terminal-text.js'
+import { failureJson } from '../output.js'
+import { healthText, identityLines, promotionText } from '../present/node-health.js'
+import { ratificationText } from '../present/state.js'
+import { rolloutText } from '../present/rollout.js'
+import { plainJson } from '../present/plain-json.js'
+import { distanceText, timeText } from '../../base/time-text.js'
+
+interface Answer {
+  readonly address: string
+  readonly status?: StatusView
+  readonly error?: CountersignError
+}
+
+export function define(command: Command, open: OpenSession): void {
+  command.action(async () => {
+    const { output, client: connect, environment, eachNodeMs } = open()
+    const client = await connect()
+    output.progress('asking every node ...')
+    const answers = await Promise.all(
+      client.addresses.map(async (address): Promise<Answer> => {
+        try {
+          return { address, status: await client.status(address, { deadlineMs: eachNodeMs }) }
+        } catch (thrown) {
+          return { address, error: CountersignError.from(thrown) }
+        }
+      }),
+    )
+    const reached = answers.filter((answer) => answer.status !== undefined)
+    const failed = answers.find(({ error }) => error !== undefined && error.code !== 'UNREACHABLE')
+    if (reached.length === 0 && failed?.error !== undefined) throw failed.error
+    if (reached.length === 0) {
+      throw new CountersignError(
+        'UNREACHABLE',
+        `None of the ${answers.length} nodes answers: ${client.addresses.join(', ')}.`,
+        { details: { next: startNodes } },
+      )
+    }
+    output.result(
+      {
+        nodes: answers.map(({ address, status, error }) => ({
+          address,
+          ...(status !== undefined && { status: plainJson(status) }),
+          ...(error !== undefined && { error: failureJson(error) }),
+        })),
+        agreement: agreement(reached.flatMap(({ status }) => status ?? [])),
+      },
+      () => humanLines(answers, output.style, environment.wallMs()),
+    )
+  })
+}
+
+const startNodes =
+  'Start each node on its machine with `countersign node --config <folder>/node.json`, or all nodes on this machine with `countersign up`. If they are running, check the addresses.'
+
+function failureWord(error: CountersignError | undefined): string {
+  return error === undefined || error.code === 'UNREACHABLE' ? 'no answer' : error.code
+}
+
+function humanLines(answers: readonly Answer[], style: Style, nowMs: number): string[] {
+  const known = answers.flatMap(({ status }) => status ?? [])
+  const first = [...known].sort((a, b) => b.appliedIndex - a.appliedIndex)[0]
+  const leader = known.find(({ role }) => role === 'leader')
+  const lag = new Map(leader?.peers.map((peer) => [peer.nodeId, peer.lag]))
+  const rows = answers.map(({ address, status, error }) =>
+    status === undefined
+      ? [style.red('?'), escapeLine(address), style.red(failureWord(error))]
+      : [
+          escapeLine(status.nodeId),
+          escapeLine(address),
+          roleText(status, style),
+          memberText(first, status.nodeId),
+          String(status.term),
+          String(status.appliedIndex),
+          status.role === 'leader' || status.removed ? '-' : String(lag.get(status.nodeId) ?? '?'),
+          status.ready ? style.green('yes') : style.yellow('no'),
+          escapeLine(shortId(status.stateDigest)),
+        ],
+  )
+  const lines = table(
+    ['NODE', 'ADDRESS', 'ROLE', 'MEMBER', 'TERM', 'APPLIED', 'LAG', 'READY', 'STATE'],
+    rows,
+  )
+  if (first !== undefined) {
+    const counts = Object.entries(first.changesByState).filter(([, count]) => count > 0)
+    lines.push(
+      '',
+      `cluster "${escapeLine(first.clusterName)}" ${escapeLine(first.clusterId.slice(0, 16))}..., feature level ${first.featureLevel}, log time ${timeText(first.logTime)}`,
+      `changes: ${counts.length === 0 ? 'none' : counts.map(([state, count]) => `${count} ${escapeLine(state)}`).join(', ')}; refused attempts: ${first.refusals}`,
+    )
+    if (first.auditLog !== null) lines.push(auditLogLine(first.auditLog))
+    lines.push(...noiseLines(first, style))
+  }
+  for (const { changeId, title, ...review } of first?.unratified ?? []) {
+    const name = `emergency ${shortId(changeId)} "${escapeLine(title)}"`
+    lines.push(`${name} ${ratificationText(review, { style, nowMs })}`)
+  }
+  for (const { changeId, title, ...rollout } of first?.rollouts ?? []) {
+    const name = `change ${shortId(changeId)} "${escapeLine(title)}"`
+    lines.push(`${name} ${rolloutText(rollout, { style, nowMs })}`)
+  }
+  for (const health of (leader ?? first)?.health ?? []) {
+    const text = healthText(health, { leads: health.nodeId === leader?.nodeId, nowMs })
+    if (text !== null) lines.push(style.yellow(text))
+  }
+  for (const id of first?.isolated ?? []) {
+    const next = 'See `countersign autopilot show`.'
+    lines.push(style.yellow(`${escapeLine(id)} is isolated and serves no clients. ${next}`))
+  }
+  lines.push(...misplacedLines(known).map((line) => style.yellow(line)))
+  for (const problem of certificateProblems(answers)) lines.push(style.yellow(escapeLine(problem)))
+  for (const line of identityLines(known)) lines.push(style.red(line))
+  const heldBack = leader?.timeHeldBack ?? null
+  if (heldBack !== null)
+    lines.push(style.yellow(`log time has stopped: ${escapeLine(plainWords(heldBack))}`))
+  const clockProblem = (leader ?? first)?.clockProblem ?? null
+  if (clockProblem !== null) lines.push(style.yellow(escapeLine(clockProblem)))
+  for (const peer of leader?.peers ?? []) {
+    const lacks = promotionText(peer)
+    if (lacks !== null)
+      lines.push(style.yellow(`${escapeLine(peer.nodeId)} is not a voter yet: ${lacks}`))
+  }
+  if (leader === undefined)
+    lines.push(
+      style.yellow('no leader: nothing can be changed until a majority of the nodes is connected'),
+    )
+  const differing = new Set(known.flatMap(({ auditLog }) => auditLog?.differing ?? []))
+  for (const id of differing) {
+    const what = `${escapeLine(id)} has a different audit log from the other nodes (DIVERGED)`
+    lines.push(
+      style.red(what),
+      '  Either it was altered, or the others run on older copies of their disks.',
+      '  Delete nothing. See docs/runbook.md#a-node-has-diverged',
+    )
+  }
+  if (agreement(known) === 'differs') {
+    lines.push(style.red('nodes at the same index have DIFFERENT states: stop and investigate'))
+  }
+  return lines
+}
+
+function noiseLines(status: StatusView, style: Style): readonly string[] {
+  const { noise, lastNoiseIndex, noiseAcknowledged, featureLevel } = status
+  if (noise === 0) return []
+  if (noiseAcknowledged) return [`ignored entries in the log: ${noise}, all acknowledged`]
+  const set = `${noiseAcknowledgedPath}=${lastNoiseIndex}`
+  return [
+    style.red(`forged entries in the log: ${noise}. A leader may have been tampered with.`),
+    '  They had no effect. See docs/runbook.md#forged-entries-in-the-log',
+    featureLevel < levelOfSafeguards
+      ? `  To acknowledge them, first raise the cluster to feature level ${levelOfSafeguards}.`
+      : `  Once you know why: countersign propose --set ${set} --title WHY`,
+  ]
+}
+
+/** A node that has moved knows only its old address. The peers that it connects to see the new one. */
+function misplacedLines(known: readonly StatusView[]): readonly string[] {
+  const all = known.flatMap(({ misplaced }) => misplaced)
+  const ids = [...new Set(all.map(({ nodeId }) => nodeId))]
+  return ids.flatMap((id) => {
+    const found = all.filter(({ nodeId }) => nodeId === id)
+    const one = found.find(({ from }) => from !== null) ?? found[0]
+    if (one === undefined) return []
+    const to = one.from === null ? 'HOST' : escapeLine(one.from)
+    const next = `countersign node move ${escapeLine(id)} --to ${to}`
+    return [
+      `${escapeLine(id)} is not reachable at ${escapeLine(one.address)}. If it has moved: ${next}`,
+    ]
+  })
+}
+
+/** Each once. What a node says of its own certificate counts more than what others have seen of it. */
+function certificateProblems(answers: readonly Answer[]): readonly string[] {
+  const known = answers.flatMap(({ status }) => status ?? [])
+  const speaking = new Set(known.map(({ nodeId }) => nodeId))
+  const found = known.flatMap(({ nodeId, certificates }) =>
+    certificates.filter(({ name }) => name === nodeId || !speaking.has(name)),
+  )
+  return [...new Set(found.flatMap(({ problem }) => problem ?? []))]
+}
+
+function auditLogLine({ size, certifiedSize, certifiedAgeMs }: AuditLogStatusView): string {
+  const certified =
+    certifiedSize === 0
+      ? 'none certified yet'
+      : `certified up to ${certifiedSize}, cosigned ${distanceText(0, certifiedAgeMs)}`
+  return `audit log: ${size} leaves, ${certified}`
+}
+
+/** By the configuration in force of the node that has applied most. */
+function memberText(newest: StatusView | undefined, id: string): string {
+  const role = newest?.members.find(({ nodeId }) => nodeId === id)?.role ?? 'none'
+  const rounds = newest?.peers.find(({ nodeId }) => nodeId === id)?.catchUpRounds ?? 0
+  return rounds === 0 || role !== 'learner' ? role : `learner, round ${rounds}`
+}
+
+function roleText(status: StatusView, style: Style): string {
+  if (status.removed) return style.yellow('removed')
+  // The longer word would not fit into 80 columns; --json tells the two apart.
+  if (status.role === 'preCandidate') return 'candidate'
+  return status.role === 'leader' ? style.bold(style.green('leader')) : escapeLine(status.role)
+}
+
+/** Nodes at an equal applied index must hold an equal state. */
+function agreement(known: readonly StatusView[]): 'agrees' | 'differs' | 'not comparable' {
+  const byIndex = new Map<number, Set<string>>()
+  for (const { appliedIndex, stateDigest } of known) {
+    byIndex.set(appliedIndex, (byIndex.get(appliedIndex) ?? new Set()).add(stateDigest))
+  }
+  if ([...byIndex.values()].some((digests) => digests.size > 1)) return 'differs'
+  return known.length > 1 && byIndex.size < known.length ? 'agrees' : 'not comparable'
+}

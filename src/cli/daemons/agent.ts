@@ -1,0 +1,197 @@
+import type { Command } from 'commander'
+import type { WatchEvent } from '../../client/index.js'
+import { CountersignError } from '../../base/errors.js'
+import type { OpenSession } from '../command-module.js'
+import { escapeLine } from '../terminal-text.js'
+import { follow, openValues, readConfiguration } from '../../daemons/file-agent/follow.js'
+import { Memory, type Configuration } from '../../daemons/file-agent/memory.js'
+import { putBack, putInPlace, runReload, type Placing } from '../../daemons/file-agent/put-in-place.js'
+import { readPlan } from '../../daemons/file-agent/read-plan.js'
+import { failureJson, type Output } from '../output.js'
+import type { Session } from '../session.js'
+import { addReaderOptions, readerOf, type ReaderOptions } from '../shared-options.js'
+
+interface Options extends ReaderOptions {
+  readonly once?: true
+  readonly reload: boolean
+}
+
+export function define(command: Command, open: OpenSession): void {
+  addReaderOptions(command)
+    .argument('<file>', 'the plan: templates, target files and reload command (YAML)')
+    .option('--once', 'update the files once and exit')
+    .option('--no-reload', 'write the files, but do not reload the service')
+    .addHelpText('after', remarks)
+    .action(async (file: string, options: Options) => {
+      const { once, reload } = options
+      const session = open()
+      const { output, environment } = session
+      const { reload: planned, ...writing } = await readPlan(session.resolve(file))
+      const plan = reload && planned !== undefined ? { ...writing, reload: planned } : writing
+      const { clusterId } = await session.cluster()
+      const memory = await Memory.open(plan.memory, [clusterId, plan.prefix])
+      const run: Placing['run'] = (reload) => runReload(reload, environment.variables)
+      const placing = { plan, memory, run }
+      if (memory.loss !== null) {
+        const lost = `${escapeLine(plan.memory)} ${escapeLine(memory.loss)}`
+        output.warn(`${lost}. Starting without it.`)
+      }
+      if (memory.former.length > 0) await undo(memory, output)
+
+      const client = await session.client({ proven: true, asItself: true })
+      const { prefix, service: consumer } = plan
+      // A service that names no process is one unit.
+      const reader = readerOf({ unit: consumer, ...options })
+      const reading = () => client.list(prefix, reader)
+      const begun = await readConfiguration(reading, memory.configuration)
+      const { configuration, outage } = begun
+      if (outage !== null) {
+        const since = `revision ${configuration.revision}`
+        output.warn(
+          `Cannot get verified values from the cluster. Using the last ones, from ${since}. (${outage.code})`,
+        )
+      }
+      if (once === true) {
+        sayPlaced(output, configuration, await learnAndPlace(placing, configuration, session))
+        return
+      }
+
+      environment.outliveOutput()
+      const stop = new AbortController()
+      const done = environment.onInterrupt(() => {
+        done()
+        stop.abort()
+      })
+      const { signal } = stop
+      const afterRevision = configuration.revision
+      const events = client.watch({ prefix, consumer, signal, afterRevision, ...reader })
+      const attempts = new Attempts(placing, session)
+      try {
+        await attempts.use(configuration)
+        for await (const next of follow(events, configuration, outageReporter(output))) {
+          await attempts.use(next)
+        }
+      } catch (thrown) {
+        if (!signal.aborted) throw thrown
+      } finally {
+        done()
+      }
+    })
+}
+
+const remarks = `
+It writes only verified values. If a reload fails, it restores the previous
+files. With --json each event is one line; result.event is placed, kept or
+resuming. Plan and templates: docs/reading-configuration.md#file-agent`
+
+/** After a failure the previous files stay, and the same configuration is retried with backoff. */
+class Attempts {
+  readonly #placing: Placing
+  readonly #session: Session
+  #last: Configuration | null = null
+  #pauseMs = 0
+  #againAtMs = Infinity
+
+  constructor(placing: Placing, session: Session) {
+    this.#placing = placing
+    this.#session = session
+  }
+
+  async use(configuration: Configuration): Promise<void> {
+    const { output, environment } = this.#session
+    const isNews = configuration !== this.#last
+    if (!isNews && environment.wallMs() < this.#againAtMs) return
+    if (isNews) {
+      this.#last = configuration
+      this.#pauseMs = 0
+    }
+    try {
+      const files = await learnAndPlace(this.#placing, configuration, this.#session)
+      sayPlaced(output, configuration, files)
+      if (this.#placing.memory.isKept) {
+        this.#againAtMs = Infinity
+        return
+      }
+    } catch (thrown) {
+      const error = CountersignError.from(thrown)
+      if (error.code === 'INTERNAL') throw thrown
+      output.warn(failureText(error))
+      if (output.json) {
+        output.result({ event: 'kept', error: failureJson(error) }, () => [])
+      }
+    }
+    this.#pauseMs = Math.min(Math.max(10_000, this.#pauseMs * 2), 600_000)
+    this.#againAtMs = environment.wallMs() + this.#pauseMs
+  }
+}
+
+/**
+ * The configuration is remembered even if the reload fails. A signal waits for the reload, or for the restore of the
+ * previous files. A second signal ends the agent at once, and the next start restores them.
+ */
+async function learnAndPlace(
+  { plan, memory, run }: Placing,
+  configuration: Configuration,
+  { output, environment }: Session,
+): Promise<readonly string[]> {
+  const done = environment.onInterrupt(() => {
+    done()
+    output.warn(
+      `Stopping when ${escapeLine(plan.service)} has its files. Interrupt again to stop now.`,
+    )
+  })
+  memory.learn(configuration)
+  try {
+    const files = await putInPlace({ plan, memory, run }, await openValues(plan, configuration))
+    await memory.keep().catch((thrown: unknown) => {
+      output.warn(failureText(CountersignError.from(thrown)))
+    })
+    return files
+  } catch (thrown) {
+    // What kept the files from being made says more than what keeps this from being written.
+    await memory.keep().catch(() => undefined)
+    throw thrown
+  } finally {
+    done()
+  }
+}
+
+/** Includes the next step, because people read this later in a log. */
+function failureText({ code, message, details }: CountersignError): string {
+  const next = typeof details['next'] === 'string' ? ` ${details['next']}` : ''
+  return escapeLine(`${message.replace(/\.?$/, '.')}${next} (${code})`)
+}
+
+/** What cannot be put back now is tried again before anything else is written. */
+async function undo(memory: Memory, output: Output): Promise<void> {
+  const why = 'The last run stopped in the middle of an update'
+  try {
+    await putBack(memory)
+    output.warn(`${why}. Restored the previous files.`)
+  } catch (thrown) {
+    output.warn(`${why}. ${failureText(CountersignError.from(thrown))}`)
+  }
+}
+
+function sayPlaced(output: Output, { revision }: Configuration, files: readonly string[]): void {
+  output.result({ event: 'placed', revision, files }, () =>
+    files.length === 0
+      ? [`up to date with revision ${revision}`]
+      : files.map((file) => `wrote ${escapeLine(file)} (revision ${revision})`),
+  )
+}
+
+/** Once for an outage, however often it is tried again. */
+function outageReporter(output: Output): (event: WatchEvent) => void {
+  let isAway = false
+  return (event) => {
+    if (event.kind === 'started') isAway = false
+    if (event.kind !== 'resuming' || isAway) return
+    isAway = true
+    const { error } = event
+    output.warn(
+      `Cannot follow the cluster. Keeping the current files and retrying. (${error.code})`,
+    )
+    if (output.json) output.result({ event: 'resuming', error: failureJson(error) }, () => [])
+  }
+}

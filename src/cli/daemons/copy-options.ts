@@ -1,0 +1,163 @@
+/** The options of the commands that keep a verified copy and serve from it: `edge` and `admission`. */
+import { existsSync } from 'node:fs'
+import path from 'node:path'
+import type { Command } from 'commander'
+import { parseAddress } from '../../base/address.js'
+import { FollowedIdentity } from '../../base/certificates.js'
+import { listIn } from '../../base/text.js'
+import { currentCa } from '../../client/index.js'
+import type { CopyOptions } from '../../daemons/edge/index.js'
+import { readJsonBytes, readTextFile } from '../../formats/documents/read-text.js'
+import { usage } from '../../base/failures.js'
+import { restoreNames } from '../receipt/check-file.js'
+import type { Session } from '../session.js'
+import { restoreOption } from '../shared-options.js'
+import { escapeLine } from '../terminal-text.js'
+
+export interface CopyFlags {
+  readonly data?: string
+  readonly join?: string
+  readonly genesis?: string
+  readonly ca?: string
+  readonly policy?: string
+  readonly restore?: readonly string[]
+  readonly witnessed?: true
+  readonly plaintext?: true
+}
+
+/** By its command, which is also the name of its data folder. */
+const holders = { edge: 'edge', admission: 'webhook' } as const
+type Holder = keyof typeof holders
+
+export function addCopyOptions(command: Command, holder: Holder): Command {
+  return (
+    command
+      // Not a required option of commander: that would be asked of the commands below too.
+      .option(
+        '--data <dir>',
+        `data folder, created if missing (default: ${holder} in the cluster folder)`,
+      )
+      .option(
+        '--join <addresses>',
+        `upstreams: client addresses of nodes or ${holder === 'edge' ? 'other ' : ''}edges, separated by commas`,
+      )
+      .option(
+        '--genesis <file>',
+        `genesis.json of the cluster; the ${holders[holder]} verifies changes against it`,
+      )
+      .option('--ca <file>', 'CA certificate of the upstreams (PEM)')
+      .option(
+        '--policy <file>',
+        'trust policy to use instead of the nodes in genesis (tlog-policy format)',
+      )
+      .option(...restoreOption)
+      .option('--witnessed', 'accept only changes that witnesses have cosigned; needs --policy')
+  )
+}
+
+export async function copyOptionsOf(
+  session: Session,
+  flags: CopyFlags,
+  holder: Holder,
+): Promise<Omit<CopyOptions, 'completed' | 'failed'>> {
+  const { data, join, plaintext = false } = flags
+  const reader = await session.readAs()
+  const file = (name: string): Promise<Uint8Array> => readJsonBytes(session.resolve(name))
+  const directory = data === undefined ? ownFolder(session, holder) : session.resolve(data)
+  if (flags.witnessed === true && flags.policy === undefined) {
+    throw usage('--witnessed needs --policy, because genesis names no witnesses.')
+  }
+  const caOf = async (name: string): Promise<() => string> => {
+    const at = session.resolve(name)
+    return currentCa(at, await readTextFile(at))
+  }
+  const ca = plaintext
+    ? undefined
+    : flags.ca === undefined
+      ? (await session.cluster()).caNow
+      : await caOf(flags.ca)
+  return {
+    ...reader,
+    join:
+      (join === undefined ? undefined : addressesIn(join)) ??
+      (await session.cluster()).nodes.map(({ client }) => client),
+    ...(ca && { ca }),
+    genesis: await (flags.genesis === undefined
+      ? session.cluster().then(({ genesisBytes }) => genesisBytes)
+      : file(flags.genesis)),
+    ...(flags.policy !== undefined && { policy: await file(flags.policy) }),
+    restores: [
+      ...(flags.genesis === undefined ? (await session.cluster()).restores : []),
+      ...restoreNames(flags.restore),
+    ],
+    level: flags.witnessed === true ? 'witnessed' : 'certified',
+    directory,
+    wallMs: () => session.environment.wallMs(),
+    stuck: ({ code, message }) => {
+      session.output.result({ event: 'cannot follow', code, message }, () => [
+        `not ready, cannot follow the cluster: ${escapeLine(message)}`,
+      ])
+    },
+    switched: (to) => {
+      const { name, epoch, setBack, paths } = to
+      session.output.result({ event: 'restored', ...to }, () => [
+        `switched to restore ${name}, epoch ${epoch}. Repeat every revocation that it lost. Paths set back: ${setBack}`,
+        ...paths.map((each) => `  ${escapeLine(each)}`),
+        ...(setBack > paths.length ? [`  and ${setBack - paths.length} more`] : []),
+      ])
+    },
+    alarmed: (alarm) => {
+      session.output.result({ event: 'alarm', ...alarm }, () => [
+        `REFUSED ${alarm.kind} from ${escapeLine(alarm.address)}: ${escapeLine(alarm.found)}`,
+      ])
+    },
+  }
+}
+
+/** The certificate of a port, read again whenever its files change. */
+export async function followCertificate(
+  session: Session,
+  certificate: string,
+  certificateKey: string,
+): Promise<FollowedIdentity> {
+  const files = { certificate: session.resolve(certificate), key: session.resolve(certificateKey) }
+  const [own, key] = await Promise.all([readTextFile(files.certificate), readTextFile(files.key)])
+  const followed = new FollowedIdentity({
+    files,
+    first: { ca: '', certificate: own, key },
+    wallMs: () => session.environment.wallMs(),
+    log: {
+      info: () => {
+        session.output.result({ event: 'certificate renewed' }, () => ['certificate renewed'])
+      },
+      warn: ({ problem }) => {
+        const why = String(problem)
+        session.output.result({ event: 'certificate refused', problem: why }, () => [
+          `new certificate refused, still using the old one: ${escapeLine(why)}`,
+        ])
+      },
+    },
+  })
+  followed.start()
+  return followed
+}
+
+/** `a:1, b:1`. An invalid address would never answer, and the user would not learn why. */
+function addressesIn(text: string): readonly string[] {
+  const addresses = listIn(text)
+  const next = 'Write --join 10.0.0.1:7200,10.0.0.2:7200: the client addresses of nodes or edges.'
+  if (addresses.length === 0) throw usage('--join needs at least one address.', next)
+  const wrong = addresses.find((address) => (parseAddress(address)?.port ?? 0) === 0)
+  if (wrong !== undefined) throw usage(`--join: "${wrong}" is not host:port.`, next)
+  return addresses
+}
+
+/** In the folder of the cluster; without one there is no place that is surely its own. */
+function ownFolder(session: Session, holder: Holder): string {
+  if (!existsSync(path.join(session.directory, 'cluster.json'))) {
+    throw usage(`The ${holders[holder]} needs a data folder.`, 'Add `--data <dir>`.')
+  }
+  const folder = path.join(session.directory, holder)
+  session.output.note(`Data folder: ${escapeLine(folder)}`)
+  return folder
+}

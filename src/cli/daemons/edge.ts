@@ -1,0 +1,115 @@
+import { once } from 'node:events'
+import type { Command } from 'commander'
+import type { EdgeOptions, EdgeStatus } from '../../daemons/edge/index.js'
+import { CountersignError } from '../../base/errors.js'
+import type { OpenSession } from '../command-module.js'
+import {
+  addCopyOptions,
+  copyOptionsOf,
+  followCertificate,
+  type CopyFlags,
+} from './copy-options.js'
+import { usage } from '../../base/failures.js'
+import type { Session } from '../session.js'
+
+interface Options extends CopyFlags {
+  readonly http: string
+  readonly open?: true
+  readonly grpc?: string
+  readonly certificate?: string
+  readonly certificateKey?: string
+  readonly plaintext?: true
+}
+
+export function define(command: Command, open: OpenSession): void {
+  addCopyOptions(command, 'edge')
+    .option('--http <host:port>', 'address to serve HTTP on', '127.0.0.1:7500')
+    .option('--open', 'let other machines read over HTTP')
+    .option('--grpc <host:port>', 'address to serve clients and other edges on (default: no gRPC)')
+    .option('--certificate <file>', 'certificate of the gRPC port (PEM)')
+    .option('--certificate-key <file>', 'private key of that certificate (PEM)')
+    .option('--plaintext', 'gRPC without TLS, to upstreams and clients; loopback only')
+    .addHelpText('after', remarks)
+    .action(async (options: Options) => {
+      await runEdge(open(), options)
+    })
+}
+
+const remarks = `
+The defaults of --join, --genesis and --ca come from the cluster folder (--dir).
+The edge keeps serving when no upstream answers. SIGTERM or SIGINT stops it.
+To read a value: curl http://127.0.0.1:7500/config/prod/payments/timeout_ms
+More: docs/reading-configuration.md#edge-replicas`
+
+async function runEdge(session: Session, options: Options): Promise<void> {
+  const { output, environment } = session
+  environment.outliveOutput()
+  const stop = new AbortController()
+  const done = environment.onInterrupt(() => {
+    stop.abort()
+  })
+  // Loaded only now, because the server code is large.
+  const { startEdge } = await import('../../daemons/edge/index.js')
+  let isStarted = false
+  const edge = await startEdge({
+    ...(await copyOptionsOf(session, options, 'edge')),
+    ...(session.options.audience !== undefined && { audience: session.options.audience }),
+    http: { listen: options.http, callers: options.open === true ? 'open' : 'loopback' },
+    grpc:
+      options.grpc === undefined
+        ? null
+        : { listen: options.grpc, tls: await tlsOf(session, options) },
+    completed: () => {
+      // Before that, the first lines will say it.
+      if (isStarted) sayReady(session, edge.status())
+    },
+    failed: (error) => {
+      stop.abort(error)
+    },
+  })
+  try {
+    const { ready, revision, paths } = edge.status()
+    const facts = { url: edge.url, grpc: edge.grpcAddress, ready, revision, paths }
+    output.result({ event: 'started', ...facts }, () => [
+      `edge at ${edge.url}/config/${edge.grpcAddress === null ? '' : `, gRPC at ${edge.grpcAddress}`}`,
+      ready ? `  ${heldText({ revision, paths })}` : '  waiting for the full configuration',
+    ])
+    if (edge.readersMax !== null) {
+      const readers = `${edge.readersMax} readers`
+      output.warn(`The open file limit allows only ${readers}. Raise it (\`ulimit -Hn\`).`)
+    }
+    isStarted = true
+    if (!stop.signal.aborted) await once(stop.signal, 'abort')
+  } finally {
+    done()
+    await edge.stop()
+  }
+  if (stop.signal.reason instanceof CountersignError) throw stop.signal.reason
+  output.result({ event: 'stopped' }, () => ['stopped'])
+}
+
+function sayReady({ output }: Session, { revision, paths }: Held): void {
+  output.result({ event: 'ready', revision, paths }, () => [
+    `ready: ${heldText({ revision, paths })}`,
+  ])
+}
+
+type Held = Pick<EdgeStatus, 'revision' | 'paths'>
+
+function heldText({ revision, paths }: Held): string {
+  return `serving ${paths} paths at revision ${revision}`
+}
+
+async function tlsOf(
+  session: Session,
+  { plaintext, certificate, certificateKey }: Options,
+): Promise<NonNullable<EdgeOptions['grpc']>['tls']> {
+  if (plaintext === true) return 'plaintext'
+  if (certificate === undefined || certificateKey === undefined) {
+    throw usage(
+      '--grpc needs --certificate and --certificate-key.',
+      'Create them with `countersign edge certificate`.',
+    )
+  }
+  return followCertificate(session, certificate, certificateKey)
+}

@@ -1,0 +1,117 @@
+import { mkdir, rename, rm } from 'node:fs/promises'
+import path from 'node:path'
+import type { Command } from 'commander'
+import { stringify } from 'yaml'
+import { cosignerKeyOf } from '../../audit/index.js'
+import { encodeVerifierKey } from '../../signing/index.js'
+import { generateSigner, writeKeyFile } from '../../signing/key-file.js'
+import { WitnessState } from '../../storage/index.js'
+import type { OpenSession } from '../command-module.js'
+import { draftBeside, refuseExisting, syncFolder, writeFileSynced } from '../../base/durable-files.js'
+import { badInput } from '../../base/failures.js'
+import { readPassphrase } from '../read-material.js'
+import { gather } from '../shared-options.js'
+import { readLogKeys } from '../../daemons/witness/cluster-log-keys.js'
+import { listenOf, logKeyOf } from '../../daemons/witness/config.js'
+
+interface Options {
+  readonly name: string
+  readonly listen: string
+  readonly log?: readonly string[]
+  readonly genesis?: readonly string[]
+}
+
+export function define(command: Command, open: OpenSession): void {
+  command
+    .argument('<folder>', 'new folder for its key, configuration and state')
+    .requiredOption('--name <name>', 'name of its key, e.g. witness.example/w1')
+    .option('--listen <host:port>', 'address to listen on', '127.0.0.1:7400')
+    .option('--log <vkey>', 'verifier key of a log to witness (repeatable)', gather)
+    .option('--genesis <file>', 'genesis.json of a cluster to witness (repeatable)', gather)
+    .addHelpText('after', remarks)
+    .action(async (folder: string, options: Options) => {
+      const session = open()
+      const target = session.resolve(folder)
+      const logs = new Map<string, string[]>()
+      const clusters = options.genesis ?? []
+      const ofClusters = await Promise.all(
+        clusters.map((file) => readLogKeys(session.resolve(file))),
+      )
+      for (const vkey of [...(options.log ?? []), ...ofClusters.flat()]) {
+        const { name } = logKeyOf(vkey, '--log')
+        logs.set(name, [...(logs.get(name) ?? []), vkey])
+      }
+      const signer = generateSigner()
+      const vkey = vkeyOf(options.name, () => cosignerKeyOf(options.name, signer))
+      const { passphraseFile } = session.options
+      const passphrase =
+        passphraseFile === undefined
+          ? {}
+          : { passphrase: await readPassphrase(session.resolve(passphraseFile)) }
+      await refuseExisting([target])
+      const { at } = await draftBeside(target)
+      try {
+        const data = path.join(at, names.data)
+        await mkdir(data, { mode: 0o700 })
+        await WitnessState.create(data)
+        await writeKeyFile(path.join(at, names.keyFile), signer, passphrase)
+        const config = {
+          name: options.name,
+          ...names,
+          listen: listenOf(options.listen),
+          logs: [...logs.values()].map((keys) => ({ keys })),
+        }
+        await writeFileSynced(path.join(at, configName), stringify(config, { lineWidth: 0 }))
+        await syncFolder(at)
+        await rename(at, target)
+        await syncFolder(path.dirname(target))
+      } catch (thrown) {
+        await rm(at, { recursive: true, force: true })
+        throw thrown
+      }
+      const config = path.join(target, configName)
+      session.output.result({ name: options.name, vkey, config, logs: [...logs.keys()] }, () => [
+        `witness ${options.name}`,
+        `  verifier key   ${vkey}`,
+        `  configuration  ${config}`,
+      ])
+      session.output.note(
+        ...(clusters.length === 0 ? [] : forNodes(vkey, options.listen)),
+        ...(logs.size === 0
+          ? ['No log is configured yet. Add one under `logs` in witness.yaml.']
+          : []),
+        `Next: countersign witness --config ${config}`,
+      )
+    })
+}
+
+const configName = 'witness.yaml'
+/** Relative to the configuration, so that the folder may be moved as a whole. */
+const names = { keyFile: 'cosigner.key.pem', data: 'data' }
+
+const remarks = `
+Creates the key and the state of a witness. They belong together: if the state
+is lost, create a new witness with a new key. --passphrase-file encrypts the
+key.
+
+--genesis adds the audit log of a cluster, with the log keys of its founding
+nodes. Give the verifier key to the operators of the cluster. They add it to the
+configuration of every node.`
+
+/** What is to be done elsewhere before a cluster has its checkpoints cosigned here. */
+function forNodes(vkey: string, listen: string): readonly string[] {
+  const witnesses = [{ key: vkey, url: `http://${listen}` }]
+  return [
+    'Add this to node.json of every node, with a URL that the nodes can reach:',
+    `  "witnesses": ${JSON.stringify(witnesses)}`,
+  ]
+}
+
+function vkeyOf(name: string, key: () => Parameters<typeof encodeVerifierKey>[0]): string {
+  try {
+    return encodeVerifierKey(key())
+  } catch (thrown) {
+    if (!(thrown instanceof RangeError)) throw thrown
+    throw badInput(`"${name}" is not a valid key name.`, 'Use a name without spaces and "+".')
+  }
+}

@@ -1,0 +1,112 @@
+import { once } from 'node:events'
+import { existsSync } from 'node:fs'
+import type { Command } from 'commander'
+import {
+  cosignerKeyOf,
+  shortOrigin,
+  type Submission,
+  type WitnessAnswer,
+} from '../../audit/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { listenOn } from '../../server/http/index.js'
+import { encodeVerifierKey, renderNote } from '../../signing/index.js'
+import { WitnessState } from '../../storage/index.js'
+import type { OpenSession } from '../command-module.js'
+import { escapeLine } from '../terminal-text.js'
+import { usage } from '../../base/failures.js'
+import { readKey } from '../read-material.js'
+import type { Session } from '../session.js'
+import { readWitnessConfig } from '../../daemons/witness/config.js'
+import { createWitnessServer, WitnessService } from '../../daemons/witness/server.js'
+
+export function define(command: Command, open: OpenSession): void {
+  command
+    // Not a required option of commander: that would be asked of `witness init` too.
+    .option('--config <file>', 'file made by `countersign witness init` (default: ./witness.yaml)')
+    .addHelpText('after', remarks)
+    .action(async (options: { readonly config?: string }) => {
+      const session = open()
+      const config = options.config ?? 'witness.yaml'
+      if (options.config === undefined && !existsSync(session.resolve(config))) {
+        throw usage('There is no witness.yaml here.', 'Go to its folder, or add `--config <file>`.')
+      }
+      await runWitness(session, config)
+    })
+}
+
+const remarks = `
+Serves two routes over plain HTTP:
+  POST <prefix>/add-checkpoint
+  GET  <prefix>/<hex sha256(origin)>/checkpoint
+Prints each cosignature on stdout. Stops on SIGTERM or SIGINT.
+
+The operators of a log must not run its witness.`
+
+async function runWitness(session: Session, configFile: string): Promise<void> {
+  const { output, environment, options } = session
+  const config = await readWitnessConfig(session.resolve(configFile))
+  const signer = await readKey(environment, {
+    file: config.keyFile,
+    ...(options.passphraseFile !== undefined && {
+      passphraseFile: session.resolve(options.passphraseFile),
+    }),
+  })
+  const cosigner = { name: config.name, signer }
+  const vkey = encodeVerifierKey(cosignerKeyOf(config.name, signer))
+  const state = await WitnessState.open(config.data)
+  try {
+    const service = new WitnessService({
+      cosigner,
+      logs: config.logs,
+      state,
+      wallMs: () => environment.wallMs(),
+      onAnswer: (submission, answer) => {
+        say(session, submission, answer)
+      },
+    })
+    environment.outliveOutput()
+    const stop = new AbortController()
+    const done = environment.onInterrupt(() => {
+      stop.abort()
+    })
+    const server = createWitnessServer({
+      service,
+      prefix: config.prefix,
+      onFailure: (error) => {
+        stop.abort(CountersignError.from(error))
+      },
+    })
+    const url = `${await listenOn(server, config.listen, 'logs')}${config.prefix}`
+    output.result({ event: 'started', url, vkey, logs: [...config.logs.keys()] }, () => [
+      `witness ${escapeLine(config.name)} at ${url}`,
+      `  key   ${vkey}`,
+      ...[...config.logs.keys()].map((origin) => `  log   ${escapeLine(origin)}`),
+    ])
+    if (!stop.signal.aborted) await once(stop.signal, 'abort')
+    done()
+    await server.close()
+    if (stop.signal.reason instanceof CountersignError) throw stop.signal.reason
+  } finally {
+    await state.close()
+  }
+  output.result({ event: 'stopped' }, () => ['stopped'])
+}
+
+/**
+ * A cosignature, or a checkpoint that the log has signed and that does not continue what is known: the
+ * note is then printed whole, since it may be evidence against the log.
+ */
+function say({ output }: Session, { old, note, checkpoint }: Submission, answer: WitnessAnswer) {
+  const facts = { origin: checkpoint.origin, old: String(old), size: String(checkpoint.size) }
+  const sizes = `${escapeLine(shortOrigin(facts.origin))}  ${facts.old} -> ${facts.size}`
+  if (answer.status === 200)
+    output.result({ event: 'cosigned', ...facts }, () => [`cosigned  ${sizes}`])
+  if (answer.status === 422) {
+    output.result({ event: 'refused', ...facts, note: renderNote(note) }, () => [
+      `REFUSED   ${sizes}: ${answer.body.trimEnd()}`,
+      ...renderNote(note)
+        .split('\n')
+        .map((line) => `  ${escapeLine(line)}`),
+    ])
+  }
+}

@@ -1,0 +1,100 @@
+import type { Command } from 'commander'
+import { CountersignError } from '../../base/errors.js'
+import {
+  deploymentAt,
+  deploymentsPrefix,
+  judgeEntry,
+  shortDigest,
+  type Deployment,
+} from '../../client/deployments/index.js'
+import type { CountersignClient } from '../../client/index.js'
+import type { ChangeView, EntryView } from '../../state-machine/index.js'
+import { composeChange } from '../changes/compose-change.js'
+import { decide } from '../changes/decide.js'
+import { proposeChange } from '../changes/propose-change.js'
+import type { OpenSession } from '../command-module.js'
+import { readArtifact, readTarget, targetOption } from './artifact.js'
+import { titleFor } from './propose-deployment.js'
+import { usage } from '../../base/failures.js'
+import { addTextOptions, type TextOptions } from '../shared-options.js'
+
+/** The first feature level with changes of kind `rollback`. */
+const levelOfRollback = 5
+
+export function define(command: Command, open: OpenSession): void {
+  command
+    .argument('<artifact>', 'the digest as `deployments` shows it, IMAGE@sha256:..., or a file')
+    .requiredOption(...targetOption)
+  addTextOptions(command)
+    .addHelpText('after', remarks)
+    .action(async (text: string, options: TextOptions & { readonly for: string }) => {
+      const session = open()
+      const { title, reason } = options
+      const target = readTarget(options.for)
+      const digest = /^sha256:[0-9a-f]{8,63}$/.test(text)
+        ? text
+        : (await readArtifact(session, text)).digest
+      const author = await session.author()
+      const client = await session.client()
+      const { entry, deployment } = await findApproval(client, target, digest)
+      const { value: change } = await client.getChange(entry.changeId)
+      const { changeId, contentDigest, wayBack } = change
+      const isUndoable = onlyAdded(change, entry)
+      if (isUndoable && wayBack?.state === 'open' && wayBack.people.includes(author.person)) {
+        await decide(session, 'rollback', [changeId], reason === undefined ? {} : { reason })
+        return
+      }
+      // As a rollback it does not wait for the bake time, nor for a freeze of ordinary changes.
+      const isRollback = isUndoable && (await client.status()).featureLevel >= levelOfRollback
+      const request = {
+        ops: [{ action: 'delete', path: entry.path } as const],
+        title: title ?? titleFor('Revoke', deployment),
+        asserts: [],
+        dependsOn: [],
+        ...(reason !== undefined && { reason }),
+        ...(isRollback && { target: { changeId, contentDigest } }),
+        // Otherwise the few people who may roll back could approve the digest again.
+        rollback: { plan: 'none' } as const,
+      }
+      await proposeChange(session, () => composeChange(client, request, author))
+    })
+}
+
+const remarks = `
+While you may roll back the change that approved it, this does so at once.
+Otherwise it proposes a change, and the approval holds until that one is approved.
+Revoking stops new deployments. It does not stop what is running.`
+
+/** `digest`: whole, or its beginning. */
+async function findApproval(
+  client: CountersignClient,
+  target: string,
+  digest: string,
+): Promise<{ readonly entry: EntryView; readonly deployment: Deployment }> {
+  const { value: entries } = await client.list(`${deploymentsPrefix}${target}/`, { reader: 'tree' })
+  const [found, ...others] = entries.flatMap((entry) => {
+    const key = deploymentAt(entry.path)
+    if (key?.target !== target || !key.digest.startsWith(digest)) return []
+    const judged = judgeEntry(entry, key)
+    return judged.kind === 'approved' ? { entry, deployment: judged.deployment } : []
+  })
+  if (others.length > 0) throw usage(`Several digests begin with ${digest}.`, 'Give more digits.')
+  if (found !== undefined) return found
+  throw new CountersignError(
+    'UNKNOWN_PATH',
+    `There is no approval of ${shortDigest(digest)} for ${target}.`,
+    { details: { next: `See what is approved: countersign deployments ${target} --active` } },
+  )
+}
+
+/** Whether rolling the change back deletes this approval and does nothing else. */
+function onlyAdded({ state, activation, wayBack }: ChangeView, entry: EntryView): boolean {
+  const [write, ...others] = activation?.written ?? []
+  return (
+    state === 'ACTIVE' &&
+    others.length === 0 &&
+    write?.modRevision === entry.modRevision &&
+    write.previousModRevision === 0 &&
+    (wayBack?.steps ?? []).every(({ does }) => does === 'deletes')
+  )
+}

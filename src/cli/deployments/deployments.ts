@@ -1,0 +1,79 @@
+import type { Command } from 'commander'
+import { shortId } from '../../base/short-id.js'
+import {
+  deploymentsPrefix,
+  shortDigest,
+  type RecordedDeployment,
+} from '../../client/deployments/index.js'
+import { table } from '../columns.js'
+import type { OpenSession } from '../command-module.js'
+import { readTarget } from './artifact.js'
+import { readRecord } from './read-record.js'
+import { countOption } from '../shared-options.js'
+import { escapeLine, type Style } from '../terminal-text.js'
+import { timeText } from '../../base/time-text.js'
+
+interface Options {
+  readonly active?: true
+  readonly limit: number
+  readonly local?: true
+}
+
+export function define(command: Command, open: OpenSession): void {
+  command
+    .argument('[target]', 'only this target and those under it, e.g. prod')
+    .option('--active', 'only approvals that hold now')
+    .option('--limit <count>', 'show at most this many, newest first', countOption, 50)
+    .option('--local', 'read from any node, without the leader; may be out of date')
+    .action(async (target: string | undefined, { active, limit, local }: Options) => {
+      const session = open()
+      const { output } = session
+      const under = target === undefined ? '' : `${readTarget(target.replace(/\/$/, ''))}/`
+      const { deployments, waiting, revision } = await readRecord(await session.client(), {
+        prefix: `${deploymentsPrefix}${under}`,
+        limit,
+        onlyActive: active === true,
+        local: local === true,
+      })
+      output.result({ deployments, waiting, revision }, () =>
+        deployments.length === 0
+          ? [
+              `No deployment ${active === true ? 'is' : 'was ever'} approved${under && ` for ${under.slice(0, -1)}`}.`,
+            ]
+          : table(
+              head,
+              deployments.map((each) => rowOf(each, output.style)),
+            ),
+      )
+      if (deployments.length === limit) output.note('There may be more: raise --limit.')
+      for (const { changeId, title } of waiting) {
+        output.note(`Waiting: ${shortId(changeId)}  ${escapeLine(title)}`)
+      }
+    })
+}
+
+const head = [
+  'APPROVED',
+  'TARGET',
+  'ARTIFACT',
+  'DIGEST',
+  'PROPOSED BY',
+  'APPROVED BY',
+  'CHANGE',
+  'STATE',
+]
+
+function rowOf(deployment: RecordedDeployment, style: Style): string[] {
+  const { at, target, artifact, digest, author, approvers, changeId } = deployment
+  return [
+    ...[timeText(at), target, escapeLine(artifact), shortDigest(digest)],
+    ...[escapeLine(author ?? '(rollback)'), escapeLine(approvers.join(', '))],
+    ...[escapeLine(shortId(changeId)), stateText(deployment, style)],
+  ]
+}
+
+function stateText({ state, ended }: RecordedDeployment, style: Style): string {
+  if (ended === null) return style.green(state)
+  const by = ended.by.length === 0 ? '' : ` by ${escapeLine(ended.by.join(', '))}`
+  return `${(state === 'revoked' ? style.red : style.dim)(state)} ${timeText(ended.at)}${by}`
+}

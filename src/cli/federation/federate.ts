@@ -1,0 +1,160 @@
+import type { Command } from 'commander'
+import { pause } from '../../base/backoff.js'
+import { CountersignError, errorTable } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
+import { plainWords } from '../../client/review/index.js'
+import type { ChangeSummary } from '../../state-machine/index.js'
+import type { OpenSession } from '../command-module.js'
+import { escapeLine } from '../terminal-text.js'
+import { takeStep } from '../../client/federation/courier.js'
+import {
+  againAfterMs,
+  lookMs,
+  openRoutes,
+  readFollowed,
+  soonMs,
+  survey,
+  type Followed,
+  type Route,
+} from '../../client/federation/survey.js'
+import { failureJson, type Output } from '../output.js'
+import type { Session } from '../session.js'
+
+export function define(command: Command, open: OpenSession): void {
+  command
+    .argument(
+      '<cluster...>',
+      'NAME=FOLDER: its name under /sys/federation/, and the folder with its public files',
+    )
+    .option('--once', 'check for changes once, then exit')
+    .addHelpText('after', remarks)
+    .action(async (texts: readonly string[], { once }: { readonly once?: true }) => {
+      const session = open()
+      const { person, signer } = await session.signer()
+      const routes = await openRoutes(session, texts)
+      if (session.options.yes !== true) {
+        for (const route of routes)
+          session.output.note(...carriedLines(route.name, await readFollowed(route)))
+      }
+      await session.confirm(`Propose every verified change from these clusters as ${person}?`)
+      if (once !== true) session.environment.outliveOutput()
+      const stop = new AbortController()
+      const done = session.environment.onInterrupt(() => {
+        stop.abort()
+      })
+      const kept = {
+        report: new ProgressReport(session.output),
+        resting: new Map<string, number>(),
+      }
+      try {
+        do {
+          for (const route of routes) {
+            if (stop.signal.aborted) break
+            await bringAll(session, route, { person, signer }, kept)
+          }
+          if (once !== true) await pause(lookMs, stop.signal)
+        } while (once !== true && !stop.signal.aborted)
+      } finally {
+        done()
+        for (const { there } of routes) there.close()
+      }
+    })
+}
+
+const remarks = `
+Run it next to this cluster. It polls the other clusters; they never connect to
+this one. The folder of another cluster needs its cluster.json, genesis.json and
+ca.pem, and no keys. It keeps no state: you can restart it or run several.
+It can sign as a service whose key has the use "propose". Such a key can propose
+only verified changes (docs/operating.md#federation).
+With --json each event is one line. result.event is brought, refused or
+unreachable.`
+
+/** What may come. Later changes are signed without another question, each on the document as it is then. */
+function carriedLines(name: string, { cluster }: Followed): readonly string[] {
+  const { carry, after } = cluster
+  return carry.map(
+    ({ from, to }) =>
+      `${escapeLine(name)}: changes under ${escapeLine(from)}, proposed here under ${escapeLine(to)} after ${after}`,
+  )
+}
+
+/** One cluster that is away or lies holds up neither the others nor this one. */
+async function bringAll(
+  session: Session,
+  route: Route,
+  author: Omit<Parameters<typeof takeStep>[3], 'nowMs'>,
+  { report, resting }: { readonly report: ProgressReport; readonly resting: Map<string, number> },
+): Promise<void> {
+  try {
+    const followed = await readFollowed(route)
+    for (const surveyed of await survey(route, followed)) {
+      const { there, next, dueAt = 0 } = surveyed
+      const nowMs = session.environment.wallMs()
+      const step = `${route.name} ${there.changeId} ${next}`
+      if (next === 'none' || nowMs < Math.max(dueAt, resting.get(step) ?? 0)) continue
+      // A receipt is some work for the other cluster, and most of what cannot come never will.
+      resting.set(step, nowMs + againAfterMs)
+      try {
+        const here = await takeStep(route, followed, surveyed, { ...author, nowMs })
+        if (here === undefined) continue
+        resting.delete(step)
+        report.brought(route.name, there, here)
+      } catch (thrown) {
+        const error = CountersignError.from(thrown)
+        if (errorTable[error.code].retryable) resting.delete(step)
+        // Nodes at rest cosign their state only every two minutes.
+        if (error.code === 'ORIGIN_TOO_EARLY') resting.set(step, nowMs + soonMs)
+        else report.refused(route.name, there, error)
+      }
+    }
+    report.reached(route.name)
+  } catch (thrown) {
+    report.unreachable(route.name, CountersignError.from(thrown))
+  }
+}
+
+/** Says each thing once, however often it is tried. */
+class ProgressReport {
+  readonly #output: Output
+  readonly #said = new Set<string>()
+
+  constructor(output: Output) {
+    this.#output = output
+  }
+
+  brought(cluster: string, there: ChangeSummary, here: ChangeSummary): void {
+    const { changeId, state, kind } = here
+    const result = { event: 'brought', cluster, there: there.changeId, changeId, kind, state }
+    this.#output.result(result, () => [
+      `${cluster} ${shortId(there.changeId)} -> ${shortId(changeId)}  ${state}  ${escapeLine(here.title)}`,
+    ])
+  }
+
+  refused(cluster: string, there: ChangeSummary, error: CountersignError): void {
+    if (!this.#isNew(`${cluster} ${there.changeId} ${error.code}`)) return
+    this.#output.warn(
+      `${cluster} ${shortId(there.changeId)}: ${escapeLine(plainWords(error.message))} (${error.code})`,
+    )
+    if (!this.#output.json) return
+    const result = { event: 'refused', cluster, there: there.changeId, error: failureJson(error) }
+    this.#output.result(result, () => [])
+  }
+
+  unreachable(cluster: string, error: CountersignError): void {
+    if (!this.#isNew(cluster)) return
+    this.#output.warn(`${cluster}: ${escapeLine(error.message)} Will try again. (${error.code})`)
+    if (!this.#output.json) return
+    this.#output.result({ event: 'unreachable', cluster, error: failureJson(error) }, () => [])
+  }
+
+  reached(cluster: string): void {
+    if (this.#said.delete(cluster)) this.#output.note(`${cluster} is reachable again`)
+  }
+
+  #isNew(text: string): boolean {
+    const isNew = !this.#said.has(text)
+    this.#said.add(text)
+    return isNew
+  }
+}

@@ -1,0 +1,118 @@
+/** People, keys, groups and policies as they stand in the cluster now. */
+import {
+  decodeDocuments,
+  featureLevelMax,
+  governedBy,
+  overlay,
+  type Freeze,
+  type Genesis,
+  type GenesisNode,
+  type Governed,
+  type Group,
+  type Op,
+  type Person,
+  type PersonKey,
+} from '../approval/index.js'
+import { CountersignError } from '../base/errors.js'
+import type { CountersignClient } from '../client/index.js'
+import type { ChangeSummary, EntryView, KeyStanding } from '../state-machine/index.js'
+
+export interface Governance {
+  readonly people: readonly Person[]
+  readonly keys: readonly PersonKey[]
+  /** By key id; empty when the node is of a build that does not tell. */
+  readonly standings: ReadonlyMap<string, KeyStanding>
+  readonly groups: readonly Group[]
+  readonly governed: Governed
+  readonly revision: number
+}
+
+/** Reads and decodes all of `/sys/people`, `/sys/keys`, `/sys/groups` and `/sys/policies`. */
+export async function readGovernance(
+  client: CountersignClient,
+  genesis: Genesis,
+  options: { readonly local?: boolean } = {},
+): Promise<Governance> {
+  const read = { local: options.local === true }
+  const [people, ...others] = await Promise.all(
+    ['/sys/people/', '/sys/keys/', '/sys/groups/', '/sys/policies/'].map((prefix) =>
+      client.list(prefix, read),
+    ),
+  )
+  const entries = [...(people?.value ?? []), ...others.flatMap(({ value }) => value)]
+  const decoded = decodeDocuments(entries.flatMap(putOf))
+  if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
+  // Genesis gives the floor and the nodes; what it says of people may have been replaced since.
+  const empty = governedBy({ ...genesis, people: [], keys: [], groups: [], policies: [] })
+  const governed = overlay(empty, decoded.documents)
+  return {
+    people: [...governed.people()],
+    keys: [...governed.keys()],
+    standings: new Map(entries.flatMap(standingOf)),
+    groups: [...governed.groups()],
+    governed,
+    revision: people?.revision ?? 0,
+  }
+}
+
+function standingOf({ path, key }: EntryView): [string, KeyStanding][] {
+  return key === undefined ? [] : [[path.slice('/sys/keys/'.length), key]]
+}
+
+function putOf({ path, content }: EntryView): Op[] {
+  return content.kind === 'value' ? [{ action: 'put', path, value: content.value }] : []
+}
+
+/** Nodes as the approved documents have them, and the open changes that are about one. */
+export const nodePath = (id: string): string => `/sys/nodes/${id}`
+
+/** By id. */
+export async function readNodes(
+  client: CountersignClient,
+  options: { readonly signal?: AbortSignal } = {},
+): Promise<readonly GenesisNode[]> {
+  const { value: entries } = await client.list('/sys/nodes/', options)
+  const ops = entries.flatMap(({ path, content }): Op[] =>
+    content.kind === 'value' ? [{ action: 'put', path, value: content.value }] : [],
+  )
+  const decoded = decodeDocuments(ops)
+  if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
+  return decoded.documents.flatMap((document) =>
+    document.kind === 'node' && document.value !== 'deleted' ? [document.value] : [],
+  )
+}
+
+/** The newest open change that writes the document of this node. */
+export async function openChangeOf(
+  client: CountersignClient,
+  id: string,
+): Promise<ChangeSummary | undefined> {
+  const { value: changes } = await client.listChanges({
+    states: ['OPEN', 'APPROVED'],
+    prefix: nodePath(id),
+    limit: 1,
+  })
+  return changes[0]
+}
+
+export interface NamedFreeze extends Freeze {
+  readonly id: string
+}
+
+export const freezePrefix = '/sys/freezes/'
+
+/** By their beginning. */
+export async function readFreezes(client: CountersignClient): Promise<readonly NamedFreeze[]> {
+  const { value } = await client.list(freezePrefix)
+  const found = value.flatMap(({ path, content }): NamedFreeze[] => {
+    if (content.kind !== 'value') return []
+    const decoded = decodeDocuments(
+      [{ action: 'put', path, value: content.value }],
+      featureLevelMax,
+    )
+    const [document] = decoded.kind === 'ok' ? decoded.documents : []
+    if (document?.kind !== 'freeze') return []
+    return [{ ...(content.value as unknown as Freeze), id: path.slice(freezePrefix.length) }]
+  })
+  return found.sort((a, b) => a.from - b.from)
+}

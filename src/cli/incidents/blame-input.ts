@@ -1,0 +1,107 @@
+import type { CountersignClient } from '../../client/index.js'
+import type { Direction, Series } from '../../incidents/index.js'
+import type { Json } from '../../signing/index.js'
+import type { ChangeView } from '../../state-machine/index.js'
+import { Fields } from '../../formats/documents/fields.js'
+import { badInput } from '../../base/failures.js'
+import { readSamplesText, readSeries } from '../../formats/series/read-series.js'
+import { looksLikeTime, readTimes } from '../../formats/series/sample-times.js'
+
+/** Each of them is asked for by a call of its own. */
+export const changesMax = 200
+const callsAtOnce = 10
+
+/** Changes that took effect between the two moments, the newest first. */
+export async function recentChanges(
+  client: CountersignClient,
+  between: { readonly from: number; readonly to: number },
+  local: boolean,
+): Promise<readonly ChangeView[]> {
+  const { value: listed } = await client.listChanges({
+    // One that was rolled back since is the most likely cause.
+    states: ['ACTIVE', 'ROLLED_BACK'],
+    limit: changesMax,
+    local,
+  })
+  const found: ChangeView[] = []
+  for (let at = 0; at < listed.length; at += callsAtOnce) {
+    const some = listed.slice(at, at + callsAtOnce)
+    const read = await Promise.all(
+      some.map(({ changeId }) => client.getChange(changeId, { local })),
+    )
+    found.push(...read.map(({ value }) => value))
+  }
+  return found.filter((change) => {
+    const activatedAt = activationTime(change)
+    return activatedAt >= between.from && activatedAt <= between.to
+  })
+}
+
+export const activationTime = ({ activation }: ChangeView): number => activation?.at ?? 0
+
+export interface Samples {
+  readonly signal: string
+  readonly direction: Direction
+  readonly series: readonly Series[]
+}
+
+const directions: readonly Direction[] = ['up', 'down', 'either']
+
+/**
+ * JSON, not the YAML of documents: measurements have fractions, which nothing that is signed may have. In the
+ * exports of monitoring systems and spreadsheets each series is called like its service.
+ */
+export async function readSamples(file: string): Promise<Samples> {
+  const text = await readSamplesText(file)
+  if (!/^\s*\{[^]*"signal"\s*:/.test(text)) {
+    const series = (await readSeries(file, text)).map(({ name, samples }) => ({
+      service: /\bservice(?:_name)?="([^"]+)"/.exec(name)?.[1] ?? name,
+      signal: '',
+      samples: samples.filter(({ value }) => !Number.isNaN(value)),
+    }))
+    return { signal: '', direction: 'either', series }
+  }
+  const fields = new Fields(parse(text, file), '')
+  const signal = fields.text('signal')
+  const wanted = fields.text('direction')
+  const direction = directions.find((each) => each === wanted)
+  if (direction === undefined) throw badInput('direction must be up, down or either.')
+  const series = fields
+    .list('series')
+    .map((one, at) => readOneSeries(new Fields(one, `series[${at}]`), signal))
+  fields.end()
+  return { signal, direction, series }
+}
+
+function readOneSeries(fields: Fields, signal: string): Series {
+  const samples = fields.list('samples').map((sample, at) => {
+    if (isPair(sample)) return { at: millisOf(sample[0]), value: sample[1] }
+    const place = `${fields.place('samples')}[${at}]`
+    throw badInput(`${place} must be [milliseconds since 1970, value].`)
+  })
+  const series = {
+    service: fields.text('service'),
+    signal,
+    ...fields.givenTexts(['caller', 'unit']),
+    samples: samples.sort((a, b) => a.at - b.at),
+  }
+  fields.end()
+  return series
+}
+
+/** Whatever counts since 1970, from seconds to nanoseconds. */
+function millisOf(time: number): number {
+  const text = String(time)
+  return looksLikeTime(text) ? (readTimes({ cells: [text], placeOf: () => text })[0] ?? time) : time
+}
+
+const isPair = (sample: Json): sample is [number, number] =>
+  Array.isArray(sample) && sample.length === 2 && sample.every((each) => typeof each === 'number')
+
+function parse(text: string, file: string): Json {
+  try {
+    return JSON.parse(text) as Json
+  } catch {
+    throw badInput(`${file} is not JSON.`, 'See docs/rollback.md for the format.')
+  }
+}

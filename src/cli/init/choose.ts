@@ -1,0 +1,247 @@
+/** What a cluster begins with when there is no genesis file: by options, and by questions where there is a terminal. */
+import { existsSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import type { Command } from 'commander'
+import type { Json } from '../../signing/index.js'
+import { badInput, cancelled, usage } from '../../base/failures.js'
+import type { Session } from '../session.js'
+import { gather } from '../shared-options.js'
+import { escapeLine, shellWord } from '../terminal-text.js'
+import {
+  ask,
+  askFounders,
+  founderLine,
+  genesisDocument,
+  genesisFileText,
+  parseApprovals,
+  parseCoolOff,
+  parseName,
+  parsePaths,
+  readFounder,
+  refuseTooFew,
+  refuseTwice,
+  usual,
+  yesOrNo,
+  type Asked,
+  type Founder,
+} from './ask-founders.js'
+import type { Founded } from '../../provisioning/cluster-folder.js'
+import { requestLine, type PlannedNode } from '../../provisioning/node-request.js'
+import { hostPort, loopbackPlaces, placeText } from '../../provisioning/node-addresses.js'
+
+export interface Choices {
+  readonly name?: string
+  readonly person?: readonly string[]
+  readonly path?: readonly string[]
+  readonly approvals?: string
+  readonly coolOff?: string
+  readonly draft?: string
+}
+
+export function addChoices(command: Command): Command {
+  return command
+    .option('--name <name>', `name of the cluster (default: ${usual.name})`)
+    .option(
+      '--person <file>',
+      'key request of a person who proposes and approves; repeatable',
+      gather,
+    )
+    .option(
+      '--path <glob>',
+      `paths that people may change; repeatable (default: ${usual.paths.join(' ')})`,
+      gather,
+    )
+    .option('--approvals <n>', `approvals that a change needs (default: ${usual.approvals})`)
+    .option(
+      '--cool-off <time>',
+      `how long a new key waits before it can approve (default: ${usual.coolOff})`,
+    )
+    .option('--draft <file>', 'only write the answers to a genesis file that you can edit')
+}
+
+/** Null when only a draft was asked for. Throws CANCELLED when the person does not want it. */
+export async function choose(
+  session: Session,
+  options: Choices,
+  places: readonly PlannedNode[] | undefined,
+): Promise<{ readonly document: Json; readonly places: readonly PlannedNode[] } | null> {
+  const { output, environment, options: shared } = session
+  const isAsked = environment.stdinIsTerminal && !output.json && shared.yes !== true
+  const given = { ...(await readChoices(session, options)), ...(places && { places }) }
+  if (!isAsked && given.founders === undefined) {
+    throw usage(
+      'The founders are missing. Use --person for each founder, or --genesis-file, or --example.',
+      'To try it out: `countersign init --example`. For a real cluster see docs/operating.md#found-a-cluster.',
+    )
+  }
+  const chosen: Asked = isAsked
+    ? await askFounders(session, given)
+    : { ...usual, founders: [], places: loopbackPlaces(), ...given }
+  refuseTooFew(chosen.founders, chosen.approvals)
+  const { draft } = options
+  if (draft !== undefined) {
+    await writeDraft(session.resolve(draft), genesisFileText(chosen))
+    const founding = initLines([`--genesis-file ${shellWord(draft)}`, ...nodeOptions(chosen)])
+    output.result({ draft: session.resolve(draft) }, () => [`Wrote ${escapeLine(draft)}`])
+    output.note('Edit it, then run:', ...founding)
+    return null
+  }
+  if (isAsked) {
+    output.note(...summaryOf(session, chosen))
+    const isWanted = await ask(session, 'Create the cluster? [Y/n]', yesOrNo)
+    if (!isWanted) throw cancelled('Cancelled. Nothing was created.')
+  }
+  return { document: genesisDocument(chosen), places: chosen.places }
+}
+
+async function readChoices(session: Session, options: Choices): Promise<Partial<Asked>> {
+  const { name, person, path, approvals, coolOff } = options
+  let founders: Founder[] | undefined
+  if (person !== undefined) {
+    founders = await Promise.all(person.map((file) => readFounder(session.resolve(file), file)))
+    refuseTwice(founders)
+  }
+  return {
+    ...(name !== undefined && { name: parseName(name) }),
+    ...(founders && { founders }),
+    ...(path && { paths: parsePaths(path) }),
+    ...(approvals !== undefined && { approvals: parseApprovals(approvals) }),
+    ...(coolOff !== undefined && { coolOff: parseCoolOff(coolOff) }),
+  }
+}
+
+async function writeDraft(file: string, text: string): Promise<void> {
+  try {
+    await writeFile(file, text, { flag: 'wx' })
+  } catch (thrown) {
+    if ((thrown as NodeJS.ErrnoException).code !== 'EEXIST') throw thrown
+    throw badInput(`${file} already exists.`, 'Choose another file name, or delete the file.')
+  }
+}
+
+function summaryOf(session: Session, chosen: Asked): string[] {
+  const { name, places, founders, paths, approvals, coolOff } = chosen
+  const others = `${approvals} approvals, not counting the author`
+  return [
+    '',
+    `Cluster "${name}", in ${escapeLine(session.directory)}`,
+    '  nodes',
+    ...places.map(({ id, host, peerPort, request }) =>
+      request === undefined
+        ? `    ${id}  ${hostPort(host, peerPort)}  (keys are created on this computer)`
+        : `    ${requestLine(request)}`,
+    ),
+    '  people (ask each whether `countersign key new` showed the same code)',
+    ...founders.map((founder) => `  ${founderLine(founder)}`),
+    '  rules',
+    `    ${paths.join(' ')}  ${others}`,
+    `    /sys/** (people, keys, policies, nodes)  ${others}`,
+    `    a key that is added later can approve after ${coolOff}`,
+    '',
+    'The same as one command:',
+    ...initLines(optionsOf(chosen)),
+    'Add --draft founding.yaml to get a file that you can edit first.',
+    '',
+  ]
+}
+
+/** One option a line, so that a narrow terminal breaks no word and the command can be pasted. */
+function initLines(options: readonly string[]): string[] {
+  const lines = ['  countersign init', ...options.map((option) => `    ${option}`)]
+  return lines.map((line, at) => (at < options.length ? `${line} \\` : line))
+}
+
+function optionsOf(chosen: Asked): string[] {
+  const { name, founders, paths, approvals, coolOff } = chosen
+  return [
+    `--name ${shellWord(name)}`,
+    ...founders.map(({ file }) => `--person ${shellWord(file)}`),
+    ...paths.map((path) => `--path ${shellWord(path)}`),
+    `--approvals ${approvals}`,
+    `--cool-off ${shellWord(coolOff)}`,
+    ...nodeOptions(chosen),
+    '--yes',
+  ]
+}
+
+function nodeOptions({ places }: Asked): string[] {
+  const isUsual = JSON.stringify(places) === JSON.stringify(loopbackPlaces())
+  if (isUsual) return []
+  return places.map(
+    (place) => `--node ${place.file === undefined ? placeText(place) : shellWord(place.file)}`,
+  )
+}
+
+/** What to type after `init`. */
+export function nextSteps(
+  session: Session,
+  places: readonly PlannedNode[],
+  { genesis, nodes }: Founded,
+): string[] {
+  const { directory, dirAgain, resolve, environment } = session
+  const folder = shellWord(path.relative(environment.workingDirectory, directory) || '.')
+  // Keys that were made in this very folder: the founder's own, or everybody's of a trial.
+  const keys = genesis.people
+    .map(({ id }) => `${id}.key.pem`)
+    .filter((name) => existsSync(resolve(name)))
+  const mine =
+    keys.length === 0
+      ? []
+      : [`  mkdir -p ${folder}/people && mv ${keys.join(' ')} ${folder}/people/`]
+  const shared = shellWord(`${genesis.name}.tar.gz`)
+  const pack = `tar -C ${folder} -czf ${shared} cluster.json genesis.json ca.pem`
+  const isElsewhere = genesis.people.some(
+    ({ id, kind }) =>
+      kind === 'human' &&
+      !existsSync(resolve(`${id}.key.pem`)) &&
+      !existsSync(path.join(directory, 'people', `${id}.key.pem`)),
+  )
+  const isHere = places.every(({ host }) => host === 'localhost' || host.startsWith('127.'))
+  const enrolments = nodes.flatMap(({ enrolment }) => enrolment ?? [])
+  const madeHere = nodes.filter(({ enrolment }) => enrolment === undefined)
+  if (isHere && enrolments.length === 0) {
+    return [
+      'Next:',
+      ...mine,
+      `  countersign up${dirAgain}    runs all nodes on this machine`,
+      ...(isElsewhere
+        ? [
+            'Send the public files to the other people:',
+            `  ${pack}`,
+            'Each of them unpacks the archive and adds their own key:',
+            `  mkdir -p .countersign/people && tar -C .countersign -xzf ${shared}`,
+            '  mv NAME.key.pem .countersign/people/',
+          ]
+        : []),
+      'To run the nodes on separate machines, and to move ca.key.pem offline,',
+      'see docs/operating.md#found-a-cluster',
+    ]
+  }
+  return [
+    'Next (see docs/operating.md#found-a-cluster):',
+    ...(enrolments.length === 0
+      ? []
+      : [
+          '  Send each of these files to the operator of its node. They contain no secret:',
+          ...enrolments.map((file) => `    ${escapeLine(file)}`),
+          '  The operator runs: countersign key ack --node <file>',
+        ]),
+    ...(madeHere.length === 0
+      ? []
+      : [
+          '  Move the folder of each node to its machine:',
+          ...madeHere.map(({ id, folder: at }) => `    ${id}  ${at}`),
+          '  They have the private keys of the nodes: anybody who keeps copies can act as those nodes.',
+          '  With `countersign key new --node`, a node creates its keys on its own machine.',
+        ]),
+    '  Start each node there: countersign node --config <folder>/node.json',
+    '  Send the public files to everybody:',
+    `    ${pack}`,
+    '  Everybody runs `countersign genesis` and compares the short code.',
+    ...(mine.length === 0
+      ? []
+      : ['  Move the keys that are here into the cluster folder:', `  ${mine.join('')}`]),
+    `  Keep ${folder}/ca.key.pem offline. It can issue node certificates.`,
+  ]
+}

@@ -1,0 +1,32 @@
+import type { Command } from 'commander'
+import { decodeGenesis } from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { shortCode } from '../../signing/index.js'
+import type { OpenSession } from '../command-module.js'
+import { genesisLines } from '../present/genesis-sheet.js'
+import { readJsonBytes } from '../../formats/documents/read-text.js'
+
+export function define(command: Command, open: OpenSession): void {
+  command
+    .argument('[file]', 'a genesis.json (default: the one in the cluster folder)')
+    .addHelpText('after', remarks)
+    .action(async (file: string | undefined) => {
+      const { output, cluster, resolve } = open()
+      const bytes =
+        file === undefined ? (await cluster()).genesisBytes : await readJsonBytes(resolve(file))
+      const decoded = decodeGenesis(bytes)
+      if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
+      const { genesis, clusterId } = decoded
+      const code = shortCode(clusterId)
+      output.result({ shortCode: code, clusterId, genesis }, () => [
+        `short code  ${output.style.bold(code)}`,
+        `cluster     ${genesis.name} (${clusterId})`,
+        ...genesisLines(genesis),
+      ])
+      output.note('', 'Compare the short code with the others. The same code means the same file.')
+    })
+}
+
+const remarks = `
+Works offline. Before you trust the cluster, compare the short code with the
+others, by phone or in person. All people, keys and rules derive from this file.`

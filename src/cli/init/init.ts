@@ -1,0 +1,267 @@
+import path from 'node:path'
+import type { Command } from 'commander'
+import { featureLevelMax } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
+import type { OpenSession } from '../command-module.js'
+import { cancelled, usage } from '../../base/failures.js'
+import { addChoices, choose, nextSteps, type Choices } from './choose.js'
+import {
+  exampleFounding,
+  examplePeople,
+  pipelineId,
+  warningsOf,
+  withDeployments,
+  withExampleAccounts,
+  type Founding,
+} from '../../provisioning/genesis.js'
+import { exists, hasDraft, refuseExisting } from '../../base/durable-files.js'
+import { foundingIn, readFounding } from '../../provisioning/genesis-file.js'
+import { foundCluster, genesisKey, type Founded } from '../../provisioning/cluster-folder.js'
+import { planNodes, requestCode, requestLine, type PlannedNode } from '../../provisioning/node-request.js'
+import { hostPort, loopbackPlaces, parseBasePort } from '../../provisioning/node-addresses.js'
+import type { Session } from '../session.js'
+import { countOption, gather } from '../shared-options.js'
+import { shortCode, type Signer } from '../../signing/index.js'
+import { generateSigner } from '../../signing/key-file.js'
+
+interface Options extends Choices {
+  readonly example?: true
+  readonly genesisFile?: string
+  readonly node?: readonly string[]
+  readonly listen?: string
+  readonly basePort?: string
+  readonly place?: readonly string[]
+  readonly alsoName?: readonly string[]
+  readonly featureLevel?: number
+  readonly ifMissing?: true
+}
+
+export function define(command: Command, open: OpenSession): void {
+  addChoices(command)
+    .option(
+      '--example',
+      'an example cluster: alice, bob, carol, an agent and a pipeline, with all keys in one folder',
+    )
+    .option(
+      '--genesis-file <file>',
+      'read people, keys, groups and policies from this file (docs/operating.md#found-a-cluster)',
+    )
+    .option(
+      '--node <request | id=host>',
+      'a node: the .json request of `key new --node`, or id=host[:peer:client:status] if its keys are to be created here; repeatable (default: three nodes on this machine)',
+      gather,
+    )
+    .option(
+      '--base-port <port>',
+      'for nodes on this machine: node 1 uses base+1, base+101 and base+201',
+    )
+    .option(
+      '--listen <address>',
+      'listen on this address instead of the host, e.g. 0.0.0.0 in containers',
+    )
+    .option(
+      '--also-name <name>',
+      'another name or address that clients connect to; repeatable',
+      gather,
+    )
+    .option('--place <id=folder>', "write a node's folder here, e.g. a volume; repeatable", gather)
+    .option(
+      '--feature-level <n>',
+      'start at a lower feature level, so that nodes with an older version can take part',
+      levelOption,
+    )
+    .option('--if-missing', 'do nothing and succeed if the cluster already exists')
+    .action(async (options: Options) => {
+      const session = open()
+      const { output, directory, environment } = session
+      const given = await placesOf(session, options)
+      const elsewhere = placementOf(options.place ?? [], given ?? loopbackPlaces(), session.resolve)
+      const lost = options.ifMissing === true ? await lostOf(directory, elsewhere) : null
+      if (lost !== null) {
+        const warnings = lost.map(lossOf)
+        const result = { directory, created: false, ...(lost.length > 0 && { lost, warnings }) }
+        output.result(result, () => [`The cluster in ${directory} already exists.`])
+        for (const warning of warnings) output.warn(warning)
+        return
+      }
+      // Before anybody has answered a question.
+      await refuseExisting([directory, ...elsewhere.values()])
+      const begun = await foundingOf(session, options, given)
+      if (begun === null) return
+      const { founding, peopleKeys, places } = begun
+      if (options.listen !== undefined && places.every(({ request }) => request !== undefined)) {
+        throw usage(
+          '--listen does not apply to a request.',
+          'Give it to `countersign key new --node`.',
+        )
+      }
+      const { featureLevel } = options
+      const stop = new AbortController()
+      const done = environment.onInterrupt(() => {
+        stop.abort()
+      })
+      let founded: Founded
+      try {
+        founded = await foundCluster({
+          directory,
+          places,
+          ...definedFields({ listen: options.listen }),
+          alsoNames: options.alsoName ?? [],
+          elsewhere,
+          founding: { ...founding, ...(featureLevel !== undefined && { featureLevel }) },
+          peopleKeys,
+          wallMs: environment.wallMs(),
+          progress(what) {
+            if (stop.signal.aborted) throw cancelled('Interrupted. Nothing was created.')
+            output.progress(what)
+          },
+        })
+      } finally {
+        done()
+      }
+      const warnings = warningsOf(founded.genesis, options.example === true)
+      output.result(
+        {
+          directory,
+          created: true,
+          clusterId: founded.clusterId,
+          shortCode: shortCode(founded.clusterId),
+          name: founded.genesis.name,
+          nodes: founded.nodes.map(({ id, folder, enrolment }) => {
+            const place = places.find((each) => each.id === id)
+            return {
+              id,
+              folder,
+              configuration: enrolment === undefined ? path.join(folder, 'node.json') : '',
+              ...(place?.request && { enrolment, shortCode: requestCode(place.request) }),
+              peer: place === undefined ? '' : hostPort(place.host, place.peerPort),
+              client: place === undefined ? '' : hostPort(place.host, place.clientPort),
+              status: place === undefined ? '' : hostPort(place.host, place.statusPort),
+            }
+          }),
+          people: founded.genesis.people.map(({ id }) => id),
+          warnings,
+        },
+        () => [
+          `Created cluster "${founded.genesis.name}" in ${directory}`,
+          `  short code  ${shortCode(founded.clusterId)}`,
+          `  cluster id  ${founded.clusterId}`,
+          `  nodes       ${places.map(({ id }) => id).join(', ')}`,
+          ...places.flatMap(({ request }) => (request ? [`    ${requestLine(request)}`] : [])),
+          `  people      ${founded.genesis.people
+            .filter(({ kind }) => kind !== 'service')
+            .map(({ id }) => id)
+            .join(', ')}`,
+        ],
+      )
+      for (const warning of warnings) output.warn(warning)
+      output.note(...nextSteps(session, places, founded))
+    })
+}
+
+function levelOption(text: string): number {
+  const level = countOption(text)
+  if (level <= featureLevelMax) return level
+  throw usage(
+    `This version does not support feature level ${text}. Its highest level is ${featureLevelMax}.`,
+  )
+}
+
+/** Undefined when nobody has said anything about nodes. */
+async function placesOf(session: Session, options: Options): Promise<PlannedNode[] | undefined> {
+  if (options.node !== undefined && options.basePort !== undefined) {
+    throw usage('Use --base-port or --node, not both. --node sets its own ports.')
+  }
+  if (options.basePort !== undefined) return loopbackPlaces(parseBasePort(options.basePort))
+  if (options.node === undefined) return undefined
+  return planNodes(options.node, session.resolve)
+}
+
+function placementOf(
+  given: readonly string[],
+  places: readonly PlannedNode[],
+  resolve: (file: string) => string,
+): Map<string, string> {
+  const placement = new Map<string, string>()
+  for (const text of given) {
+    const split = text.indexOf('=')
+    const id = text.slice(0, split)
+    if (split < 1 || split === text.length - 1) throw usage(`--place ${text}: write ID=FOLDER.`)
+    if (!places.some((place) => place.id === id))
+      throw usage(`--place ${text}: there is no node ${id}.`)
+    if (places.some((place) => place.id === id && place.request !== undefined))
+      throw usage(`--place ${text}: ${id} made its own folder.`)
+    if (placement.has(id)) throw usage(`--place names ${id} twice.`)
+    placement.set(id, resolve(text.slice(split + 1)))
+  }
+  return placement
+}
+
+/**
+ * What is gone of a founded cluster: ids of nodes whose folder is, and `cluster.json`. Null when no node is left, or
+ * when it was never founded to the end: that puts the folders of nodes in place first, and `cluster.json` last.
+ */
+async function lostOf(
+  directory: string,
+  elsewhere: ReadonlyMap<string, string>,
+): Promise<readonly string[] | null> {
+  const nodes: string[] = []
+  for (const [id, folder] of elsewhere) {
+    if (!(await exists(path.join(folder, 'node.json')))) nodes.push(id)
+  }
+  if (elsewhere.size > 0 && nodes.length === elsewhere.size) return null
+  if (await exists(path.join(directory, clusterFile))) return nodes
+  return elsewhere.size === 0 || (await hasDraft(directory)) ? null : [...nodes, clusterFile]
+}
+
+const clusterFile = 'cluster.json'
+
+function lossOf(what: string): string {
+  if (what === clusterFile) {
+    return 'cluster.json and the keys in its folder are missing. The nodes can run without them. Restore the folder from a copy.'
+  }
+  return (
+    `the folder of ${what} is missing. The other nodes can run. Do not start ${what} again: it has lost its votes and could vote twice. ` +
+    `Replace it: \`countersign node replace ${what} --with NEW-ID --peer HOST:PORT\`.`
+  )
+}
+
+interface Begun {
+  readonly founding: Founding
+  readonly peopleKeys: ReadonlyMap<string, Signer>
+  readonly places: readonly PlannedNode[]
+}
+
+/** Null when only a draft was asked for. */
+async function foundingOf(
+  session: Session,
+  options: Options,
+  given: readonly PlannedNode[] | undefined,
+): Promise<Begun | null> {
+  const { example = false, genesisFile } = options
+  if (example && genesisFile !== undefined) {
+    throw usage('Use --example or --genesis-file, not both.')
+  }
+  if (!example && genesisFile === undefined) {
+    const chosen = await choose(session, options, given)
+    if (chosen === null) return null
+    const founding = await foundingIn(chosen.document, '')
+    return { founding, peopleKeys: new Map(), places: chosen.places }
+  }
+  const places = given ?? loopbackPlaces()
+  if (genesisFile !== undefined) {
+    const founding = await readFounding(session.resolve(genesisFile))
+    return { founding, peopleKeys: new Map(), places }
+  }
+  const peopleKeys = new Map<string, Signer>()
+  const keys = examplePeople.map(({ id, uses }) => {
+    const signer = generateSigner()
+    peopleKeys.set(id, signer)
+    return genesisKey(id, signer, uses)
+  })
+  const pipeline = generateSigner()
+  peopleKeys.set(pipelineId, pipeline)
+  const pipelineKey = genesisKey(pipelineId, pipeline, ['propose'])
+  const founding = withExampleAccounts(exampleFounding(keys), options.featureLevel)
+  return { founding: withDeployments(founding, pipelineKey), peopleKeys, places }
+}

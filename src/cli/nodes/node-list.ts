@@ -1,0 +1,74 @@
+import type { Command } from 'commander'
+import type { StatusView } from '../../client/index.js'
+import type { OpenSession } from '../command-module.js'
+import { table } from '../columns.js'
+import { escapeLine } from '../terminal-text.js'
+import { readNodes } from '../governed-documents.js'
+import { askEveryNode } from './ask-every-node.js'
+import { promotionText } from '../present/node-health.js'
+
+export function define(command: Command, open: OpenSession): void {
+  command.action(async () => {
+    const { output, client: connect, eachNodeMs } = open()
+    const client = await connect()
+    const nodes = await readNodes(client)
+    const statuses = await askEveryNode(client, eachNodeMs)
+    const heard = new Map(statuses.map((status) => [status.nodeId, status]))
+    const rows = nodes.map((node) => ({ node, status: heard.get(node.id) }))
+    const peers = [...heard.values()].find(({ role }) => role === 'leader')?.peers ?? []
+    const lacks = new Map(peers.map((peer) => [peer.nodeId, promotionText(peer)]))
+    const members = new Set(nodes.map(({ id }) => id))
+    // Its process still runs, though the cluster has let it go: somebody should stop it.
+    const left = [...heard.values()].filter(
+      ({ nodeId, removed }) => removed && !members.has(nodeId),
+    )
+    output.result(
+      {
+        nodes: rows.map(({ node, status }) => ({
+          id: node.id,
+          address: node.address,
+          role: node.role,
+          owner: node.owner,
+          incarnation: node.incarnation,
+          answers: status !== undefined,
+          notPromoted: lacks.get(node.id) ?? null,
+          ...(status !== undefined && { raftRole: nowOf(status), ready: status.ready }),
+        })),
+        removed: left.map(({ nodeId }) => nodeId),
+      },
+      () =>
+        table(
+          ['NODE', 'ADDRESS', 'MEMBER', 'OWNER', 'ROLE', 'READY', ''],
+          [
+            ...rows.map(({ node, status }) => [
+              node.id,
+              escapeLine(node.address),
+              node.role,
+              escapeLine(node.owner),
+              status === undefined ? 'no answer' : escapeLine(nowOf(status)),
+              status === undefined ? '?' : status.ready ? 'yes' : 'no',
+              notPromotedText(lacks.get(node.id)),
+            ]),
+            ...left.map(({ nodeId }) => [
+              escapeLine(nodeId),
+              '-',
+              'none',
+              '-',
+              'removed',
+              'no',
+              '',
+            ]),
+          ],
+        ),
+    )
+  })
+}
+
+function notPromotedText(lacks: string | null | undefined): string {
+  return typeof lacks === 'string' ? `not a voter yet: ${lacks}` : ''
+}
+
+/** A node that knows it is removed says so, whatever role its Raft stopped in. */
+function nowOf(status: StatusView): string {
+  return status.removed ? 'removed' : status.role
+}

@@ -1,0 +1,147 @@
+import type { Command } from 'commander'
+import type { Person } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
+import { shortId } from '../../base/short-id.js'
+import type { ProposedOp } from '../../client/index.js'
+import type { CountersignError } from '../../base/errors.js'
+import type { OpenSession } from '../command-module.js'
+import { composeChange } from '../changes/compose-change.js'
+import { badInput, usage } from '../../base/failures.js'
+import { readGovernance } from '../governed-documents.js'
+import { accountOption, withAccounts } from './accounts.js'
+import { keyDocument, type KeyRequest } from './key-request-file.js'
+import { countOption, gather, addTextOptions, type TextOptions } from '../shared-options.js'
+import { groupNamed, putKey, putPerson, withMember } from './propose-identity.js'
+import { nameOf, refuseKnownKey } from './find-person.js'
+import { acknowledgeText, compareCodeText, readKeyRequest } from './new-key.js'
+import { proposeChange } from '../changes/propose-change.js'
+
+interface Options extends TextOptions {
+  readonly kind: string
+  readonly group?: readonly string[]
+  readonly displayName?: string
+  readonly account?: readonly string[]
+  readonly keyFile?: string
+  readonly sponsor?: string
+  readonly beside?: string
+  readonly scope?: readonly string[]
+  readonly quotaOpen?: number
+  readonly quotaPerDay?: number
+}
+
+export function define(command: Command, open: OpenSession): void {
+  const described = command
+    .argument('<person>', 'id: a-z, 0-9 and "-"')
+    .option('--kind <kind>', 'human, agent or service', 'human')
+    .option('--group <name>', 'a group to join; repeatable', gather)
+    .option('--display-name <text>', 'name shown to people (default: the id)')
+    .option(...accountOption)
+    .option('--key-file <file>', 'key request from `key new` (or the private key itself)')
+    .option('--sponsor <person>', 'for an agent: the human who is responsible for it')
+    .option(
+      '--scope <glob>',
+      'for an agent: paths that it may propose changes to; repeatable',
+      gather,
+    )
+    .option('--beside <node>', 'for a detector: the node whose samples it checks')
+    .option('--quota-open <count>', 'for an agent: maximum number of open changes', countOption)
+    .option(
+      '--quota-per-day <count>',
+      'for an agent: maximum number of changes per day',
+      countOption,
+    )
+  addTextOptions(described).action(async (id: string, options: Options) => {
+    const session = open()
+    const author = await session.author()
+    const { genesis } = await session.cluster()
+    const person = personOf(id, options)
+    const request = await readKeyRequest(session, id, person.kind, options.keyFile)
+    const document = withAccounts(person, [...(options.account ?? []), ...(request.accounts ?? [])])
+    const client = await session.client()
+    if (document.kind === 'human' && options.group === undefined) {
+      session.output.warn(
+        `${id} will not be in any group, and so cannot propose or approve. Add --group <name>. \`countersign people\` lists the groups.`,
+      )
+    }
+    if (!isOfNode(request, options)) session.output.note(compareCodeText(request), '')
+    const joined = options.group === undefined ? '' : ` to ${options.group.join(', ')}`
+    await proposeChange(session, async () => {
+      const found = await readGovernance(client, genesis)
+      const known = found.governed.person(id)
+      if (known !== undefined) throw alreadyExists(known, request)
+      refuseKnownKey(found, request)
+      const ops: ProposedOp[] = [
+        putPerson(document),
+        putKey(keyDocument(request)),
+        ...(options.group ?? []).map((name) => withMember(groupNamed(found, name), id)),
+      ]
+      return composeChange(
+        client,
+        {
+          ops,
+          title: options.title ?? `Add ${id} (${document.kind})${joined}`,
+          ...definedFields({ reason: options.reason }),
+          asserts: [],
+          dependsOn: [],
+        },
+        author,
+      )
+    })
+    session.output.note(
+      isOfNode(request, options)
+        ? 'When the change is active, the node starts to use the key automatically.'
+        : request.authenticator?.origins === undefined
+          ? `When the change is active, ${id} runs: countersign key ack --as ${id}`
+          : acknowledgeText(request),
+    )
+  })
+}
+
+function personOf(id: string, options: Options): Person {
+  const kind = (['human', 'agent', 'service'] as const).find((each) => each === options.kind)
+  if (kind === undefined)
+    throw usage(`"${options.kind}" is not a valid kind. Use human, agent or service.`)
+  if (kind === 'agent' && options.sponsor === undefined) {
+    throw usage(
+      'An agent needs a sponsor: a human who is responsible for it.',
+      'Add --sponsor <person>.',
+    )
+  }
+  if (kind !== 'service' && options.beside !== undefined) {
+    throw usage('--beside is only for services.', 'Add --kind service.')
+  }
+  const { quotaOpen, quotaPerDay } = options
+  if ((quotaOpen === undefined) !== (quotaPerDay === undefined)) {
+    throw usage('Use --quota-open and --quota-per-day together.')
+  }
+  return {
+    id,
+    kind,
+    displayName: options.displayName ?? id,
+    status: 'active',
+    ...definedFields({ sponsor: options.sponsor, node: options.beside }),
+    ...(options.scope !== undefined && { scope: [...new Set(options.scope)].sort() }),
+    ...(quotaOpen === undefined || quotaPerDay === undefined
+      ? {}
+      : { quota: { open: quotaOpen, perDay: quotaPerDay } }),
+  }
+}
+
+function alreadyExists(person: Person, { keyId }: KeyRequest): CountersignError {
+  const { id, status } = person
+  if (status === 'removed') {
+    return badInput(
+      `${nameOf(person)} was removed, and an id cannot be used again.`,
+      'Choose another id.',
+    )
+  }
+  return badInput(
+    `The person ${nameOf(person)} already exists.`,
+    `To give ${id} the key ${shortId(keyId)}: countersign key add ${id} --key-file <file>. For a different person, choose another id.`,
+  )
+}
+
+/** A key for risk reports and nothing else, or that of a node's detector. */
+function isOfNode({ uses }: KeyRequest, { beside }: Options): boolean {
+  return uses.join() === 'analyse' || (beside !== undefined && uses.join() === 'detect')
+}

@@ -1,0 +1,95 @@
+import type { Command } from 'commander'
+import type { Genesis, Person } from '../../approval/index.js'
+import type { OpenSession } from '../command-module.js'
+import { badInput } from '../../base/failures.js'
+import type { Governance } from '../governed-documents.js'
+import {
+  delayOf,
+  documentsOf,
+  proposeIdentity,
+  putPerson,
+  revokeKey,
+  withoutMember,
+  type IdentityPlan,
+} from './propose-identity.js'
+import { activeKeysOf, closedPathsFor, findPerson, nameOf } from './find-person.js'
+import { addTextOptions, type TextOptions } from '../shared-options.js'
+
+export function define(command: Command, open: OpenSession): void {
+  addTextOptions(command.argument('<person>', 'the person to remove: id or full name'))
+    .addHelpText('after', remarks)
+    .action(async (text: string, options: TextOptions) => {
+      const session = open()
+      const client = await session.client()
+      await proposeIdentity(
+        session,
+        async (found, genesis) => {
+          const person = findPerson(found, text)
+          if (person.status === 'removed') {
+            throw badInput(`${nameOf(person)} was already removed.`, 'There is nothing to do.')
+          }
+          const readers = await closedPathsFor(client, person.id)
+          return planOf(found, genesis, person, readers)
+        },
+        options,
+      )
+    })
+}
+
+const remarks = `
+Removes the person, revokes their keys and takes them out of their groups, in
+one change. The id cannot be used again. For a temporary absence use
+\`countersign person suspend\`.`
+
+function planOf(
+  found: Governance,
+  genesis: Genesis,
+  person: Person,
+  readers: readonly string[],
+): IdentityPlan {
+  const { id } = person
+  const keys = activeKeysOf(found, person)
+  const groups = found.groups.filter(({ members }) => members.includes(id))
+  const leaving = [putPerson({ ...person, status: 'removed' }), ...keys.map(revokeKey)]
+  const whole = [...leaving, ...groups.map((group) => withoutMember(group, id))]
+  // To take somebody out of a group with a veto counts as a weakening, which would delay all of it. Nobody who
+  // is removed can use the veto.
+  const isAtOnce = delayOf(found, documentsOf(whole), genesis) === undefined
+  const kept = isAtOnce
+    ? []
+    : groups.filter(
+        (group) => delayOf(found, documentsOf([withoutMember(group, id)]), genesis) !== undefined,
+      )
+  const ops = [
+    ...leaving,
+    ...groups.filter((group) => !kept.includes(group)).map((group) => withoutMember(group, id)),
+  ]
+  const agents = found.people.filter(
+    ({ kind, status, sponsor }) => kind === 'agent' && status === 'active' && sponsor === id,
+  )
+  return {
+    ops,
+    title: `Remove ${id}`,
+    remarks: [
+      ...agents.map(
+        (agent) =>
+          `${agent.id} will not be able to propose, because ${id} is its sponsor. Give it a new one: countersign person sponsor ${agent.id} <person>`,
+      ),
+      ...kept.map(
+        ({ name }) =>
+          `${id} stays listed in ${name}. That group has a veto, so leaving it would delay this change. A removed person cannot use the veto.`,
+      ),
+      ...readers.map(
+        (name) =>
+          `/sys/readers/${name} still lists ${id}. Remove the name there in a separate change.`,
+      ),
+    ],
+    json: {
+      person: id,
+      revokedKeys: keys.map(({ keyId }) => keyId),
+      leftGroups: groups.filter((group) => !kept.includes(group)).map(({ name }) => name),
+      agents: agents.map((agent) => agent.id),
+      readers,
+    },
+  }
+}

@@ -1,0 +1,40 @@
+import type { Command } from 'commander'
+import { definedFields } from '../../base/defined-fields.js'
+import type { OpenSession } from '../command-module.js'
+import { composeChange } from '../changes/compose-change.js'
+import { badInput } from '../../base/failures.js'
+import { proposeChange } from '../changes/propose-change.js'
+import { freezePrefix, readFreezes } from '../governed-documents.js'
+import { addTextOptions, type TextOptions } from '../shared-options.js'
+
+export function define(command: Command, open: OpenSession): void {
+  addTextOptions(command.argument('<freeze>', 'its name, as shown by `freeze list`'))
+    .addHelpText(
+      'after',
+      '\nThis proposes a change. The freeze ends when that change is approved.\nYou do not need to lift a freeze that is over.',
+    )
+    .action(async (typed: string, { title, reason }: TextOptions) => {
+      // `show` names a freeze by its path.
+      const name = typed.startsWith(freezePrefix) ? typed.slice(freezePrefix.length) : typed
+      const session = open()
+      const author = await session.author()
+      const client = await session.client()
+      const known = (await readFreezes(client)).map(({ id }) => id)
+      if (!known.includes(name)) {
+        throw badInput(
+          `There is no freeze ${name}.`,
+          known.length === 0 ? 'Nothing is frozen.' : `Freezes: ${known.join(', ')}.`,
+        )
+      }
+      const request = {
+        ops: [{ action: 'delete', path: `${freezePrefix}${name}` } as const],
+        title: title ?? `Lift the freeze ${name}`,
+        ...definedFields({ reason }),
+        asserts: [],
+        dependsOn: [],
+      }
+      await proposeChange(session, () => composeChange(client, request, author), {
+        json: { freeze: name },
+      })
+    })
+}

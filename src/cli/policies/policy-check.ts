@@ -1,0 +1,161 @@
+import type { Command } from 'commander'
+import {
+  decodeGenesis,
+  featureLevelMax,
+  governedBy,
+  checkAfterState,
+  overlay,
+  type Genesis,
+  type Governed,
+  type PolicyDocument,
+  type Rule,
+  type Signal,
+} from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
+import type { CountersignClient } from '../../client/index.js'
+import { encodeCanonical, sha256Hex } from '../../signing/index.js'
+import type { OpenSession } from '../command-module.js'
+import { readGovernance } from '../governed-documents.js'
+import { readDocument } from '../../formats/documents/read-document.js'
+import { policyName, policyNameOf, readPolicy } from '../../formats/documents/read-policy.js'
+import { usage } from '../../base/failures.js'
+import type { Session } from '../session.js'
+import { escapeLine } from '../terminal-text.js'
+
+interface Options {
+  readonly name?: string
+  readonly genesis?: string
+  readonly offline?: true
+}
+
+export function define(command: Command, open: OpenSession): void {
+  command
+    .argument('<file>', 'a policy in YAML')
+    .option('--name <name>', 'name of the policy (default: the file name)')
+    .option('--genesis <genesis.json>', 'check against the people in this genesis file')
+    .option('--offline', 'check only the format, without a cluster')
+    .action(async (file: string, options: Options) => {
+      const session = open()
+      if (options.offline === true && options.genesis !== undefined) {
+        throw usage('Use either --offline or --genesis, not both.')
+      }
+      const name = nameOf(file, options.name)
+      const { document, policy } = await readPolicy(session.resolve(file), file)
+      const against = await checkPolicy(session, options, name, policy)
+      const remarks = [
+        ...idleFields(policy),
+        ...(against === 'cluster' ? await watchRemarks(await session.client(), policy) : []),
+      ]
+      const canonical = encodeCanonical(document)
+      session.output.result(
+        {
+          name,
+          judgedAgainst: against,
+          rules: policy.rules.map(({ id }) => id),
+          bytes: canonical.length,
+          sha256: sha256Hex(canonical),
+          remarks,
+        },
+        () => [
+          `policy ${escapeLine(name)}: ${policy.rules.length} ${
+            policy.rules.length === 1 ? 'rule' : 'rules'
+          }, ${against === 'form' ? 'valid format (people and groups not checked)' : `valid for this ${against}`}`,
+        ],
+      )
+      for (const { rule, field, message } of remarks) {
+        session.output.warn(`rule ${escapeLine(rule)}, ${field}: ${message}`)
+      }
+    })
+}
+
+function nameOf(file: string, given: string | undefined): string {
+  const instead = 'Say which policy it is: --name prod.'
+  return given === undefined ? policyNameOf(file, instead) : policyName(given, instead)
+}
+
+/** Could people satisfy it, beside everything else that is in force? */
+async function checkPolicy(
+  session: Session,
+  options: Options,
+  name: string,
+  policy: PolicyDocument,
+): Promise<'cluster' | 'genesis' | 'form'> {
+  if (options.offline === true) return 'form'
+  const { genesis, governed } =
+    options.genesis === undefined
+      ? await fromCluster(session)
+      : await fromGenesis(session.resolve(options.genesis))
+  const after = overlay(governed, [{ kind: 'policy', name, value: policy }])
+  const fault = checkAfterState(after, genesis.floor, 'policy', featureLevelMax)
+  if (fault !== null) throw CountersignError.fromRefusal(fault)
+  return options.genesis === undefined ? 'cluster' : 'genesis'
+}
+
+async function fromCluster(
+  session: Session,
+): Promise<{ readonly genesis: Genesis; readonly governed: Governed }> {
+  const { genesis } = await session.cluster()
+  const { governed } = await readGovernance(await session.client(), genesis)
+  return { genesis, governed }
+}
+
+async function fromGenesis(
+  file: string,
+): Promise<{ readonly genesis: Genesis; readonly governed: Governed }> {
+  const decoded = decodeGenesis(encodeCanonical(await readDocument(file)))
+  if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
+  return { genesis: decoded.genesis, governed: governedBy(decoded.genesis) }
+}
+
+/** Fields of a policy that are decoded and kept, but have no effect. */
+export interface PolicyRemark {
+  readonly rule: string
+  readonly field: string
+  readonly message: string
+}
+
+export function idleFields(policy: PolicyDocument): PolicyRemark[] {
+  const bakes = policy.rules.some(({ bake }) => bake !== undefined)
+  return policy.rules.flatMap((rule) =>
+    remarksOn(rule, bakes).map(([field, message]) => ({ rule: rule.id, field, message })),
+  )
+}
+
+function remarksOn(rule: Rule, bakes: boolean): [string, string][] {
+  const found: [string, string][] = []
+  if (rule.rollback?.plan === 'inverse' && !bakes) {
+    found.push([
+      'rollback',
+      'a rollback is only possible during the bake time, and no rule of this policy has `bake`',
+    ])
+  }
+  return found
+}
+
+/** The signals that a policy watches, checked against the documents of the cluster. */
+export async function watchRemarks(
+  client: CountersignClient,
+  policy: PolicyDocument,
+): Promise<readonly PolicyRemark[]> {
+  if (policy.rules.every(({ bake }) => bake?.watch === undefined)) return []
+  const { value: entries } = await client.list('/sys/signals/')
+  const signals = new Map(
+    entries.flatMap(({ content }) => {
+      if (content.kind !== 'value') return []
+      const signal = content.value as unknown as Signal
+      return [[signal.name, signal]]
+    }),
+  )
+  return policy.rules.flatMap(({ id, bake }) =>
+    (bake?.watch ?? []).flatMap((name) => {
+      const message = doubtAbout(name, signals.get(name))
+      return message === null ? [] : [{ rule: id, field: 'bake.watch', message }]
+    }),
+  )
+}
+
+function doubtAbout(name: string, signal: Signal | undefined): string | null {
+  if (signal === undefined) return `there is no signal ${name}: define it at /sys/signals/${name}`
+  if (signal.sources.length > 1) return null
+  return `${name} has only one source: that source alone controls what the nodes see`
+}

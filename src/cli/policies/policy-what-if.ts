@@ -1,0 +1,139 @@
+import type { Command } from 'commander'
+import {
+  featureLevelMax,
+  checkAfterState,
+  overlay,
+  type Governed,
+  type GovernedDocument,
+} from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { plainWords } from '../../client/review/index.js'
+import type { OpenSession } from '../command-module.js'
+import { escapeLine, shellWord } from '../terminal-text.js'
+import { usage } from '../../base/failures.js'
+import { readGovernance } from '../governed-documents.js'
+import { countOption, gather } from '../shared-options.js'
+import { policyName, policyNameOf, readPolicy } from '../../formats/documents/read-policy.js'
+import type { Session } from '../session.js'
+import {
+  affectedJson,
+  affectedRows,
+  evaluateOpenChange,
+  readChanges,
+  whyNotPassed,
+  type AffectedChange,
+  type Circumstances,
+} from '../../client/review/what-if.js'
+
+interface Options {
+  readonly delete?: readonly string[]
+  readonly without?: readonly string[]
+  readonly past: number
+}
+
+export function define(command: Command, open: OpenSession): void {
+  command
+    .argument('[file...]', 'policies in YAML; the file name is the policy name, or write NAME=FILE')
+    .option('--delete <policy>', 'assume that this policy is deleted; repeatable', gather)
+    .option('--without <person>', 'assume that this person has left; repeatable', gather)
+    .option('--past <count>', 'how many past changes to check again', countOption, 100)
+    .addHelpText('after', '\nNothing is written.')
+    .action(async (files: readonly string[], options: Options) => {
+      const session = open()
+      const { output } = session
+      const { genesis } = await session.cluster()
+      const client = await session.client()
+      const { governed, standings, revision } = await readGovernance(client, genesis)
+      const documents = [
+        ...(await Promise.all(files.map((file) => policyFrom(session, file)))),
+        ...(options.delete ?? []).map((name) => withoutPolicy(governed, name)),
+        ...(options.without ?? []).map((person) => withoutPerson(governed, person)),
+      ]
+      if (documents.length === 0) throw usage('Give a policy file, --delete or --without.')
+      const now: Circumstances = { genesis, governed, standings }
+      const then: Circumstances = { ...now, governed: overlay(governed, documents) }
+      const refused = checkAfterState(
+        then.governed,
+        genesis.floor,
+        files.length + (options.delete ?? []).length > 0 ? 'policy' : 'identity',
+        featureLevelMax,
+      )
+
+      const waiting = await readChanges(session, client, { states: ['OPEN', 'APPROVED'] })
+      const passed = await readChanges(session, client, { states: ['ACTIVE'], limit: options.past })
+      const openChanges = waiting
+        .map((change): AffectedChange => ({ change, ...evaluateOpenChange(change, then) }))
+        .filter(({ effect }) => effect !== 'none')
+      const pastChanges = passed.flatMap((change): AffectedChange[] => {
+        const why = whyNotPassed(change, then)
+        // What people and policies of today would not let through either is not the edit's doing.
+        if (why === null || whyNotPassed(change, now) !== null) return []
+        return [{ change, effect: 'not-passed', why, lost: [] }]
+      })
+      if (refused !== null) {
+        output.warn(
+          `The cluster would refuse this edit: ${escapeLine(plainWords(refused.message))} (${refused.code})`,
+        )
+      }
+      output.result(
+        {
+          refused,
+          open: { judged: waiting.length, affected: openChanges.map(affectedJson) },
+          past: { judged: passed.length, affected: pastChanges.map(affectedJson) },
+          revision,
+        },
+        () => [
+          openSummary(openChanges.length, waiting.length),
+          ...affectedRows(openChanges, output.columns),
+          pastSummary(pastChanges.length, passed.length),
+          ...affectedRows(pastChanges, output.columns),
+        ],
+      )
+    })
+}
+
+async function policyFrom(session: Session, argument: string): Promise<GovernedDocument> {
+  const at = argument.indexOf('=')
+  const file = argument.slice(at + 1)
+  const instead = `Say which policy it is: ${shellWord(`prod=${file}`)}.`
+  const name = at < 0 ? policyNameOf(file, instead) : policyName(argument.slice(0, at), instead)
+  const { policy } = await readPolicy(session.resolve(file), file)
+  return { kind: 'policy', name, value: policy }
+}
+
+function withoutPolicy(governed: Governed, name: string): GovernedDocument {
+  if (governed.policy(name) === undefined) {
+    throw new CountersignError('UNKNOWN_PATH', `There is no policy ${name}.`, {
+      details: { next: 'See `countersign policy show`.' },
+    })
+  }
+  return { kind: 'policy', name, value: 'deleted' }
+}
+
+function withoutPerson(governed: Governed, id: string): GovernedDocument {
+  const person = governed.person(id)
+  if (person === undefined) {
+    throw new CountersignError('UNKNOWN_PATH', `There is no person ${id}.`, {
+      details: { next: 'See `countersign people`.' },
+    })
+  }
+  return { kind: 'person', name: id, value: { ...person, status: 'removed' } }
+}
+
+function openSummary(affected: number, all: number): string {
+  if (all === 0) return 'There are no open changes.'
+  if (affected === 0) return 'No open change would be affected.'
+  return `${affected} of ${countOf(all, 'open')} would be affected:`
+}
+
+function pastSummary(affected: number, all: number): string {
+  if (all === 0) return 'There are no past changes to check.'
+  if (affected > 0)
+    return `${affected} of ${countOf(all, 'past')} would not pass with the same approvals:`
+  if (all === 1) return 'The one past change would still pass.'
+  return `${all === 2 ? 'Both' : `All ${all}`} past changes would still pass.`
+}
+
+function countOf(count: number, which: 'open' | 'past'): string {
+  return `${count} ${which} ${count === 1 ? 'change' : 'changes'}`
+}

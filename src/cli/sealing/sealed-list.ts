@@ -1,0 +1,70 @@
+import type { Command } from 'commander'
+import type { Service } from '../../approval/index.js'
+import type { OpenSession } from '../command-module.js'
+import { table } from '../columns.js'
+import { escapeLine } from '../terminal-text.js'
+import { sealStatusOf, type SealStatus } from './seal-status.js'
+
+interface Options {
+  readonly for?: string
+}
+
+export function define(command: Command, open: OpenSession): void {
+  command
+    .argument('[prefix]', 'a path, or a prefix ending in "/"', '/')
+    .option('--for <service>', 'only values sealed for this service')
+    .action(async (prefix: string, { for: wanted }: Options) => {
+      const { output, client: connect } = open()
+      const client = await connect()
+      const [{ value: entries, revision }, services] = await Promise.all([
+        client.list(prefix),
+        client.list('/sys/services/'),
+      ])
+      const recipients = new Map(
+        services.value.flatMap(({ content }) => {
+          if (content.kind !== 'value') return []
+          const { name, recipient } = content.value as unknown as Service
+          return recipient === undefined ? [] : [[name, recipient] as const]
+        }),
+      )
+      const values = entries.flatMap(({ path, modRevision, content }) => {
+        if (content.kind !== 'sealed') return []
+        const status = sealStatusOf(content.keyReference, recipients)
+        const isWanted = wanted === undefined || status.services.includes(wanted)
+        return isWanted
+          ? [{ path, modRevision, keyReference: content.keyReference, ...status }]
+          : []
+      })
+      output.result({ prefix, values, revision }, () =>
+        table(
+          ['PATH', 'REVISION', 'SEALED FOR', 'STATE'],
+          values.map((value) => [
+            escapeLine(value.path),
+            String(value.modRevision),
+            escapeLine(value.services.join(', ') || value.keyReference),
+            stateText(value),
+          ]),
+        ),
+      )
+      if (values.length === 0) output.note('No sealed values found.')
+      const old = values.find(({ state }) => state === 'seal-again')
+      if (old !== undefined) {
+        const readers = old.services.map((name) => `--for ${name}`).join(' ')
+        output.note(
+          'Seal these values again for the current recipients, for example:',
+          `  countersign propose --as <person> --seal ${old.path} ${readers} --title "..."`,
+        )
+      }
+    })
+}
+
+function stateText({ state, changed }: SealStatus): string {
+  switch (state) {
+    case 'current':
+      return 'current'
+    case 'seal-again':
+      return `seal again: ${changed.join(', ')} changed`
+    case 'unknown':
+      return 'external key'
+  }
+}

@@ -1,0 +1,161 @@
+import type { Command } from 'commander'
+import { CountersignError } from '../../base/errors.js'
+import { checkSettings, type Finding, type Severity } from '../../risk/index.js'
+import {
+  readConfiguration,
+  readKnownGood,
+  type ConfigurationFile,
+  type KnownGood,
+} from '../../formats/settings/configuration-file.js'
+import type { OpenSession } from '../command-module.js'
+import { escapeLine, type Style } from '../terminal-text.js'
+import { badInput } from '../../base/failures.js'
+import { readTextFile } from '../../formats/documents/read-text.js'
+
+interface Options {
+  readonly valid?: string
+  readonly system?: string
+}
+
+/** A finding and its place in the file; a key that is set twice has two lines. */
+interface Place extends Finding {
+  readonly lines: readonly number[]
+}
+
+export function define(command: Command, open: OpenSession): void {
+  command
+    .argument(
+      '<file>',
+      'a configuration file: properties, INI, TOML, YAML, JSON, Hadoop XML, "name value"',
+    )
+    .option('--valid <dir>', 'a folder with known-good files of the same system')
+    .option('--system <name>', 'the name of the system; only a label in the output')
+    .addHelpText('after', remarks)
+    .action(async (name: string, options: Options) => {
+      const { output, resolve } = open()
+      const checkedFile = resolve(name)
+      const file = readConfiguration(checkedFile, await readTextFile(checkedFile))
+      if (file.settings.length === 0) {
+        throw badInput(
+          `${name} contains no settings.`,
+          'See docs/risk.md for the supported formats.',
+        )
+      }
+      const known =
+        options.valid === undefined
+          ? { files: [], odd: [] }
+          : await readKnownGood(resolve(options.valid), checkedFile)
+      if (known.odd.length > 0) {
+        const some = known.odd.slice(0, 3).map(escapeLine).join(', ')
+        const more = known.odd.length > 3 ? ` and ${known.odd.length - 3} more` : ''
+        output.warn(`skipped lines that are not settings in ${some}${more}`)
+      }
+      const found = checkSettings(file.settings, known.files)
+      const findings = placesOf(file, [...found, ...excusedFindings(file, known, found)])
+      const doubtful = findings.filter(({ severity }) => severity !== 'low')
+      const result = {
+        file: name,
+        system: options.system ?? null,
+        settings: file.settings.length,
+        knownGood: known.files.length,
+        compared: comparedCount(file, known),
+        findings,
+      }
+      const title = `${escapeLine(name)}${options.system === undefined ? '' : ` (${escapeLine(options.system)})`}`
+      if (doubtful.length === 0) {
+        output.result(result, () => [
+          `${result.compared === 0 ? 'nothing found' : output.style.green('sound')}  ${title}: ${basisText(result)}`,
+          ...findings.flatMap((finding) => linesOf(finding, output.style)),
+        ])
+        return
+      }
+      output.note(...findings.flatMap((finding) => linesOf(finding, output.remarkStyle)))
+      throw new CountersignError(
+        'VALUES_DOUBTFUL',
+        `${title}: ${new Set(doubtful.map(({ path: key }) => key)).size} of ${file.settings.length} settings look wrong.`,
+        { details: result },
+      )
+    })
+}
+
+const remarks = `
+Learns the usual values of each key from the files in --valid. Also applies general rules for ports, addresses,
+units and file modes. Works offline.
+
+Exit codes: 0 no problems, 1 some values look wrong, 2 invalid command line or file.`
+
+/** Findings of the general rules that a known-good file overrules. They are shown, because that file may be wrong. */
+function excusedFindings(
+  file: ConfigurationFile,
+  known: KnownGood,
+  findings: readonly Finding[],
+): readonly Finding[] {
+  const good = known.files.flat()
+  const found = new Set(findings.map(({ path: key }) => key))
+  const wasAccepted = (key: string) =>
+    file.settings
+      .filter(({ name }) => name === key)
+      .every(({ text }) => good.some((other) => other.name === key && other.text === text))
+  return checkSettings(file.settings, []).flatMap((finding) => {
+    const { path: key, severity } = finding
+    if (key === undefined || severity === 'low' || found.has(key) || wasAccepted(key)) return []
+    const advice =
+      'Accepted, because a known-good file has a similar value for this key. Check that file too.'
+    return [{ ...finding, severity: 'low', advice }]
+  })
+}
+
+/** How many settings a known-good file has too: of the others nothing is known but what holds anywhere. */
+function comparedCount(file: ConfigurationFile, known: KnownGood): number {
+  const names = new Set(known.files.flat().map(({ name }) => name))
+  return file.settings.filter(({ name }) => names.has(name)).length
+}
+
+function basisText(result: {
+  readonly settings: number
+  readonly knownGood: number
+  readonly compared: number
+}): string {
+  const { settings, knownGood, compared } = result
+  const all = `${settings} settings`
+  if (knownGood === 0) {
+    return `${all}, checked with general rules only; add --valid <dir> to compare with known-good files`
+  }
+  const files = knownGood === 1 ? 'one known-good file' : `${knownGood} known-good files`
+  if (compared === 0) return `${all}, none found in ${files}; checked with general rules only`
+  return compared === settings
+    ? `${all}, all compared with ${files}`
+    : `${all}, ${compared} compared with ${files}; the rest checked with general rules only`
+}
+
+function placesOf(file: ConfigurationFile, findings: readonly Finding[]): readonly Place[] {
+  const odd = file.odd.map(({ line, why }): Place => ({
+    ruleId: 'values.syntax',
+    severity: 'medium',
+    message: why,
+    advice: 'Correct the line, or make it a comment.',
+    lines: [line],
+  }))
+  const places = findings.map((finding) => {
+    const named = file.settings.filter(({ name }) => name === finding.path)
+    // Several documents have the same names, and mostly one of them is meant.
+    const meant = named.filter(({ text }) => text !== '' && finding.message.startsWith(`${text} `))
+    return { ...finding, lines: (meant.length > 0 ? meant : named).map(({ line }) => line) }
+  })
+  return [...odd, ...places].sort((a, b) => (a.lines[0] ?? 0) - (b.lines[0] ?? 0))
+}
+
+function linesOf({ lines, path: key, severity, message, advice }: Place, style: Style): string[] {
+  const at = `line ${lines.join(', ')}`
+  const colour = colours[severity]
+  return [
+    `${style.dim(at)}  ${key === undefined ? '' : `${style.bold(escapeLine(key))}: `}${style[colour](escapeLine(message))}`,
+    `    ${escapeLine(advice)}`,
+  ]
+}
+
+const colours: Readonly<Record<Severity, 'red' | 'yellow' | 'dim'>> = {
+  high: 'red',
+  medium: 'yellow',
+  low: 'dim',
+}

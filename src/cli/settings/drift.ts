@@ -1,0 +1,57 @@
+import type { Command } from 'commander'
+import { CountersignError } from '../../base/errors.js'
+import type { OpenSession } from '../command-module.js'
+import { escapeLine } from '../terminal-text.js'
+import { diffLines, namesOf } from '../present/diff.js'
+import { plainJson } from '../present/plain-json.js'
+import { provenOption } from '../receipt/options.js'
+import { leftOutLines, type LeftOut } from '../../client/import/read-folder.js'
+import {
+  addPlacingOptions,
+  compareSettings,
+  placingOf,
+  readSettings,
+  type PlacingOptions,
+} from '../../client/import/read-settings.js'
+import { maskSecrets } from '../../client/import/secrets.js'
+
+export function define(command: Command, open: OpenSession): void {
+  addPlacingOptions(command)
+    .addOption(provenOption())
+    .addHelpText('after', remarks)
+    .action(async (place: string, options: PlacingOptions & { readonly proven?: true }) => {
+      const { output, client, resolve } = open()
+      const placing = placingOf(options)
+      output.progress('reading the files and the active values ...')
+      const leftOut: LeftOut[] = []
+      const settings = await readSettings(resolve(place), placing, leftOut)
+      output.note(...leftOutLines(leftOut))
+      const { value, revision } = await (
+        await client({ proven: options.proven === true })
+      ).list(placing.below, { reader: 'tree' })
+      const { differences, same, sealed } = compareSettings(settings, value)
+      const shown = maskSecrets(differences)
+      const result = {
+        below: placing.below,
+        revision,
+        same,
+        differences: plainJson(shown),
+        sealed: sealed.map(({ path }) => path),
+        leftOut: leftOut.map(({ file, why }) => ({ file, why })),
+      }
+      if (sealed.length > 0) output.note(`sealed, so not compared: ${namesOf(result.sealed)}`)
+      const where = `${escapeLine(place)} and ${escapeLine(placing.below)}`
+      if (differences.length === 0) {
+        output.result(result, () => [`no drift: ${where} agree on ${same} paths`])
+        return
+      }
+      output.note(...diffLines(shown, output.remarkStyle))
+      const count = `${differences.length} of ${differences.length + same} paths`
+      throw new CountersignError('DRIFTED', `${where} differ in ${count}.`, { details: result })
+    })
+}
+
+const remarks = `
+In the diff, "-" is the active value and "+" is the value in the file. A path on only one side is a difference too.
+Sealed values are not compared, and secrets are not shown.
+Exit codes: 0 no drift, 1 drift. Any other code means that the comparison failed.`

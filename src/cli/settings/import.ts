@@ -1,0 +1,335 @@
+import type { Command } from 'commander'
+import { limits } from '../../approval/index.js'
+import { recipientsOf, signAsync, type CountersignClient } from '../../client/index.js'
+import { isOfDrill } from '../../approval/index.js'
+import { CountersignError, type ErrorCode } from '../../base/errors.js'
+import { shortCode } from '../../signing/index.js'
+import type { DiffView } from '../../state-machine/index.js'
+import {
+  explainUnsatisfiable,
+  lookUpRequesters,
+  requestedByOption,
+  requestersOf,
+} from '../changes/requesters.js'
+import type { OpenSession } from '../command-module.js'
+import { usage } from '../../base/failures.js'
+import { explain } from '../failure-text.js'
+import { countOption, gather } from '../shared-options.js'
+import { verifiedDiff } from '../changes/old-values.js'
+import { diffLines } from '../present/diff.js'
+import { plainJson } from '../present/plain-json.js'
+import { decisionQuestion, proposalQuestion, signatoryLines } from '../present/review.js'
+import { refuseProductionChange } from '../drill.js'
+import type { Session } from '../session.js'
+import { sourceOf, withdrawOvertaken, type EarlierChange } from '../../client/import/earlier-imports.js'
+import {
+  quotaLines,
+  quotaNext,
+  quotaUsedUp,
+  readQuota,
+  resumeNext,
+  type Quota,
+} from './import-quota.js'
+import { planImport, planLines, type ImportPlan, type Wish } from '../../client/import/plan-import.js'
+import { leftOutLines, type LeftOut } from '../../client/import/read-folder.js'
+import {
+  addPlacingOptions,
+  placingOf,
+  readSettings,
+  type PlacingOptions,
+} from '../../client/import/read-settings.js'
+import {
+  onBaseOf,
+  prepareChanges,
+  splitDifferences,
+  type Prepared,
+} from './prepare-changes.js'
+import { maskSecrets, pathsWithSecrets, secretLines } from '../../client/import/secrets.js'
+import { escapeLine } from '../terminal-text.js'
+
+interface Options extends PlacingOptions {
+  readonly prune?: true
+  readonly sealSecrets?: readonly string[]
+  readonly perChange: number
+  readonly title?: string
+  readonly reason?: string
+  readonly model?: string
+  readonly requestedBy?: readonly string[]
+  readonly dryRun?: true
+}
+
+export function define(command: Command, open: OpenSession): void {
+  addPlacingOptions(command)
+    .option('--prune', 'also delete paths under the prefix that are in no file')
+    .option(
+      '--seal-secrets <service>',
+      'seal the secrets in the files, so that only this service can read them; repeatable',
+      gather,
+    )
+    .option(
+      '--per-change <n>',
+      'maximum number of paths in one change, up to 256',
+      countOption,
+      100,
+    )
+    .option('--title <text>', 'title of the changes (default: "Import <place>")')
+    .option('--reason <text>', 'why the changes are needed; stored with each')
+    .option('--model <name>', 'for agents: what wrote the files, e.g. "terraform 1.9"')
+    .option(...requestedByOption)
+    .option('--dry-run', 'only show what would be proposed')
+    .addHelpText('after', remarks)
+    .action(async (place: string, options: Options) => {
+      const session = open()
+      const { output } = session
+      if (options.perChange > limits.opsMax) {
+        throw usage(`--per-change is at most ${limits.opsMax}.`)
+      }
+      const placing = placingOf(options)
+      const requesters = requestersOf(session, options.requestedBy)
+      output.progress('reading the files and the active values ...')
+      const resolved = session.resolve(place)
+      const leftOut: LeftOut[] = []
+      const settings = await readSettings(resolved, placing, leftOut)
+      output.note(...leftOutLines(leftOut))
+      const author = await session.author()
+      const client = await session.client()
+      const services = [...new Set(options.sealSecrets)]
+      const wish: Wish = {
+        settings,
+        leftOut,
+        author,
+        prune: options.prune === true,
+        origin: { below: placing.below, source: sourceOf(place, resolved) },
+        sealFor: services.length === 0 ? [] : await recipientsOf(client, services),
+      }
+      const done: Done = { changes: [], withdrawn: [] }
+      const asked = await lookUpRequesters(session, client, requesters)
+      output.note(...asked.caveats.map(escapeLine))
+      const reason = [options.reason ?? [], asked.caveats].flat().join('\n')
+      const named = {
+        ...options,
+        title: options.title ?? `Import ${place}`,
+        requestedBy: asked.requestedBy,
+        ...(reason !== '' && { reason }),
+      }
+      for (let round = 1; ; round += 1) {
+        try {
+          await importOnce(session, client, { wish, options: named, done })
+          return
+        } catch (thrown) {
+          const error = explainUnsatisfiable(thrown, asked)
+          if (!movedCodes.has(error.code) || round === roundsMax) throw error
+          const why = escapeLine(explain(error).message)
+          output.note('', `Something changed in the meantime: ${why}`, 'Comparing again.', '')
+        }
+      }
+    })
+}
+
+const remarks = `
+Only differences are proposed. Values that already wait for approval are skipped, so you can run an interrupted
+import again.
+If the files have changed since an earlier import, its outdated changes are withdrawn, unless they have approvals.
+Sealed values are never changed, not even with --prune.`
+
+/** Somebody else wrote, decided or proposed between the look and the signature. */
+const movedCodes: ReadonlySet<ErrorCode> = new Set([
+  'STALE_BASE',
+  'ASSERT_FAILED',
+  'WRONG_REVISION',
+  'CONTENT_MISMATCH',
+  'NOT_OPEN',
+])
+const roundsMax = 5
+
+/** It grows from round to round. */
+interface Done {
+  readonly changes: Proposed[]
+  readonly withdrawn: EarlierChange[]
+}
+
+interface Task {
+  readonly wish: Wish
+  readonly options: Options & { readonly title: string }
+  readonly done: Done
+}
+
+async function importOnce(session: Session, client: CountersignClient, task: Task): Promise<void> {
+  const { output } = session
+  const { wish, options, done } = task
+  const { plan, prepared, differences, secrets, quota, needed } = await prepare(
+    session,
+    client,
+    task,
+  )
+  const { overtaken } = plan
+  const writers = new Map(plan.entries.map(({ path, changeId }) => [path, changeId]))
+  const verified = await verifiedDiff(session, { diff: differences, base: differences, writers })
+  const shown = maskSecrets(verified, secrets)
+  const result = (): object => ({
+    below: wish.origin.below,
+    same: plan.same,
+    waiting: plan.waiting,
+    differences: plainJson(shown),
+    changes: done.changes,
+    leftOut: wish.leftOut.map(({ file, why }) => ({ file, why })),
+    kept: plan.kept,
+    sealed: plan.sealed,
+    sealedWaiting: plan.sealedWaiting,
+    secrets: [...secrets],
+    overtaken: [...new Set([...done.withdrawn, ...overtaken])].map(titled),
+    rivals: plan.rivals.map(titled),
+  })
+  const sheet = (style: typeof output.style): string[] => [
+    ...diffLines(shown, style),
+    '',
+    ...prepared.flatMap((each) => each.remarks),
+    ...secretLines(secrets),
+    ...quotaLines(quota, needed),
+  ]
+  const nothing =
+    plan.waiting === 0
+      ? `nothing to propose: ${plan.same} paths already match the files`
+      : `nothing to propose: ${plan.waiting} paths wait for approval already`
+
+  output.note(...planLines(plan))
+  const hasWork = prepared.length + overtaken.length > 0
+  if (options.dryRun === true || !hasWork) {
+    output.result(result(), () => [
+      ...(prepared.length > 0 ? sheet(output.style) : done.changes.length > 0 ? [] : [nothing]),
+      ...doneLines(done),
+    ])
+    return
+  }
+  const [first] = prepared
+  if (first !== undefined) {
+    const { name } = await session.cluster()
+    // One line speaks for all of them.
+    if (isOfDrill(first.message.body))
+      for (const { message } of prepared) refuseProductionChange(message.body)
+    output.note(...sheet(output.remarkStyle), '', ...signatoryLines(first.message.body, name), '')
+  }
+  const titles = overtaken.map(({ change: { title } }) => ({ title }))
+  await session.confirm(
+    prepared.length > 0 ? proposalQuestion(prepared) : decisionQuestion('withdraw', titles),
+  )
+  for (const each of overtaken) {
+    await withdrawOvertaken(session, client, each)
+    done.withdrawn.push(each)
+  }
+  await proposeAll(session, client, prepared, done.changes)
+  if (session.options.yes === true && prepared.length > 0) {
+    await withdrawOlderRuns(session, client, { wish, done })
+  }
+  if (prepared.length < needed) {
+    output.note(...doneLines(done))
+    throw quotaUsedUp(quota, needed)
+  }
+  output.result(result(), () => [...(done.changes.length > 0 ? [] : [nothing]), ...doneLines(done)])
+}
+
+const titled = ({ change: { changeId, title } }: EarlierChange): object => ({ changeId, title })
+
+/** Another run read an earlier state of the files, and proposed it since this one looked: the later one counts. */
+async function withdrawOlderRuns(
+  session: Session,
+  client: CountersignClient,
+  { wish, done }: Pick<Task, 'wish' | 'done'>,
+): Promise<void> {
+  const [first] = done.changes
+  if (first === undefined) return
+  const { openedIndex } = (await client.getChange(first.changeId)).value
+  const { overtaken } = await planImport(client, wish)
+  for (const each of overtaken) {
+    if (each.change.openedIndex > openedIndex) continue
+    await withdrawOvertaken(session, client, each)
+    done.withdrawn.push(each)
+  }
+}
+
+function doneLines({ changes, withdrawn }: Done): readonly string[] {
+  return [
+    ...withdrawn.map(({ change }) => `change ${change.changeId}  WITHDRAWN`),
+    ...changes.map(
+      ({ changeId, state, paths, shortCode: code }) =>
+        `change ${changeId}  ${state}  ${paths} paths  ${code}`,
+    ),
+  ]
+}
+
+interface Ready {
+  readonly plan: ImportPlan
+  readonly prepared: readonly Prepared[]
+  /** What these write. */
+  readonly differences: readonly DiffView[]
+  /** How many changes the whole import takes. Those that the quota has no room for are not prepared. */
+  readonly needed: number
+  readonly quota: Quota
+  /** Paths whose secrets would be stored in plain text. */
+  readonly secrets: ReadonlySet<string>
+}
+
+async function prepare(
+  session: Session,
+  client: CountersignClient,
+  { wish, options }: Task,
+  alsoSecret: ReadonlySet<string> = new Set(),
+): Promise<Ready> {
+  const { origin, sealFor } = wish
+  const plan = await planImport(client, { ...wish, alsoSecret })
+  const { entries, overtaken } = plan
+  const batches = splitDifferences(plan.differences, options.perChange)
+  const needed = batches.length
+  const quota = await readQuota(session, client, overtaken.length)
+  if (needed > 0 && quota.room === 0) throw quotaUsedUp(quota, needed)
+  const most = options.dryRun === true ? needed : quota.room
+  const prepared = await prepareChanges(session, onBaseOf(entries, origin.below, client), batches, {
+    ...options,
+    most,
+    origin,
+    freesQuota: overtaken.length > 0,
+  })
+  const differences = batches.slice(0, most).flat()
+  const reports = prepared.map(({ risk }) => risk)
+  const secrets = pathsWithSecrets(differences, reports)
+  // The nodes know more forms of secrets than this program.
+  const isSealable = sealFor.length > 0 && [...secrets].some((path) => !alsoSecret.has(path))
+  if (!isSealable) return { plan, prepared, differences, secrets, quota, needed }
+  return prepare(session, client, { wish, options, done: { changes: [], withdrawn: [] } }, secrets)
+}
+
+interface Proposed {
+  readonly changeId: string
+  readonly state: string
+  readonly paths: number
+  readonly contentDigest: string
+  readonly shortCode: string
+}
+
+async function proposeAll(
+  session: Session,
+  client: CountersignClient,
+  prepared: readonly Prepared[],
+  changes: Proposed[],
+): Promise<void> {
+  const { output } = session
+  const { signer } = await session.signer()
+  const before = changes.length
+  for (const { message, paths } of prepared) {
+    output.progress(`proposed ${changes.length - before} of ${prepared.length}`)
+    const { changeId = '', state = 'OPEN' } = await client
+      .propose(await signAsync(message, signer))
+      .catch(stopped)
+    const { digest } = message
+    changes.push({ changeId, state, paths, contentDigest: digest, shortCode: shortCode(digest) })
+  }
+
+  function stopped(thrown: unknown): never {
+    const error = CountersignError.from(thrown)
+    const sent = `${changes.length - before} of ${prepared.length} changes are proposed`
+    const { message, next: first } = explain(error)
+    const next = `${error.code === 'QUOTA_EXCEEDED' && error.details['quota'] !== 'perDay' ? quotaNext : first} ${resumeNext}`
+    const details = { ...error.details, next }
+    throw new CountersignError(error.code, `${message} (${sent})`, { details, cause: error })
+  }
+}

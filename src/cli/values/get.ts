@@ -1,0 +1,75 @@
+import type { Command } from 'commander'
+import { CountersignError } from '../../base/errors.js'
+import { revealingJson, valueLines } from '../../client/review/index.js'
+import { canonicalText } from '../../signing/index.js'
+import { badInput } from '../../base/failures.js'
+import { contentLine, contentLines, writerText } from '../present/content.js'
+import type { OpenSession } from '../command-module.js'
+import { plainJson } from '../present/plain-json.js'
+import { comingText } from '../present/rollout.js'
+import { addReaderOptions, readerOf, type ReaderOptions } from '../shared-options.js'
+import { shellWord } from '../terminal-text.js'
+import { provenOption } from '../receipt/options.js'
+
+interface Options extends ReaderOptions {
+  readonly local?: true
+  readonly raw?: true
+  readonly proven?: true
+}
+
+export function define(command: Command, open: OpenSession): void {
+  addReaderOptions(command)
+    .argument('<path>', 'e.g. /prod/payments/timeout_ms')
+    .option('--local', 'read from any node, without the leader; may be out of date')
+    .option('--raw', 'print a string without quotes, exactly as it is stored')
+    .addOption(provenOption())
+    .action(async (path: string, options: Options) => {
+      const { output, client, environment } = open()
+      if (!path.startsWith('/'))
+        throw badInput(`"${path}" is not a path.`, `Did you mean /${path}?`)
+      const { value: entry, revision } = await (
+        await client({ proven: options.proven === true })
+      )
+        .get(path, { local: options.local === true, ...readerOf(options) })
+        .catch((thrown: unknown) => throwWithNeighbours(path, thrown))
+      const { content } = entry
+      const raw =
+        content.kind === 'value' || content.kind === 'detached' ? content.value : undefined
+      if (options.raw === true && !output.json && typeof raw === 'string') {
+        environment.stdout.write(`${raw}\n`)
+        return
+      }
+      output.result({ entry: plainJson(entry), revision }, () => {
+        if (raw === undefined || environment.stdout.isTerminal) {
+          return options.raw === true ? [contentLine(content)] : contentLines(content)
+        }
+        // A program reads it, so it has to stay JSON.
+        return options.raw === true
+          ? [revealingJson(canonicalText(raw))]
+          : valueLines(raw, revealingJson)
+      })
+      if (environment.stdout.isTerminal) {
+        const proven = options.proven === true ? ', verified' : ''
+        output.note(
+          output.remarkStyle.dim(
+            `revision ${entry.modRevision}, from ${writerText(entry)}${proven}`,
+          ),
+        )
+      }
+      if (entry.rollout !== undefined) {
+        output.note(output.remarkStyle.yellow(comingText(entry.rollout, entry.modRevision)))
+      }
+    })
+}
+
+/** A typo, or a folder: listing the parent shows which. */
+function throwWithNeighbours(path: string, thrown: unknown): never {
+  const error = CountersignError.from(thrown)
+  if (error.code !== 'UNKNOWN_PATH') throw error
+  const parent = path.slice(0, path.lastIndexOf('/')) || '/'
+  const next = `See what is there: countersign list ${shellWord(parent)}`
+  throw new CountersignError(error.code, error.message, {
+    cause: error,
+    details: { ...error.details, next },
+  })
+}

@@ -1,0 +1,259 @@
+/**
+ * A log that is served as static files over HTTP, C2SP tlog-tiles: its checkpoint and its bundles, as
+ * bytes of a bounded number. That a log is away, slow, or answers with an error says nothing about what is
+ * in it: after a few attempts it is LOG_UNAVAILABLE, and never more than that.
+ */
+import {
+  bundleBytesMax,
+  decodeBundle,
+  hashBytes,
+  partsInLeaf,
+  pathOf,
+  tileWidthMax,
+  type Tile,
+} from '../../audit/index.js'
+import { definedFields } from '../../base/defined-fields.js'
+import { CountersignError } from '../../base/errors.js'
+import { version } from '../../base/version.js'
+import { withTimeout } from '../../base/with-timeout.js'
+import { detachedDigest, malformed, noteBytesMax, type Parsed } from '../../signing/index.js'
+import { documentBytesMax } from '../../formats/documents/read-text.js'
+import { usage } from '../../base/failures.js'
+import {
+  answerTimeoutMs,
+  attemptsMax,
+  backoffMs,
+  partsAheadMax,
+  refusalBytesMax,
+} from './limits.js'
+
+interface LogClientOptions {
+  /** Prefix of the log, without a slash at the end. */
+  readonly url: string
+  /** Ends requests and waits; they then throw its reason. */
+  readonly signal: AbortSignal
+  /** Resolves after so many milliseconds, or rejects when the signal fires. */
+  readonly wait: (ms: number, signal: AbortSignal) => Promise<void>
+  readonly timeoutMs?: number
+  /** A request that has used up its time is not repeated: there are other servers to ask. */
+  readonly isImpatient?: boolean
+}
+
+type Answer =
+  | { readonly kind: 'bytes'; readonly bytes: Uint8Array }
+  /** `entriesFrom`: the log says that it has removed what the leaves below say. */
+  | { readonly kind: 'missing'; readonly entriesFrom: number }
+  /** Longer than it may be: nothing that a repetition would cure. */
+  | { readonly kind: 'too-large' }
+
+export class LogClient {
+  readonly #options: LogClientOptions
+
+  constructor(options: LogClientOptions) {
+    this.#options = options
+  }
+
+  /** `isFresh`: past all caches on the way. Throws LOG_UNAVAILABLE, CHECKPOINT_MALFORMED. */
+  async checkpoint(isFresh: boolean): Promise<Uint8Array> {
+    const answer = await this.#get('checkpoint', noteBytesMax, isFresh)
+    if (answer.kind === 'bytes') return answer.bytes
+    const where = `${this.#options.url}/checkpoint`
+    if (answer.kind === 'missing') throw unavailable(where, 'there is nothing at this address')
+    throw new CountersignError('CHECKPOINT_MALFORMED', `${where}: it is larger than 1 MiB.`)
+  }
+
+  /**
+   * The entries of a bundle, as many as the tile is wide. A log may have removed a partial bundle once the
+   * full one is there, so that is asked for then. Throws LOG_UNAVAILABLE; UNKNOWN_TILE when the log does
+   * not keep them any more.
+   */
+  async bundle(tile: Tile, isFresh: boolean): Promise<Parsed<readonly Uint8Array[]>> {
+    const full = { ...tile, width: tileWidthMax }
+    const first = await this.#bundle(tile, isFresh, tile.width === tileWidthMax)
+    if (first !== null) return first
+    const second = await this.#bundle(full, isFresh, true)
+    if (second?.kind !== 'ok') {
+      return second ?? malformed('a bundle is missing')
+    }
+    return { kind: 'ok', value: second.value.slice(0, tile.width) }
+  }
+
+  /** The hashes of 256 entries, one behind the other. Throws LOG_UNAVAILABLE. */
+  async hashes(index: bigint): Promise<Uint8Array> {
+    const path = pathOf({ kind: 'hashes', tile: { level: 0, index, width: tileWidthMax } })
+    const bytesMax = tileWidthMax * hashBytes
+    const answer = await this.#get(path, bytesMax, false)
+    if (answer.kind === 'bytes' && answer.bytes.length === bytesMax) return answer.bytes
+    throw unavailable(`${this.#options.url}/${path}`, 'this tile is missing or incomplete')
+  }
+
+  /** A detached part of a cluster's command; null when it is not kept there. Throws LOG_UNAVAILABLE. */
+  async part(digest: string): Promise<Uint8Array | null> {
+    const answer = await this.#get(`parts/${digest}`, documentBytesMax, false)
+    return answer.kind === 'bytes' ? answer.bytes : null
+  }
+
+  /** `name`: `latest` for the description of the newest snapshot, else `<index>/<piece>`. Throws LOG_UNAVAILABLE. */
+  async snapshot(name: string): Promise<Uint8Array> {
+    const answer = await this.#get(`snapshot/${name}`, bundleBytesMax, true)
+    if (answer.kind === 'bytes' && answer.bytes.length > 0) return answer.bytes
+    throw unavailable(`${this.#options.url}/snapshot/${name}`, 'there is no such snapshot')
+  }
+
+  async #bundle(
+    tile: Tile,
+    isFresh: boolean,
+    isLast: boolean,
+  ): Promise<Parsed<readonly Uint8Array[]> | null> {
+    const path = pathOf({ kind: 'entries', tile })
+    const where = `${this.#options.url}/${path}`
+    const answer = await this.#get(path, bundleBytesMax, isFresh)
+    if (answer.kind === 'too-large') return malformed(`${path} is larger than a bundle can be`)
+    if (answer.kind === 'bytes') return decodeBundle(answer.bytes, tile.width)
+    const { entriesFrom } = answer
+    if ((tile.index + 1n) * BigInt(tileWidthMax) <= entriesFrom) {
+      const message =
+        `${this.#options.url} no longer keeps the leaves before ${entriesFrom} ` +
+        '(/sys/cluster/auditFrom). Use a mirror that was made before they were removed.'
+      throw new CountersignError('UNKNOWN_TILE', message, { details: { url: where, entriesFrom } })
+    }
+    if (!isLast) return null
+    throw unavailable(where, 'the log does not have it')
+  }
+
+  async #get(path: string, bytesMax: number, isFresh: boolean): Promise<Answer> {
+    const { url, wait, signal, isImpatient = false, timeoutMs = answerTimeoutMs } = this.#options
+    const where = `${url}/${path}`
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await withTimeout(timeoutMs, signal, (limited) =>
+          this.#once(where, bytesMax, isFresh, limited),
+        )
+      } catch (thrown) {
+        signal.throwIfAborted()
+        const failure = failureOf(where, thrown)
+        const isOverdue = isImpatient && isTimeout(thrown)
+        if (attempt === attemptsMax || isOverdue || !isWorthTrying(thrown)) throw failure
+        await wait(backoffMs * 2 ** (attempt - 1), signal)
+      }
+    }
+  }
+
+  async #once(
+    where: string,
+    bytesMax: number,
+    isFresh: boolean,
+    signal: AbortSignal,
+  ): Promise<Answer> {
+    const response = await fetch(where, {
+      signal,
+      headers: {
+        'user-agent': `countersign/${version()}`,
+        ...(isFresh && { 'cache-control': 'no-cache' }),
+      },
+    })
+    if (response.status === 404 || response.status === 410) {
+      const answer = await readBounded(response, refusalBytesMax)
+      const entriesFrom = answer.kind === 'bytes' ? statedStart(answer.bytes) : 0
+      return { kind: 'missing', entriesFrom }
+    }
+    if (!response.ok) {
+      await response.body?.cancel()
+      throw new BadStatus(response.status)
+    }
+    return readBounded(response, bytesMax)
+  }
+}
+
+/** What a node of a cluster says of leaves that were removed; 0 when it says nothing of it. */
+function statedStart(body: Uint8Array): number {
+  try {
+    const { error } = JSON.parse(new TextDecoder().decode(body)) as Partial<Refused>
+    const start = error?.details?.entriesFrom
+    return Number.isSafeInteger(start) ? Number(start) : 0
+  } catch {
+    // Any other server answers with a page of its own.
+    return 0
+  }
+}
+
+interface Refused {
+  readonly error: { readonly details?: { readonly entriesFrom?: unknown } }
+}
+
+/** An answer of the log that is no answer to the question. */
+class BadStatus extends Error {
+  readonly status: number
+
+  constructor(status: number) {
+    super(`HTTP ${status}`)
+    this.status = status
+  }
+}
+
+/** The bytes are counted as they come, after any compression. */
+async function readBounded(response: Response, bytesMax: number): Promise<Answer> {
+  const parts: Uint8Array[] = []
+  let length = 0
+  for await (const part of (response.body ?? []) as AsyncIterable<Uint8Array>) {
+    length += part.length
+    if (length > bytesMax) return { kind: 'too-large' }
+    parts.push(part)
+  }
+  return { kind: 'bytes', bytes: new Uint8Array(Buffer.concat(parts)) }
+}
+
+/** A refusal (HTTP 4xx) will not change in the next seconds, except for these two. */
+function isWorthTrying(thrown: unknown): boolean {
+  if (!(thrown instanceof BadStatus)) return true
+  return thrown.status >= 500 || thrown.status === 429 || thrown.status === 408
+}
+
+function isTimeout(thrown: unknown): boolean {
+  return thrown instanceof DOMException && thrown.name === 'TimeoutError'
+}
+
+function failureOf(where: string, thrown: unknown): CountersignError {
+  if (isTimeout(thrown)) {
+    return unavailable(where, 'the request timed out', thrown)
+  }
+  // fetch says "fetch failed", and what failed in the cause.
+  const inner = thrown instanceof Error && thrown.cause instanceof Error ? thrown.cause : thrown
+  return unavailable(where, inner instanceof Error ? inner.message : String(inner), thrown)
+}
+
+function unavailable(where: string, why: string, cause?: unknown): CountersignError {
+  return new CountersignError('LOG_UNAVAILABLE', `${where}: ${why}.`, {
+    details: { url: where },
+    ...definedFields({ cause }),
+  })
+}
+
+/** Without a slash at the end. Throws USAGE for what is no address of a log. */
+export function logAddress(text: string): string {
+  const url = URL.canParse(text) ? new URL(text) : null
+  const isPrefix = url !== null && url.search === '' && url.hash === '' && url.username === ''
+  if (isPrefix && ['http:', 'https:'].includes(url.protocol)) return url.href.replace(/\/+$/, '')
+  throw usage(`"${text}" is not the http or https address of a log.`)
+}
+
+/**
+ * Detached parts of a cluster's commands, by digest: those that the leaves name and the log still has. It may have
+ * deleted some of them: the replay reports that.
+ */
+export async function fetchParts(
+  client: Pick<LogClient, 'part'>,
+  leaves: readonly Uint8Array[],
+): Promise<ReadonlyMap<string, Uint8Array>> {
+  const wanted = [...new Set(leaves.flatMap(partsInLeaf))]
+  const found = new Map<string, Uint8Array>()
+  for (let at = 0; at < wanted.length; at += partsAheadMax) {
+    const some = wanted.slice(at, at + partsAheadMax)
+    const parts = await Promise.all(some.map((digest) => client.part(digest)))
+    for (const [i, digest] of some.entries()) {
+      const part = parts[i] ?? null
+      if (part !== null && detachedDigest(part) === digest) found.set(digest, part)
+    }
+  }
+  return found
+}

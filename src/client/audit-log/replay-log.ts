@@ -1,0 +1,129 @@
+/** Feeds a log to {@link LogReplay}, a bundle at a time, with the detached parts that it needs. */
+import { decodeGenesis, isPath } from '../../approval/index.js'
+import { renderProofFile, tileWidthMax } from '../../audit/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { renderNote, verifyStrict } from '../../signing/index.js'
+import {
+  entryKey,
+  LogReplay,
+  renderStateProof,
+  type Difference,
+  type EntryView,
+  type StateProof,
+} from '../../state-machine/index.js'
+import { plainReason } from '../review/index.js'
+import { documentBytesMax } from '../../formats/documents/read-text.js'
+import { badInput } from '../../base/failures.js'
+import type { LogSource } from './log-source.js'
+import { inclusionIn, type Mirror } from './mirror.js'
+
+interface Replayed {
+  readonly replay: LogReplay
+  /** Why the result is undecided; null: everything was verified. */
+  readonly undecided: string | null
+}
+
+export type Resume = ConstructorParameters<typeof LogReplay>[0]['resume']
+
+/** Throws REPLAY_DIFFERS with the leaf, GENESIS_INVALID and what the source throws. */
+export async function replayLog(
+  source: LogSource,
+  genesisBytes: Uint8Array,
+  onTaken: (leaves: number) => void,
+  resume?: Resume,
+): Promise<Replayed> {
+  const replay = await replayUpTo(source, genesisBytes, { last: Infinity, onTaken, resume })
+  const { checkpoint, note } = source.signed
+  const verdict = replay.end(checkpoint, new TextEncoder().encode(renderNote(note)))
+  if (verdict.kind === 'differs') {
+    throw new CountersignError('REPLAY_DIFFERS', `After the last leaf: ${verdict.why}.`)
+  }
+  return { replay, undecided: verdict.kind === 'undecided' ? verdict.why : null }
+}
+
+/** Ends with the entry to which the leaf `last` belongs. */
+async function replayUpTo(
+  source: LogSource,
+  genesisBytes: Uint8Array,
+  options: {
+    readonly last: number
+    readonly onTaken: (leaves: number) => void
+    readonly resume?: Resume
+  },
+): Promise<LogReplay> {
+  const decoded = decodeGenesis(genesisBytes)
+  if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
+  const { genesis, clusterId } = decoded
+  let parts: ReadonlyMap<string, Uint8Array> = new Map()
+  const part = (digest: string): Uint8Array | undefined => parts.get(digest)
+  const replay = new LogReplay({
+    genesis,
+    clusterId,
+    verify: verifyStrict,
+    part,
+    resume: options.resume,
+  })
+  for await (const whole of source.bundles(BigInt(Math.floor(replay.size / tileWidthMax)))) {
+    const bundle = whole.slice(replay.size % tileWidthMax)
+    const before = replay.isWhole ? [] : parts
+    parts = new Map([...before, ...(await source.partsOf(bundle))])
+    for (const leaf of bundle) {
+      const difference = replay.take(leaf)
+      if (difference !== null) throw failure(difference)
+      if (replay.size > options.last && replay.isWhole) return replay
+    }
+    options.onTaken(replay.size)
+  }
+  return replay
+}
+
+function failure({ index, why, ...values }: Difference): CountersignError {
+  const details = { index, why, ...values }
+  return new CountersignError('REPLAY_DIFFERS', `Leaf ${index}: ${plainReason(why)}.`, {
+    details,
+  })
+}
+
+interface ProvenState {
+  readonly record: StateProof['record']
+  /** The proof as a file. */
+  readonly text: string
+}
+
+/**
+ * Proves the value of a path after a leaf, by replaying a mirror up to there. Requires index < size
+ * of the mirror. Throws REPLAY_DIFFERS, REPLAY_UNDECIDED, INPUT_INVALID.
+ */
+export async function proveState(
+  mirror: Mirror,
+  source: LogSource,
+  wanted: {
+    readonly path: string
+    readonly index: bigint
+    readonly genesis: Uint8Array
+    readonly onTaken: (leaves: number) => void
+  },
+): Promise<ProvenState> {
+  const { path, index, genesis, onTaken } = wanted
+  if (!isPath(path)) throw badInput(`"${wanted.path}" is not a valid path.`)
+  const { machine, unjudged } = await replayUpTo(source, genesis, { last: Number(index), onTaken })
+  const map = machine?.proveRecord(entryKey(path)) ?? null
+  if (machine === null || map === null || unjudged !== null) {
+    const why = unjudged?.why ?? 'the replay has no state at that point'
+    throw new CountersignError('REPLAY_UNDECIDED', `Leaf ${index} could not be verified: ${why}.`)
+  }
+  const record = recordOf(machine.reads.get(path, 'tree'))
+  const { path: way } = await inclusionIn(mirror, index, mirror.checkpoint.size)
+  const inclusion = renderProofFile({ index, path: way, note: mirror.note })
+  const leaf = await mirror.tiles.entry(index)
+  const text = renderStateProof({ path, record, map, leaf, inclusion })
+  if (text.length <= documentBytesMax) return { record, text }
+  throw badInput(`The value at ${path} is too large. A proof file can have at most 1 MiB.`)
+}
+
+/** Without the status of a key, which is shown with its document and is no part of it. */
+function recordOf(view: EntryView | undefined): StateProof['record'] {
+  if (view === undefined) return null
+  const { path, content, createRevision, modRevision, changeId } = view
+  return { path, content, createRevision, modRevision, changeId }
+}

@@ -1,0 +1,154 @@
+/** Proposes changes from another cluster here. It decides nothing: nodes verify the proof, people approve. */
+import {
+  durationText,
+  federationPath,
+  type FederatedCluster,
+  type Op,
+  type Origin,
+  type ProposeBody,
+} from '../../approval/index.js'
+import {
+  composeAction,
+  composePropose,
+  featureLevelMax,
+  readCurrent,
+  requestOfInverse,
+  signAsync,
+  titleOf,
+  type ProposedOp,
+  type ProposeInput,
+} from '../index.js'
+import { CountersignError } from '../../base/errors.js'
+import { carriedOps, checkOrigin, type ProvenOrigin } from '../../state-machine/federation/index.js'
+import type { ChangeSummary } from '../../state-machine/index.js'
+import { decodeReceiptFile, excerptOf, renderExcerpt } from '../../audit/receipt/index.js'
+import { decodePersonKey, detachedDigest, type AsyncSigner } from '../../signing/index.js'
+import type { Followed, Route, Surveyed } from './survey.js'
+
+export interface Author {
+  readonly person: string
+  readonly signer: AsyncSigner
+  readonly nowMs: number
+}
+
+interface Shown {
+  readonly proven: ProvenOrigin
+  readonly origin: NonNullable<ProposeInput['origin']>
+  /** Detached values that the change there wrote, by digest. */
+  readonly parts: ReadonlyMap<string, Uint8Array>
+}
+
+/**
+ * What became of the change here; undefined where nothing of it can come. Throws what the nodes refuse, and before
+ * them ORIGIN_INVALID, ORIGIN_STALE, ORIGIN_TOO_EARLY.
+ */
+export async function takeStep(
+  route: Route,
+  followed: Followed,
+  surveyed: Surveyed,
+  author: Author,
+): Promise<ChangeSummary | undefined> {
+  const { here, name, clusterId } = route
+  const { next, there } = surveyed
+  const { person, signer } = author
+  const own = { clusterId, person, keyId: signer.keyId, notAfter: await here.notAfter() }
+  if (next === 'withdraw') {
+    const { changeId = '', contentDigest = '' } = surveyed.here.last ?? {}
+    const { value: change } = await here.getChange(changeId, { asker: person })
+    const comment = `Rolled back in ${name}`
+    const about = { ...own, change, contentDigest, comment }
+    await here.withdraw(await signAsync(composeAction({ ...about, action: 'withdraw' }), signer))
+    return (await here.getChange(changeId)).value
+  }
+  const shown = await showOrigin(route, followed.cluster, there, author.nowMs)
+  const change =
+    next === 'propose'
+      ? await carried(route, followed.cluster, shown)
+      : await inverse(surveyed, route)
+  if (change.ops.length === 0) return undefined
+  const { nextId: changeId } = next === 'propose' ? surveyed.here : surveyed.back
+  const asserts = [{ path: federationPath(name), modRevision: followed.modRevision }]
+  const message = composePropose({
+    ...own,
+    ...change,
+    changeId,
+    asserts,
+    origin: shown.origin,
+    title: titleOf({ reason: change.title ?? `${name}: ${there.title}` }) ?? name,
+  })
+  const signed = await signAsync(message, signer)
+  // What the nodes refuse would be recorded in the log at every attempt.
+  const { result } = (await here.preview(signed)).value
+  if (result.kind === 'refused') throw CountersignError.fromRefusal(result.refusal)
+  await here.propose(signed)
+  return (await here.getChange(changeId)).value
+}
+
+/** Verifies the proof as the nodes here will, so that a bad one is never sent. */
+async function showOrigin(
+  { name: from, there }: Route,
+  cluster: FederatedCluster,
+  { changeId, contentDigest }: ChangeSummary,
+  now: number,
+): Promise<Shown> {
+  const decoded = decodeReceiptFile(await there.receipt(changeId))
+  if (decoded.kind === 'refused' || decoded.value.kind !== 'receipt') {
+    throw new CountersignError('ORIGIN_INVALID', `${from} did not send a valid receipt.`)
+  }
+  const { receipt } = decoded.value
+  const keys = cluster.people.map((person) => decodePersonKey(person))
+  const known = new Set(keys.flatMap((key) => (key.kind === 'ok' ? [key.keyId] : [])))
+  const proof = excerptOf(receipt, ({ keyId }) => known.has(keyId))
+  const named = { from, changeId, contentDigest }
+  const origin: Origin = { ...named, stood: '0s', proofDigest: '' }
+  const verdict = checkOrigin({ cluster, origin, proof, now, level: featureLevelMax })
+  if (verdict.kind === 'refused') throw CountersignError.fromRefusal(verdict.refusal)
+  const { proven } = verdict
+  return {
+    proven,
+    origin: { ...named, stood: durationText(proven.stoodMs), proof: renderExcerpt(proof) },
+    parts: new Map(receipt.parts.map((part) => [detachedDigest(part), part])),
+  }
+}
+
+type Carried = Pick<ProposeInput, 'ops' | 'base' | 'kind' | 'target'> & { readonly title?: string }
+
+async function carried(
+  { here }: Route,
+  cluster: FederatedCluster,
+  { proven, parts }: Shown,
+): Promise<Carried> {
+  const ops = carriedOps(proven.body.ops, cluster)
+  const { base } = await readCurrent(
+    here,
+    ops.map(({ path }) => path),
+  )
+  const isHere = new Set(base.flatMap(({ path, modRevision }) => (modRevision > 0 ? [path] : [])))
+  // As the nodes have it: to delete what is not here is nothing to be done.
+  const able = ops.filter(({ action, path }) => action === 'put' || isHere.has(path))
+  const written = new Set(able.map(({ path }) => path))
+  return {
+    ops: able.map((op) => proposedOp(op, parts)),
+    base: base.filter(({ path }) => written.has(path)),
+  }
+}
+
+function proposedOp(op: Op, parts: Shown['parts']): ProposedOp {
+  if (op.action === 'delete' || 'sealed' in op) return op
+  if ('value' in op) return { ...op, detach: false }
+  const part = parts.get(op.detached.digest)
+  if (part !== undefined) return { action: 'put', path: op.path, part }
+  throw new CountersignError('ORIGIN_INVALID', `The value of ${op.path} is not in the receipt.`)
+}
+
+/** To what stood here before the change came. */
+async function inverse({ here: { last } }: Surveyed, { here }: Route): Promise<Carried> {
+  const { value: change } = await here.getChange(last?.changeId ?? '')
+  const { ops, target, title } = await requestOfInverse(here, change)
+  const { base } = await readCurrent(
+    here,
+    ops.map(({ path }) => path),
+  )
+  const kind: ProposeBody['kind'] = 'rollback'
+  return { ops, base, kind, ...(target && { target }), ...(title !== undefined && { title }) }
+}

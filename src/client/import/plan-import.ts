@@ -1,0 +1,196 @@
+/** What an import would do now: files beside what is in effect, and beside what waits for approval. */
+import { groupedBy } from '../../base/grouped-by.js'
+import { shortId } from '../../base/short-id.js'
+import { sealValue, type CountersignClient, type SealTarget } from '../index.js'
+import { canonicalText } from '../../signing/index.js'
+import type { DiffView, EntryView } from '../../state-machine/index.js'
+import { shortened } from '../../formats/settings/scalars.js'
+import { badInput } from '../../base/failures.js'
+import { namesOf } from '../../cli/present/diff.js'
+import { secretBytesMax } from '../../cli/sealing/seal-ops.js'
+import type { Author } from '../../cli/session.js'
+import { escapeLine } from '../../cli/terminal-text.js'
+import {
+  earlierChanges,
+  isOvertaken,
+  isSameOrSealed,
+  isSealed,
+  isUntouched,
+  writtenBy,
+  type EarlierChange,
+  type ImportOrigin,
+} from './earlier-imports.js'
+import { mayHold, type LeftOut } from './read-folder.js'
+import { compareSettings, plainOf, type Setting } from './read-settings.js'
+import { pathsWithSecrets } from './secrets.js'
+
+export interface Wish {
+  readonly settings: readonly Setting[]
+  readonly leftOut: readonly LeftOut[]
+  readonly origin: ImportOrigin
+  readonly author: Author
+  readonly prune: boolean
+  /** Secrets are sealed for these; none: they stay as they are. */
+  readonly sealFor: readonly SealTarget[]
+  /** Found by the nodes alone. */
+  readonly alsoSecret?: ReadonlySet<string>
+}
+
+export interface ImportPlan {
+  readonly entries: readonly EntryView[]
+  readonly same: number
+  readonly waiting: number
+  /** What is left to propose. */
+  readonly differences: readonly DiffView[]
+  /** Older changes of this import that no longer match the files. */
+  readonly overtaken: readonly EarlierChange[]
+  /** Other changes of the same person that write something else at the same paths, or what the files had before. */
+  readonly rivals: readonly EarlierChange[]
+  /** Secrets that wait for approval: whether the files have another one by now, nobody can tell. */
+  readonly sealedWaiting: readonly string[]
+  /** Sealed values at paths that the files have, too. */
+  readonly sealed: readonly string[]
+  /** Not deleted, since files that were left out may have them. */
+  readonly kept: readonly string[]
+  /** Values that may have been meant as something else. */
+  readonly remarks: readonly string[]
+}
+
+export async function planImport(client: CountersignClient, wish: Wish): Promise<ImportPlan> {
+  const { settings, leftOut, origin, prune, author } = wish
+  const { value: entries } = await client.list(origin.below, { reader: 'tree' })
+  const compared = compareSettings(settings, entries)
+  const isUnread = (path: string): boolean => leftOut.some((each) => mayHold(each, path))
+  const gone = compared.differences.filter(({ after }) => after === undefined)
+  const kept = prune ? gone.filter(({ path }) => isUnread(path)).map(({ path }) => path) : []
+  const isKept = new Set(kept)
+  const plain = compared.differences.filter(
+    ({ path, after }) => after !== undefined || (prune && !isKept.has(path)),
+  )
+  const { differences: wanted, again } = await sealSecrets(plain, settings, entries, wish)
+
+  const inEffect = new Map(entries.map(({ path, content }) => [path, content]))
+  const lines = new Map(wanted.map((item) => [item.path, writtenBy(item)]))
+  for (const { path, value } of settings) {
+    if (lines.has(path)) continue
+    // What is the same keeps the type that it has: `8080` of a file may be a text there.
+    lines.set(
+      path,
+      writtenBy({ after: { kind: 'value', value: plainOf(inEffect.get(path)) ?? value } }),
+    )
+  }
+  const earlier = await earlierChanges(client, { ...author, ...origin })
+  const old = new Set(earlier.filter((each) => isOvertaken(each, lines, isUnread)))
+  const overtaken = [...old].filter(({ change }) => isUntouched(change))
+  const remaining = earlier.filter((each) => !overtaken.includes(each))
+  const waitingAt = groupedBy(
+    remaining.flatMap(({ written }) => [...written]),
+    ([path]) => path,
+  )
+  const linesWaiting = (path: string): readonly string[] =>
+    (waitingAt.get(path) ?? [])
+      .map(([, line]) => line)
+      .filter((line) => isSameOrSealed(line, lines.get(path) ?? ''))
+  const differences = wanted.filter(({ path }) => linesWaiting(path).length === 0)
+  return {
+    entries,
+    same: compared.same - again,
+    waiting: wanted.length - differences.length,
+    differences,
+    overtaken,
+    rivals: remaining.filter(
+      (each) =>
+        old.has(each) ||
+        [...each.written].some(([path, line]) => !isSameOrSealed(line, lines.get(path) ?? line)),
+    ),
+    sealedWaiting: wanted
+      .filter(({ path }) => linesWaiting(path).some(isSealed))
+      .map(({ path }) => path),
+    sealed: compared.sealed.filter(({ after }) => after !== undefined).map(({ path }) => path),
+    kept,
+    remarks: compared.remarks,
+  }
+}
+
+/** Also those that are in effect in plain text as the files have them: `again` of these. */
+async function sealSecrets(
+  differences: readonly DiffView[],
+  settings: readonly Setting[],
+  entries: readonly EntryView[],
+  { sealFor, alsoSecret = new Set() }: Wish,
+): Promise<{ readonly differences: readonly DiffView[]; readonly again: number }> {
+  if (sealFor.length === 0) return { differences, again: 0 }
+  const different = new Set(differences.map(({ path }) => path))
+  const inFiles = new Map(settings.map(({ path, value }) => [path, value]))
+  const unchanged = entries.flatMap(({ path, content, modRevision }): readonly DiffView[] => {
+    const value = inFiles.get(path)
+    if (value === undefined || different.has(path) || content.kind === 'sealed') return []
+    const after = { kind: 'value', value: content.value } as const
+    return [{ path, modRevision, before: content, after }]
+  })
+  const isSecret = pathsWithSecrets([...differences, ...unchanged])
+  const again = unchanged.filter(({ path }) => isSecret.has(path) || alsoSecret.has(path))
+  const all = [...differences, ...again].sort((a, b) => (a.path < b.path ? -1 : 1))
+  const sealed: DiffView[] = []
+  for (const item of all) {
+    const { path, after } = item
+    const isPlain = after?.kind === 'value' && (isSecret.has(path) || alsoSecret.has(path))
+    sealed.push(
+      isPlain ? { ...item, after: await sealedContent(path, after.value, sealFor) } : item,
+    )
+  }
+  return { differences: sealed, again: again.length }
+}
+
+async function sealedContent(
+  path: string,
+  value: Setting['value'],
+  sealFor: readonly SealTarget[],
+): Promise<NonNullable<DiffView['after']>> {
+  const text = typeof value === 'string' ? value : canonicalText(value)
+  if (Buffer.byteLength(text) > secretBytesMax) {
+    throw badInput(
+      `The secret at ${path} is larger than ${secretBytesMax} bytes, the most that can be sealed.`,
+      'Leave out --levels, so that each key becomes its own path.',
+    )
+  }
+  return { kind: 'sealed', ...(await sealValue(path, text, sealFor)) }
+}
+
+/** What people should know of it beside the differences. */
+export function planLines({
+  overtaken,
+  rivals,
+  sealed,
+  sealedWaiting,
+  kept,
+  remarks,
+}: ImportPlan): readonly string[] {
+  return [
+    ...shortened(remarks),
+    ...overtaken.map((each) => `${nameOf(each)} will be withdrawn: the files have changed since`),
+    ...rivals.map(
+      (each) =>
+        `${nameOf(each)} is also open and sets other values at the same paths. Withdraw the one you do not want.`,
+    ),
+    ...(sealed.length === 0
+      ? []
+      : [
+          `already sealed, so not compared with the files: ${namesOf(sealed)}`,
+          '  to change a secret: countersign propose --seal <path> --for <service>',
+        ]),
+    ...(sealedWaiting.length === 0
+      ? []
+      : [
+          `sealed and waiting for approval, so not compared with the files: ${namesOf(sealedWaiting)}`,
+          '  if a secret has changed since, withdraw the change and import again',
+        ]),
+    ...(kept.length === 0
+      ? []
+      : [`not deleted, because they may be in files that were left out: ${namesOf(kept)}`]),
+  ]
+}
+
+function nameOf({ change: { changeId, title } }: EarlierChange): string {
+  return `change ${shortId(changeId)} "${escapeLine(title)}"`
+}

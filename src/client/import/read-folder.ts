@@ -1,0 +1,134 @@
+/**
+ * The files of a folder that hold settings, and what of it is left out. Links are followed: Kubernetes mounts each
+ * ConfigMap as links into a folder `..data`.
+ */
+import type { Stats } from 'node:fs'
+import { lstat, readdir, realpath, stat } from 'node:fs/promises'
+import path from 'node:path'
+import { readFailure } from '../index.js'
+import { compareCodeUnits } from '../../signing/index.js'
+import { badInput } from '../../base/failures.js'
+import { escapeLine } from '../../cli/terminal-text.js'
+
+interface SettingsFile {
+  readonly file: string
+  /** As a person finds it, from the folder on. */
+  readonly shown: string
+  /** The prefix that the file stands for; ends in "/". */
+  readonly below: string
+  /** As in `LeftOut`, in case the file is empty. */
+  readonly holds: readonly string[]
+}
+
+export interface LeftOut {
+  readonly file: string
+  readonly why: string
+  /** What it may hold: these paths and all below them, or what stands directly below a prefix that ends in "/". */
+  readonly holds: readonly string[]
+}
+
+/** Links to folders can multiply what there is to read. */
+const filesMax = 10_000
+
+/** `stemOf`: what of a name belongs to the path; undefined when files with such an ending are not read. */
+export async function filesInFolder(
+  root: string,
+  below: string,
+  stemOf: (name: string) => string | undefined,
+): Promise<{ readonly files: readonly SettingsFile[]; readonly leftOut: readonly LeftOut[] }> {
+  const files: SettingsFile[] = []
+  const leftOut: LeftOut[] = []
+  await walk('', below, [await realpath(root)])
+  return { files, leftOut }
+
+  async function walk(folder: string, prefix: string, above: readonly string[]): Promise<void> {
+    const place = path.join(root, folder)
+    const names = await readdir(place).catch((error: unknown) => {
+      throw readFailure(place, error)
+    })
+    // What is in there is linked beside it, under the names that are meant.
+    const isMounted = names.includes('..data')
+    for (const name of names.sort(compareCodeUnits)) {
+      if (isMounted && name.startsWith('..')) continue
+      const shown = path.join(folder, name)
+      const file = path.join(root, shown)
+      const holds = heldBy(name, prefix)
+      const leave = (why: string): void => {
+        leftOut.push({ file: shown, why, holds })
+      }
+      if (files.length + leftOut.length >= filesMax) {
+        throw badInput(
+          `${root} has more than ${filesMax} files.`,
+          'Import the folders in it one by one.',
+        )
+      }
+      const found = await statOf(file)
+      const stem = stemOf(name)
+      if (found === null) leave('a broken link')
+      else if (found.isDirectory()) {
+        const real = await realpath(file)
+        if (name.startsWith('.')) leave('a hidden folder')
+        else if (above.some((each) => isWithin(each, real))) leave('a link to a parent folder')
+        else await walk(shown, `${prefix}${name}/`, [...above, real])
+      } else if (!found.isFile()) leave('neither a file nor a folder')
+      else if (name.startsWith('.') && stem !== '') {
+        leave('a hidden file; import it on its own')
+      } else if (stem === undefined) {
+        const ending = path.extname(name) === '' ? 'without an extension' : 'with this extension'
+        leave(`files ${ending} are not read`)
+      } else files.push({ file, shown, below: stem === '' ? prefix : `${prefix}${stem}/`, holds })
+    }
+  }
+}
+
+/** Null for a link whose end is missing. */
+async function statOf(file: string): Promise<Stats | null> {
+  try {
+    return await stat(file)
+  } catch (error) {
+    const link = await lstat(file).catch(() => null)
+    const code = (error as NodeJS.ErrnoException).code ?? ''
+    if (link?.isSymbolicLink() === true && ['ENOENT', 'ENOTDIR', 'ELOOP'].includes(code)) {
+      return null
+    }
+    throw readFailure(file, error)
+  }
+}
+
+function isWithin(inner: string, outer: string): boolean {
+  const way = path.relative(outer, inner)
+  return way !== '..' && !way.startsWith(`..${path.sep}`) && !path.isAbsolute(way)
+}
+
+/** Notes, examples and what editors keep: nothing of these is in effect. */
+const isNoSetting = /(~|\.(md|bak|orig|old|swp|example|sample|template|dist))$/i
+
+/** `.env.production` may hold what `.env` holds, and `pay.v2.yaml.gpg` what `pay.v2.yaml` or `pay` does. */
+function heldBy(name: string, prefix: string): readonly string[] {
+  if (isNoSetting.test(name)) return [prefix + name]
+  if (name.startsWith('.env')) return [prefix]
+  const parts = name.split('.')
+  return parts
+    .map((_, index) => parts.slice(0, index + 1).join('.'))
+    .filter((stem) => stem !== '')
+    .map((stem) => prefix + stem)
+}
+
+export function mayHold({ holds }: LeftOut, at: string): boolean {
+  return holds.some((held) => {
+    if (!held.endsWith('/')) return at === held || at.startsWith(`${held}/`)
+    return at.startsWith(held) && !at.slice(held.length).includes('/')
+  })
+}
+
+/** One line for each reason, however many files there are. */
+export function leftOutLines(leftOut: readonly LeftOut[]): readonly string[] {
+  const reasons = new Map<string, string[]>()
+  for (const { file, why } of leftOut) reasons.set(why, [...(reasons.get(why) ?? []), file])
+  return [...reasons].map(([why, files]) => {
+    const more = files.length > shownMax ? ` and ${files.length - shownMax} more` : ''
+    return `left out: ${files.slice(0, shownMax).map(escapeLine).join(', ')}${more} (${why})`
+  })
+}
+
+const shownMax = 10

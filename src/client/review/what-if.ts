@@ -1,0 +1,249 @@
+/**
+ * What would happen to a change with other people or policies. Uses the same checks as the state machine, in the
+ * same order (`reevaluate` in src/state-machine/lifecycle.ts).
+ */
+import {
+  authorSetOf,
+  effectiveRules,
+  floorOf,
+  isActiveHuman,
+  isKeyAdmitted,
+  isVetoed,
+  checkAuthor,
+  evaluateQuorum,
+  membersOf,
+  rulesDigest,
+  seatGroups,
+  type EffectiveRule,
+  type Genesis,
+  type Governed,
+  type Id,
+  type Tier,
+} from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
+import { refusal, type Refusal } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
+import type { ChangesQuery, CountersignClient } from '../index.js'
+import { plainWords } from './index.js'
+import type { ChangeView, KeyStanding } from '../../state-machine/index.js'
+import type { Session } from '../../cli/session.js'
+import { cut, table } from '../../cli/columns.js'
+import { escapeLine } from '../../cli/terminal-text.js'
+
+/** People, keys and policies of one moment. */
+export interface Circumstances {
+  readonly genesis: Genesis
+  readonly governed: Governed
+  readonly standings: ReadonlyMap<string, KeyStanding>
+}
+
+type Effect = 'voided' | 'rejected' | 'reopened' | 'approvals-lost' | 'none'
+
+interface Outlook {
+  readonly effect: Effect
+  readonly why?: Refusal
+  /** Whose approvals would not count any more. */
+  readonly lost: readonly Id[]
+}
+
+export function evaluateOpenChange(change: ChangeView, after: Circumstances): Outlook {
+  const hardest = bindingOf(change, after, 'high')
+  const voided =
+    whyNotAdmitted(change, after, hardest) ??
+    whyNotReached(change, after, hardest, eligible(change, after, hardest))
+  if (voided !== null) return { effect: 'voided', why: voided, lost: [] }
+  // Without a risk report the top tier applies in the end.
+  const binding = bindingOf(change, after, change.tier === 'none' ? 'high' : change.tier)
+
+  const standing = change.decisions.filter(
+    ({ counts, person }) => counts && isActiveHuman(after.governed.person(person)),
+  )
+  const rejecters = standing.filter(({ decision }) => decision === 'reject')
+  if (
+    isVetoed(
+      binding.rules,
+      after.governed,
+      rejecters.map(({ person }) => person),
+    )
+  ) {
+    const why = refusal('NOT_APPROVED', 'Its rejections would be enough for a veto.')
+    return { effect: 'rejected', why, lost: [] }
+  }
+  const approvals = change.decisions.filter(
+    ({ counts, decision }) => counts && decision === 'approve',
+  )
+  const approvers = approvals.map(({ person }) => person)
+  const withKey = new Set(
+    approvals
+      .filter(({ envelope }) => after.governed.key(envelope.keyId)?.status === 'active')
+      .map(({ person }) => person),
+  )
+  // An approval names the rules that its person saw.
+  const sameRules = rulesDigest(binding.rules) === change.rulesDigest
+  const kept = approvers.filter(
+    (person) => sameRules && withKey.has(person) && mayFill(person, after, binding),
+  )
+  const lost = approvers.filter((person) => !kept.includes(person))
+  const missing = whyNotReached(change, after, binding, kept)
+  const why = sameRules
+    ? missing
+    : refusal('RULES_CHANGED', 'Different rules would apply. Everybody must approve again.')
+  if (change.state === 'APPROVED' && missing !== null) {
+    return { effect: 'reopened', why: why ?? missing, lost }
+  }
+  if (lost.length === 0) return { effect: 'none', lost }
+  return { effect: 'approvals-lost', ...(why !== null && { why }), lost }
+}
+
+/** Why those who approved an activated change would not have been enough; null when they would. */
+export function whyNotPassed(change: ChangeView, circumstances: Circumstances): Refusal | null {
+  const tier = change.activation?.tier ?? 'none'
+  const binding = bindingOf(change, circumstances, tier === 'none' ? 'high' : tier)
+  const approvers = (change.activation?.counted ?? [])
+    .filter(({ keyId }) => isKeyAdmitted(circumstances.governed.key(keyId) ?? {}, binding.rules))
+    .map(({ person }) => person)
+    .filter((person) => mayFill(person, circumstances, binding))
+  return (
+    whyNotAdmitted(change, circumstances, binding) ??
+    whyNotReached(change, circumstances, binding, approvers)
+  )
+}
+
+interface Binding {
+  readonly rules: readonly EffectiveRule[]
+  readonly tier: Tier
+  readonly groups: readonly Id[]
+}
+
+/** `atRisk`: the tier, where the rules ask for one. */
+function bindingOf(change: ChangeView, { governed }: Circumstances, atRisk: Tier): Binding {
+  const rules = effectiveRules(governed, change)
+  const tier = rules.some(({ rule }) => rule.risk !== undefined) ? atRisk : 'low'
+  return { rules, tier, groups: seatGroups(rules, tier) }
+}
+
+function whyNotAdmitted(
+  { author: id, sponsor, paths }: ChangeView,
+  { governed }: Circumstances,
+  { rules }: Binding,
+): Refusal | null {
+  const author = governed.person(id)
+  if (author?.status !== 'active') {
+    return refusal('PERSON_INACTIVE', `The author ${id} would not be active.`, { person: id })
+  }
+  return checkAuthor({
+    rules,
+    paths,
+    author,
+    ...definedFields({ sponsor }),
+    governed,
+  })
+}
+
+function whyNotReached(
+  change: ChangeView,
+  { genesis, governed }: Circumstances,
+  { rules, tier }: Binding,
+  approvers: readonly Id[],
+): Refusal | null {
+  const kind = governed.person(change.author)?.kind ?? 'agent'
+  const floorNeed = floorOf(genesis.floor, change, kind)
+  const { reached, seats, floor } = evaluateQuorum({ rules, tier, governed, approvers, floorNeed })
+  if (reached) return null
+  const empty = seats.filter(({ filledBy }) => filledBy === undefined)
+  const named = [...new Set(empty.map(({ group, policy, rule }) => `${group} (${policy}/${rule})`))]
+  const missing =
+    named.length > 0
+      ? `Too few approvers from ${named.join(', ')}.`
+      : `Too few approvers: ${floor.have}, and the minimum is ${floor.need}.`
+  return refusal('NOT_APPROVED', missing, { groups: named })
+}
+
+function mayFill(person: Id, { governed }: Circumstances, { groups }: Binding): boolean {
+  const holdsGroup = groups.some((group) => membersOf(governed, group).has(person))
+  return holdsGroup && isActiveHuman(governed.person(person))
+}
+
+/** Who can approve it: not an author or sponsor, and with a key older than the change. */
+function eligible(
+  change: ChangeView,
+  circumstances: Circumstances,
+  binding: Binding,
+): readonly Id[] {
+  const { governed, standings } = circumstances
+  const authors = new Set<Id>()
+  for (const { author } of change.revisions) {
+    const person = governed.person(author)
+    if (person === undefined) authors.add(author)
+    else for (const id of authorSetOf(person, change.sponsor)) authors.add(id)
+  }
+  const withKey = new Set<Id>()
+  for (const { keyId, person, status, uses, ...key } of governed.keys()) {
+    if (status !== 'active' || !uses.includes('approve')) continue
+    if (!isKeyAdmitted(key, binding.rules)) continue
+    const standing = standings.get(keyId)
+    // A key of genesis has no such moment: it is active from the first day.
+    const isOld =
+      standing?.countsFrom === undefined
+        ? standing === undefined || standing.state === 'active'
+        : standing.countsFrom <= change.openedAt
+    if (isOld) withKey.add(person)
+  }
+  return [...withKey].filter(
+    (person) => !authors.has(person) && mayFill(person, circumstances, binding),
+  )
+}
+
+/** Open and past changes that would be affected by other people or policies, for tables and programs. */
+export interface AffectedChange {
+  readonly change: ChangeView
+  readonly effect: Outlook['effect'] | 'not-passed'
+  readonly why?: Refusal
+  readonly lost: readonly string[]
+}
+
+export async function readChanges(
+  { output }: Session,
+  client: CountersignClient,
+  query: ChangesQuery,
+): Promise<ChangeView[]> {
+  const { value: listed } = await client.listChanges(query)
+  const changes: ChangeView[] = []
+  // One after the other: a cluster has more to do than to answer this.
+  for (const { changeId } of listed) {
+    output.progress(`read ${changes.length} of ${listed.length} changes`)
+    changes.push((await client.getChange(changeId)).value)
+  }
+  return changes
+}
+
+export function affectedJson({ change, effect, why, lost }: AffectedChange): object {
+  const { changeId, title, author, state, openedAt } = change
+  return { changeId, title, author, state, openedAt, effect, why: why ?? null, lost }
+}
+
+const said: Readonly<Record<AffectedChange['effect'], string>> = {
+  voided: 'VOIDED',
+  rejected: 'REJECTED',
+  reopened: 'OPEN again',
+  'approvals-lost': 'loses approvals',
+  'not-passed': 'would not pass',
+  none: 'unchanged',
+}
+
+export function affectedRows(
+  affected: readonly AffectedChange[],
+  columns: number,
+): readonly string[] {
+  return table(
+    ['CHANGE', 'NOW', 'THEN', 'TITLE', 'WHY'],
+    affected.map(({ change, effect, why, lost }) => [
+      shortId(change.changeId),
+      change.state,
+      said[effect],
+      cut(escapeLine(change.title), Math.max(20, Math.floor(columns / 4))),
+      escapeLine(plainWords(why?.message ?? `Loses the approval of ${lost.join(', ')}.`)),
+    ]),
+    { indent: 2 },
+  )
+}

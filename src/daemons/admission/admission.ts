@@ -1,0 +1,168 @@
+/** The admission webhook, put together: a verified copy, the port for the API server, and the one for probes. */
+import { certificatesIn, summaryOf, type LiveIdentity } from '../../base/certificates.js'
+import type { CountersignError } from '../../base/errors.js'
+import { openCopy, type CopyOptions } from '../edge/index.js'
+import { listenOn } from '../../server/http/index.js'
+import { decide, imageFieldsOf, type Decision } from './decide.js'
+import { CopyReader, staleUnder, type PolicyState } from './knowledge.js'
+import { admissionLimits } from './limits.js'
+import { policiesPrefix } from './policy-schema.js'
+import { readReview, reviewAnswer, type Review } from './review.js'
+import { createAdmissionMetrics, createStatusServer, type AdmissionStatus } from './status.js'
+import { createWebhookServer, webhookPath } from './webhook-server.js'
+
+export interface AdmissionOptions extends Omit<CopyOptions, 'completed'> {
+  /** Its policy is `/admission/<name>`. */
+  readonly name: string
+  /** `host:port` of the webhook, and of probes and metrics. */
+  readonly listen: string
+  readonly http: string
+  readonly tls: LiveIdentity
+  /** PEM. With it, only callers with a certificate of this CA get an answer. */
+  readonly clientCa?: string
+  /** Of a clock that nobody sets. */
+  readonly elapsedMs: () => number
+  /** False when the line was lost. */
+  readonly log: (event: AdmissionEvent) => boolean
+}
+
+export type AdmissionEvent =
+  | { readonly event: 'started'; readonly url: string; readonly statusUrl: string }
+  | {
+      readonly event: 'policy'
+      readonly path: string
+      readonly state: PolicyState['kind']
+      readonly faults: readonly string[]
+    }
+  | ({ readonly event: 'decision'; readonly time: string; readonly revision: number } & Omit<
+      Review,
+      'object' | 'oldObject'
+    > &
+      Pick<Decision, 'allowed' | 'reason' | 'images'>)
+  | { readonly event: 'bad request'; readonly status: number }
+  | { readonly event: 'error'; readonly message: string }
+
+export interface Admission {
+  /** Where the API server posts its reviews. */
+  readonly url: string
+  readonly statusUrl: string
+  status(): AdmissionStatus
+  stop(): Promise<void>
+}
+
+/** Answers from its disk from the first moment on. Throws CONFIG_INVALID, and what {@link openCopy} throws. */
+export async function startAdmission(options: AdmissionOptions): Promise<Admission> {
+  const { tls, clientCa, elapsedMs, wallMs } = options
+  const policyPath = `${policiesPrefix}${options.name}`
+  let refreshedMs = 0
+  let logLinesLost = 0
+  let logged: PolicyState | null = null
+  const log = (event: AdmissionEvent): void => {
+    if (!options.log(event)) logLinesLost += 1
+  }
+  const copy = await openCopy(
+    { ...options, completed: logPolicy },
+    {
+      activated() {
+        reader.changed()
+        logPolicy()
+      },
+      refreshed() {
+        refreshedMs = elapsedMs()
+      },
+    },
+  )
+  const startedMs = (refreshedMs = elapsedMs())
+  const reader = new CopyReader({
+    copy,
+    policyPath,
+    reader: options.readAs?.person ?? null,
+    silentMs: () => elapsedMs() - refreshedMs,
+  })
+  const metrics = createAdmissionMetrics(status)
+  const undo: (() => unknown)[] = [() => copy.close()]
+  const stop = async (): Promise<void> => {
+    for (const step of undo.splice(0).reverse()) await step()
+  }
+  try {
+    // Nothing that a caller sends may stop the webhook: all pods of a cluster wait for it.
+    const unexpected = ({ message }: CountersignError): void => {
+      log({ event: 'error', message })
+    }
+    const probes = createStatusServer(status, metrics.registry, unexpected)
+    const statusUrl = await listenOn(probes, options.http, 'probes and metrics')
+    undo.push(() => probes.close())
+    const webhook = createWebhookServer({
+      tls,
+      clientCa,
+      answer,
+      unexpected,
+      refused(httpStatus) {
+        metrics.refused()
+        log({ event: 'bad request', status: httpStatus })
+      },
+    })
+    const url = `${await listenOn(webhook, options.listen, 'the webhook')}${webhookPath}`
+    undo.push(() => webhook.close())
+    log({ event: 'started', url, statusUrl })
+    logPolicy()
+    copy.follower.start()
+    undo.push(() => copy.follower.stop())
+    return { url, statusUrl, status, stop }
+  } catch (thrown) {
+    await stop()
+    throw thrown
+  }
+
+  function answer(body: Buffer): object {
+    const beganMs = elapsedMs()
+    const knowledge = reader.now()
+    const review = readReview(body, (kind) => imageFieldsOf(kind, knowledge))
+    const decision = decide(review, knowledge)
+    metrics.decided(decision, (elapsedMs() - beganMs) / 1000)
+    // The objects stay out of the log: the environment of a container may hold secrets.
+    const { object: _object, oldObject: _oldObject, ...request } = review
+    const { allowed, reason, images } = decision
+    log({
+      event: 'decision',
+      time: new Date(wallMs()).toISOString(),
+      allowed,
+      reason,
+      ...request,
+      images,
+      revision: copy.replica.view.revision,
+    })
+    return reviewAnswer(review.uid, decision)
+  }
+
+  function logPolicy(): void {
+    const { state } = reader.now()
+    if (state === logged || (state.kind === logged?.kind && !('faults' in state))) return
+    logged = state
+    const faults = 'faults' in state ? state.faults : []
+    log({ event: 'policy', path: policyPath, state: state.kind, faults })
+  }
+
+  function status(): AdmissionStatus {
+    const knowledge = reader.now()
+    const { state } = knowledge
+    const stale = staleUnder(knowledge) !== null
+    // After a long stop the other replicas know better, and a few seconds usually bring the news.
+    const isCatchingUp = stale && elapsedMs() - startedMs < admissionLimits.catchUpMs
+    const ofCopy = copy.status()
+    const [own] = certificatesIn(tls.certificate)
+    return {
+      ...ofCopy,
+      ready: ofCopy.ready && !isCatchingUp,
+      stale,
+      logLinesLost,
+      policy: {
+        path: policyPath,
+        state: state.kind,
+        faults: 'faults' in state ? state.faults.length : 0,
+        fail: state.kind === 'active' ? state.policy.fail : null,
+      },
+      certificate: { endsAtMs: own === undefined ? 0 : summaryOf(own).endsAtMs },
+    }
+  }
+}

@@ -1,0 +1,118 @@
+/** Whether one image may run in one namespace, and what to tell the person who tried. */
+import { lengthInWords } from '../../approval/index.js'
+import { deploymentPath, readReference } from '../../client/deployments/index.js'
+import { staleUnder, type Knowledge } from './knowledge.js'
+import { admissionLimits } from './limits.js'
+import { exceptionFor, momentText, targetOf, type Policy } from './policy.js'
+
+export type Verdict =
+  | { readonly allowed: true; readonly reason: 'approved'; readonly changeId: string }
+  | { readonly allowed: true; readonly reason: 'exception' | 'fail-open'; readonly why: string }
+  | Denial
+
+interface Denial {
+  readonly allowed: false
+  readonly reason:
+    | 'not-approved'
+    | 'revoked'
+    | 'tag'
+    | 'invalid-image'
+    | 'no-target'
+    | 'restricted'
+    | 'fail-closed'
+  readonly why: string
+  /** What to do about it. A command comes last and without a full stop, so that it can be copied. */
+  readonly next: string
+}
+
+/** The characters of a reference. Any other could mean something to the shell that the suggested command is pasted into. */
+const plainImage = /^[A-Za-z0-9][\w.:/@-]*$/
+
+/** `image`: null where the field is not text. */
+export function checkImage(
+  image: string | null,
+  namespace: string,
+  policy: Policy,
+  knowledge: Knowledge,
+): Verdict {
+  if (image === null || image.length > admissionLimits.imageLengthMax) return notAnImage
+  const verdict = checkApproval(image, namespace, policy, knowledge)
+  if (verdict.reason === 'approved') return verdict
+  const exception = exceptionFor(policy, namespace, image)
+  if (exception === null) return verdict
+  const { reason, untilMs } = exception
+  if (untilMs > knowledge.nowMs) {
+    const until = untilMs === Infinity ? '' : ` until ${momentText(untilMs)}`
+    return {
+      allowed: true,
+      reason: 'exception',
+      why: `Admitted by an exception${until}: ${reason}`,
+    }
+  }
+  return { ...verdict, why: `${verdict.why} Its exception expired at ${momentText(untilMs)}.` }
+}
+
+function checkApproval(
+  image: string,
+  namespace: string,
+  policy: Policy,
+  knowledge: Knowledge,
+): Verdict {
+  if (!plainImage.test(image)) return notAnImage
+  const target = targetOf(policy, namespace)
+  if (target === null) {
+    const where = namespace === '' ? 'An object without a namespace' : `The namespace ${namespace}`
+    const next = `Add it to \`namespaces\` in ${knowledge.policyPath}, or add an exception.`
+    return denied('no-target', `${where} has no target.`, next)
+  }
+  const gate = (reference: string) => `countersign gate ${reference} --for ${target}`
+  const reference = readReference(image)
+  if (reference.kind === 'tag') {
+    const next = `Look up its digest (\`crane digest ${image}\`) and deploy ${image}@sha256:DIGEST. To get that approved, run: ${gate(`${image}@sha256:DIGEST`)}`
+    return denied(
+      'tag',
+      `${image} has no digest, and a tag can be moved after it is approved.`,
+      next,
+    )
+  }
+  // A runtime may read `sha256:<hex>` alone as a tag of the repository "sha256".
+  if (reference.kind === 'malformed' || reference.name === null) {
+    return invalid(`${image} is not a name with a SHA-256 digest.`)
+  }
+  const key = { target, digest: reference.digest }
+  const approval = knowledge.approvalOf(key)
+  if (approval.kind === 'restricted') {
+    return denied('restricted', `The webhook may not read ${deploymentPath(key)}.`, nameReader)
+  }
+  const fail = staleUnder(knowledge)?.fail
+  if (fail === 'closed') {
+    const next = `Restore its connection to Countersign.${approval.kind === 'approved' ? '' : ` Then run: ${gate(image)}`}`
+    return denied('fail-closed', `${copyAge(knowledge)}, and the policy fails closed.`, next)
+  }
+  if (approval.kind === 'approved') {
+    return { allowed: true, reason: 'approved', changeId: approval.changeId }
+  }
+  // An outage may hide a new approval. It does not undo a revocation that is known.
+  if (fail === 'open' && knowledge.isCutOff && approval.kind === 'absent') {
+    const why = `Admitted without an approval. ${copyAge(knowledge)}, and the policy fails open.`
+    return { allowed: true, reason: 'fail-open', why }
+  }
+  const reason = approval.kind === 'revoked' ? 'revoked' : 'not-approved'
+  return denied(reason, approval.why, `To get it approved, run: ${gate(image)}`)
+}
+
+export const nameReader = 'Start it with --as, as a reader that /sys/readers/ names.'
+
+export function copyAge({ ageMs }: Knowledge): string {
+  return `The webhook's copy of the approvals is ${lengthInWords(ageMs)} old`
+}
+
+const notAnImage = invalid('This is not an image reference.')
+
+function invalid(why: string): Denial {
+  return denied('invalid-image', why, 'Write it as NAME@sha256: and 64 lower-case hex digits.')
+}
+
+function denied(reason: Denial['reason'], why: string, next: string): Denial {
+  return { allowed: false, reason, why, next }
+}

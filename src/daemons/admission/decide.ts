@@ -1,0 +1,179 @@
+/**
+ * The answer to one review: a synchronous function of the review and of what the copy says, so it cannot wait for
+ * anybody. A dry run gets the same answer, since a decision changes nothing.
+ */
+import { membersOf } from '../../base/unknown-json.js'
+import { escapeLine, escapeSentence } from '../../client/review/index.js'
+import { checkImage, copyAge, nameReader, type Verdict } from './check-image.js'
+import { builtInKinds, imagesIn, type ImageFields, type ImageUse } from './images.js'
+import { staleUnder, type Knowledge, type PolicyState } from './knowledge.js'
+import { admissionLimits } from './limits.js'
+import { tooManyValues, type Answer, type Review } from './review.js'
+
+const { imagesMax, imagesShownMax, imageLengthMax, valuesReadMax } = admissionLimits
+
+/** Why an object is admitted, the most doubtful first. */
+export const allowingReasons = [
+  'fail-open',
+  'exception',
+  'approved',
+  'unchanged',
+  'no-images',
+] as const
+
+export const denyingReasons = [
+  ...(['not-approved', 'revoked', 'tag', 'invalid-image', 'no-target', 'restricted'] as const),
+  ...(['fail-closed', 'starting', 'no-policy', 'unknown-kind', 'invalid-object'] as const),
+]
+
+type Allowing = (typeof allowingReasons)[number]
+type Denying = (typeof denyingReasons)[number]
+
+export interface Decision extends Answer {
+  readonly reason: Allowing | Denying
+  /** Those that are new in the object. */
+  readonly images: readonly CheckedImage[]
+}
+
+interface CheckedImage extends ImageUse {
+  readonly reason: Verdict['reason']
+  readonly changeId?: string
+}
+
+interface Checked extends ImageUse {
+  readonly verdict: Verdict
+}
+
+/** Undefined for a kind that is neither built in nor in the policy. */
+export function imageFieldsOf(kind: string, { state }: Knowledge): ImageFields | undefined {
+  const ofPolicy = state.kind === 'active' ? state.policy.kinds.get(kind) : undefined
+  return builtInKinds.get(kind) ?? ofPolicy
+}
+
+export function decide(review: Review, knowledge: Knowledge): Decision {
+  const { operation, kind, object, namespace } = review
+  if (operation === 'DELETE' || operation === 'CONNECT') return allow('no-images')
+  if (object === tooManyValues) {
+    const what = `more than ${valuesReadMax} values in its containers, volumes and images`
+    return deny('invalid-object', `The object has ${what}. Split it.`)
+  }
+  if ((operation !== 'CREATE' && operation !== 'UPDATE') || membersOf(object) !== object) {
+    return deny('invalid-object', 'The review does not create or update an object.')
+  }
+  const { state, policyPath } = knowledge
+  const fields = imageFieldsOf(kind, knowledge)
+  if (fields === undefined) {
+    if (state.kind !== 'active') return withoutPolicy(state.kind, policyPath)
+    const next = `Add it to \`kinds\` in ${policyPath}, or remove it from the rules of the webhook.`
+    return deny('unknown-kind', `It is not known where ${kind} has its images. ${next}`)
+  }
+
+  // What is there already is not checked again: finalizers must be removable after a revocation, and in an outage.
+  const uses = imagesIn(object, fields)
+  const before = operation === 'UPDATE' ? imagesIn(review.oldObject, fields) : null
+  const kept = new Set(before?.map(keyOf))
+  const fresh =
+    before === null ? uses : uses.filter((use) => use.image === null || !kept.has(keyOf(use)))
+  if (uses.length === 0) {
+    if (fields.optional || before?.length === 0) return allow('no-images')
+    const where = [...fields.podSpecs, ...fields.images].join(', ')
+    const next = `Correct the object, or its entry of \`kinds\` in ${policyPath}.`
+    return deny('invalid-object', `This ${kind} has no image at ${where}. ${next}`)
+  }
+  if (fresh.length > imagesMax) {
+    return deny('invalid-object', `The object has more than ${imagesMax} new images.`)
+  }
+  if (state.kind !== 'active') {
+    return fresh.length === 0 ? allow('unchanged') : withoutPolicy(state.kind, policyPath)
+  }
+  const check = (use: ImageUse): Checked => ({
+    ...use,
+    verdict: checkImage(use.image, namespace, state.policy, knowledge),
+  })
+  if (fresh.length > 0) return conclude(fresh.map(check), knowledge)
+
+  // The pods of this object will be checked, and their denial shows only in its events.
+  const doomed = kind === 'Pod' ? [] : uses.slice(0, imagesMax).map(check)
+  const warnings = doomed.flatMap(({ place, verdict }) =>
+    verdict.allowed ? [] : [line(place, `New pods will be denied. ${verdict.why}`)],
+  )
+  return { ...allow('unchanged'), warnings: fewOf(warnings) }
+}
+
+/** With its place: a revoked image that runs in one container must not start in another. */
+function keyOf({ place, image }: ImageUse): string {
+  return JSON.stringify([place, image])
+}
+
+function conclude(checked: readonly Checked[], knowledge: Knowledge): Decision {
+  const images = checked.map(({ place, image, verdict }) => ({
+    place: shortPlace(place),
+    image: image?.slice(0, imageLengthMax) ?? null,
+    reason: verdict.reason,
+    ...(verdict.reason === 'approved' && { changeId: verdict.changeId }),
+  }))
+  const isStale = staleUnder(knowledge) !== null
+  const aged = `${copyAge(knowledge)}. Newer approvals and revocations are not known.`
+  const denials = checked.flatMap(({ place, verdict }) =>
+    verdict.allowed ? [] : [{ place, ...verdict }],
+  )
+  const [first] = denials
+  if (first !== undefined) {
+    const lines = fewOf(denials.map(({ place, why, next }) => line(place, `${why} ${next}`)))
+    const all = isStale && first.reason !== 'fail-closed' ? [aged, ...lines] : lines
+    return { ...deny(first.reason, ''), message: all.join('\n'), images }
+  }
+  const reason = allowingReasons.find((each) => images.some((one) => one.reason === each))
+  const changes = [...new Set(images.flatMap(({ changeId }) => changeId ?? []))]
+  const warnings = fewOf(
+    checked.flatMap(({ place, verdict }) => ('why' in verdict ? [line(place, verdict.why)] : [])),
+  )
+  return {
+    ...allow(reason ?? 'approved'),
+    images,
+    changes,
+    warnings: isStale && changes.length > 0 ? [aged, ...warnings] : warnings,
+  }
+}
+
+/** Faults of the policy are left to the log: not everybody who deploys may read it. */
+function withoutPolicy(kind: Exclude<PolicyState['kind'], 'active'>, path: string): Decision {
+  switch (kind) {
+    case 'starting':
+      return deny('starting', 'The webhook does not have the approvals yet. Try again shortly.')
+    case 'restricted':
+      return deny('restricted', `The webhook may not read its policy ${path}. ${nameReader}`)
+    case 'missing':
+      return deny('no-policy', `There is no admission policy at ${path}. ${proposePolicy(path)}`)
+    case 'invalid':
+      return deny('no-policy', `The admission policy ${path} is not valid. ${proposePolicy(path)}`)
+  }
+}
+
+function proposePolicy(path: string): string {
+  return `Check one with \`countersign admission check FILE\`, then run: countersign propose --set-file ${path}=FILE`
+}
+
+/** kubectl prints it to a terminal, and the names in it are chosen by the author of the object. */
+function line(place: string, text: string): string {
+  return escapeLine(`${shortPlace(place)}: ${text}`)
+}
+
+function shortPlace(place: string): string {
+  return place.slice(0, 200)
+}
+
+function fewOf(lines: readonly string[]): readonly string[] {
+  const more = lines.length - imagesShownMax
+  return more > 0 ? [...lines.slice(0, imagesShownMax), `And ${more} more.`] : lines
+}
+
+const nothing = { warnings: [], changes: [], images: [] } as const
+
+function allow(reason: Allowing): Decision {
+  return { allowed: true, reason, message: '', ...nothing }
+}
+
+function deny(reason: Denying, message: string): Decision {
+  return { allowed: false, reason, message: escapeSentence(message), ...nothing }
+}

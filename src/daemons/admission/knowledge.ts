@@ -1,0 +1,112 @@
+/** What the verified copy says at this moment. Everything here reads memory, and nothing waits. */
+import type { Id, Path } from '../../approval/index.js'
+import {
+  deploymentPath,
+  judgeEntry,
+  type DeploymentKey,
+  type NotApproved,
+} from '../../client/deployments/index.js'
+import type { Copy } from '../edge/index.js'
+import { pathsOpenTo } from '../../server/access/index.js'
+import { admissionLimits } from './limits.js'
+import { readPolicy, type Policy } from './policy.js'
+
+export type PolicyState =
+  | { readonly kind: 'active'; readonly policy: Policy; readonly faults: readonly string[] }
+  | { readonly kind: 'invalid'; readonly faults: readonly string[] }
+  /** `starting`: there is no whole copy yet. `restricted`: the webhook may not read the path. */
+  | { readonly kind: 'starting' | 'missing' | 'restricted' }
+
+export type Approval =
+  | { readonly kind: 'approved'; readonly changeId: string }
+  | { readonly kind: 'restricted' }
+  | NotApproved
+
+export interface Knowledge {
+  readonly policyPath: Path
+  readonly state: PolicyState
+  readonly nowMs: number
+  readonly ageMs: number
+  /** This process has itself waited in vain for a newer checkpoint, so the age is not that of a restart or a wrong clock. */
+  readonly isCutOff: boolean
+  approvalOf(key: DeploymentKey): Approval
+}
+
+/** The policy if the copy is older than it allows; else null. */
+export function staleUnder({ state, ageMs }: Knowledge): Policy | null {
+  return state.kind === 'active' && ageMs > state.policy.staleAfterMs ? state.policy : null
+}
+
+interface Sources {
+  readonly copy: Copy
+  readonly policyPath: Path
+  /** As whom the copy is read; null: anonymously. */
+  readonly reader: Id | null
+  /** Since the start, or since the copy last got a newer checkpoint. */
+  readonly silentMs: () => number
+}
+
+export class CopyReader {
+  readonly #sources: Sources
+  #isOpen: ((path: Path) => boolean) | null = null
+  /** By the entry, which the view replaces with each write. */
+  readonly #policies = new WeakMap<object, PolicyState>()
+
+  constructor(sources: Sources) {
+    this.#sources = sources
+  }
+
+  /** To be called in the turn in which the view changes. */
+  changed(): void {
+    this.#isOpen = null
+  }
+
+  now(): Knowledge {
+    const { copy, policyPath, silentMs } = this.#sources
+    const nowMs = copy.nowMs()
+    return {
+      policyPath,
+      state: this.#policyState(),
+      nowMs,
+      ageMs: copy.replica.ageMs(nowMs),
+      isCutOff: silentMs() > admissionLimits.silenceMs,
+      approvalOf: (key) => this.#approvalOf(key),
+    }
+  }
+
+  #policyState(): PolicyState {
+    const { copy, policyPath } = this.#sources
+    if (copy.replica.confirmed === null) return { kind: 'starting' }
+    if (!this.#mayRead(policyPath)) return { kind: 'restricted' }
+    const entry = copy.replica.view.get(policyPath)
+    if (entry === undefined) return { kind: 'missing' }
+    let state = this.#policies.get(entry)
+    if (state === undefined) {
+      const { content } = entry
+      const { policy, faults } =
+        content.kind === 'sealed'
+          ? { policy: null, faults: ['it is sealed'] }
+          : readPolicy(content.value)
+      state = policy === null ? { kind: 'invalid', faults } : { kind: 'active', policy, faults }
+      this.#policies.set(entry, state)
+    }
+    return state
+  }
+
+  #approvalOf(key: DeploymentKey): Approval {
+    const { view } = this.#sources.copy.replica
+    const path = deploymentPath(key)
+    if (!this.#mayRead(path)) return { kind: 'restricted' }
+    const entry = view.get(path)
+    const deleted = view.isDeleted(path) ? ({ path, content: { kind: 'deleted' } } as const) : null
+    const found = judgeEntry(entry ?? deleted, key)
+    return found.kind === 'approved' ? { kind: 'approved', changeId: entry?.changeId ?? '' } : found
+  }
+
+  /** The copy keeps what it got before a path was restricted, and would never hear of its revocation. */
+  #mayRead(path: Path): boolean {
+    const { copy, reader } = this.#sources
+    this.#isOpen ??= pathsOpenTo(copy.replica.view, reader)
+    return this.#isOpen(path)
+  }
+}

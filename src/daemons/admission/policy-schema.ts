@@ -1,0 +1,82 @@
+/**
+ * The form of an admission policy, in the keywords that nodes can check (docs/policies.md#schemas). The webhook uses
+ * the same schema, so a policy that the nodes have checked never fails here as a whole.
+ */
+import type { SchemaDocument, ValueSchema } from '../../approval/index.js'
+import { admissionLimits } from './limits.js'
+
+export const policiesPrefix = '/admission/'
+
+export const failModes = ['static', 'closed', 'open'] as const
+export type FailMode = (typeof failModes)[number]
+
+/** What the schema lets through. */
+export interface PolicyDocument {
+  readonly format: 1
+  readonly namespaces: Readonly<Record<string, string>>
+  readonly stale?: { readonly afterMinutes: number; readonly fail: FailMode }
+  readonly exceptions?: readonly {
+    readonly namespaces: readonly string[]
+    readonly images: readonly string[]
+    readonly reason: string
+    readonly until?: string
+  }[]
+  readonly kinds?: readonly {
+    readonly group: string
+    readonly kind: string
+    readonly podSpecs?: readonly string[]
+    readonly images?: readonly string[]
+    readonly optional?: boolean
+  }[]
+}
+
+const { namespacesMax, exceptionsMax, kindsMax, patternsMax, imageLengthMax } = admissionLimits
+
+const text = (maxLength: number): ValueSchema => ({ type: 'string', minLength: 1, maxLength })
+
+const listOf = (items: ValueSchema): ValueSchema => ({
+  type: 'array',
+  items,
+  minItems: 1,
+  maxItems: patternsMax,
+})
+
+function object(required: readonly string[], properties: Readonly<Record<string, ValueSchema>>) {
+  return { type: 'object', required, properties, additionalProperties: false } as const
+}
+
+const exception = object(['namespaces', 'images', 'reason'], {
+  namespaces: listOf(text(64)),
+  images: listOf(text(imageLengthMax)),
+  reason: text(200),
+  until: { type: 'string', minLength: 20, maxLength: 20, examples: ['2030-01-31T18:00:00Z'] },
+})
+
+const kind: ValueSchema = {
+  ...object(['group', 'kind'], {
+    group: { type: 'string', maxLength: 253 },
+    kind: text(63),
+    podSpecs: listOf(text(200)),
+    images: listOf(text(200)),
+    optional: { type: 'boolean' },
+  }),
+  anyOf: [
+    { title: 'with podSpecs', required: ['podSpecs'] },
+    { title: 'with images', required: ['images'] },
+  ],
+}
+
+export const policySchema: SchemaDocument = {
+  paths: [`${policiesPrefix}*`],
+  schema: object(['format', 'namespaces'], {
+    format: { const: 1 },
+    namespaces: { type: 'object', additionalProperties: text(400), maxProperties: namespacesMax },
+    stale: object(['afterMinutes', 'fail'], {
+      // A healthy copy is up to two minutes old. With less, `open` would be the normal state.
+      afterMinutes: { type: 'integer', minimum: 5, maximum: 525_600 },
+      fail: { enum: failModes },
+    }),
+    exceptions: { type: 'array', items: exception, maxItems: exceptionsMax },
+    kinds: { type: 'array', items: kind, maxItems: kindsMax },
+  }),
+}

@@ -1,0 +1,156 @@
+/** What probes and Prometheus see of the webhook. Plain HTTP without a login, so it names no image and no namespace. */
+import Fastify, { type FastifyInstance } from 'fastify'
+import { Counter, Gauge, Histogram, Registry } from 'prom-client'
+import { CountersignError } from '../../base/errors.js'
+import type { CopyStatus } from '../edge/index.js'
+import { collectProcessMetrics } from '../../server/admin/index.js'
+import { addFailures, answerError, securityHeaders, type RouteRow } from '../../server/http/index.js'
+import { allowingReasons, denyingReasons, type Decision } from './decide.js'
+import { deadlines, limitConnections } from './in-flight.js'
+import type { PolicyState } from './knowledge.js'
+import { admissionLimits } from './limits.js'
+import type { FailMode } from './policy-schema.js'
+
+export interface AdmissionStatus extends CopyStatus {
+  /** The copy is older than the policy allows. */
+  readonly stale: boolean
+  readonly policy: {
+    readonly path: string
+    readonly state: PolicyState['kind']
+    readonly faults: number
+    readonly fail: FailMode | null
+  }
+  readonly certificate: { readonly endsAtMs: number }
+  readonly logLinesLost: number
+}
+
+const routes: readonly RouteRow[] = [
+  { path: '/healthz', what: '200 while the process is running' },
+  {
+    path: '/readyz',
+    what: '200 once the webhook has a full copy of the approvals; 503 before, and while it cannot follow',
+  },
+  { path: '/status', what: 'the state of the policy, the upstream, and the age of the copy' },
+  { path: '/metrics', what: 'metrics in the Prometheus text format' },
+]
+
+export function createStatusServer(
+  status: () => AdmissionStatus,
+  metrics: Registry,
+  unexpected: (error: CountersignError) => void,
+): FastifyInstance {
+  const { requestTimeoutMs: requestTimeout, connectionsMax } = admissionLimits
+  const server = Fastify({
+    http: deadlines,
+    requestTimeout,
+    bodyLimit: 1024,
+    forceCloseConnections: true,
+  })
+  limitConnections(server.server, connectionsMax)
+  server.addHook('onRequest', (_request, reply, done) => {
+    void reply.headers(securityHeaders)
+    done()
+  })
+  server.get('/healthz', () => ({ status: 'ok' }))
+  server.get('/readyz', (_request, reply) => {
+    const { ready, viewAgeMs, stuck } = status()
+    if (ready) return { ready, viewAgeMs }
+    const message = stuck
+      ? `The webhook cannot follow the cluster. ${stuck.message}`
+      : 'The webhook is still fetching the approvals.'
+    return answerError(reply, new CountersignError('NODE_STARTING', message))
+  })
+  server.get('/status', status)
+  server.get('/metrics', async (_request, reply) =>
+    reply.type(metrics.contentType).send(await metrics.metrics()),
+  )
+  addFailures(server, routes, unexpected)
+  return server
+}
+
+/** Listed in docs/kubernetes-admission.md#monitoring. */
+const gauges: readonly (readonly [string, string, (status: AdmissionStatus) => number])[] = [
+  [
+    'countersign_admission_view_age_seconds',
+    'Time since the nodes signed the latest checkpoint that the copy has in full.',
+    (at) => (at.viewAgeMs ?? Infinity) / 1000,
+  ],
+  [
+    'countersign_admission_stale',
+    '1 while the copy is older than the policy allows.',
+    (at) => Number(at.stale),
+  ],
+  [
+    'countersign_admission_policy_valid',
+    '1 while there is a policy without a fault.',
+    (at) => Number(at.policy.state === 'active' && at.policy.faults === 0),
+  ],
+  ['countersign_admission_revision', 'Revision of the latest change.', (at) => at.revision],
+  [
+    'countersign_admission_alarms',
+    'Contradictions in the audit log that the copy has ever seen.',
+    (at) => at.alarms.count,
+  ],
+  [
+    'countersign_admission_certificate_expires_seconds',
+    'When the certificate of the webhook expires, in seconds since the Unix epoch.',
+    (at) => at.certificate.endsAtMs / 1000,
+  ],
+  [
+    'countersign_admission_log_lines_lost',
+    'Log lines dropped since the start, because their reader was too slow.',
+    (at) => at.logLinesLost,
+  ],
+]
+
+export interface AdmissionMetrics {
+  readonly registry: Registry
+  decided(decision: Decision, seconds: number): void
+  refused(): void
+}
+
+export function createAdmissionMetrics(status: () => AdmissionStatus): AdmissionMetrics {
+  const registry = new Registry()
+  const registers = [registry]
+  collectProcessMetrics(registry)
+  for (const [name, help, valueOf] of gauges) {
+    new Gauge({
+      name,
+      help,
+      registers,
+      collect() {
+        this.set(valueOf(status()))
+      },
+    })
+  }
+  const decisions = new Counter({
+    name: 'countersign_admission_decisions_total',
+    help: 'Reviews answered.',
+    labelNames: ['allowed', 'reason'],
+    registers,
+  })
+  // `increase()` misses the first one of a series that did not exist before.
+  for (const reason of allowingReasons) decisions.inc({ allowed: 'true', reason }, 0)
+  for (const reason of denyingReasons) decisions.inc({ allowed: 'false', reason }, 0)
+  const durations = new Histogram({
+    name: 'countersign_admission_decision_seconds',
+    help: 'Time to decide on a review.',
+    buckets: [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.1],
+    registers,
+  })
+  const errors = new Counter({
+    name: 'countersign_admission_request_errors_total',
+    help: 'Requests that got an HTTP error instead of a decision.',
+    registers,
+  })
+  return {
+    registry,
+    decided({ allowed, reason }, seconds) {
+      decisions.inc({ allowed: String(allowed), reason })
+      durations.observe(seconds)
+    },
+    refused() {
+      errors.inc()
+    },
+  }
+}

@@ -1,0 +1,145 @@
+/** The replica as the ports of the edge see it: what a node offers to readers, as far as an edge can. */
+import { CountersignError } from '../../base/errors.js'
+import { turns } from '../../base/turns.js'
+import type {
+  ConfigPort,
+  Consistency,
+  EntryReads,
+  ReceiptLevel,
+  WatchBatch,
+  WatchRequest,
+  WatchSubscription,
+} from '../../node/ports/index.js'
+import { WatchHub } from '../../node/engine/watch-hub.js'
+import type { ProvenLevel } from '../../audit/receipt/index.js'
+import { watchersMax } from './limits.js'
+import type { Replica } from './replica.js'
+
+export class EdgePort implements ConfigPort {
+  readonly #replica: Replica
+  readonly #level: ProvenLevel
+  readonly #wallMs: () => number
+  readonly #clusterId: string
+  readonly #isReady: () => boolean
+  readonly #hub: WatchHub
+  readonly #reads: EntryReads
+
+  /** `level`: of the receipts that the replica takes. */
+  constructor(options: {
+    readonly replica: Replica
+    readonly level: ProvenLevel
+    readonly wallMs: () => number
+    readonly clusterId: string
+    readonly isReady: () => boolean
+  }) {
+    this.#isReady = options.isReady
+    this.#clusterId = options.clusterId
+    const { replica } = options
+    this.#replica = replica
+    this.#level = options.level
+    this.#wallMs = options.wallMs
+    this.#hub = new WatchHub({
+      catchUp: (revision, prefix) => replica.view.catchUp(revision, prefix),
+      appliedIndex: () => replica.view.revision,
+      turns,
+      watchersMax,
+    })
+    this.#reads = {
+      get: (path) => replica.view.get(path),
+      paths(prefix, page) {
+        const paths = replica.view.list(prefix, page).map(({ path }) => path)
+        return { paths, next: paths.length < page.limit ? null : (paths.at(-1) ?? null) }
+      },
+      touched: (since) => replica.view.touches.since(since),
+      history: () => {
+        throw new CountersignError('ASK_A_NODE', 'An edge does not serve history. Ask a node.')
+      },
+    }
+  }
+
+  readonly present: ConfigPort['present'] = {
+    clusterId: () => this.#clusterId,
+    get: (path) => this.#replica.view.get(path),
+    list: (prefix, page) => this.#replica.view.list(prefix, page),
+    pathsOf: (changeId) => this.#replica.view.pathsOf(changeId),
+  }
+
+  get watchers(): number {
+    return this.#hub.size
+  }
+
+  activated(batches: readonly WatchBatch[]): void {
+    this.#hub.written(batches)
+  }
+
+  read<T>(
+    consistency: Consistency,
+    query: (reads: EntryReads) => T,
+  ): Promise<{ readonly value: T; readonly revision: number }> {
+    return this.#answer(consistency, () => ({
+      value: query(this.#reads),
+      revision: this.#replica.view.revision,
+    }))
+  }
+
+  watch(request: WatchRequest, next: (batch: WatchBatch) => void): WatchSubscription {
+    this.#refuseWhenPartial()
+    return this.#hub.watch(request, next)
+  }
+
+  async receipt(
+    changeId: string,
+    { level, consistency }: { readonly level: ReceiptLevel; readonly consistency: Consistency },
+  ): Promise<Uint8Array> {
+    const receipt = await this.#answer(consistency, () => this.#replica.receipt(changeId))
+    if (receipt === null) {
+      throw new CountersignError(
+        'UNKNOWN_CHANGE',
+        `This edge has no receipt for change ${changeId}.`,
+      )
+    }
+    if (level === 'promised') {
+      throw new CountersignError(
+        'ASK_A_NODE',
+        'An edge has no receipts of level "promised". Ask a node.',
+      )
+    }
+    if (level === 'witnessed' && this.#level !== 'witnessed') {
+      const message = 'This edge has no witnessed receipts, because it runs without --witnessed.'
+      throw new CountersignError('UNWITNESSED', message)
+    }
+    return receipt
+  }
+
+  readonly audit: ConfigPort['audit'] = {
+    upToDate: () => Promise.resolve(),
+    checkpoint: () => this.#replica.confirmed?.certified.text ?? null,
+    consistency: (from, to) => Promise.resolve(this.#replica.proofBetween(from, to)),
+  }
+
+  status(): ReturnType<ConfigPort['status']> {
+    const { confirmed, view } = this.#replica
+    const certified = confirmed && {
+      size: Number(confirmed.certified.tree.size),
+      ageMs: this.#replica.ageMs(this.#wallMs()),
+    }
+    return {
+      ready: this.#isReady(),
+      machine: { appliedIndex: view.revision },
+      audit: { certified },
+    }
+  }
+
+  async #answer<T>(consistency: Consistency, read: () => T): Promise<Awaited<T>> {
+    this.#refuseWhenPartial()
+    if (consistency === 'local') return await read()
+    const message = 'An edge serves only `local` reads, because its copy may be behind.'
+    throw new CountersignError('ASK_A_NODE', message)
+  }
+
+  #refuseWhenPartial(): void {
+    if (this.#replica.confirmed !== null) return
+    const message = 'This edge does not have the full configuration yet.'
+    throw new CountersignError('NODE_STARTING', message)
+  }
+}

@@ -1,0 +1,102 @@
+/** An edge: a copy of the configuration without a vote, that keeps serving when its upstreams are down. */
+import { Callers } from '../../server/access/index.js'
+import {
+  fittingShare,
+  openFilesMax,
+  startConfigApi,
+  type Api,
+  type ServerIdentity,
+} from '../../server/grpc/index.js'
+import type { ConfigCallers } from '../../node/config/index.js'
+import { listenOn } from '../../server/http/index.js'
+import { openCopy, type CopyOptions } from './copy.js'
+import { EdgePort } from './edge-port.js'
+import { certificateOf, createEdgeServer, readersWithin, type EdgeStatus } from './http-server.js'
+import { edgeApiLimits, httpConnectionsMax } from './limits.js'
+
+export interface EdgeOptions extends CopyOptions {
+  readonly http: { readonly listen: string; readonly callers: ConfigCallers }
+  /** Null: no gRPC port. */
+  readonly grpc: {
+    readonly listen: string
+    readonly tls: ServerIdentity | 'plaintext'
+  } | null
+  /** Tokens of readers are taken that were made for this name. */
+  readonly audience?: string
+}
+
+const fewReaders = 1000
+
+export interface Edge {
+  readonly url: string
+  readonly grpcAddress: string | null
+  /** Readers over HTTP at one time, where that is few since the system lets it open few files; else null. */
+  readonly readersMax: number | null
+  status(): EdgeStatus
+  stop(): Promise<void>
+}
+
+/**
+ * Serves what it has from the first moment on. Throws CONFIG_INVALID, FILE_LIMIT, and what {@link openCopy} throws.
+ */
+export async function startEdge(options: EdgeOptions): Promise<Edge> {
+  const { wallMs, level, http, grpc, failed } = options
+  const { connectionsMax } = edgeApiLimits
+  const share = fittingShare(openFilesMax(), httpConnectionsMax + connectionsMax)
+  const httpMax = Math.floor(httpConnectionsMax * share)
+  const copy = await openCopy(options, {
+    activated: (batches) => {
+      port.activated(batches)
+    },
+  })
+  const { replica, follower, clusterId } = copy
+  const isReady = (): boolean => copy.status().ready
+  const port = new EdgePort({ replica, level, wallMs, clusterId, isReady })
+  const undo: (() => unknown)[] = [() => copy.close()]
+  const stop = async (): Promise<void> => {
+    for (const step of undo.splice(0).reverse()) await step()
+  }
+  try {
+    const status = (): EdgeStatus => ({
+      ...copy.status(),
+      watchers: port.watchers,
+      certificate:
+        grpc === null || grpc.tls === 'plaintext'
+          ? null
+          : certificateOf(grpc.tls.certificate, wallMs()),
+    })
+    const { audience } = options
+    const access = new Callers({
+      present: port.present,
+      wallMs: () => copy.nowMs(),
+      ...(audience !== undefined && { audience }),
+    })
+    const server = createEdgeServer({
+      source: port,
+      access,
+      callers: http.callers,
+      status,
+      unexpected: failed,
+      connectionsMax: httpMax,
+    })
+    const url = await listenOn(server, http.listen, 'configuration')
+    undo.push(() => server.close())
+    const api: Api | null =
+      grpc &&
+      (await startConfigApi({
+        ...grpc,
+        source: port,
+        callers: access,
+        limits: { ...edgeApiLimits, connectionsMax: Math.floor(connectionsMax * share) },
+      }))
+    undo.push(() => api?.stop())
+    follower.start()
+    undo.push(() => follower.stop())
+    const readers = readersWithin(httpMax)
+    const readersMax = readers < fewReaders ? readers : null
+    return { url, grpcAddress: api?.address ?? null, readersMax, status, stop }
+  } catch (thrown) {
+    await stop()
+    throw thrown
+  }
+}

@@ -1,0 +1,106 @@
+/** Which restores a copy believes without being told: the one that it holds, and a later one by current keys. */
+import {
+  beginningOf,
+  checkRecovery,
+  decodeDocument,
+  durationMs,
+  epochPath,
+  governedOf,
+  readOldCluster,
+  type Genesis,
+  type Governed,
+  type Path,
+} from '../../approval/index.js'
+import { readRestore, type RestoreDocument } from '../../audit/receipt/index.js'
+import type { WatchBatch } from '../../node/ports/index.js'
+import { verifyStrict } from '../../signing/index.js'
+import { receiptIn } from './records.js'
+import type { View } from './view.js'
+
+/** The document in a verified proof of restored values; null for the receipt of a change. */
+export function restoreIn(proof: Uint8Array | null | undefined): RestoreDocument | null {
+  const file = proof && receiptIn(proof)
+  if (!file || 'members' in file || file.epoch === null) return null
+  const read = readRestore(file.epoch)
+  return read.kind === 'ok' ? read.value : null
+}
+
+/** An honest restore may be prepared while the old cluster still runs for some hours. */
+const overlapMs = 24 * 60 * 60_000
+
+/** Whether the old cluster signed a checkpoint so long after the document that people may have given it up. */
+export function isOutlived({ body }: RestoreDocument, checkpointAtMs: number): boolean {
+  return checkpointAtMs > body.at + overlapMs
+}
+
+/** What the operator is told when the copy goes over to a restored cluster. */
+export interface RestoreSwitch {
+  readonly name: string
+  readonly epoch: number
+  /** How many paths the restore changed or deleted in this copy, apart from the nodes and the epoch. */
+  readonly setBack: number
+  /** The first of them; those under `/sys/` lead, because they hold the revocations of keys and people. */
+  readonly paths: readonly Path[]
+}
+
+const pathsShownMax = 50
+
+export function switchOf(
+  { name, body }: RestoreDocument,
+  { written }: Pick<WatchBatch, 'written'>,
+): RestoreSwitch {
+  const all = written
+    .map(({ path }) => path)
+    .filter((path) => path !== epochPath && !path.startsWith('/sys/nodes/'))
+  const isSys = (path: Path): boolean => path.startsWith('/sys/')
+  const paths = [...all.filter(isSys), ...all.filter((path) => !isSys(path))]
+  return { name, epoch: body.epoch, setBack: all.length, paths: paths.slice(0, pathsShownMax) }
+}
+
+/** Whether a restore begins after the view's epoch, and is signed by enough keys that the view has as current. */
+export function isSignedByCurrentKeys(
+  view: View,
+  { genesis, clusterId }: { readonly genesis: Genesis; readonly clusterId: string },
+  { signed, body }: RestoreDocument,
+): boolean {
+  // A document that says nothing about the old cluster is from a build that did not mark its drills.
+  if (readOldCluster(body.reason).old === null) return false
+  if (body.index <= beginningOf(view.revision)) return false
+  const governed = governedIn(view)
+  const checked = checkRecovery({
+    signed,
+    clusterId,
+    governed,
+    verify: verifyStrict,
+    floor: genesis.floor,
+    coolOffMs: durationMs(genesis.coolOff),
+    keyOf(keyId) {
+      const key = governed.key(keyId)
+      // The copy has no acknowledgements. A signature of the key shows as well that somebody holds it.
+      return key && { key, acknowledged: true, registeredAt: view.createdAt(`/sys/keys/${keyId}`) }
+    },
+  })
+  return checked.kind === 'ok'
+}
+
+function governedIn(view: View): Governed {
+  const tables: Parameters<typeof governedOf>[0] = {
+    person: new Map(),
+    key: new Map(),
+    group: new Map(),
+    policy: new Map(),
+    node: new Map(),
+  }
+  for (const { path, content } of view.list('/sys/', { limit: Infinity })) {
+    if (content.kind !== 'value') continue
+    const decoded = decodeDocument({ action: 'put', path, value: content.value })
+    if (decoded.kind === 'refused' || !(decoded.document.kind in tables)) continue
+    const { kind, name, value } = decoded.document as {
+      readonly kind: keyof typeof tables
+      readonly name: string
+      readonly value: never
+    }
+    tables[kind].set(name, value)
+  }
+  return governedOf(tables)
+}

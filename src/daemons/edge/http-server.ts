@@ -1,0 +1,153 @@
+/** The HTTP port of an edge: the configuration, and the edge's status. Plain HTTP without a login. */
+import Fastify, { type FastifyInstance } from 'fastify'
+import { collectDefaultMetrics, Gauge, Registry } from 'prom-client'
+import { certificatesIn, dayMs, summaryOf, warnDays } from '../../base/certificates.js'
+import { CountersignError } from '../../base/errors.js'
+import type { ConfigCallers } from '../../node/config/index.js'
+import type { ConfigPort } from '../../node/ports/index.js'
+import type { Callers } from '../../server/access/index.js'
+import {
+  addConfigRoutes,
+  addFailures,
+  answerError,
+  followRequests,
+  nodeConfigLimits,
+  requestIdFor,
+  securityHeaders,
+  type RouteRow,
+} from '../../server/http/index.js'
+import type { CopyStatus } from './copy.js'
+import { requestTimeoutMs, watchersMax } from './limits.js'
+
+const routes: readonly RouteRow[] = [
+  {
+    path: '/config/<path>',
+    what: 'the value at a path, or with a trailing "/" all values under it; also as Server-Sent Events',
+  },
+  { path: '/healthz', what: '200 while the process is running' },
+  {
+    path: '/readyz',
+    what: '200 once the edge has the full configuration, however old; 503 before, and while it cannot follow',
+  },
+  { path: '/status', what: 'the upstream of the edge, the age of its data, and its alarms' },
+  { path: '/metrics', what: 'metrics in the Prometheus text format' },
+]
+
+/** Some connections are kept, so that readers above the limit get BUSY. */
+export const readersWithin = (connectionsMax: number): number =>
+  Math.min(watchersMax, Math.floor(connectionsMax * 0.9))
+
+export function createEdgeServer(options: {
+  readonly source: ConfigPort
+  readonly callers: ConfigCallers
+  readonly access: Callers
+  readonly status: () => EdgeStatus
+  readonly unexpected: (error: CountersignError) => void
+  readonly connectionsMax: number
+}): FastifyInstance {
+  const { source, access, callers, status, connectionsMax } = options
+  const server = Fastify({
+    genReqId: requestIdFor,
+    bodyLimit: 1024,
+    requestTimeout: requestTimeoutMs,
+    forceCloseConnections: true,
+    http: { headersTimeout: requestTimeoutMs, maxHeaderSize: 8192 },
+    ajv: { customOptions: { removeAdditional: false } },
+  })
+  server.server.maxConnections = connectionsMax
+  followRequests(server)
+  server.addHook('onRequest', (_request, reply, done) => {
+    void reply.headers(securityHeaders)
+    done()
+  })
+  const limits = { ...nodeConfigLimits, readersMax: readersWithin(connectionsMax) }
+  const remedy = 'start it with --open'
+  const config = addConfigRoutes(server, { source, access, callers, limits, remedy })
+  server.addHook('preClose', (done) => {
+    config.close()
+    done()
+  })
+  const metrics = createEdgeMetrics(status)
+  server.get('/healthz', () => ({ status: 'ok' }))
+  server.get('/readyz', (_request, reply) => {
+    const { ready, viewAgeMs, stuck } = status()
+    if (ready) return { ready, viewAgeMs }
+    const message = stuck
+      ? `This edge cannot follow the cluster. ${stuck.message}`
+      : 'This edge does not have the full configuration yet.'
+    return answerError(reply, new CountersignError('NODE_STARTING', message))
+  })
+  server.get('/status', status)
+  server.get('/metrics', async (_request, reply) =>
+    reply.type(metrics.contentType).send(await metrics.metrics()),
+  )
+  addFailures(server, routes, options.unexpected)
+  return server
+}
+
+/** The status of an edge, as `GET /status` shows it. */
+export interface EdgeStatus extends CopyStatus {
+  readonly watchers: number
+  /** Of the gRPC port; null without one. */
+  readonly certificate: { readonly endsAtMs: number; readonly problem: string | null } | null
+}
+
+export function certificateOf(pem: Uint8Array | string, nowMs: number): EdgeStatus['certificate'] {
+  const [own] = certificatesIn(typeof pem === 'string' ? pem : new TextDecoder().decode(pem))
+  if (own === undefined) return null
+  const { endsAtMs } = summaryOf(own)
+  const when = new Date(endsAtMs).toISOString().slice(0, 10)
+  const problem =
+    endsAtMs - nowMs > warnDays * dayMs
+      ? null
+      : `The certificate of this edge ${endsAtMs > nowMs ? 'expires' : 'expired'} on ${when}. Renew it: \`countersign certificate renew FILE\`.`
+  return { endsAtMs, problem }
+}
+
+/** Listed in docs/reading-configuration.md#edge-replicas. */
+const gauges: readonly (readonly [string, string, (status: EdgeStatus) => number])[] = [
+  [
+    'view_age_seconds',
+    'Age of the data: time since the nodes signed the latest checkpoint that this edge has in full.',
+    (at) => (at.viewAgeMs ?? Infinity) / 1000,
+  ],
+  ['revision', 'Revision of the latest activated change.', (at) => at.revision],
+  ['paths', 'Number of paths that have a value.', (at) => at.paths],
+  ['watchers', 'Open watches and streams.', (at) => at.watchers],
+  [
+    'following',
+    '1 while this edge follows an upstream node or edge.',
+    (at) => Number(at.above.following !== null),
+  ],
+  [
+    'refused',
+    'Upstream answers that failed verification since the start.',
+    (at) => at.above.refused,
+  ],
+  [
+    'certificate_expires_seconds',
+    'When the certificate of the gRPC port expires, in seconds since the Unix epoch; +Inf without one.',
+    (at) => (at.certificate?.endsAtMs ?? Infinity) / 1000,
+  ],
+  [
+    'alarms',
+    'Contradictions in the audit log that this edge has ever seen.',
+    (at) => at.alarms.count,
+  ],
+]
+
+export function createEdgeMetrics(status: () => EdgeStatus): Registry {
+  const registry = new Registry()
+  collectDefaultMetrics({ register: registry })
+  for (const [name, help, valueOf] of gauges) {
+    new Gauge({
+      name: `countersign_edge_${name}`,
+      help,
+      registers: [registry],
+      collect() {
+        this.set(valueOf(status()))
+      },
+    })
+  }
+  return registry
+}

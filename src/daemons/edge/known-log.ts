@@ -1,0 +1,152 @@
+/**
+ * What an edge knows of the cluster's audit log: which trees the nodes have certified, and that each of them
+ * continues the one before. So an upstream cannot lead it into another history, nor back into the past.
+ */
+import {
+  isSameHash,
+  checkCheckpoint,
+  parseCheckpoint,
+  TreeByProofs,
+  type ParsedCheckpoint,
+  type SizedTree,
+  type TreeChange,
+  type TreeStep,
+  type TrustPolicy,
+} from '../../audit/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { parseNote, renderNote, type Note } from '../../signing/index.js'
+import { passingSizesMax } from './limits.js'
+
+/** A checkpoint that the policy has accepted. */
+export interface Certified {
+  readonly tree: SizedTree
+  /** A signed note. */
+  readonly text: string
+  /** When each cosigner has seen this tree as the largest, in seconds. */
+  readonly seenAt: ReadonlyMap<string, number>
+}
+
+type ContradictionKind = 'other-root' | 'split-view' | 'roll-back'
+
+/** Proofs of consistency between two sizes, the smaller first: one from each upstream that has any. */
+export type Proofs = (first: bigint, second: bigint) => AsyncIterable<readonly Uint8Array[]>
+
+export class KnownLog {
+  readonly #tree: TreeByProofs
+  #tip: Certified | null
+
+  constructor(steps: readonly TreeStep[], tip: Certified | null) {
+    this.#tree = new TreeByProofs(steps, passingSizesMax)
+    this.#tip = tip
+  }
+
+  get tip(): Certified | null {
+    return this.#tip
+  }
+
+  /** Null unless both sizes are known here. */
+  prove(first: bigint, second: bigint): readonly Uint8Array[] | null {
+    return this.#tree.prove(first, second)
+  }
+
+  /**
+   * `isKept`: an activation is proven by this tree, which may then be an old one. Throws LOG_CONTRADICTED
+   * when it is of another history, or when its cosigners have gone back; UNPROVEN when nobody can tell.
+   */
+  async take(seen: Certified, isKept: boolean, proofs: Proofs): Promise<TreeChange> {
+    const tip = this.#tip
+    const { tree } = seen
+    const known = this.#tree.rootAt(tree.size)
+    if (known !== null && !isSameHash(known, tree.root)) {
+      throw contradiction('other-root', tip, seen, 'two different logs of this size were signed')
+    }
+    if (tip !== null && tree.size < tip.tree.size && !isKept) {
+      if (!wentBack(tip, seen)) return nothing
+      throw contradiction('roll-back', tip, seen, 'its cosigners signed a longer log before')
+    }
+    const change = await this.#join(seen, isKept, proofs)
+    const isNewer = tip !== null && tree.size === tip.tree.size && seenAtMs(seen) > seenAtMs(tip)
+    if (tip === null || tree.size > tip.tree.size || isNewer) this.#tip = seen
+    return change
+  }
+
+  async #join(seen: Certified, isKept: boolean, proofs: Proofs): Promise<TreeChange> {
+    const { tree } = seen
+    const tip = this.#tip?.tree ?? tree
+    const [first, second] = tree.size < tip.size ? [tree.size, tip.size] : [tip.size, tree.size]
+    const own = first === second ? [] : this.prove(first, second)
+    const joined = own && this.#tree.take(tree, own, isKept)
+    if (joined) return joined
+    let isAnswered = false
+    for await (const path of proofs(first, second)) {
+      const change = this.#tree.take(tree, path, isKept)
+      if (change !== null) return change
+      isAnswered = true
+    }
+    if (isAnswered) {
+      const why = 'the longer log does not continue the shorter one'
+      throw contradiction('split-view', this.#tip, seen, why)
+    }
+    const message = `Cannot verify that the audit log of ${second} leaves continues that of ${first}. No upstream sent a proof.`
+    throw new CountersignError('UNPROVEN', message)
+  }
+}
+
+const nothing: TreeChange = { written: [], gone: [] }
+
+/** The checkpoint that a node or another edge shows. Throws CHECKPOINT_MALFORMED, _INVALID, _UNDECIDED. */
+export function certifiedCheckpoint(policy: TrustPolicy, bytes: Uint8Array): Certified {
+  const note = parseNote(bytes)
+  const checkpoint = note.kind === 'ok' ? parseCheckpoint(note.value.text) : note
+  if (note.kind === 'refused' || checkpoint.kind === 'refused') {
+    throw new CountersignError('CHECKPOINT_MALFORMED', 'The upstream sent an invalid checkpoint.')
+  }
+  return certifiedBy(policy, { note: note.value, checkpoint: checkpoint.value })
+}
+
+/** Throws CHECKPOINT_INVALID, CHECKPOINT_UNDECIDED unless the policy accepts it. */
+export function certifiedBy(
+  policy: TrustPolicy,
+  { note, checkpoint }: { readonly note: Note; readonly checkpoint: ParsedCheckpoint },
+): Certified {
+  const { verdict, findings, cosignatures } = checkCheckpoint({ note, checkpoint }, policy)
+  if (verdict !== 'valid') {
+    const fault = findings.find((each) => each.verdict === verdict)
+    const code = verdict === 'invalid' ? 'CHECKPOINT_INVALID' : 'CHECKPOINT_UNDECIDED'
+    throw new CountersignError(
+      code,
+      `The latest checkpoint failed verification: ${fault?.found ?? verdict}.`,
+    )
+  }
+  const { size, root } = checkpoint
+  const seenAt = cosignatures.map(({ witness, seconds }) => [witness, Number(seconds)] as const)
+  return { tree: { size, root }, text: renderNote(note), seenAt: new Map(seenAt) }
+}
+
+/** The middle of what the cosigners state, so that one of them alone cannot make a view look fresh. */
+export function seenAtMs({ seenAt }: Certified): number {
+  const times = [...seenAt.values()].sort((a, b) => b - a)
+  return (times[times.length >> 1] ?? 0) * 1000
+}
+
+/** A node signs no tree that is smaller than one that it has signed already. */
+function wentBack(tip: Certified, seen: Certified): boolean {
+  if (seen.tree.size >= tip.tree.size) return false
+  return [...seen.seenAt].some(([name, seconds]) => seconds > (tip.seenAt.get(name) ?? Infinity))
+}
+
+function contradiction(
+  kind: ContradictionKind,
+  tip: Certified | null,
+  seen: Certified,
+  why: string,
+): CountersignError {
+  const sizes = `${seen.tree.size} leaves that contradicts the known one of ${tip?.tree.size ?? 0n}`
+  return new CountersignError(
+    'LOG_CONTRADICTED',
+    `The upstream sent an audit log of ${sizes}: ${why}.`,
+    {
+      details: { kind, before: tip?.text ?? null, seen: seen.text },
+    },
+  )
+}

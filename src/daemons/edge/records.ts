@@ -1,0 +1,136 @@
+/** What an edge writes down, and how: each record by its key. */
+import { type Path, type ProposeBody } from '../../approval/index.js'
+import type { TreeChange, TreeStep } from '../../audit/index.js'
+import {
+  decodeReceiptFile,
+  type Receipt,
+  type StoodEntry,
+  type StoodFile,
+} from '../../audit/receipt/index.js'
+import { invariant } from '../../base/invariant.js'
+import type { WatchBatch } from '../../node/ports/index.js'
+import { fromBase64, toBase64 } from '../../signing/index.js'
+import type { EntryView } from '../../state-machine/index.js'
+import type { EdgeRecord } from '../../storage/index.js'
+import type { Certified } from './known-log.js'
+import type { Restored, View } from './view.js'
+
+export const keys = {
+  batches: 'batch/',
+  restored: 'restored',
+  receipts: 'receipt/',
+  receipt: (changeId: string) => `receipt/${changeId}`,
+  steps: 'tree/',
+  tip: 'tip',
+  confirmed: 'confirmed',
+  alarms: 'alarm/',
+} as const
+
+const text = new TextEncoder()
+
+export function batchRecord(batch: WatchBatch, place: number): EdgeRecord {
+  const { revision, changeId } = batch
+  const key = `${keys.batches}${digits(revision)}/${String(place).padStart(4, '0')}/${changeId}`
+  return jsonRecord(key, batch)
+}
+
+export function jsonRecord(key: string, value: unknown): EdgeRecord {
+  return { key, content: text.encode(JSON.stringify(value)) }
+}
+
+/** Of a record that this edge has written; its checksum was right. */
+export function readJson(content: Uint8Array): unknown {
+  return JSON.parse(new TextDecoder().decode(content))
+}
+
+export function stepRecords({ written, gone }: TreeChange): readonly EdgeRecord[] {
+  return [
+    ...written.map((step) => jsonRecord(stepKey(step.size), shownStep(step))),
+    ...gone.map((size) => ({ key: stepKey(size), content: null })),
+  ]
+}
+
+interface StoredStep {
+  readonly size: string
+  readonly root: string
+  readonly way: readonly (readonly [string, string])[]
+  readonly isKept: boolean
+}
+
+function shownStep({ size, root, way, isKept }: TreeStep): StoredStep {
+  const hashes = [...way].map(([name, hash]) => [name, toBase64(hash)] as const)
+  return { size: String(size), root: toBase64(root), way: hashes, isKept }
+}
+
+export function readStep(content: Uint8Array): TreeStep {
+  const { size, root, way, isKept } = readJson(content) as StoredStep
+  const hashes = way.map(([name, hash]) => [name, hashIn(hash)] as const)
+  return { size: BigInt(size), root: hashIn(root), way: new Map(hashes), isKept }
+}
+
+export interface StoredCheckpoint {
+  readonly size: string
+  readonly root: string
+  readonly text: string
+  readonly seenAt: readonly (readonly [string, number])[]
+}
+
+export function shownCheckpoint({ tree, text: note, seenAt }: Certified): StoredCheckpoint {
+  return { size: String(tree.size), root: toBase64(tree.root), text: note, seenAt: [...seenAt] }
+}
+
+export function checkpointOf({ size, root, text: note, seenAt }: StoredCheckpoint): Certified {
+  return {
+    tree: { size: BigInt(size), root: hashIn(root) },
+    text: note,
+    seenAt: new Map(seenAt),
+  }
+}
+
+function hashIn(stored: string): Uint8Array {
+  const hash = fromBase64(stored)
+  invariant(hash !== null, 'A hash that this edge stored is not valid base64.')
+  return hash
+}
+
+function stepKey(size: bigint): string {
+  return `${keys.steps}${String(size).padStart(20, '0')}`
+}
+
+function digits(revision: number): string {
+  return String(revision).padStart(16, '0')
+}
+
+/** It was checked when it came. */
+export function receiptIn(bytes: Uint8Array): Receipt | StoodFile {
+  const decoded = decodeReceiptFile(bytes)
+  invariant(
+    decoded.kind === 'ok' && decoded.value.kind !== 'promise',
+    'A verified receipt cannot be decoded.',
+  )
+  return decoded.value.kind === 'stood' ? decoded.value.stood : decoded.value.receipt
+}
+
+/** All paths that the receipt reveals. A reader needs access to each of them to get it. */
+export function pathsIn(file: Receipt | StoodFile): readonly Path[] {
+  if ('members' in file) {
+    const body = JSON.parse(new TextDecoder().decode(file.revision.body)) as ProposeBody
+    return body.ops.map(({ path }) => path)
+  }
+  return Object.values(file.records).map((record) => (record as unknown as StoodEntry).path)
+}
+
+/** Empty when nothing has taken effect yet. */
+export function latestChange({ latest }: View, restored: Restored | null): string {
+  if (restored === null || latest?.isRestore !== true) return latest?.changeId ?? ''
+  return newestOf(restored.entries)
+}
+
+/** The change that wrote last among the current values. */
+export function newestOf(entries: readonly EntryView[]): string {
+  let newest: EntryView | undefined
+  for (const entry of entries) {
+    if (newest === undefined || entry.modRevision > newest.modRevision) newest = entry
+  }
+  return newest?.changeId ?? ''
+}

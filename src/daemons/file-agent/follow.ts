@@ -1,0 +1,101 @@
+/** Reads the configuration under a prefix, and follows its changes. */
+import { isAtOrBelow, readSealedFor } from '../../approval/index.js'
+import { CountersignError, errorTable } from '../../base/errors.js'
+import {
+  openSealed,
+  valueOf,
+  type CountersignClient,
+  type SealedContent,
+  type WatchEvent,
+} from '../../client/index.js'
+import type { Json } from '../../signing/index.js'
+import { badInput } from '../../base/failures.js'
+import type { Content } from '../../cli/present/content.js'
+import type { Configuration } from './memory.js'
+import type { Plan } from './read-plan.js'
+import { sealedIn } from './template.js'
+
+/** From the cluster. During an outage: the remembered one, with the error. */
+export async function readConfiguration(
+  reading: () => ReturnType<CountersignClient['list']>,
+  held: Configuration | null,
+): Promise<{ readonly configuration: Configuration; readonly outage: CountersignError | null }> {
+  try {
+    const { value, revision } = await reading()
+    return { configuration: { revision, values: valuesOf(value) }, outage: null }
+  } catch (thrown) {
+    const outage = CountersignError.from(thrown)
+    const isPassing = errorTable[outage.code].retryable || outage.code === 'UNPROVEN'
+    if (held === null || !isPassing) throw thrown
+    return { configuration: held, outage }
+  }
+}
+
+/**
+ * The configurations after `from`. Each heartbeat of the watch yields the same object again, so that the caller can
+ * retry after a failure.
+ */
+export async function* follow(
+  events: AsyncIterable<WatchEvent>,
+  from: Configuration,
+  onEvent: (event: WatchEvent) => void,
+): AsyncGenerator<Configuration, void> {
+  let current = from
+  let values = new Map(from.values)
+  for await (const event of events) {
+    onEvent(event)
+    if (event.kind === 'batch') {
+      for (const { path, content } of event.written) {
+        const value = valueOf(content)
+        if (value === undefined) values.delete(path)
+        else values.set(path, value)
+      }
+      if (!event.more) current = { revision: event.revision, values: new Map(values) }
+    } else if (event.kind === 'snapshot') {
+      values = valuesOf(event.entries)
+      current = { revision: event.revision, values: new Map(values) }
+    }
+    yield current
+  }
+}
+
+function valuesOf(
+  entries: readonly { readonly path: string; readonly content: Content }[],
+): Map<string, Json> {
+  return new Map(entries.map(({ path, content }) => [path, valueOf(content) ?? null]))
+}
+
+/**
+ * Sealed values as their service reads them, for the files alone: the memory keeps them sealed. What no template
+ * reads, or is for others, stays as it is. Throws CANNOT_OPEN.
+ */
+export async function openValues(
+  { identities, service, files }: Pick<Plan, 'identities' | 'service' | 'files'>,
+  configuration: Configuration,
+): Promise<Configuration> {
+  if (identities === undefined) return configuration
+  const reads = files.flatMap(({ template }) => template.reads)
+  const values = new Map(configuration.values)
+  for (const [path, value] of configuration.values) {
+    const isRead = reads.some((from) => isAtOrBelow(path, from))
+    const sealed = isRead ? sealedIn(value) : null
+    if (sealed === null || !isFor(sealed, service)) continue
+    values.set(path, textOf(path, await openSealed(path, sealed, identities)))
+  }
+  return { ...configuration, values }
+}
+
+function isFor({ keyReference }: SealedContent, name: string): boolean {
+  return readSealedFor(keyReference)?.some(({ service }) => service === name) === true
+}
+
+function textOf(path: string, secret: Uint8Array): string {
+  try {
+    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(secret)
+  } catch {
+    throw badInput(
+      `The secret at ${path} is not UTF-8 text.`,
+      'Encode it as base64 and seal it again.',
+    )
+  }
+}

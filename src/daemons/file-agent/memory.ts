@@ -1,0 +1,190 @@
+/**
+ * The agent's memory file. It holds:
+ * - the last verified configuration, for a start without the cluster;
+ * - the files that the service last accepted, in case they are gone when a reload fails;
+ * - the previous files while new ones are tried, for a start after a crash.
+ */
+import { mkdir, readFile, rename } from 'node:fs/promises'
+import path from 'node:path'
+import type { Json } from '../../signing/index.js'
+import { badInput } from '../../base/failures.js'
+import { codeOf, placeFile, writeFailure } from './place-file.js'
+
+export interface Configuration {
+  readonly revision: number
+  readonly values: ReadonlyMap<string, Json>
+}
+
+export interface FormerFile {
+  readonly to: string
+  /** Null: there was none. */
+  readonly bytes: Buffer | null
+  /** Undefined: keep the mode, or the default for a new file. */
+  readonly mode: number | undefined
+}
+
+interface Stored {
+  /** What the configuration belongs to; another cluster or prefix knows nothing of it. */
+  readonly of: string
+  readonly revision: number
+  readonly values: Readonly<Record<string, Json>>
+  /** Texts by file. */
+  readonly taken: Readonly<Record<string, string>>
+  /** Bytes as base64. */
+  readonly former: readonly {
+    readonly to: string
+    readonly bytes: string | null
+    readonly mode?: number | undefined
+  }[]
+}
+
+export class Memory {
+  /** Why what was remembered is gone; null when nothing is. */
+  readonly loss: string | null
+  readonly #file: string
+  #stored: Stored
+  #isWritten = true
+
+  private constructor(file: string, stored: Stored, loss: string | null) {
+    this.#file = file
+    this.#stored = stored
+    this.loss = loss
+  }
+
+  /** A missing or damaged file is like a first start: the files are written when the cluster answers. */
+  static async open(file: string, belongsTo: readonly string[]): Promise<Memory> {
+    const of = belongsTo.join(' ')
+    const nothing = { of, revision: 0, values: {}, taken: {}, former: [] }
+    let text: string
+    try {
+      text = await readFile(file, 'utf8')
+    } catch (thrown) {
+      if (codeOf(thrown) === 'ENOENT') return new Memory(file, nothing, null)
+      return new Memory(file, nothing, await setAside(file, 'cannot be read'))
+    }
+    const stored = storedIn(text)
+    if (stored !== null) {
+      return new Memory(file, stored.of === of ? stored : { ...stored, of, revision: 0 }, null)
+    }
+    // After a power cut some file systems show zeros.
+    const isEmpty = /^[\s\0]*$/.test(text)
+    return new Memory(file, nothing, isEmpty ? 'is empty' : await setAside(file, 'is damaged'))
+  }
+
+  get configuration(): Configuration | null {
+    const { revision, values } = this.#stored
+    return revision === 0 ? null : { revision, values: new Map(Object.entries(values)) }
+  }
+
+  /** Those that were being replaced when the agent ended. */
+  get former(): readonly FormerFile[] {
+    return this.#stored.former.map(({ to, bytes, mode }) => ({
+      to,
+      bytes: bytes === null ? null : Buffer.from(bytes, 'base64'),
+      mode,
+    }))
+  }
+
+  taken(file: string): Buffer | null {
+    const text = this.#stored.taken[file]
+    return text === undefined ? null : Buffer.from(text)
+  }
+
+  /** Whether the file says all that is remembered. */
+  get isKept(): boolean {
+    return this.#isWritten
+  }
+
+  /** Written with whatever is kept next: a service that waits for its files waits for one write less. */
+  learn({ revision, values }: Configuration): void {
+    this.#remember({ revision, values: Object.fromEntries(values) })
+  }
+
+  /**
+   * The service has accepted these, so the previous ones can go. Written by {@link keep}: on a full disk the
+   * service keeps what it has taken.
+   */
+  learnTaken(files: readonly { readonly to: string; readonly text: string }[]): void {
+    this.#remember({
+      taken: Object.fromEntries(files.map(({ to, text }) => [to, text])),
+      former: [],
+    })
+  }
+
+  /** What was learned, if it was not written since. */
+  async keep(): Promise<void> {
+    if (!this.#isWritten) await this.#write(this.#stored)
+  }
+
+  async keepFormer(files: readonly FormerFile[]): Promise<void> {
+    const former = files.map(({ to, bytes, mode }) => ({
+      to,
+      bytes: bytes?.toString('base64') ?? null,
+      mode,
+    }))
+    await this.#write({ ...this.#stored, former })
+  }
+
+  #remember(news: Partial<Stored>): void {
+    this.#stored = { ...this.#stored, ...news }
+    this.#isWritten = false
+  }
+
+  async #write(stored: Stored): Promise<void> {
+    try {
+      await mkdir(path.dirname(this.#file), { recursive: true })
+      // Values may be for the eyes of the service only.
+      await placeFile(this.#file, Buffer.from(`${JSON.stringify(stored)}\n`), 0o600)
+    } catch (thrown) {
+      const { message, details } = writeFailure(this.#file, thrown)
+      const next = String(details['next'])
+      throw badInput(message, `${next} To keep it somewhere else, add memory: <file> to the plan.`)
+    }
+    this.#stored = stored
+    this.#isWritten = true
+  }
+}
+
+/** It may be a file of somebody else that the plan names by mistake. Returns what to say. */
+async function setAside(file: string, why: string): Promise<string> {
+  const kept = `${file}.broken`
+  return rename(file, kept).then(
+    () => `${why} (moved to ${kept})`,
+    () => why,
+  )
+}
+
+/** Null when it is not what {@link Memory} writes. */
+function storedIn(text: string): Stored | null {
+  let stored: Partial<Stored> | null
+  try {
+    stored = JSON.parse(text) as Partial<Stored> | null
+  } catch {
+    return null
+  }
+  if (typeof stored !== 'object' || stored === null) return null
+  const { of, revision, values, taken, former } = stored
+  const isWhole =
+    typeof of === 'string' &&
+    Number.isSafeInteger(revision) &&
+    isRecord(values) &&
+    isRecord(taken) &&
+    Object.values(taken).every((each) => typeof each === 'string') &&
+    Array.isArray(former) &&
+    former.every(isFormer)
+  return isWhole ? (stored as Stored) : null
+}
+
+function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}
+
+function isFormer(value: unknown): boolean {
+  if (!isRecord(value)) return false
+  const { to, bytes, mode } = value
+  return (
+    typeof to === 'string' &&
+    (bytes === null || typeof bytes === 'string') &&
+    (mode === undefined || Number.isSafeInteger(mode))
+  )
+}

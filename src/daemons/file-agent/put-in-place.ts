@@ -1,0 +1,148 @@
+/** Replaces the files of a service together. If the reload fails, the previous files are restored. */
+import { spawn } from 'node:child_process'
+import { mkdir, readFile, rm, stat } from 'node:fs/promises'
+import path from 'node:path'
+import { CountersignError } from '../../base/errors.js'
+import { readFailure } from '../../client/index.js'
+import type { CliEnvironment } from '../../cli/environment.js'
+import type { Configuration, FormerFile, Memory } from './memory.js'
+import { codeOf, placeFile, writeFailure } from './place-file.js'
+import type { Plan, Reload } from './read-plan.js'
+
+export interface Placing {
+  readonly plan: Plan
+  readonly memory: Memory
+  /** Null when the reload succeeded, else what happened. */
+  readonly run: (reload: Reload) => Promise<string | null>
+}
+
+/** Returns the files that changed. The memory has to be kept then. */
+export async function putInPlace(
+  { plan, memory, run }: Placing,
+  { values }: Configuration,
+): Promise<readonly string[]> {
+  const rendered = plan.files.map((file) => ({ ...file, text: file.template.render(values) }))
+  // Otherwise the leftovers of a failed attempt would count as the previous files.
+  await putBack(memory)
+  const changed: ((typeof rendered)[number] & {
+    readonly bytes: FormerFile['bytes']
+    readonly formerMode: FormerFile['mode']
+  })[] = []
+  for (const file of rendered) {
+    const found = await readFormer(file.to)
+    if (isUnchanged(found, Buffer.from(file.text), file.mode)) continue
+    const former = found ?? { bytes: memory.taken(file.to), mode: file.mode }
+    changed.push({ ...file, bytes: former.bytes, formerMode: former.mode })
+  }
+  if (changed.length === 0) return []
+
+  await memory.keepFormer(
+    changed.map(({ to, bytes, formerMode }) => ({ to, bytes, mode: formerMode })),
+  )
+  for (const { to, text, mode } of changed) {
+    try {
+      await placeInFolder(to, Buffer.from(text), mode)
+    } catch (thrown) {
+      await putBack(memory)
+      throw writeFailure(to, thrown)
+    }
+  }
+  const failure = plan.reload === undefined ? null : await run(plan.reload)
+  if (plan.reload !== undefined && failure !== null) {
+    await putBack(memory)
+    throw reloadFailed(plan, failure, await run(plan.reload))
+  }
+  memory.learnTaken(rendered)
+  return changed.map(({ to }) => to)
+}
+
+/** Under /run the folder of a service is gone after each start of the machine. */
+async function placeInFolder(file: string, content: Uint8Array, mode?: number): Promise<void> {
+  await mkdir(path.dirname(file), { recursive: true })
+  await placeFile(file, content, mode)
+}
+
+interface FileOnDisk {
+  readonly bytes: Buffer
+  readonly mode: number
+}
+
+/** Whether nothing is left to do. Windows has no such modes. */
+function isUnchanged(found: FileOnDisk | null, bytes: Buffer, mode: number | undefined): boolean {
+  if (found?.bytes.equals(bytes) !== true) return false
+  return mode === undefined || mode === found.mode || process.platform === 'win32'
+}
+
+async function readFormer(file: string): Promise<FileOnDisk | null> {
+  try {
+    return { bytes: await readFile(file), mode: (await stat(file)).mode & 0o777 }
+  } catch (thrown) {
+    if (codeOf(thrown) === 'ENOENT') return null
+    throw readFailure(file, thrown)
+  }
+}
+
+/**
+ * Also after a crash, when it is unknown whether the service accepted the new files. What cannot be
+ * put back now is remembered for the next attempt.
+ */
+export async function putBack(memory: Memory): Promise<void> {
+  const { former } = memory
+  if (former.length === 0) return
+  const left: FormerFile[] = []
+  let failure: CountersignError | undefined
+  for (const file of former) {
+    const { to, bytes, mode } = file
+    try {
+      if (bytes === null) await rm(to, { force: true })
+      else if (!isUnchanged(await readFormer(to), bytes, mode)) await placeInFolder(to, bytes, mode)
+    } catch (thrown) {
+      left.push(file)
+      failure ??= writeFailure(to, thrown, 'cannot be restored')
+    }
+  }
+  if (left.length < former.length) await memory.keepFormer(left)
+  if (failure !== undefined) throw failure
+}
+
+function reloadFailed({ service, reload }: Plan, first: string, second: string | null): Error {
+  const command = [reload?.program, ...(reload?.parameters ?? [])].join(' ')
+  const now =
+    second === null
+      ? `Restored the previous files and reloaded ${service}.`
+      : `Restored the previous files, but the second reload also ${second}. Check ${service}.`
+  return new CountersignError('RELOAD_FAILED', `\`${command}\` ${first}. ${now}`)
+}
+
+/**
+ * Runs the command that tells a service to read its files, without a shell. Null when it succeeded, else what
+ * happened. What it prints goes to stderr as it comes.
+ */
+export function runReload(
+  { program, parameters, folder, timeoutMs }: Reload,
+  env: CliEnvironment['variables'],
+): Promise<string | null> {
+  return new Promise((resolve) => {
+    // A group of its own: Ctrl-C is for the agent, and the time limit ends what it has started, too.
+    const stdio = ['ignore', 2, 2] as const
+    const child = spawn(program, parameters, {
+      cwd: folder,
+      env,
+      detached: true,
+      stdio: [...stdio],
+    })
+    const timer = setTimeout(() => {
+      resolve(`timed out after ${timeoutMs / 1000} s`)
+      if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL')
+    }, timeoutMs)
+    child.once('error', (error) => {
+      clearTimeout(timer)
+      resolve(`could not be started: ${error.message}`)
+    })
+    // Not `close`: a service that it leaves running keeps the streams.
+    child.once('exit', (code, signal) => {
+      clearTimeout(timer)
+      resolve(code === 0 ? null : `failed with ${signal ?? `exit code ${String(code)}`}`)
+    })
+  })
+}

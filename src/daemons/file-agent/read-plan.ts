@@ -1,0 +1,151 @@
+/** The plan: which files a service reads, and the command that reloads it. */
+import { stat } from 'node:fs/promises'
+import { homedir } from 'node:os'
+import path from 'node:path'
+import { decodeText } from '../../base/text.js'
+import { badInput } from '../../base/failures.js'
+import { Fields } from '../../formats/documents/fields.js'
+import { parseTime } from '../../base/time-text.js'
+import { readDocument } from '../../formats/documents/read-document.js'
+import { readBytes, readTextFile } from '../../formats/documents/read-text.js'
+import { parseTemplate, type Template } from './template.js'
+
+export interface Plan {
+  readonly service: string
+  readonly files: readonly PlannedFile[]
+  /** Absent: the service watches its files. */
+  readonly reload?: Reload
+  /** The text of the service's identity file; absent: sealed values stay sealed. */
+  readonly identities?: string
+  /** Where the agent keeps what it has to remember. */
+  readonly memory: string
+  /** The narrowest prefix that holds everything that the templates read. */
+  readonly prefix: string
+}
+
+export interface PlannedFile {
+  readonly to: string
+  readonly template: Template
+  /** Absent: as it is, 0644 for a new one. */
+  readonly mode?: number
+}
+
+export interface Reload {
+  readonly program: string
+  readonly parameters: readonly string[]
+  readonly folder: string
+  readonly timeoutMs: number
+}
+
+export async function readPlan(file: string): Promise<Plan> {
+  const folder = path.dirname(file)
+  const fields = new Fields(await readDocument(file), '')
+  const service = fields.text('service')
+  const memory = await memoryFile(file, fields.textOrNone('memory'))
+  const identity = fields.textOrNone('identity')
+  const timeoutMs = parseTime(fields.textOrNone('timeout') ?? '30s')
+  if (typeof fields.any('reload') === 'string') {
+    throw badInput(
+      'reload must be a list, because it does not run in a shell.',
+      'Write reload: [nginx, -s, reload].',
+    )
+  }
+  const [program, ...parameters] = fields.texts('reload').map(fromHome)
+  const identityFile = identity === undefined ? undefined : placeOf(folder, 'identity', identity)
+  // What the agent itself reads and keeps. A service's file in its place would be the end of it.
+  const taken = new Map([
+    [file, 'this plan'],
+    [memory, "the agent's memory file"],
+    ...(identityFile === undefined ? [] : [[identityFile, 'the identity file'] as const]),
+  ])
+  const planned = fields.list('files').map((item, index) => {
+    const each = new Fields(item, `files[${index}]`)
+    const name = each.text('template')
+    const template = placeOf(folder, each.place('template'), name)
+    const to = placeOf(folder, each.place('to'), each.text('to'))
+    const mode = modeOf(each)
+    each.end()
+    taken.set(template, 'a template')
+    return { name, template, to, mode, place: each.place('to') }
+  })
+  fields.end()
+  if (planned.length === 0) throw badInput('files must name at least one template.')
+  for (const { to, place } of planned) {
+    const owner = taken.get(to)
+    if (owner !== undefined) throw badInput(`${place}: ${to} is ${owner}.`, 'Choose another file.')
+    taken.set(to, 'already the target of another template')
+  }
+  const files = await Promise.all(
+    planned.map(async ({ name, template, to, mode }) => ({
+      to,
+      template: parseTemplate(await readTemplate(template), name),
+      ...(mode !== undefined && { mode }),
+    })),
+  )
+  return {
+    service,
+    files,
+    memory,
+    prefix: commonPrefix(files.flatMap(({ template }) => [...template.reads, ...template.mayMean])),
+    ...(identityFile !== undefined && { identities: await readTextFile(identityFile) }),
+    ...(program !== undefined && { reload: { program, parameters, folder, timeoutMs } }),
+  }
+}
+
+/** Beside the plan, or in the folder that is named. */
+async function memoryFile(plan: string, given: string | undefined): Promise<string> {
+  const name = `${path.basename(plan)}.memory`
+  const folder = path.dirname(plan)
+  if (given === undefined) return path.join(folder, name)
+  const place = placeOf(folder, 'memory', given)
+  const isFolder = await stat(place).then(
+    (found) => found.isDirectory(),
+    () => given.endsWith('/'),
+  )
+  return isFolder ? path.join(place, name) : place
+}
+
+/** The service gets the line ends that its template has. */
+async function readTemplate(file: string): Promise<string> {
+  const decoded = decodeText(await readBytes(file), { keepsLineEnds: true })
+  if (decoded.kind === 'refused') throw badInput(`${file} ${decoded.why}.`)
+  // What a copy that failed leaves. Many services take an empty file, and lose their configuration.
+  if (decoded.text.trim() === '') throw badInput(`${file} is empty.`, 'Write the template into it.')
+  return decoded.text
+}
+
+/** Paths are written here as in a shell, and no shell reads them: a folder with the name "~" is never meant. */
+function placeOf(folder: string, field: string, text: string): string {
+  const given = fromHome(text)
+  const [first = ''] = given.split(/[\\/]/, 1)
+  if (/^~|^\$\w|^\$\{|^%\w+%$/.test(first)) {
+    throw badInput(
+      `${field}: ${first} is not expanded here.`,
+      `Write the full path, or ~/ for the home folder. If the file really has this name, write ./${text}`,
+    )
+  }
+  return path.resolve(folder, given)
+}
+
+function fromHome(text: string): string {
+  return text === '~' || text.startsWith('~/') ? path.join(homedir(), text.slice(1)) : text
+}
+
+/** YAML reads 0o640 as the number 416, which is a mode, too. */
+function modeOf(fields: Fields): number | undefined {
+  const mode = fields.any('mode')
+  if (mode === undefined) return undefined
+  if (typeof mode === 'string' && /^0?[0-7]{3}$/.test(mode)) return Number.parseInt(mode, 8)
+  throw badInput(`${fields.place('mode')} must be a string in quotes, such as "0640".`)
+}
+
+/** A single path is its own; `/` when nothing is read. */
+export function commonPrefix(reads: readonly string[]): string {
+  const [first = '/', ...others] = reads
+  if (others.every((each) => each === first)) return first
+  let prefix = first.slice(0, first.lastIndexOf('/') + 1)
+  while (!reads.every((each) => each.startsWith(prefix))) {
+    prefix = prefix.slice(0, prefix.lastIndexOf('/', prefix.length - 2) + 1)
+  }
+  return prefix
+}

@@ -1,0 +1,299 @@
+/**
+ * Tools that sign, always as an agent. None approves or rejects: the nodes would refuse that, and a model does not
+ * try a tool that is not there.
+ */
+import type { Person } from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
+import {
+  composeAction,
+  nextRevisionOf,
+  signAsync,
+  type CountersignClient,
+  type ProposedOp,
+} from '../../client/index.js'
+import { sha256Hex, type Json, type JsonObject, type AsyncSigner } from '../../signing/index.js'
+import { needPreview, refuseUnchanged } from '../../cli/changes/before-signing.js'
+import type { ChangeRequest } from '../../cli/changes/change-request.js'
+import { composeChange } from '../../cli/changes/compose-change.js'
+import { verifiedSheet } from '../../cli/changes/old-values.js'
+import { openChange } from '../../cli/changes/open-change.js'
+import { badInput, usage } from '../../base/failures.js'
+import { tierIn } from '../../cli/present/risk.js'
+import { needText } from '../../client/review/index.js'
+import { isDrillFolder, refuseProductionChange } from '../../cli/drill.js'
+import type { Session } from '../../cli/session.js'
+import { timeText } from '../../base/time-text.js'
+import { changeArgument } from './reading-tools.js'
+import { defineTool, type Caller, type Tool } from './tool.js'
+import { changeOf, diffOf, previewedRisk, seatsOf, summaryOf, type Shown } from './views.js'
+
+interface Wanted {
+  readonly title: string
+  readonly reason: string
+  readonly set?: JsonObject
+  readonly delete?: readonly string[]
+  readonly relies_on?: readonly string[]
+  readonly revises?: string
+}
+
+interface Accounted extends Wanted {
+  readonly prompt: string
+  readonly model?: string
+}
+
+const wanted = {
+  title: { type: 'string', minLength: 1, description: 'One line for people: what changes.' },
+  reason: {
+    type: 'string',
+    minLength: 1,
+    description: 'Why the change is needed, for the approvers.',
+  },
+  set: {
+    type: 'object',
+    // Some models' services want both said of an object whose names are free.
+    properties: {},
+    additionalProperties: true,
+    description: 'Values by path: {"/prod/payments/timeout_ms": 2500}. Any JSON is a value.',
+  },
+  delete: { type: 'array', items: { type: 'string' }, description: 'Paths to delete.' },
+  relies_on: {
+    type: 'array',
+    items: { type: 'string' },
+    description:
+      'Paths that you read to decide on this. If one of them changes first, this change does not take effect.',
+  },
+  revises: {
+    type: 'string',
+    description: 'Id of an open change of yours that this replaces as a whole.',
+  },
+}
+
+export function proposingTools(
+  session: Session,
+  client: CountersignClient,
+  agent: Agent,
+  shown: Shown,
+): readonly Tool[] {
+  const { person, signer, model } = agent
+  const provenance = {
+    prompt: {
+      type: 'string',
+      minLength: 1,
+      description: 'What you were asked, word for word. Only its SHA-256 leaves this machine.',
+    },
+    ...(model === undefined && {
+      model: { type: 'string', minLength: 1, description: 'Which model you are, with version.' },
+    }),
+  }
+
+  return [
+    defineTool<Record<string, never>>({
+      name: 'who_am_i',
+      title: 'Who am I',
+      description:
+        'Your agent id and sponsor, the paths you may propose on, your quota, and your open changes.',
+      takes: {},
+      async run() {
+        const { id, status, sponsor, scope, quota } = await readAgent(client, person)
+        const waiting = await waitingChanges(client, person)
+        return {
+          person: id,
+          kind: 'agent',
+          status,
+          sponsor: sponsor ?? null,
+          scope: scope ?? [],
+          ...(quota && { mayHaveOpen: quota.open, mayProposeADay: quota.perDay }),
+          waiting: waiting.map(summaryOf),
+        }
+      },
+    }),
+    defineTool<Wanted>({
+      name: 'preview_change',
+      title: 'Preview a change',
+      description:
+        'What a change would alter, whether it would be accepted, who would have to approve it, and how risky it looks. Writes nothing. Do this before propose_change.',
+      takes: wanted,
+      needs: ['title', 'reason'],
+      run: (given, caller) =>
+        advised(() => preview({ ...given, prompt: 'none', model: 'none' }, caller)),
+    }),
+    defineTool<Accounted>({
+      name: 'propose_change',
+      title: 'Propose a change',
+      description:
+        'Signs and sends a change. It takes effect only after people have approved it: tell them what `next` says, with the short code.',
+      takes: { ...wanted, ...provenance },
+      needs: ['title', 'reason', ...Object.keys(provenance)],
+      signs: true,
+      run: (given, caller) => advised(() => propose(given, caller)),
+    }),
+    defineTool<{ readonly change: string; readonly comment?: string }>({
+      name: 'withdraw_change',
+      title: 'Withdraw a change',
+      description: 'Closes a change that you proposed and that is not active yet.',
+      takes: { change: changeArgument, comment: { type: 'string', description: 'Why.' } },
+      needs: ['change'],
+      signs: true,
+      async run({ change, comment }, { signal }) {
+        await readAgent(client, person)
+        const { clusterId } = await session.cluster()
+        const found = await openChange(session, client, change, { asker: person, showsDiff: false })
+        if (isDrillFolder(await session.cluster())) refuseProductionChange(found.opened.body)
+        const remark = comment === undefined ? {} : { comment }
+        const notAfter = await client.notAfter()
+        const signatory = { clusterId, person, keyId: signer.keyId, notAfter, change: found.change }
+        const action = composeAction({ ...signatory, ...remark, action: 'withdraw' })
+        signal.throwIfAborted()
+        const { state = 'WITHDRAWN' } = await client.withdraw(await signAsync(action, signer))
+        return { change: found.change.changeId, state }
+      },
+    }),
+  ]
+
+  async function advised(act: () => Promise<JsonObject>): Promise<JsonObject> {
+    const known = await readAgent(client, person)
+    return act().catch(async (thrown: unknown) => {
+      throw await advise(client, known, thrown)
+    })
+  }
+
+  async function compose(given: Accounted, caller: Caller) {
+    const { clusterId } = await session.cluster()
+    const author = { clusterId, person, keyId: signer.keyId }
+    const request = requestOf(given, caller.name, model)
+    if (given.revises === undefined) return composeChange(client, request, author)
+    const { change } = await openChange(session, client, given.revises, {
+      asker: person,
+      showsDiff: false,
+    })
+    return composeChange(client, request, author, nextRevisionOf(change, { clusterId }))
+  }
+
+  async function preview(given: Accounted, caller: Caller): Promise<JsonObject> {
+    const { message, reviewed } = await compose(given, caller)
+    const { value } = await needPreview(client, message, signer)
+    const { result, rules, explanation, risk } = value
+    if (result.kind === 'refused') throw CountersignError.fromRefusal(result.refusal)
+    shown.previewed(message.body)
+    return {
+      verdict: 'would be accepted',
+      diff: diffOf((await verifiedSheet(session, reviewed)).diff),
+      needs: rules.map(
+        ({ policy, rule }) => `${policy}/${rule.id}: ${needText(rule, tierIn(risk))}`,
+      ),
+      ...(explanation && seatsOf(explanation)),
+      risk: previewedRisk(risk),
+    }
+  }
+
+  async function propose(given: Accounted, caller: Caller): Promise<JsonObject> {
+    const { message, reviewed } = await compose(given, caller)
+    shown.refuseMoved(message.body, reviewed.diff)
+    refuseUnchanged(reviewed.diff)
+    // Nothing is signed after the user has pressed "stop".
+    caller.signal.throwIfAborted()
+    const { changeId = message.body.changeId } = await client.propose(
+      await signAsync(message, signer),
+    )
+    shown.forget(message.body)
+    return changeOf(await openChange(session, client, changeId), session.environment.wallMs())
+  }
+}
+
+function requestOf(given: Accounted, caller: string, model: string | undefined): ChangeRequest {
+  const puts = Object.entries(given.set ?? {}).map(([path, value]: [string, Json]): ProposedOp => ({
+    action: 'put',
+    path,
+    value,
+  }))
+  const deletes = (given.delete ?? []).map((path): ProposedOp => ({ action: 'delete', path }))
+  if (puts.length + deletes.length === 0) {
+    throw badInput('Nothing would change.', 'Name what to change in set or delete.')
+  }
+  return {
+    ops: [...puts, ...deletes],
+    title: given.title,
+    reason: given.reason,
+    asserts: (given.relies_on ?? []).map((path) => ({ path })),
+    dependsOn: [],
+    provenance: {
+      model: model ?? given.model ?? '',
+      promptDigest: sha256Hex(new TextEncoder().encode(given.prompt)),
+      tool: `${caller.slice(0, callerMax)}, by countersign mcp`,
+    },
+  }
+}
+
+/** `tool` of a provenance has room for 200 bytes. */
+const callerMax = 40
+
+/** The agent person in whose name a model proposes. */
+export interface Agent {
+  readonly person: string
+  readonly signer: AsyncSigner
+  /** What its operator says that the model is; else each call says it. */
+  readonly model?: string
+}
+
+/**
+ * As the cluster has it now. Refuses anyone who is not an agent: a model must not have a key that can
+ * approve, or that counts as a human author.
+ */
+export async function readAgent(client: CountersignClient, id: string): Promise<Person> {
+  const path = `/sys/people/${id}`
+  const { content } = (await client.get(path).catch(unknownAs(id))).value
+  // Approved documents have the form of their kind.
+  const person = content.kind === 'value' ? (content.value as unknown as Person) : undefined
+  if (person?.kind === 'agent') return person
+  throw usage(
+    `${id} is ${person?.kind === 'service' ? 'a service' : 'a human'}. A model can only sign as an agent.`,
+    `Register an agent (countersign person add BOT --kind agent --sponsor ${id}) and name it with --as, or add --read-only.`,
+  )
+}
+
+function unknownAs(id: string): (thrown: unknown) => never {
+  return (thrown) => {
+    if (!(thrown instanceof CountersignError) || thrown.code !== 'UNKNOWN_PATH') throw thrown
+    throw usage(
+      `There is no person ${id} in this cluster.`,
+      'Find the id of the agent with `countersign people`, and give it with --as.',
+    )
+  }
+}
+
+/** Refusals of a proposal that an agent can do something about, with what that is. */
+async function advise(
+  client: CountersignClient,
+  agent: Person,
+  thrown: unknown,
+): Promise<CountersignError> {
+  const error = CountersignError.from(thrown)
+  const next = await adviceOn(client, agent, error)
+  if (next === undefined) return error
+  const details = { ...error.details, next }
+  return new CountersignError(error.code, error.message, { details, cause: error })
+}
+
+async function adviceOn(
+  client: CountersignClient,
+  { id, scope = [], sponsor = 'a human' }: Person,
+  { code, details }: CountersignError,
+): Promise<string | undefined> {
+  if (code === 'AUTHOR_NOT_ALLOWED') {
+    const where = scope.length === 0 ? 'nowhere yet' : `on ${scope.join(', ')}`
+    return `You may propose ${where}, where the policy admits agents. For anything else ask ${sponsor} to propose it.`
+  }
+  if (code !== 'QUOTA_EXCEEDED') return undefined
+  const { next } = details
+  if (typeof next === 'number') return `Propose again after ${timeText(next)}.`
+  const open = await waitingChanges(client, id)
+  if (open.length === 0) return undefined
+  const names = open.map(({ changeId, title }) => `${shortId(changeId)} "${title}"`)
+  return `Withdraw a change that is not needed (withdraw_change), or wait until people have decided: ${names.join(', ')}.`
+}
+
+async function waitingChanges(client: CountersignClient, author: string) {
+  const { value } = await client.listChanges({ author, states: ['OPEN', 'APPROVED'], limit: 100 })
+  return value
+}

@@ -1,0 +1,271 @@
+/**
+ * What a model gets to read of the cluster: few fields, whole sentences, times in words. Whatever needs raw
+ * bytes (digests, the difference) is taken from what was opened here, as for people.
+ */
+import type { PathRevision, ProposeBody } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
+import { CountersignError } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
+import { openComment, openReport } from '../../client/index.js'
+import {
+  groupSeats,
+  plainWords,
+  shownReport,
+  unverifiedText,
+  type ShownDiff,
+} from '../../client/review/index.js'
+import { readReport } from '../../risk/index.js'
+import { shortCode, type Json, type JsonObject } from '../../signing/index.js'
+import type {
+  ChangeSummary,
+  ChangeView,
+  DecisionView,
+  DiffView,
+  Explanation,
+  RiskReportView,
+} from '../../state-machine/index.js'
+import type { OpenChange } from '../../cli/changes/open-change.js'
+import type { Content } from '../../cli/present/content.js'
+import { isShownAsDiff } from '../../cli/present/diff.js'
+import { termLines } from '../../cli/present/review.js'
+import { rollbackLines } from '../../cli/present/rollout.js'
+import { plainStyle } from '../../cli/terminal-text.js'
+import { timeText } from '../../base/time-text.js'
+import { isOpenState } from '../../cli/present/state.js'
+
+export function plainContent(content: Content): Json {
+  switch (content.kind) {
+    case 'value':
+    case 'detached':
+      return content.value
+    case 'sealed':
+      return { sealedWith: content.keyReference }
+    case 'deleted':
+      return null
+  }
+}
+
+export function summaryOf(change: ChangeSummary): JsonObject {
+  const { changeId, state, title, author, approvals, paths, openedAt } = change
+  const opened = timeText(openedAt)
+  return { change: changeId, state, title, author, approvals, paths, opened }
+}
+
+/** An old value that is not verified is left out: a model would take it for a fact. */
+export function diffOf(diff: readonly ShownDiff[]): readonly Json[] {
+  return diff.map(({ path, before, after, unverified, missing }) => ({
+    path,
+    ...(before !== undefined && unverified === undefined && { before: plainContent(before) }),
+    ...(unverified !== undefined && {
+      unverified: unverifiedText(unverified, after === undefined && missing === undefined),
+    }),
+    ...(after !== undefined && { after: plainContent(after) }),
+    ...(after === undefined && missing === undefined && { deleted: true }),
+    ...(missing !== undefined && { missing: 'The node did not send the new value.' }),
+  }))
+}
+
+/** For a closed change, the current value is not the value before it. */
+function withoutBefore({ before: _now, ...written }: DiffView): DiffView {
+  return written
+}
+
+/** Whose signatures are missing, and who could give them. */
+export function seatsOf({ seats, floor }: Pick<Explanation, 'seats' | 'floor'>): JsonObject {
+  return {
+    seats: groupSeats(seats).map(({ first, filledBy, empty, candidates }) => ({
+      rule: `${first.policy}/${first.rule}`,
+      group: first.group,
+      filledBy,
+      missing: empty,
+      canFill: candidates,
+    })),
+    approvalsAtLeast: floor.need,
+  }
+}
+
+export function changeOf(found: OpenChange, nowMs: number): JsonObject {
+  const { change, opened, reviewed, moved } = found
+  const { explanation, closed, decisions } = change
+  const isWaiting = isOpenState(change.state)
+  return {
+    ...summaryOf(change),
+    revision: change.revision,
+    kind: opened.body.kind,
+    shortCode: shortCode(opened.contentDigest),
+    terms: termLines(reviewed).map((line) => line.trim()),
+    ...definedFields({ reason: reviewed.rationale }),
+    diff: diffOf(
+      isShownAsDiff(change.state, opened.body.kind)
+        ? reviewed.diff
+        : reviewed.diff.map(withoutBefore),
+    ),
+    ...(reviewed.rollbackDiff.length !== 0 && { rollbackWrites: diffOf(reviewed.rollbackDiff) }),
+    ...(isWaiting && {
+      blockedBy: explanation.blocked.map(({ code, message }) => ({
+        code,
+        message: plainWords(message),
+      })),
+      ...seatsOf(explanation),
+      mayWithdraw: explanation.mayWithdraw,
+      ...(moved.length !== 0 && { movedSinceProposed: moved }),
+      ...(explanation.next !== undefined && {
+        byItself: `${explanation.next.what} ${timeText(explanation.next.at)}`,
+      }),
+    }),
+    ...(closed?.reason !== undefined && { closedBecause: plainWords(closed.reason.message) }),
+    ...(change.activation !== undefined && {
+      activeSince: timeText(change.activation.at),
+      atRevision: change.activation.index,
+    }),
+    ...(found.objections.length > 0 && { saidBefore: found.objections.map(({ text }) => text) }),
+    decisions: decisions.map(decisionOf),
+    risk: riskOf(shownReport(change)),
+    wayBack: rollbackLines(change.wayBack, {
+      style: plainStyle,
+      nowMs,
+      isStaged: change.rollout !== undefined,
+    }),
+    next: nextStepOf(change),
+  }
+}
+
+function decisionOf(decision: DecisionView): JsonObject {
+  const { person, revision, counts, whyNot } = decision
+  const comment = commentOf(decision)
+  return {
+    person,
+    decision: decision.decision,
+    revision,
+    counts,
+    ...(whyNot !== undefined && { whyNot: plainWords(whyNot.message) }),
+    ...definedFields({ comment }),
+  }
+}
+
+function commentOf(decision: DecisionView): string | undefined {
+  try {
+    return openComment(decision)
+  } catch {
+    // A comment that does not match its digest is left out.
+    return undefined
+  }
+}
+
+function riskOf(view: RiskReportView | undefined): Json {
+  return view === undefined ? null : previewedRisk(openReport(view).report ?? null)
+}
+
+/** Of a report; null when there is none. */
+export function previewedRisk(json: Json): Json {
+  const report = readReport(json)
+  if (report === null) return null
+  const { tier, findings, wayBack } = report
+  return {
+    tier,
+    findings: findings.map(({ ruleId, severity, path, message, advice }) => ({
+      ruleId,
+      severity,
+      message,
+      advice,
+      ...definedFields({ path }),
+    })),
+    cannotBeRestored: wayBack.stays,
+  }
+}
+
+/** One sentence that a model can hand on to the person it works for. */
+function nextStepOf(change: ChangeView): string {
+  const id = shortId(change.changeId)
+  const { seats, floor } = change.explanation
+  switch (change.state) {
+    case 'OPEN': {
+      const people = [...new Set(seats.flatMap(({ candidates }) => candidates))]
+      const missing = Math.max(
+        seats.filter(({ filledBy }) => filledBy === undefined).length,
+        floor.need - floor.have,
+      )
+      if (people.length === 0) return 'Nobody can approve it now; see blockedBy.'
+      const who = `${missing} of ${people.join(', ')}`
+      return `Ask ${who} to review and approve it: countersign approve ${id}`
+    }
+    case 'APPROVED':
+      return change.explanation.blocked.length === 0
+        ? `It waits for: countersign activate ${id}`
+        : 'It is approved and takes effect automatically once blockedBy is empty.'
+    case 'ACTIVE':
+      return 'It is active. There is nothing left to do.'
+    case 'ROLLED_BACK':
+      return 'It was rolled back. Call explain_incident before you propose something similar.'
+    case 'REJECTED':
+      return 'It was rejected. Read the comments in decisions before you propose again.'
+    case 'STALE':
+      return 'Another change wrote its paths first. Read them again, then propose again.'
+    case 'WITHDRAWN':
+    case 'EXPIRED':
+    case 'VOIDED':
+    case 'SUPERSEDED':
+      return 'It is closed. If it is still wanted, propose it again.'
+  }
+}
+
+type Signed = Pick<ProposeBody, 'changeId' | 'revision' | 'base' | 'asserts'>
+
+/**
+ * What a model was last shown: of each path that it read or previewed, and of a change of its own that it is about
+ * to replace. It proposes minutes later, and signs nothing that has moved since.
+ */
+export class Shown {
+  readonly #revisions = new Map<string, number>()
+
+  read(entries: readonly Readonly<PathRevision>[]): void {
+    for (const { path, modRevision } of entries) this.#revisions.set(path, modRevision)
+  }
+
+  previewed(body: Signed): void {
+    this.read(positionsOf(body))
+  }
+
+  /** What was proposed has been answered with what it says, so the next change starts fresh. */
+  forget(body: Signed): void {
+    for (const { path } of positionsOf(body)) this.#revisions.delete(path)
+  }
+
+  /** Throws STALE_BASE when something has moved since it was shown. */
+  refuseMoved(body: Signed, diff: readonly DiffView[]): void {
+    const moved = positionsOf(body).find(({ path, modRevision }) => {
+      const shown = this.#revisions.get(path)
+      return shown !== undefined && shown !== modRevision
+    })
+    if (moved === undefined) return
+    const { path } = moved
+    const next =
+      'Check that your change is still right, and call preview_change before you propose. read_history says who changed a path.'
+    throw new CountersignError('STALE_BASE', `${sentence(path, diff)} Nothing was signed.`, {
+      details: { path, next },
+    })
+  }
+}
+
+/** A change that gets a new revision is one more thing that can move: its id is no path. */
+function positionsOf({
+  changeId,
+  revision,
+  base,
+  asserts = [],
+}: Signed): readonly Readonly<PathRevision>[] {
+  const replaced = revision > 1 ? [{ path: changeId, modRevision: revision }] : []
+  return [...base, ...asserts, ...replaced]
+}
+
+const valueLengthMax = 200
+
+function sentence(path: string, diff: readonly DiffView[]): string {
+  if (!path.startsWith('/')) return `Change ${shortId(path)} was revised since you looked at it.`
+  const written = diff.find((each) => each.path === path)
+  if (written === undefined) return `${path} was changed since you looked at it.`
+  const { before } = written
+  const now = before === undefined ? 'not set' : JSON.stringify(plainContent(before))
+  const value = now.length > valueLengthMax ? 'another value' : now
+  return `${path} was changed since you looked at it: it is ${value} now.`
+}

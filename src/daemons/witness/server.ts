@@ -1,0 +1,191 @@
+/**
+ * The two addresses of a witness over plain HTTP, C2SP tlog-witness: add-checkpoint for logs, and the
+ * latest checkpoint of each log for everybody. TLS is the business of a proxy in front.
+ */
+import Fastify, { type FastifyInstance } from 'fastify'
+import {
+  answerSubmission,
+  cosignerKeyOf,
+  parseSubmission,
+  treeSizeType,
+  witnessedOf,
+  type Cosigner,
+  type Submission,
+  type WitnessAnswer,
+  type Witnessed,
+  type WitnessedLog,
+} from '../../audit/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { renderNote, sha256Hex, toHex } from '../../signing/index.js'
+import type { WitnessState } from '../../storage/index.js'
+import { badInput } from '../../base/failures.js'
+import {
+  bodyBytesMax,
+  connectionsMax,
+  headerBytesMax,
+  keepAliveTimeoutMs,
+  requestTimeoutMs,
+} from './limits.js'
+
+interface WitnessServerOptions {
+  readonly service: WitnessService
+  readonly prefix: string
+  /** The state could not be written: the witness must not go on. */
+  readonly onFailure: (error: unknown) => void
+}
+
+const textType = 'text/plain; charset=utf-8'
+
+export function createWitnessServer(options: WitnessServerOptions): FastifyInstance {
+  const { service, prefix, onFailure } = options
+  const server = Fastify({
+    bodyLimit: bodyBytesMax,
+    requestTimeout: requestTimeoutMs,
+    keepAliveTimeout: keepAliveTimeoutMs,
+    forceCloseConnections: true,
+    routerOptions: { maxParamLength: 100 },
+    http: { maxHeaderSize: headerBytesMax, headersTimeout: requestTimeoutMs },
+  })
+  server.server.maxConnections = connectionsMax
+  // The body is what it is, whatever a client calls it.
+  server.removeAllContentTypeParsers()
+  server.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => {
+    done(null, body)
+  })
+  server.post(`${prefix}/add-checkpoint`, async (request, reply) => {
+    const body = request.body instanceof Uint8Array ? request.body : new Uint8Array()
+    const answer = await service.submit(body)
+    const type = answer.status === 409 ? treeSizeType : textType
+    // As bytes: to a text fastify would add a charset of its own.
+    return reply.code(answer.status).type(type).send(Buffer.from(answer.body))
+  })
+  server.get<{ Params: { readonly hash: string } }>(
+    `${prefix}/:hash/checkpoint`,
+    async (request, reply) => {
+      const checkpoint = service.checkpoint(request.params.hash)
+      void reply.type(textType).header('cache-control', 'no-store')
+      if (checkpoint === null)
+        return reply.code(404).send('no checkpoint of this log is cosigned\n')
+      return reply.send(checkpoint)
+    },
+  )
+  server.setNotFoundHandler(async (_request, reply) =>
+    reply.code(404).type(textType).send('there is nothing at this address\n'),
+  )
+  server.setErrorHandler(async (thrown, _request, reply) => {
+    const status = statusOf(thrown)
+    if (status >= 500) onFailure(thrown)
+    const why = status >= 500 ? 'the witness has failed' : 'this is not a request to a witness'
+    return reply.code(status).type(textType).send(`${why}\n`)
+  })
+  return server
+}
+
+/** What fastify itself refuses has a status of its own; everything else is ours. */
+function statusOf(thrown: unknown): number {
+  const status =
+    typeof thrown === 'object' && thrown !== null && 'statusCode' in thrown
+      ? thrown.statusCode
+      : undefined
+  return typeof status === 'number' && status >= 400 && status < 500 ? status : 500
+}
+
+interface WitnessOptions {
+  readonly cosigner: Cosigner
+  readonly logs: ReadonlyMap<string, WitnessedLog>
+  readonly state: WitnessState
+  readonly wallMs: () => number
+  /** Called for every submission that was of a known log and signed by it. */
+  readonly onAnswer: (submission: Submission, answer: WitnessAnswer) => void
+}
+
+/**
+ * A witness at work: one submission at a time goes from the stored state through the decision to the disk, and
+ * only then is its cosignature let out. So whatever happens in between, no second root and no smaller tree is ever
+ * signed: every signature that left is in the state.
+ */
+export class WitnessService {
+  readonly #options: WitnessOptions
+  readonly #latest = new Map<string, Witnessed>()
+  /** Hex SHA-256 of an origin -> origin. */
+  readonly #originByHash: ReadonlyMap<string, string>
+  #last: Promise<unknown> = Promise.resolve()
+
+  /** Throws WITNESS_STATE_LOST when a record is not by this cosigner, INPUT_INVALID for a shared key. */
+  constructor(options: WitnessOptions) {
+    const { cosigner, logs, state } = options
+    this.#options = options
+    refuseSharedKey(cosigner, logs)
+    for (const [origin, note] of state.notes()) {
+      this.#latest.set(origin, recordOf(origin, note, cosigner))
+    }
+    this.#originByHash = new Map([...logs.keys()].map((origin) => [originHash(origin), origin]))
+  }
+
+  /** `body` of an add-checkpoint request. Rejects when the state could not be written. */
+  async submit(body: Uint8Array): Promise<WitnessAnswer> {
+    const submission = parseSubmission(body)
+    if (submission.kind === 'refused') {
+      return { status: 400, body: `${submission.why}\n`, next: null }
+    }
+    return this.#alone(() => this.#answer(submission.value))
+  }
+
+  /** The latest cosigned checkpoint of the log with this origin hash; null without one. */
+  checkpoint(hash: string): string | null {
+    const origin = this.#originByHash.get(hash)
+    const witnessed = origin === undefined ? undefined : this.#latest.get(origin)
+    return witnessed === undefined ? null : renderNote(witnessed.note)
+  }
+
+  async #answer(submission: Submission): Promise<WitnessAnswer> {
+    const { cosigner, logs, state, wallMs, onAnswer } = this.#options
+    const { origin } = submission.checkpoint
+    const answer = answerSubmission(submission, {
+      log: logs.get(origin),
+      stored: this.#latest.get(origin) ?? null,
+      cosigner,
+      seconds: BigInt(Math.floor(wallMs() / 1000)),
+    })
+    if (answer.status === 200) {
+      await state.replace(origin, renderNote(answer.next.note))
+      this.#latest.set(origin, answer.next)
+    }
+    if (answer.status !== 404 && answer.status !== 403) onAnswer(submission, answer)
+    return answer
+  }
+
+  #alone<Result>(work: () => Promise<Result>): Promise<Result> {
+    const result = this.#last.then(work)
+    this.#last = result.catch(() => undefined)
+    return result
+  }
+}
+
+/** The `<origin hash>` of a monitoring address. */
+export function originHash(origin: string): string {
+  return sha256Hex(new TextEncoder().encode(origin))
+}
+
+function recordOf(origin: string, note: string, cosigner: Cosigner): Witnessed {
+  const record = witnessedOf(new TextEncoder().encode(note), cosigner)
+  if (record.kind === 'ok' && record.value.origin === origin) return record.value
+  const why = record.kind === 'refused' ? record.why : 'it belongs to another log'
+  throw new CountersignError(
+    'WITNESS_STATE_LOST',
+    `The record of ${origin} cannot be trusted: ${why}. Does the data folder belong to another witness key?`,
+    { details: { origin } },
+  )
+}
+
+/** A cosigner's key has no other use (C2SP tlog-cosignature). */
+function refuseSharedKey({ name, signer }: Cosigner, logs: WitnessOptions['logs']): void {
+  const own = cosignerKeyOf(name, signer)
+  for (const { origin, keys } of logs.values()) {
+    const shared = keys.some(({ publicKey }) => toHex(publicKey) === toHex(own.publicKey))
+    if (shared)
+      throw badInput(
+        `The witness key is also a key of the log ${origin}. A witness needs its own key.`,
+      )
+  }
+}

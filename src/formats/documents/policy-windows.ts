@@ -1,0 +1,61 @@
+import { durationText, parseDuration } from '../../approval/index.js'
+import type { Json, JsonObject } from '../../signing/index.js'
+import { badInput } from '../../base/failures.js'
+import { offsetOfZone } from '../parse-moment.js'
+
+/**
+ * The windows of a policy are times of the week in UTC, the same on every node and for ever. People may write
+ * them by their own clock, with its `zone`: what is proposed, shown and signed is the same in UTC.
+ */
+export function windowsInUtc(document: Json): Json {
+  const rules = isObject(document) ? document['rules'] : undefined
+  if (!isObject(document) || !Array.isArray(rules)) return document
+  return { ...document, rules: (rules as readonly Json[]).map(ruleInUtc) }
+}
+
+function ruleInUtc(rule: Json): Json {
+  const windows = isObject(rule) ? rule['windows'] : undefined
+  if (!isObject(rule) || !Array.isArray(windows)) return rule
+  return { ...rule, windows: (windows as readonly Json[]).flatMap(windowInUtc) }
+}
+
+const days = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun']
+const dayMs = 86_400_000
+
+function windowInUtc(window: Json): readonly Json[] {
+  if (!isObject(window) || !Object.hasOwn(window, 'zone')) return [window]
+  const { zone, ...rest } = window
+  const { days: named, from, to } = rest
+  const offset = offsetOfZone(zone)
+  const [begin, end] = [timeOfDay(from), timeOfDay(to)]
+  // Its form is refused elsewhere, with the place.
+  if (!Array.isArray(named) || begin === null || end === null || begin >= end) return [rest]
+  // What falls on the day before or after in UTC is a window of its own.
+  return [-1, 0, 1].flatMap((day): readonly Json[] => {
+    const first = Math.max(begin - offset - day * dayMs, 0)
+    const last = Math.min(end - offset - day * dayMs, dayMs)
+    if (first >= last) return []
+    const moved = (named as readonly Json[]).map((name) => {
+      const at = typeof name === 'string' ? days.indexOf(name) : -1
+      return at < 0 ? name : (days[(at + day + 7) % 7] ?? name)
+    })
+    return [{ ...rest, days: moved, from: durationText(first), to: durationText(last) }]
+  })
+}
+
+/** `8h`, and with a zone also what a clock shows: `08:00`. */
+function timeOfDay(value: Json | undefined): number | null {
+  if (typeof value !== 'string') return null
+  const clock = /^(\d\d?):(\d\d)$/.exec(value.trim())
+  if (clock === null) return parseDuration(value)
+  const [hours, minutes] = [Number(clock[1]), Number(clock[2])]
+  if (minutes < 60 && hours * 60 + minutes <= 24 * 60) return (hours * 60 + minutes) * 60_000
+  throw badInput(
+    `${value} is not a valid time of day for a window.`,
+    'Use a time from 00:00 to 24:00.',
+  )
+}
+
+function isObject(value: Json | undefined): value is JsonObject {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}

@@ -1,0 +1,180 @@
+import { isAlias, isMap, isNode, isScalar, parseDocument, visit } from 'yaml'
+import type { Document, Scalar, YAMLMap } from 'yaml'
+import { isWellFormed, type Json } from '../../signing/index.js'
+import { badInput } from '../../base/failures.js'
+import { readJson } from '../settings/read-json.js'
+import { depthMax, readTextFile } from './read-text.js'
+import { inPlainWords } from '../settings/read-yaml.js'
+import { inFormat, Misread } from '../settings/scalars.js'
+import { findUnseenSign } from '../settings/unseen-signs.js'
+
+/** Reads a YAML (or JSON) document under the strict profile. */
+export async function readDocument(file: string): Promise<Json> {
+  const parsed = parseYaml(await readTextFile(file))
+  if (parsed.kind === 'ok') return parsed.value
+  const where = parsed.line === undefined ? file : `${file}, line ${parsed.line}`
+  throw badInput(
+    `${where}: ${parsed.message}.`,
+    'Correct the file. docs/cli.md#files-and-values says which YAML is accepted.',
+  )
+}
+
+type YamlResult =
+  | { readonly kind: 'ok'; readonly value: Json }
+  | { readonly kind: 'error'; readonly message: string; readonly line?: number }
+
+/**
+ * The strict YAML profile for documents that people write: YAML 1.2 core schema, one document, unique keys, no
+ * aliases, no merge keys, no unknown tags. Whatever a parser would only warn of is an error here. JSON is a
+ * subset, so `.json` files pass as well.
+ */
+export function parseYaml(text: string): YamlResult {
+  return looksLikeJson(text) ? parseJson(text) : parseStrict(text)
+}
+
+export const looksLikeJson = (text: string): boolean => /^\s*([{[]|\/[/*])/.test(text)
+
+/** Braces may be YAML, too. What neither of them reads is told in the words of JSON. */
+function parseJson(text: string): YamlResult {
+  try {
+    const value = inFormat(readJson(text))
+    const fault = findFault(value, '')
+    return fault === undefined ? { kind: 'ok', value } : { kind: 'error', message: fault }
+  } catch (error) {
+    if (!(error instanceof Misread)) throw error
+    const parsed = parseStrict(text)
+    if (parsed.kind === 'ok') return parsed
+    const { message, line } = error
+    return { kind: 'error', message, ...(line !== undefined && { line }) }
+  }
+}
+
+function parseStrict(text: string): YamlResult {
+  const document = parseDocument(text, {
+    version: '1.2',
+    schema: 'core',
+    strict: true,
+    // The parser compares every key with every other.
+    uniqueKeys: false,
+    merge: false,
+    prettyErrors: false,
+    // Not 'silent': that hides the error about a second document.
+    logLevel: 'error',
+  })
+  const problem =
+    findUnseenSign(document) ??
+    document.errors[0] ??
+    document.warnings[0] ??
+    findForbidden(document)
+  if (problem !== undefined) {
+    return { kind: 'error', message: inPlainWords(problem), line: lineAt(text, problem.pos[0]) }
+  }
+  let value: unknown
+  try {
+    value = document.toJS({ maxAliasCount: 0 })
+  } catch (error) {
+    return { kind: 'error', message: error instanceof Error ? error.message : String(error) }
+  }
+  const fault = findFault(value, '')
+  if (fault !== undefined) return { kind: 'error', message: fault }
+  return { kind: 'ok', value: value as Json }
+}
+
+interface Problem {
+  readonly code: string
+  readonly message: string
+  readonly pos: readonly [number, number]
+}
+
+/** What the parser accepts without a word: another YAML version, tags, aliases, odd and repeated keys. */
+function findForbidden(document: Document.Parsed): Problem | undefined {
+  // A `%YAML` directive changes it, whatever the declared type says.
+  const version: string = document.directives.yaml.version
+  if (version !== '1.2') {
+    return { code: 'VERSION', message: 'only YAML 1.2 is supported', pos: [0, 0] }
+  }
+  let found: Problem | undefined
+  const refuse = (node: unknown, message: string): symbol => {
+    const start = isNode(node) ? (node.range?.[0] ?? 0) : 0
+    found = { code: 'PROFILE', message, pos: [start, start] }
+    return visit.BREAK
+  }
+  visit(document, {
+    Pair(_, { key }) {
+      if (isScalar(key) && typeof key.value === 'string') return undefined
+      return refuse(key, 'a key is not a string: put it in quotes')
+    },
+    Node(_, node) {
+      if (isAlias(node)) {
+        return refuse(node, `aliases are not allowed here: replace *${node.source} with its value`)
+      }
+      if (isScalar(node) && node.type === 'PLAIN' && /^\/[/*](\s|$)/.test(node.source ?? '')) {
+        return refuse(node, 'a comment begins with # in YAML, not with //')
+      }
+      if (isMap(node)) {
+        const twice = repeatedKey(node)
+        if (twice !== undefined) {
+          return refuse(twice, `"${String(twice.value)}" appears twice: keys must be unique`)
+        }
+      }
+      if (node.tag === undefined || plainTags.has(node.tag)) return undefined
+      return refuse(node, `the tag ${node.tag} is not allowed`)
+    },
+  })
+  return found
+}
+
+function repeatedKey({ items }: YAMLMap): Scalar | undefined {
+  const seen = new Set<unknown>()
+  for (const { key } of items) {
+    if (!isScalar(key)) continue
+    if (seen.has(key.value)) return key
+    seen.add(key.value)
+  }
+  return undefined
+}
+
+const plainTags: ReadonlySet<string> = new Set(
+  ['str', 'int', 'float', 'bool', 'null', 'map', 'seq'].map((name) => `tag:yaml.org,2002:${name}`),
+)
+
+/** What YAML can say and I-JSON cannot: odd numbers, binary, maps with keys that are no strings. */
+function findFault(value: unknown, at: string, depth = 0): string | undefined {
+  const where = at === '' ? 'the document' : at
+  if (depth > depthMax) return `${where} is nested deeper than ${depthMax}`
+  switch (typeof value) {
+    case 'string':
+      return isWellFormed(value) ? undefined : `${where} has a lone surrogate (invalid Unicode)`
+    case 'boolean':
+      return undefined
+    case 'number':
+      return Number.isFinite(value) && Math.abs(value) <= Number.MAX_SAFE_INTEGER
+        ? undefined
+        : `${where} is a number outside of ±(2^53-1): write it as a string`
+    case 'object':
+      break
+    default:
+      return `${where} is of a type that JSON does not have`
+  }
+  if (value === null) return undefined
+  if (Array.isArray(value)) {
+    for (const [index, item] of value.entries()) {
+      const fault = findFault(item, `${at}[${index}]`, depth + 1)
+      if (fault !== undefined) return fault
+    }
+    return undefined
+  }
+  if (Object.getPrototypeOf(value) !== Object.prototype) {
+    return `${where} is of a type that JSON does not have`
+  }
+  for (const [name, item] of Object.entries(value)) {
+    if (!isWellFormed(name)) return `a name in ${where} has a lone surrogate (invalid Unicode)`
+    const fault = findFault(item, at === '' ? name : `${at}.${name}`, depth + 1)
+    if (fault !== undefined) return fault
+  }
+  return undefined
+}
+
+function lineAt(text: string, offset: number): number {
+  return text.slice(0, offset).split('\n').length
+}

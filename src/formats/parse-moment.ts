@@ -1,0 +1,373 @@
+/**
+ * Moments as people write them. What could mean two things is refused with both: a moment that is signed binds
+ * others. Whoever shows one says its time zone (`momentText`).
+ */
+import type { CountersignError } from '../base/errors.js'
+import { normalizeSigns } from '../base/text.js'
+import { badInput } from '../base/failures.js'
+import { parseTime } from '../base/time-text.js'
+
+/**
+ * `2026-11-24T08:00:00Z`, `2026-12-24 18:00`, `friday 18:00`, `tomorrow 9:00`, `24 dec 18:00`, `in 2h`, `+2h`, in
+ * milliseconds since the epoch. Without a zone it is that of this machine.
+ */
+export function parseMoment(text: string, nowMs: number, zone: string = localZone()): number {
+  const words = wordsOf(text)
+  const plain = plainMoment(words, nowMs)
+  if (plain !== undefined) return plain
+  // Not every version of Node takes a distance for the name of a zone.
+  const [, rest, blank, ahead = ''] = /^(.*[^ ])( ?)([+-]\d\d:\d\d)$/.exec(words) ?? []
+  if (rest === undefined) return inZone(text, words, nowMs, zone)
+  if (blank === '' && ahead.startsWith('-')) {
+    throw badInput(
+      `"${text}": is ${ahead} a time zone, or the end of a range?`,
+      `For the start of a range, write only ${rest}. For a time zone, put a space before it: ${rest} ${ahead}.`,
+    )
+  }
+  const distance = distanceOf(text, ahead)
+  return inZone(text, rest, nowMs + distance, 'UTC') - distance
+}
+
+/** The patterns below backtrack, which is cheap only on short texts. */
+const momentLengthMax = 200
+
+function wordsOf(text: string): string {
+  if (text.length <= momentLengthMax) return normalizeSigns(text)
+  throw badInput(
+    `"${text.slice(0, 40)}..." is too long for a date and time.`,
+    'Write one such as 2026-11-24T08:00:00Z.',
+  )
+}
+
+/** Of `+05:30` from UTC, in milliseconds. None is farther than those of Baker Island and Kiritimati. */
+function distanceOf(text: string, ahead: string): number {
+  const [hours = 0, minutes = 0] = ahead.slice(1).split(':').map(Number)
+  const distance = (hours * 60 + minutes) * (ahead.startsWith('-') ? -60_000 : 60_000)
+  if (minutes < 60 && distance >= -12 * 3_600_000 && distance <= 14 * 3_600_000) return distance
+  throw badInput(
+    `"${text}": ${ahead} is not a valid UTC offset.`,
+    'Write one date and time, with an offset from -12:00 to +14:00 or none.',
+  )
+}
+
+/** In a file, which is read on other machines too: nothing that depends on their zone. */
+export function parseMomentInFile(text: string, nowMs: number): number {
+  const words = wordsOf(text)
+  const ms = plainMoment(words, nowMs)
+  if (ms !== undefined) return ms
+  if (withZone.test(words)) return parseMoment(words, nowMs, 'UTC')
+  throw badInput(
+    `"${text}" is not a date and time.`,
+    'Write it with its time zone, e.g. 2026-11-24T08:00:00Z, or relative to now, e.g. +2h.',
+  )
+}
+
+const withZone = /\d ?(Z|[+-]\d\d:\d\d|(?![AP]M$)[A-Z]{3,5}|[A-Za-z]+(\/[\w+-]+)+)$/
+
+/** The same everywhere. */
+function plainMoment(words: string, nowMs: number): number | undefined {
+  if (words.startsWith('+')) return nowMs + parseTime(words.slice(1))
+  if (/^in /i.test(words)) return nowMs + parseTime(words.slice(3))
+  if (/^now$/i.test(words)) return nowMs
+  const form = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d{1,3})?)?(Z|[+-]\d\d:\d\d)$/
+  if (!form.test(words)) return undefined
+  const [year = 0, month = 0, day = 0] = words.slice(0, 10).split('-').map(Number)
+  // Date.parse takes the 31st of April for the 1st of May.
+  if (!isDate({ year, month, day })) throw noSuchDay(words)
+  const ahead = /[+-]\d\d:\d\d$/.exec(words)?.[0]
+  if (ahead !== undefined) distanceOf(words, ahead)
+  const ms = Date.parse(words.replace(' ', 'T'))
+  return Number.isFinite(ms) ? ms : undefined
+}
+
+/** `Thu 2026-12-24 18:00 (Europe/Berlin), 17:00 UTC`. */
+export function momentText(ms: number, zone: string = localZone()): string {
+  // Signed by somebody else it may be any number.
+  if (!Number.isFinite(ms) || Math.abs(ms) > 8.64e15) return String(ms)
+  const clock = wallClockAt(ms, zone)
+  const utc = wallClockAt(ms, 'UTC')
+  const day = weekdayNames[weekdayOf(clock)]?.slice(0, 3) ?? ''
+  const here = `${day[0]?.toUpperCase() ?? ''}${day.slice(1)} ${dateText(clock)} ${timeOfDay(clock)}`
+  if (zone === 'UTC') return `${here} UTC`
+  const isSameDay = dateText(clock) === dateText(utc)
+  return `${here} (${zone}), ${isSameDay ? '' : `${dateText(utc)} `}${timeOfDay(utc)} UTC`
+}
+
+function inZone(text: string, words: string, nowMs: number, otherwise: string): number {
+  const { zone, rest } = zoneIn(text, words, otherwise)
+  const { time, rest: date } = timeIn(text, rest)
+  const today = wallClockAt(nowMs, zone)
+  const day = dayOf(text, date, { today, time, nowMs, zone })
+  if (!isDate(day)) throw noSuchDay(text)
+  const found = momentsOf({ ...day, ...time, second: 0 }, zone)
+  const [first, second] = found
+  if (first === undefined) {
+    throw badInput(
+      `"${text}" does not exist in ${zone}: the clocks are set forward then.`,
+      'Write an hour later.',
+    )
+  }
+  if (second === undefined) return first
+  throw badInput(
+    `"${text}" occurs twice in ${zone}: the clocks are set back then.`,
+    `Write ${isoText(first)} or ${isoText(second)}.`,
+  )
+}
+
+/** A zone at the end: `UTC`, `Europe/Berlin`, `+01:00`. */
+function zoneIn(
+  text: string,
+  words: string,
+  otherwise: string,
+): { readonly zone: string; readonly rest: string } {
+  const found = /^(.*\d(?: ?[ap]m)?) ?(Z|UTC|GMT|[A-Za-z]+(?:\/[\w+-]+)+|[A-Z]{3,5})$/.exec(words)
+  const [, rest, name] = found ?? []
+  if (rest === undefined || name === undefined || /^[AP]M$/i.test(name)) {
+    return { zone: otherwise, rest: words }
+  }
+  const zone = name === 'Z' || name === 'GMT' ? 'UTC' : name
+  // Short names such as CST and IST are those of several zones.
+  if (zone === 'UTC' || (zone.includes('/') && isZone(zone))) return { zone, rest }
+  throw badInput(
+    `"${text}": the time zone ${name} is not clear.`,
+    'Write UTC, a place such as Europe/Berlin, or an offset, e.g. +01:00.',
+  )
+}
+
+type TimeOfDay = Pick<WallClock, 'hour' | 'minute'>
+
+function timeIn(text: string, words: string): { readonly time: TimeOfDay; readonly rest: string } {
+  const found =
+    /^(?:(.*?)[ ,]+)?(?:at )?(\d{1,2})(?::(\d\d))?(?::00)? ?([ap]m)?$/i.exec(words) ?? undefined
+  const [, rest = '', hours = '', minutes, half] = found ?? []
+  // `24 dec` ends with no time, and `2026-12-24` neither.
+  if (found === undefined || (minutes === undefined && half === undefined)) {
+    if (/\bmidnight$/i.test(words)) {
+      throw badInput(
+        `"${text}": the midnight before that day, or the one after it?`,
+        'Write 00:00 with the date of the day that begins then.',
+      )
+    }
+    const noon = /^(.*?) ?noon$/i.exec(words)
+    if (noon !== null) return { time: { hour: 12, minute: 0 }, rest: noon[1] ?? '' }
+    if (/^(today|tomorrow|[a-z]{3,9}|\d{4}-\d\d-\d\d)$/i.test(words)) {
+      throw badInput(`"${text}" has no time of day.`, `Write, for example, "${words} 18:00".`)
+    }
+    throw notClear(text)
+  }
+  const hour = Number(hours)
+  const minute = Number(minutes ?? 0)
+  const isHalf = half !== undefined
+  if (minute > 59 || hour > 23 || (isHalf && (hour < 1 || hour > 12))) {
+    throw badInput(
+      `"${text}": there is no such time of day.`,
+      hour === 24 ? 'Write 00:00 with the next day.' : 'Write it as 18:00 or 6pm.',
+    )
+  }
+  const afternoon = half?.toLowerCase() === 'pm' ? 12 : 0
+  return { time: { hour: isHalf ? (hour % 12) + afternoon : hour, minute }, rest }
+}
+
+interface Asked {
+  readonly today: WallClock
+  readonly time: TimeOfDay
+  readonly nowMs: number
+  readonly zone: string
+}
+
+type Day = Pick<WallClock, 'year' | 'month' | 'day'>
+
+function dayOf(text: string, words: string, asked: Asked): Day {
+  const { today, time } = asked
+  const date = words.toLowerCase().replace(/^on /, '').replace(/,/g, '')
+  const isPast = time.hour * 60 + time.minute <= today.hour * 60 + today.minute
+  if (date === '') return daysAfter(today, isPast ? 1 : 0)
+  if (date === 'today') return today
+  if (date === 'tomorrow') return daysAfter(today, 1)
+  const iso = /^(\d{4})-(\d\d?)-(\d\d?)$/.exec(date)
+  if (iso !== null) return { year: Number(iso[1]), month: Number(iso[2]), day: Number(iso[3]) }
+  const dotted = /^(\d\d?)\.(\d\d?)\.(\d{4})$/.exec(date)
+  if (dotted !== null) {
+    return { year: Number(dotted[3]), month: Number(dotted[2]), day: Number(dotted[1]) }
+  }
+  return weekday(text, date, isPast, today) ?? namedMonth(date, asked) ?? slashed(text, date, time)
+}
+
+function weekday(text: string, date: string, isPast: boolean, today: WallClock): Day | undefined {
+  const [, next, name = ''] = /^(next |this )?([a-z]{3,9})$/.exec(date) ?? []
+  const wanted = weekdayNames.findIndex((each) => each === name || each.slice(0, 3) === name)
+  if (wanted < 0) return undefined
+  const ahead = (wanted - weekdayOf(today) + 7) % 7
+  const day = daysAfter(today, ahead === 0 && isPast ? 7 : ahead)
+  if (next?.trim() !== 'next' && (ahead !== 0 || next === undefined)) return day
+  const time = text.trim().split(' ').at(-1) ?? ''
+  throw badInput(
+    `"${text}": which ${name} is meant?`,
+    `Write ${dateText(day)} ${time} or ${dateText(daysAfter(day, 7))} ${time}.`,
+  )
+}
+
+/** `24 dec`, `december 24 2026`; without a year the next one. */
+function namedMonth(date: string, { today, time, nowMs, zone }: Asked): Day | undefined {
+  const form =
+    /^(?:(\d\d?)(?:st|nd|rd|th|\.)? ([a-z]{3,9})|([a-z]{3,9}) (\d\d?)(?:st|nd|rd|th)?)(?: (\d{4}))?$/
+  const [, before, nameAfter, nameBefore, after, year] = form.exec(date) ?? []
+  const name = nameAfter ?? nameBefore ?? ''
+  const month = monthNames.findIndex((each) => each === name || each.slice(0, 3) === name) + 1
+  if (month === 0) return undefined
+  const day = Number(before ?? after)
+  if (year !== undefined) return { year: Number(year), month, day }
+  const thisYear = { year: today.year, month, day }
+  const [at = nowMs] = momentsOf({ ...thisYear, ...time, second: 0 }, zone)
+  return at < nowMs ? { ...thisYear, year: today.year + 1 } : thisYear
+}
+
+/** 3/4 is in March for some and in April for others. */
+function slashed(text: string, date: string, time: TimeOfDay): never {
+  const [, first, second, year] = /^(\d\d?)[/.](\d\d?)(?:[/.](\d{4}|\d\d))?$/.exec(date) ?? []
+  if (first === undefined || second === undefined) throw notClear(text)
+  const four = year === undefined ? 'YYYY' : year.padStart(4, '20')
+  const both = [
+    [first, second],
+    [second, first],
+  ].filter(([month]) => Number(month) <= 12)
+  const texts = both.map(
+    ([month = '', day = '']) =>
+      `${four}-${twoDigits(Number(month))}-${twoDigits(Number(day))} ${timeOfDay(time)}`,
+  )
+  throw badInput(
+    `"${text}": is the month written first, or the day?`,
+    `Write ${[...new Set(texts)].join(' or ')}.`,
+  )
+}
+
+function notClear(text: string): CountersignError {
+  return badInput(
+    `"${text}" is not a date and time.`,
+    'Write it as 2026-12-24 18:00, friday 18:00, tomorrow 9:00 or in 2h.',
+  )
+}
+
+const noSuchDay = (text: string): CountersignError =>
+  badInput(`"${text}": there is no such day.`, 'Check the date in a calendar.')
+
+const weekdayNames = ['sunday', 'monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday']
+const monthNames = [
+  ...['january', 'february', 'march', 'april', 'may', 'june', 'july', 'august', 'september'],
+  ...['october', 'november', 'december'],
+]
+
+const weekdayOf = ({ year, month, day }: Day): number =>
+  new Date(Date.UTC(year, month - 1, day)).getUTCDay()
+
+function daysAfter({ year, month, day }: Day, days: number): Day {
+  const date = new Date(Date.UTC(year, month - 1, day + days))
+  return { year: date.getUTCFullYear(), month: date.getUTCMonth() + 1, day: date.getUTCDate() }
+}
+
+const twoDigits = (number: number): string => String(number).padStart(2, '0')
+const dateText = ({ year, month, day }: Day): string =>
+  `${year}-${twoDigits(month)}-${twoDigits(day)}`
+const timeOfDay = ({ hour, minute }: TimeOfDay): string => `${twoDigits(hour)}:${twoDigits(minute)}`
+const isoText = (ms: number): string => new Date(ms).toISOString().replace(/:00\.000Z$/, 'Z')
+
+/** Of this machine, or what TZ says. */
+function localZone(): string {
+  return new Intl.DateTimeFormat().resolvedOptions().timeZone
+}
+
+function isZone(name: string): boolean {
+  try {
+    new Intl.DateTimeFormat('en', { timeZone: name })
+    return true
+  } catch {
+    return false
+  }
+}
+
+/**
+ * How far a zone is ahead of UTC, in milliseconds, for what holds the whole year: `+01:00`, or a place that does
+ * not change its clocks. Throws INPUT_INVALID.
+ */
+export function offsetOfZone(zone: unknown): number {
+  const name = typeof zone === 'string' ? normalizeSigns(zone) : ''
+  if (/^[+-][01]\d:[0-5]\d$/.test(name)) return distanceOf(name, name)
+  if (name === 'Z' || name === 'UTC') return 0
+  if (!name.includes('/') || !isZone(name)) {
+    throw badInput(
+      `The time zone ${JSON.stringify(zone)} is not clear.`,
+      'Write UTC, a place such as Asia/Tokyo, or an offset in quotes, e.g. "+01:00".',
+    )
+  }
+  const year = new Date().getUTCFullYear()
+  const offsets = Array.from({ length: 12 }, (_, month) => {
+    const ms = Date.UTC(year, month, 15)
+    return utcOf(wallClockAt(ms, name)) - ms
+  })
+  const [first = 0, ...others] = [...new Set(offsets)]
+  if (others.length === 0) return first
+  throw badInput(
+    `${name} changes its clocks during the year, and this needs a fixed offset.`,
+    `Write one offset in quotes: ${[first, ...others].map((ms) => `"${offsetText(ms)}"`).join(' or ')}.`,
+  )
+}
+
+function offsetText(ms: number): string {
+  const minutes = Math.abs(ms) / 60_000
+  return `${ms < 0 ? '-' : '+'}${timeOfDay({ hour: Math.floor(minutes / 60), minute: minutes % 60 })}`
+}
+
+/** What the clocks of a time zone show, by the rules that Node knows. */
+interface WallClock {
+  readonly year: number
+  /** From 1. */
+  readonly month: number
+  readonly day: number
+  readonly hour: number
+  readonly minute: number
+  readonly second: number
+}
+
+function wallClockAt(ms: number, zone: string): WallClock {
+  const format = new Intl.DateTimeFormat('en-u-ca-gregory-nu-latn', {
+    timeZone: zone,
+    hourCycle: 'h23',
+    year: 'numeric',
+    month: 'numeric',
+    day: 'numeric',
+    hour: 'numeric',
+    minute: 'numeric',
+    second: 'numeric',
+  })
+  const parts = new Map(format.formatToParts(ms).map(({ type, value }) => [type, Number(value)]))
+  const part = (name: Intl.DateTimeFormatPartTypes): number => parts.get(name) ?? 0
+  return {
+    year: part('year'),
+    month: part('month'),
+    day: part('day'),
+    hour: part('hour'),
+    minute: part('minute'),
+    second: part('second'),
+  }
+}
+
+/** When the clocks of the zone show this: none in the hour that summer time skips, two in the one it repeats. */
+function momentsOf(clock: WallClock, zone: string): readonly number[] {
+  const asUtc = utcOf(clock)
+  const day = 86_400_000
+  const offsets = [asUtc - day, asUtc + day].map((ms) => utcOf(wallClockAt(ms, zone)) - ms)
+  return [...new Set(offsets)]
+    .map((offset) => asUtc - offset)
+    .filter((ms) => utcOf(wallClockAt(ms, zone)) === asUtc)
+    .sort((a, b) => a - b)
+}
+
+function utcOf({ year, month, day, hour, minute, second }: WallClock): number {
+  return Date.UTC(year, month - 1, day, hour, minute, second)
+}
+
+/** False for a 30th of February. */
+function isDate({ year, month, day }: Pick<WallClock, 'year' | 'month' | 'day'>): boolean {
+  const date = new Date(Date.UTC(year, month - 1, day))
+  return date.getUTCMonth() === month - 1 && date.getUTCDate() === day
+}

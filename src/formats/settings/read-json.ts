@@ -1,0 +1,71 @@
+/** JSON as people keep it: with comments and trailing commas. */
+import { parse, type ValueNode } from '@humanwhocodes/momoa'
+import { depthMax } from '../documents/read-text.js'
+import { numberIn } from '../../base/numbers.js'
+import { Misread, Plain, plainNumber, wholeText, type Written } from './scalars.js'
+
+export function readJson(text: string): Written {
+  try {
+    return writtenOf(parse(text, { mode: 'jsonc', allowTrailingCommas: true }).body, 0)
+  } catch (error) {
+    throw misreadOf(error)
+  }
+
+  function writtenOf(node: ValueNode, depth: number): Written {
+    const { line } = node.loc.start
+    if (depth > depthMax) throw tooDeep(line)
+    switch (node.type) {
+      case 'Object': {
+        const names = new Map<string, Written>()
+        for (const { name, value } of node.members) {
+          const key = wholeText(
+            name.type === 'String' ? name.value : name.name,
+            () => name.loc.start.line,
+          )
+          if (names.has(key)) throw new Misread(`"${key}" appears twice`, name.loc.start.line)
+          names.set(key, writtenOf(value, depth + 1))
+        }
+        return names
+      }
+      case 'Array':
+        return node.elements.map(({ value }) => writtenOf(value, depth + 1))
+      case 'Number':
+        return jsonNumber(text.slice(node.loc.start.offset, node.loc.end.offset))
+      case 'String':
+        return wholeText(node.value, () => line)
+      case 'Boolean':
+        return node.value
+      case 'Null':
+        return null
+      default:
+        throw new Misread(`${node.type} is not a JSON value`, line)
+    }
+  }
+}
+
+/** What the parser of JSON found wrong, in words for people. */
+export function misreadOf(error: unknown): Misread {
+  // The parser calls itself for each level.
+  if (error instanceof RangeError) return tooDeep()
+  if (error instanceof Misread) return error
+  if (!(error instanceof Error)) throw error
+  const line = 'line' in error && typeof error.line === 'number' ? error.line : undefined
+  const said = error.message
+    .replace(/ \(\d+:\d+\)$/, '')
+    .replace(/\.$/, '')
+    // It may be a password.
+    .replace(/^Unexpected identifier .*$/s, 'a word without quotes')
+  const isInText = /^a word|^Unexpected character/.test(said)
+  return new Misread(isInText ? `${said}. ${quotesOfJson}` : said, line)
+}
+
+const quotesOfJson = 'In JSON, keys and strings need double quotes, and a backslash is written \\\\'
+
+/** Programs write 1.0 and 1e-05 for numbers. Nobody but a person writes 1.10, and means a text. */
+function jsonNumber(text: string): Plain {
+  const isOfProgram = /^-?\d+\.0$|[eE]/.test(text) || !/\.\d*0$/.test(text)
+  return new Plain(text, isOfProgram ? (numberIn(text) ?? text) : plainNumber(text), Number(text))
+}
+
+const tooDeep = (line?: number): Misread =>
+  new Misread(`it is nested deeper than ${depthMax}`, line)

@@ -1,0 +1,199 @@
+/** Formats of one setting a line: `.env`, `.properties` and INI. Each says which lines it cannot tell. */
+import { parseLines, Pair, type Node } from 'dot-properties'
+import { isWellFormed } from '../../signing/index.js'
+import { halfCharacter } from './scalars.js'
+
+export interface LineSetting {
+  /** Of INI; '' before the first one. */
+  readonly section: string
+  readonly name: string
+  readonly text: string
+  /** What is quoted is a text. */
+  readonly isQuoted: boolean
+  /** The first is 1. */
+  readonly line: number
+}
+
+export interface OddLine {
+  readonly line: number
+  readonly why: string
+}
+
+export interface ReadLines {
+  readonly settings: readonly LineSetting[]
+  readonly odd: readonly OddLine[]
+}
+
+/**
+ * `.env` as a shell and compose files have it. Packages for it and Node itself cut a value at any `#`, drop
+ * what they cannot read, and differ from version to version.
+ */
+export function readEnv(text: string): ReadLines {
+  const settings: LineSetting[] = []
+  const odd: OddLine[] = []
+  let line = 1
+  for (let at = 0; at < text.length;) {
+    const end = endOfLine(text, at)
+    const content = text.slice(at, end)
+    let next = end
+    if (!/^\s*(#|$)/.test(content)) {
+      const [start, name] = /^\s*(?:export\s+)?([^\s=#'"]+)\s*=[^\S\n]*/.exec(content) ?? []
+      if (start === undefined || name === undefined) {
+        odd.push({ line, why: 'expected NAME=value. A comment begins with #' })
+      } else {
+        const value = envValue(text, at + start.length, end, start.length - start.trimEnd().length)
+        if ('why' in value) odd.push({ line, why: value.why })
+        else {
+          settings.push({
+            section: '',
+            name,
+            line,
+            text: value.text,
+            isQuoted: value.isQuoted,
+          })
+          next = value.end
+        }
+      }
+    }
+    for (let seen = at; seen <= next; seen++) if (text.charCodeAt(seen) === 10) line++
+    at = next + 1
+  }
+  return { settings, odd }
+}
+
+type EnvValue =
+  | { readonly text: string; readonly isQuoted: boolean; readonly end: number }
+  | { readonly why: string }
+
+function envValue(text: string, start: number, end: number, blanks: number): EnvValue {
+  const quote = text[start] ?? ''
+  const quoted = start < end ? quotedForms[quote] : undefined
+  if (quoted === undefined) return unquoted(text.slice(start - blanks, end), end)
+  quoted.lastIndex = start
+  const [whole, inside = ''] = quoted.exec(text) ?? []
+  if (whole === undefined) return { why: `the quote ${quote} is not closed` }
+  const lineEnd = endOfLine(text, start + whole.length)
+  const behind = text.slice(start + whole.length, lineEnd)
+  if (!/^\s*$|^\s+#/.test(behind)) {
+    const advice =
+      quote === '"'
+        ? 'Write \\" for a quote inside "..."'
+        : 'To use this quote in the value, put the value in "..."'
+    return { why: `there is text after the closing ${quote}. ${advice}` }
+  }
+  const value = quote === '"' ? inside.replace(/\\([\s\S])/g, unescaped) : inside
+  return { text: value, isQuoted: true, end: lineEnd }
+}
+
+/** From a place on, so that each character is read once. */
+const quotedForms: Readonly<Record<string, RegExp>> = {
+  '"': /"([^"\\]*(?:\\[\s\S][^"\\]*)*)"/y,
+  "'": /'([^']*)'/y,
+  '`': /`([^`]*)`/y,
+}
+
+function unescaped(whole: string, character: string): string {
+  return escapes[character] ?? whole
+}
+
+const escapes: Readonly<Record<string, string>> = {
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  '\n': '',
+  '"': '"',
+  '\\': '\\',
+  $: '$',
+  '`': '`',
+}
+
+/** Up to a `#` behind a blank. */
+function unquoted(rest: string, end: number): EnvValue {
+  const comment = rest.search(/\s#/)
+  const text = (comment === -1 ? rest : rest.slice(0, comment)).trim()
+  // A shell keeps it, others end the value there.
+  const isInQuotes = [...rest.matchAll(innerQuotes)].some(
+    ({ index, 0: { length } }) => index < comment && comment < index + length,
+  )
+  if (isInQuotes)
+    return { why: `a # inside quotes that start in the middle of the value: ${wholeQuoted(rest)}` }
+  return text.endsWith('\\')
+    ? { why: `the value ends in \\. To keep the backslash, ${wholeQuoted(text)}` }
+    : { text, isQuoted: false, end }
+}
+
+/** A ' alone is an apostrophe. */
+const innerQuotes = /"[^"]*(?:"|$)|'[^']*'|`[^`]*`/g
+
+const wholeQuoted = (text: string): string =>
+  text.includes("'")
+    ? 'put the whole value in "...", and write " as \\" and \\ as \\\\'
+    : "put the whole value in '...'"
+
+function endOfLine(text: string, from: number): number {
+  const end = text.indexOf('\n', from)
+  return end === -1 ? text.length : end
+}
+
+/** As Java reads them. */
+export function readProperties(given: string): ReadLines {
+  // Blanks at the end belong to the value there, and nobody sees them.
+  const text = given.replace(/(?<![\\ \t])[ \t]+$/gm, '')
+  let line = 1
+  let seen = 0
+  const nodes: readonly Node[] = parseLines(text, true)
+  const settings = nodes.flatMap((node): LineSetting[] => {
+    if (!(node instanceof Pair)) return []
+    const start = node.range?.[0] ?? 0
+    for (; seen < start; seen++) if (text.charCodeAt(seen) === 10) line++
+    return [{ section: '', name: node.key, text: node.value, isQuoted: false, line }]
+  })
+  const isWhole = ({ name, text }: LineSetting): boolean => isWellFormed(name) && isWellFormed(text)
+  return {
+    settings: settings.filter(isWhole),
+    odd: settings
+      .filter((each) => !isWhole(each))
+      .map(({ line }) => ({ line, why: halfCharacter })),
+  }
+}
+
+/**
+ * INI has no standard, and the packages for it give no lines. What its readers take differently (a comment
+ * behind a value, a value that goes on) is odd here.
+ */
+export function readIni(text: string): ReadLines {
+  const settings: LineSetting[] = []
+  const odd: OddLine[] = []
+  let section = ''
+  for (const [index, given] of text.split('\n').entries()) {
+    const content = given.trim()
+    const line = index + 1
+    const header = /^\[([^[\]]+)\]\s*(?:[#;].*)?$/.exec(content)?.[1]
+    if (header !== undefined) section = header.trim()
+    if (content === '' || /^[#;]/.test(content) || header !== undefined) continue
+    const separator = content.search(/[=:]/)
+    if (separator < 1) {
+      odd.push({ line, why: 'expected NAME=value. A comment begins with # or ;' })
+      continue
+    }
+    const name = content.slice(0, separator).trim()
+    const rest = content.slice(separator + 1).trim()
+    // Three quotes are Grafana's way to keep a # or ; in a value.
+    const quoted = /^("{3}|["'])((?:(?!\1).)*)\1$/.exec(rest)?.[2]
+    if (quoted === undefined && /\s[#;]|\\$|^["']/.test(rest)) {
+      odd.push({
+        line,
+        why: 'INI parsers disagree about a comment, quote or \\ here: quote the whole value',
+      })
+    } else {
+      settings.push({
+        section,
+        name,
+        line,
+        text: quoted ?? rest,
+        isQuoted: quoted !== undefined,
+      })
+    }
+  }
+  return { settings, odd }
+}

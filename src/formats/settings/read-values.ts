@@ -1,0 +1,122 @@
+/** One reader for each format of values: for imports, drift, `--set-file` and change files. */
+import path from 'node:path'
+import { compareCodeUnits } from '../../signing/index.js'
+import { badInput } from '../../base/failures.js'
+import { looksLikeJson } from '../documents/read-document.js'
+import { readTextFile } from '../documents/read-text.js'
+import { readJson } from './read-json.js'
+import { readEnv, readIni, readProperties, type ReadLines } from './read-lines.js'
+import { readYaml } from './read-yaml.js'
+import { Misread, Plain, plainWord, type Written } from './scalars.js'
+
+export type Format = 'env' | 'json' | 'yaml' | 'properties' | 'ini'
+
+const formats: ReadonlyMap<string, Format> = new Map([
+  ['.env', 'env'],
+  ['.json', 'json'],
+  ['.jsonc', 'json'],
+  ['.yaml', 'yaml'],
+  ['.yml', 'yaml'],
+  ['.properties', 'properties'],
+  ['.ini', 'ini'],
+])
+
+/** By the name of a file: `.env.production` is of its family. Undefined: of none that is read. */
+export function formatOf(file: string): Format | undefined {
+  const name = path.basename(file).toLowerCase()
+  return /^\.env(\.|$)/.test(name) ? 'env' : formats.get(path.extname(name))
+}
+
+/** A file without an ending is read as `.env`, where every line has to be one. */
+export async function readValues(file: string, given = formatOf(file)): Promise<Written> {
+  const ending = path.extname(file)
+  const format = given ?? (ending === '' ? 'env' : undefined)
+  if (format === undefined) {
+    throw badInput(
+      `${file}: files that end in ${ending} are not read.`,
+      'Save it as .env, .json, .yaml, .yml, .properties or .ini.',
+    )
+  }
+  const text = await readTextFile(file)
+  try {
+    return parseValues(text, format)
+  } catch (error) {
+    if (!(error instanceof Misread)) throw error
+    const where = error.line === undefined ? file : `${file}, line ${error.line}`
+    throw badInput(
+      `${where}: ${error.message}.`,
+      'docs/cli.md#files-and-values says how files are read.',
+    )
+  }
+}
+
+export function parseValues(text: string, format: Format): Written {
+  switch (format) {
+    case 'env':
+      return namesOf(readEnv(text))
+    case 'properties':
+      return namesOf(readProperties(text))
+    case 'ini':
+      return namesOf(readIni(text))
+    case 'json':
+      // An empty file says as little as one of YAML.
+      return text.trim() === '' ? null : readJson(text)
+    case 'yaml':
+      return looksLikeJson(text) ? readBraces(text) : readYaml(text)
+  }
+}
+
+/** Braces in a file of YAML may be JSON. What neither of them reads is told in the words of JSON. */
+function readBraces(text: string): Written {
+  try {
+    return readJson(text)
+  } catch (error) {
+    try {
+      return readYaml(text)
+    } catch {
+      throw error
+    }
+  }
+}
+
+function namesOf({ settings, odd: [odd] }: ReadLines): Written {
+  if (odd !== undefined) throw new Misread(odd.why, odd.line)
+  const names = new Map<string, Written>()
+  const places = new Map<string, number>()
+  for (const { section, name, text, isQuoted, line } of settings) {
+    const place = JSON.stringify([section, name])
+    const first = places.get(place)
+    if (first !== undefined) {
+      throw new Misread(`${name} appears twice, first in line ${first}`, line)
+    }
+    places.set(place, line)
+    let branch = names
+    if (section !== '') {
+      const found = names.get(section)
+      if (found !== undefined && !(found instanceof Map)) {
+        throw new Misread(`${section} is the name of both a value and a section`, line)
+      }
+      branch = (found as Map<string, Written> | undefined) ?? new Map<string, Written>()
+      names.set(section, branch)
+    }
+    branch.set(name, isQuoted ? text : plainWord(text))
+  }
+  // As paths are listed everywhere, not as the lines stand.
+  return new Map([...names].sort(([a], [b]) => compareCodeUnits(a, b)))
+}
+
+/** A value that is typed: JSON where it is a list, a mapping or quoted, else by the rule for texts. */
+export function parseTyped(text: string): Written {
+  const trimmed = text.trim()
+  if (trimmed === 'null') return new Plain(text, null)
+  if (!/^[{["]/.test(trimmed)) {
+    const word = plainWord(trimmed)
+    return typeof word.value === 'string' ? new Plain(text, text) : word
+  }
+  try {
+    JSON.parse(text)
+  } catch {
+    return text
+  }
+  return readJson(text)
+}

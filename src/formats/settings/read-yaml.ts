@@ -1,0 +1,265 @@
+/** YAML as people keep it: with anchors, aliases and merge keys, each unquoted text as it was typed. */
+import {
+  isAlias,
+  isMap,
+  isScalar,
+  isSeq,
+  LineCounter,
+  parseAllDocuments,
+  Scalar,
+  type Document,
+  type Node,
+  type YAMLMap,
+} from 'yaml'
+import { depthMax, documentBytesMax } from '../documents/read-text.js'
+import { findUnseenSign } from './unseen-signs.js'
+import {
+  Misread,
+  Plain,
+  plainNumber,
+  wholeText,
+  type Written,
+  type WrittenNames,
+} from './scalars.js'
+
+export function readYaml(text: string): Written {
+  // The parser would take its time for it, and then end at the stack.
+  if (/(?:[-?:][ \t]+|[[{][ \t]*){100}/.test(text)) {
+    throw new Misread(`it is nested deeper than ${depthMax}`)
+  }
+  const counter = new LineCounter()
+  const documents = parseYamlDocuments(text, counter)
+  const [document, second] = documents.filter(({ contents }) => !isEmpty(contents))
+  const lineOf = (offset: number): number => counter.linePos(offset).line
+  const problem = documents.flatMap(({ errors }) => errors)[0]
+  if (problem !== undefined) throw new Misread(inPlainWords(problem), lineOf(problem.pos[0]))
+  if (document === undefined) return null
+  if (second !== undefined) {
+    const line = lineOf(second.contents?.range[0] ?? 0)
+    throw new Misread('a second document begins. Use one file for each document', line)
+  }
+  const written = new Reader(lineOf).read(document)
+  const unseen = findUnseenSign(document)
+  if (unseen !== undefined) throw new Misread(unseen.message, lineOf(unseen.pos[0]))
+  return written
+}
+
+/** `uniqueKeys` compares every key with every other: whoever reads the documents looks for names given twice. */
+export function parseYamlDocuments(
+  text: string,
+  lineCounter: LineCounter,
+): readonly Document.Parsed[] {
+  const documents = parseAllDocuments(text, {
+    version: '1.2',
+    schema: 'core',
+    uniqueKeys: false,
+    prettyErrors: false,
+    logLevel: 'error',
+    lineCounter,
+  })
+  return Array.isArray(documents) ? documents : []
+}
+
+function isEmpty(node: Node | null): boolean {
+  return node === null || (isScalar(node) && node.value === null && (node.source ?? '') === '')
+}
+
+interface Problem {
+  readonly code: string
+  readonly message: string
+}
+
+/** What to do, where the parser names a rule of YAML that few know. */
+export function inPlainWords({ code, message }: Problem): string {
+  if (message.startsWith('Implicit')) return advice['MULTILINE_IMPLICIT_KEY'] ?? message
+  return (
+    advice[code] ?? message.split('\n')[0]?.replace(/ at line \d+, column \d+:?$/, '') ?? message
+  )
+}
+
+const advice: Readonly<Record<string, string>> = {
+  MULTILINE_IMPLICIT_KEY: 'a key without ": " after it. Put a space after the colon',
+  BLOCK_AS_IMPLICIT_KEY: 'a second ": " in one line. Put the string in quotes',
+  TAB_AS_INDENT: 'a tab at the beginning of a line. Use spaces',
+  MULTIPLE_DOCS: 'a second document begins. Use one file for each document',
+  RESOURCE_EXHAUSTION: 'it is nested too deep',
+  BAD_SCALAR_START: 'a string cannot begin with this character. Put it in quotes',
+}
+
+const tagPrefix = 'tag:yaml.org,2002:'
+
+interface Anchored {
+  readonly written: Written
+  readonly size: number
+  /** Levels of lists and mappings in it. */
+  readonly height: number
+}
+
+class Reader {
+  readonly #lineOf: (offset: number) => number
+  readonly #anchors = new Map<string, Anchored>()
+  /** Values and characters, with those that aliases repeat. */
+  #size = 0
+  #repeated = 0
+  /** The greatest depth in the value being read, with what aliases bring along. */
+  #deepest = 0
+
+  constructor(lineOf: (offset: number) => number) {
+    this.#lineOf = lineOf
+  }
+
+  read(document: Document.Parsed): Written {
+    // A `%YAML` directive changes it, whatever the declared type says.
+    const version: string = document.directives.yaml.version
+    if (version !== '1.2') throw new Misread('only YAML 1.2 is supported', 1)
+    const written = this.#written(document.contents, 0)
+    const [warning] = document.warnings
+    if (warning !== undefined) {
+      throw new Misread(inPlainWords(warning), this.#lineOf(warning.pos[0]))
+    }
+    return written
+  }
+
+  #written(node: Node | null, depth: number): Written {
+    if (node === null) return null
+    const anchored = isAlias(node) ? this.#anchored(node, node.source) : undefined
+    const reached = depth + (anchored?.height ?? 0)
+    if (reached > depthMax) throw this.#misread(node, `nested deeper than ${depthMax}`)
+    const deepest = Math.max(this.#deepest, reached)
+    this.#deepest = anchored === undefined ? depth : deepest
+    if (anchored !== undefined) return anchored.written
+    const before = this.#size
+    this.#size += 1
+    const written = this.#content(node, depth)
+    if ('anchor' in node && typeof node.anchor === 'string') {
+      const height = this.#deepest - depth
+      this.#anchors.set(node.anchor, { written, size: this.#size - before, height })
+    }
+    this.#deepest = Math.max(this.#deepest, deepest)
+    return written
+  }
+
+  #content(node: Node, depth: number): Written {
+    const tag = 'tag' in node ? node.tag : undefined
+    if (isScalar(node)) return this.#scalar(node, tag)
+    if (tag !== undefined && tag !== `${tagPrefix}map` && tag !== `${tagPrefix}seq`) {
+      throw this.#misread(node, `the tag ${tag.replace(tagPrefix, '!!')} is not supported`)
+    }
+    if (isMap(node)) return this.#names(node, depth)
+    const { items } = node as unknown as { readonly items: readonly Node[] }
+    return items.map((item) => this.#written(item, depth + 1))
+  }
+
+  #scalar(node: Scalar, tag: string | undefined): Written {
+    const { value, source = '' } = node
+    this.#size += source.length
+    if (typeof value === 'string') wholeText(value, () => this.#lineOfNode(node))
+    const isText = tag === '!' || tag === `${tagPrefix}str`
+    if (isText || (node.type !== Scalar.PLAIN && tag === undefined))
+      return typeof value === 'string' ? value : source
+    if (
+      tag !== undefined &&
+      !['int', 'float', 'bool', 'null'].includes(tag.replace(tagPrefix, ''))
+    ) {
+      throw this.#misread(node, `the tag ${tag.replace(tagPrefix, '!!')} is not supported`)
+    }
+    const text = typeof value === 'string' ? value : source
+    if (/^\/[/*](\s|$)/.test(text)) {
+      throw this.#misread(
+        node,
+        'a comment begins with # in YAML, not with //. Quote it if it is a string',
+      )
+    }
+    if (/^[\w.-]+:\p{Zs}/u.test(text)) throw this.#misread(node, noBlank(text))
+    if (typeof value === 'boolean' || value === null) return new Plain(text, value)
+    return new Plain(text, plainNumber(text), value as string | number)
+  }
+
+  #names(node: YAMLMap, depth: number): WrittenNames {
+    const names = new Map<string, Written>()
+    const merged: WrittenNames[] = []
+    let hasMerge = false
+    for (const { key, value } of node.items as { key: Node | null; value: Node | null }[]) {
+      const name = this.#name(key, node)
+      // `{hosts: a,b}` has a second name to YAML, and one text to who wrote it.
+      if (value === null) {
+        const advice = 'Put a string with a comma in quotes'
+        throw this.#misread(key ?? node, `a key without ": " and a value. ${advice}`)
+      }
+      const isMerge = name === '<<' && isScalar(key) && key.type === Scalar.PLAIN
+      if (names.has(name) || (isMerge && hasMerge)) {
+        throw this.#misread(key ?? node, `"${name}" appears twice: keys must be unique`)
+      }
+      if (isMerge) {
+        hasMerge = true
+        merged.push(...this.#merged(value, depth))
+        continue
+      }
+      this.#refuseTextOfNames(key ?? node, value)
+      names.set(name, this.#written(value, depth + 1))
+    }
+    // What stands in the mapping itself wins, then the first that is merged.
+    for (const [name, written] of merged.flatMap((each) => [...each])) {
+      if (!names.has(name)) names.set(name, written)
+    }
+    return names
+  }
+
+  #name(key: Node | null, node: Node): string {
+    if (key !== null && isAlias(key)) {
+      const { written } = this.#anchored(key, key.source)
+      if (typeof written === 'string') return written
+      if (written instanceof Plain) return written.text
+    }
+    if (!isScalar(key) || isEmpty(key)) {
+      throw this.#misread(key ?? node, 'a key is not a string: put it in quotes')
+    }
+    const written = this.#written(key, 0)
+    return written instanceof Plain ? written.text : (written as string)
+  }
+
+  #merged(value: Node, depth: number): readonly WrittenNames[] {
+    // The names of an alias join those of the mapping, so a chain of merges gets no deeper.
+    const levels = isAlias(value) ? 0 : isSeq(value) && value.items.every(isAlias) ? -1 : 1
+    const written = this.#written(value, depth + levels)
+    const all = Array.isArray(written) ? (written as readonly Written[]) : [written]
+    return all.map((each) => {
+      if (each instanceof Map) return each as WrittenNames
+      throw this.#misread(value, '<< needs a mapping, or a list of mappings')
+    })
+  }
+
+  #anchored(node: Node, name: string): Anchored {
+    const anchored = this.#anchors.get(name)
+    if (anchored === undefined) {
+      throw this.#misread(node, `the alias *${name} has no anchor before it`)
+    }
+    this.#size += anchored.size
+    this.#repeated += anchored.size
+    if (this.#repeated > documentBytesMax) {
+      const most = `more than ${documentBytesMax} characters`
+      throw this.#misread(node, `aliases expand to ${most}. Use fewer or smaller aliases`)
+    }
+    return anchored
+  }
+
+  /** `limits:` and below it `rate:5` is one text to YAML, and two names to who wrote it. */
+  #refuseTextOfNames(key: Node, value: Node | null): void {
+    if (!isScalar(value) || value.type !== Scalar.PLAIN || typeof value.value !== 'string') return
+    const isBelow = this.#lineOfNode(value) > this.#lineOfNode(key)
+    if (isBelow && /^[\w.-]+:(?!\/\/)\S/.test(value.value)) {
+      throw this.#misread(value, noBlank(value.value))
+    }
+  }
+
+  #lineOfNode(node: Node): number {
+    return this.#lineOf(node.range?.[0] ?? 0)
+  }
+
+  #misread(node: Node, message: string): Misread {
+    return new Misread(message, this.#lineOfNode(node))
+  }
+}
+
+const noBlank = (text: string): string =>
+  `a normal space is missing after "${text.slice(0, text.indexOf(':') + 1)}". If all of it is one string, quote it`

@@ -1,0 +1,179 @@
+/**
+ * The folder of a node that joins a cluster which is there already. It appears whole, with the
+ * document to be proposed beside it (member.json), so that an interrupted `node add` goes on from it.
+ */
+import { readFile, rename, rm } from 'node:fs/promises'
+import path from 'node:path'
+import type { GenesisNode } from '../approval/index.js'
+import { jsonBytes, textIn } from '../base/text.js'
+import type { Json, Signer } from '../signing/index.js'
+import type { ClusterDirectory } from '../client/index.js'
+import { badInput } from '../base/failures.js'
+import { Fields } from '../formats/documents/fields.js'
+import { generateSigner } from '../signing/key-file.js'
+import { makeKeyRequest } from '../cli/people/key-request-file.js'
+import { authorityOf } from './authority.js'
+import { draftBeside, exists, refuseExisting, syncFolder, writeFileSynced } from '../base/durable-files.js'
+import { memberOf, writeEnrolment, type Member } from './enrolment.js'
+import { detectorOf, detectorsGroup } from './genesis.js'
+import {
+  certifyRequest,
+  jsonText,
+  namesOf,
+  newNodeKeys,
+  nodeDocument,
+  writeNodeFolder,
+} from './cluster-folder.js'
+import type { NodeRequest } from './node-request.js'
+import { nodeFile, type NodePlace } from './node-addresses.js'
+
+export interface AddedNodeRequest {
+  readonly cluster: ClusterDirectory
+  readonly place: NodePlace
+  readonly owner: string
+  readonly role: 'voter' | 'learner'
+  readonly folder: string
+  /** PEM file of the private key of the cluster's CA. */
+  readonly authorityKeyFile: string
+  readonly listen?: string
+  readonly alsoNames: readonly string[]
+  /** The current members. The new node dials them until it learns the membership from the log. */
+  readonly members: readonly GenesisNode[]
+  readonly nowMs: number
+  /** As a NodeFolder has it (material.ts). */
+  readonly dataLater?: true
+}
+
+/** Creates the folder, or reuses that of an earlier run for the same node. */
+export async function addedNode(request: AddedNodeRequest): Promise<GenesisNode> {
+  const { folder } = request
+  if (await exists(path.join(folder, memberFile))) return resumeEarlierRun(request)
+  await refuseExisting([folder])
+  const { cluster, place, owner, role } = request
+  const authority = await authorityOf(cluster, request.authorityKeyFile)
+  const analyser = generateSigner()
+  const detector = generateSigner()
+  const keys = { ...newNodeKeys(), analyser, detector }
+  const document = nodeDocument(place, keys, { owner, role })
+  const draft = await draftBeside(folder)
+  try {
+    await writeNodeFolder(draft.at, {
+      authority,
+      genesisBytes: jsonBytes(await readFile(path.join(cluster.directory, 'genesis.json'))),
+      clusterId: cluster.clusterId,
+      id: place.id,
+      keys,
+      names: namesOf(place, request),
+      configuration: joiningNodeFile(request, document),
+      ...(request.dataLater && { dataLater: true }),
+    })
+    await writeFileSynced(path.join(draft.at, memberFile), jsonText(document))
+    const holder = { id: place.id, clusterId: cluster.clusterId, nowMs: request.nowMs }
+    for (const [name, text] of await serviceRequests(holder, keys)) {
+      await writeFileSynced(path.join(draft.at, name), text)
+    }
+    await syncFolder(draft.at)
+    await rename(draft.at, folder)
+    await syncFolder(path.dirname(folder))
+  } catch (thrown) {
+    await rm(draft.at, { recursive: true, force: true })
+    throw thrown
+  }
+  return document
+}
+
+/** For a node that made its own keys: writes its enrolment. */
+export async function enrolledNode(
+  request: Omit<AddedNodeRequest, 'place' | 'folder' | 'listen' | 'nowMs'>,
+  handed: NodeRequest,
+): Promise<GenesisNode> {
+  const { cluster, alsoNames } = request
+  const { place, keys } = handed
+  const authority = await authorityOf(cluster, request.authorityKeyFile)
+  await writeEnrolment(cluster.directory, {
+    place,
+    genesis: textIn(cluster.genesisBytes),
+    ca: cluster.ca,
+    certificate: await certifyRequest(authority, handed, alsoNames),
+    members: request.members.map(memberOf),
+    ...(request.dataLater && { restored: true }),
+  })
+  return nodeDocument(place, keys, request)
+}
+
+const memberFile = 'member.json'
+/** Asks for the registration of the key with which the node signs its risk reports. */
+const analyserRequestFile = 'analyser.key-request.json'
+/** The same for the key with which it blames changes. */
+const detectorRequestFile = 'detector.key-request.json'
+
+/** The service that signs the risk reports of an added node. */
+function analyserOf(nodeId: string): string {
+  return `analyser-${nodeId}`
+}
+
+/** Name and text of the files that ask to register the node's analyser and detector. */
+export async function serviceRequests(
+  { id, ...holder }: { readonly id: string; readonly clusterId: string; readonly nowMs: number },
+  keys: { readonly analyser: Signer; readonly detector: Signer },
+): Promise<readonly (readonly [name: string, text: string])[]> {
+  const analyser = await makeKeyRequest({ ...holder, person: analyserOf(id) }, keys.analyser, [
+    'analyse',
+  ])
+  const detector = await makeKeyRequest({ ...holder, person: detectorOf(id) }, keys.detector, [
+    'detect',
+  ])
+  return [
+    [analyserRequestFile, jsonText(analyser)],
+    [detectorRequestFile, jsonText(detector)],
+  ]
+}
+
+/** How `person` registers them, with the files in `folder`. */
+export function serviceSteps(id: string, person: string, folder: string): string[] {
+  return [
+    'Register its analyser key, so that it can sign risk reports as the leader:',
+    `  countersign person add ${analyserOf(id)} --as ${person} --kind service --key-file ${path.join(folder, analyserRequestFile)}`,
+    'Register its detector key, so that it can report harmful changes:',
+    `  countersign person add ${detectorOf(id)} --as ${person} --kind service --beside ${id} --group ${detectorsGroup} --key-file ${path.join(folder, detectorRequestFile)}`,
+  ]
+}
+
+export function joiningNodeFile(
+  request: Pick<AddedNodeRequest, 'place' | 'listen'> & { readonly members: readonly Member[] },
+  self: GenesisNode,
+): object {
+  // Itself too: so the node can tell that its key file is its own.
+  const members = [...request.members.filter(({ id }) => id !== self.id), self].map(memberOf)
+  return {
+    ...nodeFile(request.place, request.listen),
+    join: true,
+    incarnation: self.incarnation,
+    members,
+  }
+}
+
+async function resumeEarlierRun(request: AddedNodeRequest): Promise<GenesisNode> {
+  const { folder, place, role } = request
+  const file = path.join(folder, memberFile)
+  const fields = new Fields(JSON.parse(textIn(await readFile(file))) as Json, file)
+  const made: GenesisNode = {
+    id: fields.text('id'),
+    owner: fields.text('owner'),
+    address: fields.text('address'),
+    role: fields.text('role') === 'voter' ? 'voter' : 'learner',
+    incarnation: fields.text('incarnation'),
+    nodeKey: fields.text('nodeKey'),
+    logKey: fields.text('logKey'),
+    cosignerKey: fields.text('cosignerKey'),
+  }
+  fields.end()
+  const asked = nodeDocument(place, newNodeKeys(), { owner: made.owner, role: made.role })
+  if (made.id !== asked.id || made.address !== asked.address) {
+    throw badInput(
+      `An earlier run created ${folder} for ${made.id} at ${made.address}.`,
+      'Use the same id and address to continue, or delete the folder and start again.',
+    )
+  }
+  return { ...made, role }
+}

@@ -1,0 +1,103 @@
+/**
+ * The answer to a node's request: its certificate and the public files of the cluster. It is one document and not an
+ * archive, so that its sender can replace neither a key nor the configuration of the node.
+ */
+import { mkdir } from 'node:fs/promises'
+import path from 'node:path'
+import type { GenesisNode } from '../approval/index.js'
+import { certificatesIn } from '../base/certificates.js'
+import type { ClusterNode } from '../client/index.js'
+import { Fields } from '../formats/documents/fields.js'
+import { readDocument } from '../formats/documents/read-document.js'
+import { badInput } from '../base/failures.js'
+import { replaceFile } from '../base/replace-file.js'
+import { exists } from '../base/durable-files.js'
+import { hostPort, parsePlace, placeText, type NodePlace } from './node-addresses.js'
+
+export type Member = Pick<GenesisNode, 'id' | 'address' | 'incarnation' | 'nodeKey'>
+
+export interface Enrolment {
+  readonly place: NodePlace
+  /** The text of genesis.json. */
+  readonly genesis: string
+  /** Both are PEM. */
+  readonly ca: string
+  readonly certificate: string
+  /** Whom a node that is not in genesis dials, until it learns the members from the log. */
+  readonly members: readonly Member[]
+  /** The node begins with the data directory that `restore finish` writes. */
+  readonly restored?: true
+}
+
+export function enrolmentFileOf(directory: string, id: string): string {
+  return path.join(directory, 'enrolments', `${id}.enrolment.json`)
+}
+
+export function memberOf({ id, address, incarnation, nodeKey }: Member): Member {
+  return { id, address, incarnation, nodeKey }
+}
+
+/** `directory`: the cluster folder. */
+export async function writeEnrolment(
+  directory: string,
+  { place, ...rest }: Enrolment,
+): Promise<void> {
+  const file = enrolmentFileOf(directory, place.id)
+  await mkdir(path.dirname(file), { recursive: true })
+  await replaceFile(
+    file,
+    `${JSON.stringify({ format: 1, node: placeText(place), ...rest }, null, 2)}\n`,
+  )
+}
+
+export async function readEnrolment(file: string): Promise<Enrolment> {
+  const fields = new Fields(await readDocument(file), file)
+  if (fields.any('format') !== 1 || !fields.has('certificate')) {
+    throw badInput(
+      `${file} is not the enrolment of a node.`,
+      'Use the file that `countersign init` or `countersign node add` wrote for this node.',
+    )
+  }
+  const enrolment: Enrolment = {
+    place: parsePlace(fields.text('node')),
+    ...(fields.any('restored') === true && { restored: true }),
+    genesis: fields.text('genesis'),
+    ca: fields.text('ca'),
+    certificate: fields.text('certificate'),
+    members: fields.list('members').map((item) => {
+      const member = new Fields(item, fields.place('members'))
+      return {
+        id: member.text('id'),
+        address: member.text('address'),
+        incarnation: member.text('incarnation'),
+        nodeKey: member.text('nodeKey'),
+      }
+    }),
+  }
+  fields.end()
+  return enrolment
+}
+
+/** Its entry for cluster.json. Null: this cluster folder has no enrolment of it. */
+export async function enrolledPlace(directory: string, id: string): Promise<ClusterNode | null> {
+  const file = enrolmentFileOf(directory, id)
+  if (!(await exists(file))) return null
+  const { host, clientPort, statusPort } = (await readEnrolment(file)).place
+  return { id, client: hostPort(host, clientPort), status: hostPort(host, statusPort) }
+}
+
+export interface Certified {
+  /** SPKI DER. */
+  readonly tlsKey: Uint8Array
+  readonly subjectAltName: string | undefined
+}
+
+/** What was certified for a node that keeps its own keys. Null: this cluster folder has no enrolment of it. */
+export async function certifiedFor(directory: string, id: string): Promise<Certified | null> {
+  const file = enrolmentFileOf(directory, id)
+  if (!(await exists(file))) return null
+  const [own] = certificatesIn((await readEnrolment(file)).certificate)
+  if (own === undefined) throw badInput(`${file} has no certificate.`)
+  const { publicKey, subjectAltName } = own
+  return { tlsKey: publicKey.export({ type: 'spki', format: 'der' }), subjectAltName }
+}

@@ -1,0 +1,217 @@
+/** Reads the file of `init --genesis-file`: what the founders decided, in YAML. */
+import { createPublicKey } from 'node:crypto'
+import path from 'node:path'
+import type { Genesis, KeyUse, Person, PersonKey } from '../approval/index.js'
+import {
+  decodePersonKey,
+  decodePublicKey,
+  descriptionOf,
+  fromBase64,
+  toBase64,
+  type Json,
+  type KeyDescription,
+} from '../signing/index.js'
+import { Fields } from '../formats/documents/fields.js'
+import { windowsInUtc } from '../formats/documents/policy-windows.js'
+import { readDocument } from '../formats/documents/read-document.js'
+import { readTextFile } from '../formats/documents/read-text.js'
+import { badInput } from '../base/failures.js'
+import { withAccounts } from '../cli/people/accounts.js'
+import { decodeKeyRequest, descriptionIn, type KeyRequest } from '../cli/people/key-request-file.js'
+import type { Founding } from './genesis.js'
+
+export async function readFounding(file: string): Promise<Founding> {
+  return foundingIn(await readDocument(file), path.dirname(file))
+}
+
+/** `folder`: where the files are that the document names. */
+export async function foundingIn(document: Json, folder: string): Promise<Founding> {
+  const fields = new Fields(document, '')
+  let people = fields.list('people').map(person)
+  const keys: PersonKey[] = []
+  for (const [index, item] of fields.list('keys').entries()) {
+    const { accounts, ...found } = await key(item, `keys[${index}]`, folder, people)
+    keys.push(found)
+    people = people.map((one) =>
+      one.id === found.person ? withAccounts(one, [...(one.accounts ?? []), ...accounts]) : one,
+    )
+  }
+  const floor = new Fields(fields.any('floor'), 'floor')
+  const limits = fields.has('limits') ? new Fields(fields.any('limits'), 'limits') : undefined
+  const defaults = fields.has('defaults')
+    ? new Fields(fields.any('defaults'), 'defaults')
+    : undefined
+  const founding: Founding = {
+    name: fields.text('name'),
+    people,
+    keys,
+    groups: fields.list('groups').map(group),
+    policies: (await documents(fields, 'policies', folder)) as unknown as Founding['policies'],
+    ...(fields.has('schemas') && {
+      schemas: (await documents(fields, 'schemas', folder)) as unknown as Genesis['schemas'],
+    }),
+    floor: {
+      config: floor.whole('config'),
+      sys: floor.whole('sys'),
+      lowRisk: floor.texts('lowRisk').sort(),
+    },
+    ...fields.givenTexts(['coolOff', 'riskTimeout', 'agreementWindow', 'lifeMax']),
+    ...(defaults !== undefined && {
+      defaults: { open: defaults.text('open'), use: defaults.text('use') },
+    }),
+    ...(limits !== undefined && {
+      limits: {
+        openChanges: limits.whole('openChanges'),
+        openChangesPerPerson: limits.whole('openChangesPerPerson'),
+        revisionsPerChange: limits.whole('revisionsPerChange'),
+      },
+    }),
+  }
+  for (const each of [floor, limits, defaults, fields]) each?.end()
+  return founding
+}
+
+function person(item: Json, index: number): Person {
+  const fields = new Fields(item, `people[${index}]`)
+  const kind = oneOf(fields, 'kind', ['human', 'agent', 'service'])
+  const quota = fields.has('quota')
+    ? new Fields(fields.any('quota'), fields.place('quota'))
+    : undefined
+  const scope = fields.texts('scope').sort()
+  const found: Person = {
+    id: fields.text('id'),
+    kind,
+    displayName: fields.textOrNone('displayName') ?? fields.text('id'),
+    status: 'active',
+    ...fields.givenTexts(['sponsor', 'node']),
+    ...(scope.length !== 0 && { scope }),
+    ...(quota !== undefined && {
+      quota: { open: quota.whole('open'), perDay: quota.whole('perDay') },
+    }),
+  }
+  const accounts = fields.texts('accounts')
+  quota?.end()
+  fields.end()
+  return withAccounts(found, accounts)
+}
+
+/** With the accounts that its request names. */
+async function key(
+  item: Json,
+  where: string,
+  folder: string,
+  people: readonly Person[],
+): Promise<PersonKey & { readonly accounts: readonly string[] }> {
+  const fields = new Fields(item, where)
+  const owner = fields.text('person')
+  const file = fields.textOrNone('publicKeyFile')
+  const written = file === undefined ? descriptionIn(fields, fields.text('publicKey')) : undefined
+  const listed = fields.texts('uses')
+  fields.end()
+  const handed = file === undefined ? undefined : await readHandedKey(path.resolve(folder, file))
+  const maker = handed?.request?.person ?? owner
+  if (maker !== owner)
+    throw badInput(`${where}: ${file ?? ''} is a key of ${maker}, not of ${owner}.`)
+  const described = handed ?? written ?? { publicKey: '' }
+  const decoded = decodePersonKey(described)
+  if (decoded.kind === 'refused') throw badInput(`${where}: ${decoded.refusal.message}`)
+  const human = people.find(({ id }) => id === owner)?.kind === 'human'
+  const usual: readonly string[] = human ? ['approve', 'propose'] : ['propose']
+  const uses = listed.length > 0 ? listed : (handed?.request?.uses ?? usual)
+  return {
+    keyId: decoded.keyId,
+    person: owner,
+    algorithm: 'ed25519',
+    ...descriptionOf(described),
+    // decodeGenesis refuses a use that does not exist.
+    uses: [...uses].sort() as KeyUse[],
+    status: 'active',
+    accounts: handed?.request?.accounts ?? [],
+  }
+}
+
+function group(item: Json, index: number): Founding['groups'][number] {
+  const fields = new Fields(item, `groups[${index}]`)
+  const found = {
+    name: fields.text('name'),
+    purpose: fields.textOrNone('purpose') ?? fields.text('name'),
+    members: fields.texts('members').sort(),
+  }
+  fields.end()
+  return found
+}
+
+/**
+ * A mapping of names to documents, or to the names of files that hold them. decodeGenesis decodes and checks
+ * each; a wrong shape is refused there by name.
+ */
+async function documents(
+  founding: Fields,
+  what: string,
+  folder: string,
+): Promise<readonly { readonly name: string; readonly document: Json | undefined }[]> {
+  const fields = new Fields(founding.any(what), what)
+  const found: { name: string; document: Json | undefined }[] = []
+  for (const name of fields.names()) {
+    const given = fields.any(name)
+    const document =
+      typeof given === 'string' ? await readDocument(path.resolve(folder, given)) : given
+    found.push({ name, document: what === 'policies' ? windowsInUtc(document ?? null) : document })
+  }
+  return found
+}
+
+function oneOf<Word extends string>(fields: Fields, name: string, words: readonly Word[]): Word {
+  const value = fields.text(name)
+  const word = words.find((each) => each === value)
+  if (word === undefined)
+    throw badInput(`${fields.place(name)} must be one of ${words.join(', ')}.`)
+  return word
+}
+
+/** The public half of a key, as its owner hands it over: a request of `key new`, a PEM file, or bare base64. */
+interface HandedKey extends KeyDescription {
+  readonly keyId: string
+  /** Only a request says whose key it is, and proves that its owner has the private half. */
+  readonly request?: Pick<KeyRequest, 'person' | 'uses' | 'accounts'>
+}
+
+/** Throws INPUT_INVALID. */
+export async function readHandedKey(file: string): Promise<HandedKey> {
+  const text = await readTextFile(file)
+  if (text.includes('PRIVATE KEY')) {
+    const request = file.replace(/(\.key)?\.pem$/, '.key-request.json')
+    throw badInput(
+      `${file} is a private key.`,
+      `Only its owner should have it. Use the key request that \`countersign key new\` wrote next to it: ${request}.`,
+    )
+  }
+  if (text.trimStart().startsWith('{')) {
+    const { person, keyId, uses, accounts, ...key } = decodeKeyRequest(
+      await readDocument(file),
+      file,
+    )
+    return {
+      ...descriptionOf(key),
+      keyId,
+      request: { person, uses, ...(accounts && { accounts }) },
+    }
+  }
+  const publicKey = text.includes('BEGIN PUBLIC KEY') ? fromPem(text, file) : text.trim()
+  if (fromBase64(publicKey) === null) {
+    throw badInput(
+      `${file} is not a public key. Expected a key request from \`countersign key new\`, PEM or base64.`,
+    )
+  }
+  const decoded = decodePublicKey(publicKey)
+  if (decoded.kind === 'refused') throw badInput(`${file}: ${decoded.refusal.message}.`)
+  return { publicKey, keyId: decoded.keyId }
+}
+
+function fromPem(text: string, file: string): string {
+  try {
+    return toBase64(createPublicKey(text).export({ type: 'spki', format: 'der' }))
+  } catch {
+    throw badInput(`${file} is not a public key in PEM.`)
+  }
+}

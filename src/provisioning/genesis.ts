@@ -1,0 +1,279 @@
+/** The founding document: the example's, or one made from a file that people wrote. */
+import {
+  featureLevelMax,
+  levelOfSafeguards,
+  limits,
+  type Genesis,
+  type GenesisNode,
+  type Group,
+  type Person,
+  type PersonKey,
+  type PolicyDocument,
+} from '../approval/index.js'
+import { compareCodeUnits } from '../signing/index.js'
+import { parseTime } from '../base/time-text.js'
+
+/** What people decide about a founding; init adds nodes, time and what has a default. */
+export interface Founding {
+  readonly name: string
+  readonly people: readonly Person[]
+  readonly keys: readonly PersonKey[]
+  readonly groups: readonly Group[]
+  readonly policies: readonly { readonly name: string; readonly document: PolicyDocument }[]
+  readonly schemas?: Genesis['schemas']
+  readonly floor: {
+    readonly config: number
+    readonly sys: number
+    readonly lowRisk: readonly string[]
+  }
+  readonly coolOff?: string
+  readonly riskTimeout?: string
+  readonly agreementWindow?: string
+  readonly defaults?: { readonly open: string; readonly use: string }
+  readonly lifeMax?: string
+  readonly limits?: Genesis['limits']
+  /** Below the highest one, nodes of an older build can take part. */
+  readonly featureLevel?: number
+}
+
+export function makeGenesis(
+  founding: Founding,
+  nodes: readonly GenesisNode[],
+  createdAt: number,
+): Genesis {
+  return {
+    format: 1,
+    name: founding.name,
+    createdAt,
+    featureLevel: founding.featureLevel ?? featureLevelMax,
+    people: sortedBy(founding.people, (person) => person.id),
+    keys: sortedBy(founding.keys, (key) => key.keyId),
+    groups: sortedBy(founding.groups, (group) => group.name),
+    policies: sortedBy(founding.policies, (policy) => policy.name),
+    schemas: sortedBy(founding.schemas ?? [], (schema) => schema.name),
+    nodes: sortedBy(nodes, (node) => node.id),
+    floor: founding.floor,
+    coolOff: founding.coolOff ?? '24h',
+    riskTimeout: founding.riskTimeout ?? '2m',
+    agreementWindow: founding.agreementWindow ?? '60s',
+    defaults: founding.defaults ?? { open: '72h', use: '8h' },
+    lifeMax: founding.lifeMax ?? '30d',
+    limits: founding.limits ?? {
+      openChanges: 1000,
+      openChangesPerPerson: 100,
+      revisionsPerChange: 16,
+    },
+  }
+}
+
+/**
+ * The example: three people who approve for each other and an agent that alice sponsors. No cool-off,
+ * so that a fourth person can be added and approve a minute later.
+ */
+export function exampleFounding(keys: readonly PersonKey[]): Founding {
+  return {
+    name: 'example',
+    people: [
+      { id: 'alice', kind: 'human', displayName: 'Alice', status: 'active' },
+      { id: 'bob', kind: 'human', displayName: 'Bob', status: 'active' },
+      { id: 'carol', kind: 'human', displayName: 'Carol', status: 'active' },
+      {
+        id: 'agent',
+        kind: 'agent',
+        displayName: "Alice's agent",
+        status: 'active',
+        sponsor: 'alice',
+        scope: ['/prod/**'],
+        quota: { open: 10, perDay: 100 },
+      },
+    ],
+    keys,
+    groups: [
+      { name: 'operators', purpose: 'Run the platform', members: ['alice', 'bob', 'carol'] },
+    ],
+    policies: [
+      {
+        name: 'prod',
+        document: {
+          format: 1,
+          rules: [
+            {
+              id: 'prod-default',
+              paths: ['/prod/**'],
+              propose: { groups: ['operators'], agents: 'sponsored' },
+              need: [{ count: 2, group: 'operators' }],
+            },
+          ],
+        },
+      },
+      {
+        name: 'governance',
+        document: {
+          format: 1,
+          rules: [
+            {
+              id: 'governance',
+              paths: ['/sys/**'],
+              propose: { groups: ['operators'] },
+              need: [{ count: 2, group: 'operators' }],
+            },
+          ],
+        },
+      },
+    ],
+    floor: { config: 2, sys: 2, lowRisk: [] },
+    coolOff: '0s',
+  }
+}
+
+/** Proposes the deployments of the example. */
+export const pipelineId = 'pipeline'
+
+/** What `countersign gate` and `countersign admission` need: the rules of docs/deployments.md, and a pipeline. */
+export function withDeployments(founding: Founding, key: PersonKey): Founding {
+  const need = [{ count: 2, group: 'operators' }]
+  const one = [{ count: 1, group: 'operators' }]
+  const pipeline: Person = {
+    id: pipelineId,
+    kind: 'agent',
+    displayName: 'The deployment pipeline',
+    status: 'active',
+    sponsor: 'alice',
+    scope: ['/deployments/**'],
+  }
+  const document: PolicyDocument = {
+    format: 1,
+    rules: [
+      { id: 'admission', paths: ['/admission/**'], propose: { groups: ['operators'] }, need },
+      {
+        id: 'deployments',
+        paths: ['/deployments/**'],
+        propose: { groups: ['operators'], agents: 'sponsored' },
+        need,
+        veto: one,
+        bake: { for: '1h' },
+        rollback: { plan: 'inverse', by: one },
+      },
+    ],
+  }
+  return {
+    ...founding,
+    people: [...founding.people, pipeline],
+    keys: [...founding.keys, key],
+    policies: [...founding.policies, { name: 'deployments', document }],
+  }
+}
+
+/** Each human of the example has a GitHub account of the same name, at the feature levels that have accounts. */
+export function withExampleAccounts(founding: Founding, level = featureLevelMax): Founding {
+  if (level < levelOfSafeguards) return founding
+  const people = founding.people.map((person) =>
+    person.kind === 'human' ? { ...person, accounts: [`github:${person.id}`] } : person,
+  )
+  return { ...founding, people }
+}
+
+/** Signs the risk reports: one service with a key on each node (docs/decisions/034). */
+export const analyserId = 'analyser'
+
+export function withAnalyser(founding: Founding, keys: readonly PersonKey[]): Founding {
+  if (keys.length === 0) return founding
+  const analyser: Person = {
+    id: analyserId,
+    kind: 'service',
+    displayName: 'Risk reports of the nodes',
+    status: 'active',
+  }
+  return {
+    ...founding,
+    people: [...founding.people, analyser],
+    keys: [...founding.keys, ...keys],
+  }
+}
+
+/** The group of all detectors, so that a rule can require several to agree. */
+export const detectorsGroup = 'detectors'
+
+/** The service that says what one node has noticed: how many agree is counted by these. */
+export function detectorOf(nodeId: string): string {
+  return `detector-${nodeId}`.slice(0, limits.idLengthMax)
+}
+
+export function withDetectors(
+  founding: Founding,
+  detectors: readonly { readonly node: string; readonly key: PersonKey }[],
+): Founding {
+  if (detectors.length === 0) return founding
+  const people = detectors.map(({ node, key }): Person => ({
+    id: key.person,
+    kind: 'service',
+    displayName: `What ${node} notices`,
+    status: 'active',
+    node,
+  }))
+  const members = people.map(({ id }) => id).sort(compareCodeUnits)
+  return {
+    ...founding,
+    people: [...founding.people, ...people],
+    keys: [...founding.keys, ...detectors.map(({ key }) => key)],
+    groups: [
+      ...founding.groups,
+      { name: detectorsGroup, purpose: 'Notice that a change does harm', members },
+    ],
+  }
+}
+
+export const examplePeople: readonly { readonly id: string; readonly uses: PersonKey['uses'] }[] = [
+  { id: 'alice', uses: ['approve', 'propose'] },
+  { id: 'bob', uses: ['approve', 'propose'] },
+  { id: 'carol', uses: ['approve', 'propose'] },
+  { id: 'agent', uses: ['propose'] },
+]
+
+function sortedBy<T>(items: readonly T[], name: (item: T) => string): T[] {
+  return [...items].sort((a, b) => compareCodeUnits(name(a), name(b)))
+}
+
+/** What founders should know before they rely on it; nothing of this can be changed later. */
+export function warningsOf(genesis: Genesis, example: boolean): string[] {
+  const warnings: string[] = []
+  if (example) {
+    warnings.push(
+      'this is an example cluster: all private keys are in one folder, so one person can sign for everybody',
+    )
+  }
+  if (parseTime(genesis.coolOff) < 3_600_000) {
+    const when = parseTime(genesis.coolOff) === 0 ? 'immediately' : `after only ${genesis.coolOff}`
+    warnings.push(`coolOff is ${genesis.coolOff}: a newly added key can approve changes ${when}`)
+  }
+  const operators = approversOf(genesis)
+  const wanted = genesis.floor.sys + 2
+  if (operators < wanted) {
+    warnings.push(
+      `only ${operators} people can approve changes under /sys/. If one loses a key, nobody can change people or policies again. ` +
+        `Add people soon: you need ${wanted} to survive a lost key`,
+    )
+  }
+  return warnings
+}
+
+/** Humans with an approving key who hold a group that a rule on /sys/** asks for. */
+function approversOf(genesis: Genesis): number {
+  const groups = new Set(
+    genesis.policies
+      .flatMap(({ document }) => document.rules)
+      .filter((rule) =>
+        rule.paths.some((glob) => glob.startsWith('/sys/') || glob.startsWith('/*')),
+      )
+      .flatMap((rule) => (rule.need ?? []).map((line) => line.group)),
+  )
+  const members = new Set(
+    genesis.groups.filter(({ name }) => groups.has(name)).flatMap((group) => group.members),
+  )
+  return genesis.people.filter(
+    ({ id, kind }) =>
+      kind === 'human' &&
+      members.has(id) &&
+      genesis.keys.some((key) => key.person === id && key.uses.includes('approve')),
+  ).length
+}

@@ -1,0 +1,177 @@
+/**
+ * What a node hands in when it has made its keys on its own machine: its place and its public keys. Every key signs
+ * all of it, which proves that one holder has them all. It contains no secret.
+ */
+import { createPublicKey, sign, verify, type KeyObject } from 'node:crypto'
+import { nodeCode } from '../client/review/index.js'
+import {
+  decodePublicKey,
+  encodeCanonical,
+  fromBase64,
+  fromHex,
+  keyIdOf,
+  pae,
+  toBase64,
+  verifyStrict,
+  type Json,
+  type JsonObject,
+  type Signer,
+} from '../signing/index.js'
+import { Fields } from '../formats/documents/fields.js'
+import { readDocument } from '../formats/documents/read-document.js'
+import { badInput } from '../base/failures.js'
+import { checkPlaces, isHost, parsePlace, placeText, type NodePlace } from './node-addresses.js'
+
+export const nodeRequestSuffix = '.node-request.json'
+
+/** The Ed25519 keys of a node. Each is kept in `<name>.key.pem`. */
+export const nodeKeyNames = ['node', 'log', 'cosigner', 'analyser', 'detector'] as const
+
+export type EachNodeKey<Key> = Readonly<Record<(typeof nodeKeyNames)[number], Key>>
+export type PublicHalf = Pick<Signer, 'keyId' | 'publicKeySpki'>
+
+export interface NodeRequest {
+  readonly place: NodePlace
+  /** Where it binds, if not at its host. */
+  readonly listen?: string
+  readonly keys: EachNodeKey<PublicHalf> & { readonly incarnation: string }
+  /** SPKI DER of a P-256 key. */
+  readonly tlsKey: Uint8Array
+}
+
+/** A node of a new cluster. Without a request, its keys are made where the command runs. */
+export interface PlannedNode extends NodePlace {
+  readonly request?: NodeRequest
+  /** The name of the request's file, as it was typed. */
+  readonly file?: string
+}
+
+export function eachNodeKey<Key>(
+  make: (name: (typeof nodeKeyNames)[number]) => Key,
+): EachNodeKey<Key> {
+  return Object.fromEntries(nodeKeyNames.map((name) => [name, make(name)])) as EachNodeKey<Key>
+}
+
+/** The content of the request file. */
+export function signNodeRequest(
+  request: NodeRequest,
+  signers: EachNodeKey<Signer>,
+  tlsKey: KeyObject,
+): JsonObject {
+  const body = bodyOf(request)
+  const signed = signedBytes(body)
+  const proofs = {
+    ...eachNodeKey((name) => toBase64(signers[name].sign(signed))),
+    tls: toBase64(sign('sha256', signed, tlsKey)),
+  }
+  return { ...body, proofs }
+}
+
+function bodyOf({ place, listen, keys, tlsKey }: NodeRequest): JsonObject {
+  return {
+    format: 1,
+    node: placeText(place),
+    ...(listen !== undefined && { listen }),
+    incarnation: keys.incarnation,
+    keys: { ...eachNodeKey((name) => toBase64(keys[name].publicKeySpki)), tls: toBase64(tlsKey) },
+  }
+}
+
+/** The type keeps a proof from passing for anything else that these keys sign. */
+function signedBytes(body: JsonObject): Uint8Array {
+  return pae('application/vnd.countersign.node-request', encodeCanonical(body))
+}
+
+/** Throws INPUT_INVALID unless every key in it has signed it. */
+export async function readNodeRequest(file: string): Promise<NodeRequest> {
+  return decodeNodeRequest(await readDocument(file), file)
+}
+
+function decodeNodeRequest(document: Json, file: string): NodeRequest {
+  const bad = (why: string): Error =>
+    badInput(
+      `${file} ${why}.`,
+      "Use the file that `countersign key new --node` wrote on the node's machine, unchanged.",
+    )
+  const fields = new Fields(document, file)
+  if (fields.any('format') !== 1 || !fields.has('proofs')) throw bad('is not the request of a node')
+  const keys = new Fields(fields.any('keys'), `${file}.keys`)
+  const proofs = new Fields(fields.any('proofs'), `${file}.proofs`)
+  const bytesIn = (from: Fields, name: string): Uint8Array => {
+    const bytes = fromBase64(from.text(name))
+    if (bytes === null) throw bad(`has a damaged ${name} key or proof`)
+    return bytes
+  }
+  const [listen, incarnation] = [fields.textOrNone('listen'), fields.text('incarnation')]
+  if (listen !== undefined && !isHost(listen)) throw bad('has no valid address to listen on')
+  if (fromHex(incarnation)?.length !== 16) throw bad('has no valid incarnation')
+  const halves = eachNodeKey((name): PublicHalf => {
+    const publicKeySpki = bytesIn(keys, name)
+    return { keyId: keyIdOf(publicKeySpki), publicKeySpki }
+  })
+  const request: NodeRequest = {
+    place: parsePlace(fields.text('node')),
+    ...(listen !== undefined && { listen }),
+    keys: { ...halves, incarnation },
+    tlsKey: bytesIn(keys, 'tls'),
+  }
+  // The host goes into the certificate, and peers take `<id>.node` there for the node <id>.
+  if (/\.node$/i.test(request.place.host)) throw bad('has a host that ends in .node')
+  const signed = signedBytes(bodyOf(request))
+  for (const name of nodeKeyNames) {
+    const key = decodePublicKey(keys.text(name))
+    if (key.kind === 'refused' || !verifyStrict(key.publicKey, signed, bytesIn(proofs, name))) {
+      throw bad(`is not signed by its ${name} key`)
+    }
+  }
+  if (!isSignedByP256(request.tlsKey, signed, bytesIn(proofs, 'tls'))) {
+    throw bad('is not signed by its tls key')
+  }
+  for (const each of [fields, keys, proofs]) each.end()
+  return request
+}
+
+function isSignedByP256(spki: Uint8Array, signed: Uint8Array, signature: Uint8Array): boolean {
+  try {
+    const key = createPublicKey({ key: Buffer.from(spki), format: 'der', type: 'spki' })
+    const isP256 = key.asymmetricKeyDetails?.namedCurve === 'prime256v1'
+    return isP256 && verify('sha256', signed, key, signature)
+  } catch {
+    return false
+  }
+}
+
+export function requestCode({ place, keys }: NodeRequest): string {
+  return nodeCode({
+    id: place.id,
+    incarnation: keys.incarnation,
+    nodeKey: toBase64(keys.node.publicKeySpki),
+    logKey: toBase64(keys.log.publicKeySpki),
+    cosignerKey: toBase64(keys.cosigner.publicKeySpki),
+  })
+}
+
+/** Everything that the CA is asked to certify, and the code to compare. */
+export function requestLine(request: NodeRequest): string {
+  const { place, listen } = request
+  const binds = listen === undefined ? '' : `, listens on ${listen}`
+  return `${placeText(place)}${binds}  short code ${requestCode(request)}`
+}
+
+export function isRequestFile(text: string): boolean {
+  return text.endsWith('.json')
+}
+
+/** Each text is `ID=HOST[:PEER:CLIENT:STATUS]` or the file of a request. */
+export async function planNodes(
+  texts: readonly string[],
+  resolve: (file: string) => string,
+): Promise<PlannedNode[]> {
+  const nodes: PlannedNode[] = []
+  for (const text of texts) {
+    const request = isRequestFile(text) ? await readNodeRequest(resolve(text)) : undefined
+    nodes.push(request === undefined ? parsePlace(text) : { ...request.place, request, file: text })
+  }
+  checkPlaces(nodes)
+  return nodes
+}

@@ -1,0 +1,65 @@
+/**
+ * A backup in a folder. The audit log holds every signed command that had an effect, so replaying it gives the
+ * state. A snapshot would have to be taken on trust:
+ *
+ *   genesis.json cluster.json ca.pem   what a client needs
+ *   log/                               a mirror of the audit log (log-mirror.ts)
+ *   log-1/                             that of epoch 1, once the cluster was restored
+ *
+ * A log whose first leaves the cluster had removed begins with a snapshot after all (backup-start.ts).
+ *
+ * Nothing in it is secret but what the configuration itself holds. Private keys are in none.
+ */
+import { mkdir } from 'node:fs/promises'
+import path from 'node:path'
+import { isDrillName } from '../../approval/index.js'
+import { shortId } from '../../base/short-id.js'
+import { readClusterDirectory, type ClusterDirectory } from '../../client/index.js'
+import { badInput } from '../../base/failures.js'
+import { exists } from '../../base/durable-files.js'
+import { jsonText } from '../cluster-folder.js'
+import { replaceFile } from '../../base/replace-file.js'
+
+export const logFolder = (backup: string, epoch: number): string =>
+  path.join(backup, epoch === 0 ? 'log' : `log-${epoch}`)
+
+/** The log of the latest epoch: what is older ended there. */
+export async function latestLog(backup: string): Promise<string> {
+  let epoch = 0
+  while (await exists(logFolder(backup, epoch + 1))) epoch += 1
+  return logFolder(backup, epoch)
+}
+
+/** Creates or updates the folder. Throws INPUT_INVALID when it is of another cluster. */
+export async function keepMaterial(backup: string, cluster: ClusterDirectory): Promise<void> {
+  await mkdir(backup, { recursive: true })
+  const before = await readClusterDirectory(backup).catch(() => null)
+  if (before !== null && before.clusterId !== cluster.clusterId) {
+    throw badInput(
+      `${backup} is a backup of another cluster, ${before.name} (${shortId(before.clusterId)}).`,
+      'Use a separate folder for each cluster.',
+    )
+  }
+  if (before !== null && drillsOf(before) !== drillsOf(cluster)) {
+    throw badInput(
+      `${backup} cannot hold both a cluster and a restore drill of it.`,
+      'Use a separate folder for the drill.',
+    )
+  }
+  const { clusterId, name, nodes, restores } = cluster
+  await replaceFile(path.join(backup, 'genesis.json'), cluster.genesisBytes)
+  await replaceFile(path.join(backup, 'ca.pem'), cluster.ca)
+  const file = {
+    format: 1,
+    clusterId,
+    name,
+    ca: 'ca.pem',
+    nodes,
+    ...(restores.length > 0 && { restores }),
+  }
+  await replaceFile(path.join(backup, 'cluster.json'), jsonText(file))
+}
+
+function drillsOf({ restores }: ClusterDirectory): string {
+  return restores.filter(isDrillName).join()
+}

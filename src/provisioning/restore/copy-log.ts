@@ -1,0 +1,153 @@
+/** Brings the log of a backup up to date, from the first source that can give it. */
+import { mkdir, rename, rm, stat } from 'node:fs/promises'
+import path from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import type { TrustPolicy } from '../../audit/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { LogMirror, systemDisk } from '../../storage/index.js'
+import { followOnce, type Round } from '../../client/audit-log/follow-log.js'
+import { LogClient } from '../../client/audit-log/log-client.js'
+import { progressLine } from '../../client/audit-log/log-source.js'
+import { syncFolder } from '../../base/durable-files.js'
+import type { Session } from '../../cli/session.js'
+import { parseTime } from '../../base/time-text.js'
+import { entriesFromIn, fetchStart } from './backup-start.js'
+import { dialNode } from '../../cli/backup/backup-target.js'
+import { checkLog } from './ended-cluster.js'
+
+export interface LogCopy {
+  readonly folder: string
+  readonly policy: TrustPolicy
+  readonly urls: readonly string[]
+  /** What a majority has confirmed; absent if none has. */
+  readonly reached: bigint | undefined
+  /** The client address of the node that is furthest. */
+  readonly newestNode: string | undefined
+  readonly signal: AbortSignal
+}
+
+export interface CopiedLog extends Round {
+  readonly url: string
+  readonly lastLeaf: Uint8Array
+  readonly entriesFrom: bigint
+}
+
+/** Only an alarm and a failure of the backup's own disk keep the next source from being asked. */
+const failuresOfOneSource: readonly string[] = [
+  ...['LOG_UNAVAILABLE', 'UNKNOWN_TILE', 'FETCHED_DAMAGED', 'REPLAY_DIFFERS', 'STORE_DAMAGED'],
+  ...['CHECKPOINT_MALFORMED', 'CHECKPOINT_INVALID', 'CHECKPOINT_UNDECIDED'],
+]
+
+export async function copyLog(session: Session, copy: LogCopy): Promise<CopiedLog> {
+  const { folder, urls, newestNode } = copy
+  const removed = new Map<string, number>()
+  const failures: CountersignError[] = []
+  const tried = async (url: string, work: Promise<CopiedLog>): Promise<CopiedLog | null> => {
+    try {
+      return await work
+    } catch (thrown) {
+      if (!(thrown instanceof CountersignError) || !failuresOfOneSource.includes(thrown.code))
+        throw thrown
+      const { entriesFrom } = thrown.details as { readonly entriesFrom?: number }
+      if (entriesFrom !== undefined && !removed.has(url)) removed.set(url, entriesFrom)
+      failures.push(thrown)
+      return null
+    }
+  }
+  for (const url of urls) {
+    const copied = await tried(url, follow(session, copy, url))
+    if (copied !== null) return copied
+  }
+  if (removed.size > 0 && (await stat(path.join(folder, 'checkpoint')).catch(() => null))) {
+    const message = `The cluster has removed entries that ${folder} does not have yet (/sys/cluster/auditFrom).`
+    const next =
+      'Keep this folder as it is, and back up into a new one. Or add --from with a mirror that has them.'
+    const [entriesFrom] = removed.values()
+    throw new CountersignError('UNKNOWN_TILE', message, { details: { entriesFrom, next } })
+  }
+  if (newestNode !== undefined) {
+    for (const [url, entriesFrom] of removed) {
+      const copied = await tried(
+        url,
+        startLater(session, copy, { url, entriesFrom, address: newestNode }),
+      )
+      if (copied !== null) return copied
+    }
+  }
+  // The first source is the best one, and a failed start from a snapshot says more than the reason for trying it.
+  const failure = removed.size > 0 ? failures.at(-1) : failures[0]
+  throw failure ?? new CountersignError('LOG_UNAVAILABLE', 'The cluster has no node to ask.')
+}
+
+const wait = (ms: number, signal: AbortSignal): Promise<void> => delay(ms, undefined, { signal })
+
+function clientOf(session: Session, url: string, signal: AbortSignal): LogClient {
+  // Without --timeout, a bundle may take long on a slow line.
+  const timeout = session.isTimeoutGiven ? session.options.timeout : undefined
+  return new LogClient({
+    url,
+    signal,
+    wait,
+    ...(timeout !== undefined && { timeoutMs: parseTime(timeout), isImpatient: true }),
+  })
+}
+
+async function follow(session: Session, copy: LogCopy, url: string): Promise<CopiedLog> {
+  const { folder, policy, signal } = copy
+  await mkdir(folder, { recursive: true, mode: 0o700 })
+  // A folder that its owner has opened to others stays readable for them.
+  const isShared = ((await stat(folder)).mode & 0o077) !== 0
+  const entriesFrom = await entriesFromIn(folder)
+  const mirror = await LogMirror.open(folder, isShared ? undefined : systemDisk, entriesFrom)
+  try {
+    const round = await followOnce({
+      client: clientOf(session, url, signal),
+      mirror,
+      policy,
+      url,
+      signal,
+      wait,
+      reached: copy.reached ?? mirror.held?.checkpoint.size ?? 0n,
+      wallMs: () => session.environment.wallMs(),
+      onFetched: progressLine(session),
+    })
+    const lastLeaf = await mirror.tiles.entry(round.checkpoint.size - 1n)
+    return { ...round, url, lastLeaf, entriesFrom }
+  } finally {
+    await mirror.close()
+  }
+}
+
+/** Begins a log with a snapshot. It is made beside the folder, and takes its place only when it has been verified. */
+async function startLater(
+  session: Session,
+  copy: LogCopy,
+  {
+    url,
+    entriesFrom,
+    address,
+  }: { readonly url: string; readonly entriesFrom: number; readonly address: string },
+): Promise<CopiedLog> {
+  const cluster = await session.cluster()
+  const folder = `${copy.folder}.new`
+  const client = await dialNode(session, address)
+  try {
+    await rm(folder, { recursive: true, force: true })
+    await mkdir(folder, { mode: 0o700 })
+    const log = clientOf(session, url, copy.signal)
+    await fetchStart(folder, { log, client, clusterId: cluster.clusterId, entriesFrom })
+    const copied = await follow(session, { ...copy, folder }, url)
+    await checkLog(folder, cluster, progressLine(session))
+    await rm(copy.folder, { recursive: true })
+    await rename(folder, copy.folder)
+    await syncFolder(path.dirname(folder))
+    return copied
+  } catch (thrown) {
+    // The evidence of an alarm stays.
+    if (CountersignError.from(thrown).code !== 'LOG_CONTRADICTED')
+      await rm(folder, { recursive: true, force: true })
+    throw thrown
+  } finally {
+    client.close()
+  }
+}

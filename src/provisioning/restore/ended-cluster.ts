@@ -1,0 +1,250 @@
+/** What a cluster is restored from: a backup, or the newest of the nodes that survive. */
+import { readFile } from 'node:fs/promises'
+import path from 'node:path'
+import type { Command } from 'commander'
+import { decodeLeaf } from '../../audit/index.js'
+import { invariant } from '../../base/invariant.js'
+import { textIn } from '../../base/text.js'
+import type { Survivor, SurvivorWish } from '../../server/index.js'
+import {
+  restoreMachine,
+  type BegunEpoch,
+  type EndedState,
+  type LogReplay,
+  type Machine,
+} from '../../state-machine/index.js'
+import { checkTiles, initialiseDataDirectory, type SignedCheckpoint } from '../../storage/index.js'
+import { mirroredLog, progressLine } from '../../client/audit-log/log-source.js'
+import { openMirror } from '../../client/audit-log/mirror.js'
+import { replayLog, type Resume } from '../../client/audit-log/replay-log.js'
+import {
+  readClusterDirectory,
+  type ClusterDirectory,
+  type ClusterFile,
+  type ClusterNode,
+} from '../../client/index.js'
+import { badInput, usage } from '../../base/failures.js'
+import { enrolledPlace } from '../enrolment.js'
+import { exists } from '../../base/durable-files.js'
+import { jsonText } from '../cluster-folder.js'
+import { certificateAt, type NodeAt } from '../node-certificate.js'
+import { replaceFile } from '../../base/replace-file.js'
+import type { Session } from '../../cli/session.js'
+import { gather } from '../../cli/shared-options.js'
+import { latestLog } from './backup-folder.js'
+import { entriesFromIn, verifyStart } from './backup-start.js'
+import { refuseUnnamed, replaySurvivor } from './verify-source.js'
+
+export interface SourceOptions {
+  readonly backup?: string
+  readonly survivor?: readonly string[]
+}
+
+export interface EndedCluster extends EndedState {
+  /** For people. */
+  readonly from: string
+  /** The highest term that is known of the nodes that are gone. */
+  readonly term: number
+  /** Set if the cluster is older than its audit log, which then cannot show who approved the older records. */
+  readonly older: LogReplay['older']
+  /** Log time after the replay of the audit log; null if a survivor's log was not replayed. */
+  readonly replayedMs: number | null
+  /** Nodes whose data must not run again. */
+  readonly survivors: readonly Survivor[]
+}
+
+export function addSourceOptions(command: Command): Command {
+  return command
+    .option('--backup <folder>', 'restore from this backup')
+    .option(
+      '--survivor <node.json>',
+      'restore from this stopped node; repeatable: the one with the newest log is used',
+      gather,
+    )
+}
+
+export async function endedCluster(
+  session: Session,
+  { backup, survivor: files = [] }: SourceOptions,
+  wish: SurvivorWish = {},
+): Promise<EndedCluster> {
+  if ((backup === undefined) === (files.length === 0)) {
+    throw usage('Use either --backup or --survivor to say what to restore from.')
+  }
+  const { genesis, clusterId, restores } = await session.cluster()
+  if (backup !== undefined) {
+    const checked = await checkBackup(session.resolve(backup), progressLine(session))
+    if (checked.cluster.clusterId !== clusterId) throw otherCluster(backup)
+    refuseUnnamed(backup, checked.epoch, restores)
+    const records = [...checked.machine.records()]
+    return {
+      genesis,
+      clusterId,
+      records,
+      from: backup,
+      term: checked.term,
+      survivors: [],
+      older: checked.older,
+      replayedMs: checked.replayedMs,
+    }
+  }
+  // Only this needs what a node is made of.
+  const { surviving } = await import('../../server/index.js')
+  const survivors: Survivor[] = []
+  for (const file of files) survivors.push(await surviving(session.resolve(file), wish))
+  const [newest] = survivors.toSorted(
+    (a, b) => b.last.term - a.last.term || b.last.index - a.last.index,
+  )
+  if (newest?.machine.status().clusterId !== clusterId) throw otherCluster(files.join(', '))
+  const replay = wish.withLeaves ? replaySurvivor(newest, await session.cluster()) : null
+  return {
+    genesis,
+    clusterId,
+    survivors,
+    records: [...newest.machine.records()],
+    older: replay?.older ?? null,
+    replayedMs: replay?.machine?.status().logTime ?? null,
+    from: newest.nodeId,
+    term: Math.max(...survivors.map(({ term }) => term)),
+  }
+}
+
+function otherCluster(what: string): Error {
+  return badInput(
+    `${what} belongs to a different cluster than the cluster folder.`,
+    'Point --dir to the right cluster folder. A backup contains a copy of its files.',
+  )
+}
+
+interface BackupCheck {
+  readonly cluster: ClusterDirectory
+  readonly checkpoint: SignedCheckpoint['checkpoint']
+  /** The state after its last leaf, rebuilt from the leaves. */
+  readonly machine: Machine
+  /** Of the entry that made the last leaf. */
+  readonly term: number
+  /** The log time that the leaves prove. */
+  readonly replayedMs: number
+  /** Who has restored the cluster before; null when it never was. */
+  readonly epoch: LogReplay['epoch']
+  readonly older: LogReplay['older']
+}
+
+/**
+ * Verifies a backup from its genesis on, offline: every hash, every signature, every decision. Throws TILES_DAMAGED,
+ * REPLAY_DIFFERS, and INPUT_INVALID, also when it cannot be verified to its end.
+ */
+export async function checkBackup(
+  backup: string,
+  onVerified: (leaves: number, size: bigint) => void,
+): Promise<BackupCheck> {
+  return checkLog(await latestLog(backup), await readClusterDirectory(backup), onVerified)
+}
+
+/** The same for the folder of one log. */
+export async function checkLog(
+  folder: string,
+  cluster: ClusterDirectory,
+  onVerified: (leaves: number, size: bigint) => void,
+): Promise<BackupCheck> {
+  const entriesFrom = await entriesFromIn(folder)
+  const mirror = await openMirror(folder, entriesFrom)
+  const { checkpoint, tiles } = mirror
+  await checkTiles(tiles, checkpoint.root, () => undefined)
+  const replayed = async (resume?: Resume): Promise<LogReplay> => {
+    const onTaken = (leaves: number): void => {
+      onVerified(leaves, checkpoint.size)
+    }
+    const { replay, undecided } = await replayLog(
+      mirroredLog(mirror),
+      cluster.genesisBytes,
+      onTaken,
+      resume,
+    )
+    if (undecided === null) return replay
+    throw badInput(
+      `${path.dirname(folder)} cannot be verified completely: ${undecided}.`,
+      'Run `countersign backup` again with this folder. If that does not help, use another backup.',
+    )
+  }
+  const start = entriesFrom > 0n ? await verifyStart(mirror, cluster) : null
+  if (start?.tree) await replayed({ machine: start.machine, tree: start.tree })
+  const { machine, epoch, older } = start ?? (await replayed())
+  invariant(machine !== null, 'A verified log has no state.')
+  const last = decodeLeaf(await tiles.entry(checkpoint.size - 1n))
+  invariant(last.kind === 'ok', 'A verified leaf cannot be decoded.')
+  // The time in a snapshot is one node's word.
+  const replayedMs = Math.min(machine.status().logTime, last.value.ts)
+  return { cluster, checkpoint, machine, term: last.value.rt, replayedMs, epoch, older }
+}
+
+/** All are asked at once, so this is the time for all of them. */
+const waitMs = 3000
+
+/**
+ * Which nodes of the cluster that is to be restored still answer, at the addresses of the state that is gone on
+ * from and at those of cluster.json. Their certificates tell it: another cluster has another CA, and a restored
+ * one other ids.
+ */
+export async function livingNodes(
+  ended: EndedState,
+  { ca, nodes }: Pick<ClusterDirectory, 'ca' | 'nodes'>,
+): Promise<readonly NodeAt[]> {
+  const machine = restoreMachine(ended.genesis, ended.clusterId, ended.records)
+  const members = machine.membership().nodes
+  const places = [
+    ...members.map(({ id, address }) => ({ id, address })),
+    // Those of a restore that was finished before are no old ones.
+    ...nodes
+      .filter(({ id }) => members.some((member) => member.id === id))
+      .map(({ id, client }) => ({ id, address: client })),
+  ]
+  const answers = await Promise.all(
+    places.map(async (place) => ((await certificateAt(place, ca, waitMs)) === null ? [] : [place])),
+  )
+  return [...new Map(answers.flat().map((place) => [place.id, place])).values()]
+}
+
+export function livingText(living: readonly NodeAt[]): string {
+  return living.map(({ id, address }) => `${id} at ${address}`).join(', ')
+}
+
+/**
+ * Data directories of the new nodes, all with the same beginning, and the material that names them. What an
+ * interrupted run has made is whole, and left as it is.
+ */
+export async function foundNodes(
+  directory: string,
+  clusterId: string,
+  begun: BegunEpoch & { readonly name: string },
+  onNode: (id: string) => void,
+): Promise<void> {
+  // Only this needs what a node is made of.
+  const { restoredStart } = await import('../../server/index.js')
+  const epoch = restoredStart(begun)
+  const nodes: ClusterNode[] = []
+  for (const { id: nodeId, incarnation } of begun.body.nodes) {
+    const folder = path.join(directory, 'nodes', nodeId)
+    const data = path.join(folder, 'data')
+    onNode(nodeId)
+    if (!(await exists(data))) {
+      await initialiseDataDirectory({ directory: data, clusterId, nodeId, incarnation, epoch })
+    }
+    nodes.push((await enrolledPlace(directory, nodeId)) ?? (await placeOf(folder, nodeId)))
+  }
+  const file = path.join(directory, 'cluster.json')
+  const cluster = JSON.parse(textIn(await readFile(file))) as ClusterFile
+  const restores = [...new Set([...(cluster.restores ?? []), begun.name])]
+  await replaceFile(file, jsonText({ ...cluster, nodes, restores }))
+}
+
+async function placeOf(folder: string, id: string): Promise<ClusterNode> {
+  const configuration = JSON.parse(textIn(await readFile(path.join(folder, 'node.json')))) as {
+    readonly advertise: { readonly client: string }
+    readonly listen: { readonly status: string }
+  }
+  const { client } = configuration.advertise
+  const host = client.slice(0, client.lastIndexOf(':'))
+  const port = configuration.listen.status.slice(configuration.listen.status.lastIndexOf(':'))
+  return { id, client, status: `${host}${port}` }
+}

@@ -1,0 +1,151 @@
+/** The document that begins the restored cluster, with the signatures that it has so far. */
+import path from 'node:path'
+import {
+  decodeRecovery,
+  readOldCluster,
+  levelOfSafeguards,
+  restoreName,
+  type GenesisNode,
+  type OldCluster,
+  type RecoverBody,
+} from '../../approval/index.js'
+import type { RestoreDocument } from '../../audit/receipt/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { nodeCode } from '../../client/review/index.js'
+import {
+  encodeCanonical,
+  jointFromJson,
+  jointToJson,
+  messageDigest,
+  payloadType,
+  shortCode,
+  type JointEnvelope,
+  type Json,
+} from '../../signing/index.js'
+import { readDocument } from '../../formats/documents/read-document.js'
+import { badInput } from '../../base/failures.js'
+import { jsonText } from '../cluster-folder.js'
+import { replaceFile } from '../../base/replace-file.js'
+import type { Session } from '../../cli/session.js'
+import { escapeLine } from '../../cli/terminal-text.js'
+import { lengthText, timeText } from '../../base/time-text.js'
+
+interface RestoreFile extends RestoreDocument {
+  readonly file: string
+}
+
+export const restoreFileOf = ({ directory }: Pick<Session, 'directory'>): string =>
+  path.join(directory, 'restore.json')
+
+export function unsigned(body: RecoverBody): JointEnvelope {
+  const bytes = encodeCanonical(body as unknown as Json)
+  return { type: payloadType('recover'), body: bytes, signatures: [] }
+}
+
+export async function writeRestoreFile(file: string, signed: JointEnvelope): Promise<void> {
+  await replaceFile(file, jsonText(jointToJson(signed)))
+}
+
+export async function readRestoreFile(file: string): Promise<RestoreFile> {
+  const signed = jointFromJson(await readDocument(file))
+  if (signed.kind === 'refused') {
+    throw badInput(
+      `${file}: ${signed.why}.`,
+      'Use the file that `countersign restore prepare` wrote.',
+    )
+  }
+  const decoded = decodeRecovery(signed.value)
+  if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
+  const { body } = decoded
+  return { file, signed: signed.value, body, name: restoreName(signed.value, body) }
+}
+
+/** The times that the reader knows without the preparer, who chooses `at` and can edit a survivor's `logTime`. */
+interface KnownTimes {
+  readonly nowMs: number
+  /** Log time after the replay of the audit log; absent if the state was not verified. */
+  readonly replayedMs?: number
+}
+
+/** What people have to know before they sign a restore: every field of the document. */
+export function restoreLines(
+  body: RecoverBody,
+  signed: JointEnvelope,
+  { nowMs, replayedMs = body.logTime }: KnownTimes,
+): readonly string[] {
+  const { epoch, revision, logTime, size, at, nodes, featureLevel, index, term } = body
+  const { reason, old } = readOldCluster(body.reason)
+  const lostFrom = Math.min(logTime, replayedMs)
+  const lostSeconds = Math.max(0, Math.round((nowMs - lostFrom) / 1000))
+  return [
+    `Restore of ${escapeLine(body.origin.split('/')[0] ?? '')}, epoch ${epoch}: ${escapeLine(reason)}`,
+    `  kind          ${old === 'lives' ? 'DRILL: it counts only in its own folder' : 'REAL, not a drill: production can change over to it for good'}`,
+    `  restored to   revision ${revision}, ${exactTime(logTime)} (${size} audit log entries)`,
+    `  LOST          all that took effect in the ${lengthText(lostSeconds) || '0s'} from ${timeText(lostFrom)} to now, by this computer's clock`,
+    '  UNDONE        all revocations since then, of keys, people and deployments: repeat them first',
+    `  prepared      ${exactTime(at)}`,
+    '  closed        all open changes; propose them again if they are still needed',
+    '  ended         the pre-approved rollbacks of earlier changes; use `rollback --propose`',
+    ...(featureLevel < levelOfSafeguards
+      ? [
+          '  UNSETTLED     unfinished rollouts and unratified emergencies stop edges; settle them at once',
+        ]
+      : [
+          '  rolled back   all rollouts that had not reached everybody',
+          '  kept          unratified emergencies; at their deadline they raise an alarm, and stay',
+        ]),
+    ...nodes.flatMap((node, n) => nodeLines(node, n === 0 ? 'new nodes' : '')),
+    '  removed       all old nodes; their ids cannot be used again',
+    `  old nodes     ${old === null ? 'the document says nothing about them' : oldNodesText[old]}`,
+    `  cluster id    ${body.clusterId}`,
+    `  old log       ${escapeLine(body.origin)}`,
+    `  its root      ${body.root}`,
+    `  state root    ${body.post}`,
+    `  begins at     revision ${index}, term ${term}, feature level ${featureLevel}`,
+    `  name          ${restoreName(signed, body)}`,
+    `  short code    ${shortCode(messageDigest(payloadType('recover'), signed.body))}`,
+  ]
+}
+
+function nodeLines(node: GenesisNode, label: string): readonly string[] {
+  const { id, address, role, owner, incarnation, nodeKey, logKey, cosignerKey } = node
+  return [
+    `  ${label.padEnd(14)}${id} at ${address}${role === 'learner' ? ' (learner)' : ''}, owner ${escapeLine(owner)}`,
+    ...Object.entries({
+      'node code': nodeCode(node),
+      incarnation,
+      'node key': nodeKey,
+      'log key': logKey,
+      cosigner: cosignerKey,
+    }).map(([name, value]) => `${' '.repeat(18)}${name.padEnd(13)}${escapeLine(value)}`),
+  ]
+}
+
+function exactTime(ms: number): string {
+  return timeText(ms).replace(/Z$/, `.${String(ms % 1000).padStart(3, '0')}Z`)
+}
+
+/** It is signed with the rest: an old node believes it (docs/operating.md#backup-and-restore). */
+const oldNodesText: Readonly<Record<OldCluster, string>> = {
+  gone: 'declared GONE; any that still runs SHUTS DOWN when it learns of this restore',
+  silent: 'none answered; any that comes back SHUTS DOWN when it learns of this restore',
+  lives: 'keep running; this is a drill and does not affect them',
+}
+
+export function restoreJson(body: RecoverBody, signed: JointEnvelope): object {
+  const { epoch, revision, logTime, at, nodes, index } = body
+  const { reason, old } = readOldCluster(body.reason)
+  return {
+    epoch,
+    reason,
+    oldCluster: old,
+    revision,
+    logTime,
+    at,
+    begins: index,
+    nodes: nodes.map(({ id }) => id),
+    name: restoreName(signed, body),
+    digest: messageDigest(signed.type, signed.body),
+    signatures: signed.signatures.map(({ keyId }) => keyId),
+  }
+}

@@ -1,0 +1,36 @@
+/** Where `restore prepare` took the state from, so that `restore sign` on the same computer checks it unasked. */
+import { readFile } from 'node:fs/promises'
+import path from 'node:path'
+import { exists } from '../../base/durable-files.js'
+import { jsonText } from '../cluster-folder.js'
+import { replaceFile } from '../../base/replace-file.js'
+import type { Session } from '../../cli/session.js'
+import type { SourceOptions } from './ended-cluster.js'
+
+const sourceFile = 'restore-source.json'
+
+export async function noteSource(
+  { directory, resolve }: Session,
+  { backup, survivor = [] }: SourceOptions,
+): Promise<void> {
+  const source =
+    backup === undefined ? { survivor: survivor.map(resolve) } : { backup: resolve(backup) }
+  await replaceFile(path.join(directory, sourceFile), jsonText(source))
+}
+
+/** The note beside the document; null if there is none, or its source is not on this computer. The source is verified, not trusted. */
+export async function notedSource(document: string): Promise<SourceOptions | null> {
+  let noted: { readonly backup?: unknown; readonly survivor?: unknown } | null
+  try {
+    noted = JSON.parse(
+      await readFile(path.join(path.dirname(document), sourceFile), 'utf8'),
+    ) as typeof noted
+  } catch {
+    return null
+  }
+  const { backup, survivor } = noted ?? {}
+  if (typeof backup === 'string') return (await exists(backup)) ? { backup } : null
+  if (!Array.isArray(survivor) || !survivor.every((file) => typeof file === 'string')) return null
+  const found = await Promise.all(survivor.map(exists))
+  return found.length > 0 && found.every(Boolean) ? { survivor } : null
+}

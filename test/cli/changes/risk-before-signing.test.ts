@@ -1,0 +1,78 @@
+/** The risk report stands there before the question, and the question names the worst of it. */
+import path from 'node:path'
+import t from 'tap'
+import type { Json } from '../../../src/signing/index.js'
+import { loneMachine } from '../lone-machine.js'
+import { run, type Ran } from '../terminal.js'
+
+const workingDirectory = t.testdir()
+await run(['init', '--example', '--dir', 'c'], { workingDirectory })
+const lone = await loneMachine(path.join(workingDirectory, 'c'))
+
+const report: Json = {
+  ...{ tier: 'high', scorePpm: 700_000, omitted: 0, analyser: '0.1.0' },
+  findings: [
+    { ruleId: 'a.b', severity: 'high', path: '/prod/a', message: 'Open \u001b[31m', advice: '' },
+    { ruleId: 'a.c', severity: 'low', message: 'Late', advice: '' },
+  ],
+  reasons: [],
+  wayBack: { restores: 1, stays: [] },
+  models: [],
+}
+const worst = 'Highest risk: high, /prod/a: Open \\u{1b}[31m'
+
+async function cs(line: string, client = lone): Promise<Ran> {
+  return run([...line.split(' '), '--dir', 'c'], { workingDirectory, client, answers: ['n'] })
+}
+
+const assessing: typeof lone = {
+  ...lone,
+  async preview(message) {
+    const { value, revision } = await lone.preview(message)
+    return { value: { ...value, risk: report }, revision }
+  },
+}
+
+await t.test('propose, and every command that proposes', async (t) => {
+  const { stdout } = await cs('propose --as alice --title x --set /prod/a=1 --yes')
+  const id = (/change (\w+)/.exec(stdout)?.[1] ?? '').slice(0, 8)
+  const lines: readonly (readonly [line: string, question: string])[] = [
+    ['propose --as alice --title y --set /prod/b=1', 'Propose "y"?'],
+    [`revise ${id} --as alice --set /prod/a=2`, 'Propose revision 2 of "x"?'],
+    ['node remove node-3 --as alice', 'Propose "Remove the node node-3"?'],
+  ]
+  for (const [line, question] of lines) {
+    const ran = await cs(line, assessing)
+    t.match(ran.stderr, /\nRisk: high\n {2}high \/prod\/a: Open/, line)
+    t.same(ran.asked, [`${question} ${worst} [y/N] `])
+    const none = await cs(line)
+    t.match(none.stderr, '\nRisk: no report yet.\n')
+    t.same(none.asked, [`${question} [y/N] `])
+  }
+})
+
+await t.test('what the nodes would refuse is refused before anybody is asked', async (t) => {
+  const ran = await cs('propose --as bob --title x --set /staging/x=1')
+  t.equal(ran.exit, 5)
+  t.same(ran.asked, [])
+  t.match(ran.stderr, 'error AUTHOR_NOT_ALLOWED')
+})
+
+await t.test('nodes that are older, or cannot say, keep nobody from proposing', async (t) => {
+  const refusal = { code: 'BAD_SIGNATURE', message: '', details: {} } as const
+  const older: typeof lone = {
+    ...lone,
+    async preview(message) {
+      const { value, revision } = await lone.preview(message)
+      return { value: { ...value, result: { kind: 'refused', refusal } }, revision }
+    },
+  }
+  const silent: typeof lone = { ...lone, preview: () => Promise.reject(new Error('away')) }
+  for (const client of [older, silent]) {
+    const ran = await cs('propose --as alice --title z --set /prod/z=1', client)
+    t.same(ran.asked, ['Propose "z"? [y/N] '])
+    t.match(ran.stderr, 'Risk: no report yet.')
+  }
+  const preview = await cs('preview --as alice --title z --set /prod/z=1', older)
+  t.match(preview.stderr, 'The leader runs an older version than this program.')
+})

@@ -1,0 +1,248 @@
+/** For every kind of signed message: each field that has an effect is part of what its signer is shown. */
+import { readFileSync } from 'node:fs'
+import path from 'node:path'
+import t from 'tap'
+import { tokenBody } from '../../../src/approval/bodies/unlogged.js'
+import { head } from '../../../src/approval/bodies/propose.js'
+import { person as personForm } from '../../../src/approval/documents/person.js'
+import { object } from '../../../src/approval/forms/shape.js'
+import type { Person, ProposeBody } from '../../../src/approval/index.js'
+import { CountersignError } from '../../../src/base/errors.js'
+import { openChange, type OpenChange } from '../../../src/cli/changes/open-change.js'
+import { changeOf } from '../../../src/daemons/mcp/views.js'
+import { decisionSheet } from '../../../src/cli/present/change-sheet.js'
+import type { Session } from '../../../src/cli/session.js'
+import { plainStyle } from '../../../src/cli/terminal-text.js'
+import { timeText } from '../../../src/base/time-text.js'
+import { openRevision, readClusterDirectory } from '../../../src/client/index.js'
+import { compareRevisions, stageText } from '../../../src/client/review/index.js'
+import { envelopeFromJson, type Json } from '../../../src/signing/index.js'
+import type { ChangeView } from '../../../src/state-machine/index.js'
+import { fieldEdits, unseen } from '../../approval/field-edits.js'
+import { decisionWorld, notShown, withRollbacks } from '../../client/review/decision-world.js'
+import {
+  proposalEdits,
+  viewOf,
+  withoutFingerprint,
+  world,
+} from '../../client/review/proposal-edits.js'
+import { casesOf } from '../../property-seed.js'
+import { exampleAgent, json, person } from '../../state-machine/world.js'
+import { worldTerminal } from '../world-terminal.js'
+
+const folder = t.testdir()
+
+await t.test('a proposal', async (t) => {
+  const { client: real, directory } = await worldTerminal(world, path.join(folder, 'proposals'))
+  const cluster = await readClusterDirectory(directory)
+  const served = new Map<string, ChangeView>()
+  const client = {
+    ...real,
+    getChange: (id: string) => Promise.resolve({ value: served.get(id)!, revision: 1 }),
+  }
+  // One session, so that each old value is verified once.
+  const session = { cluster: () => Promise.resolve(cluster), client: () => Promise.resolve(client) }
+  const known = new Map<ProposeBody, OpenChange>()
+  const opened = async (body: ProposeBody): Promise<OpenChange> => {
+    served.set(body.changeId, viewOf(body))
+    const found =
+      known.get(body) ?? (await openChange(session as unknown as Session, client, body.changeId))
+    known.set(body, found)
+    return found
+  }
+  const sheet = async (body: ProposeBody): Promise<string> => {
+    const options = {
+      word: 'approve',
+      person: 'carol',
+      style: plainStyle,
+      nowMs: world.now,
+    } as const
+    return withoutFingerprint(decisionSheet(await opened(body), options).join('\n'), body)
+  }
+  const edits = proposalEdits(casesOf(3))
+  t.same(await unseen(edits, sheet), [], 'in the terminal')
+
+  const forModel = async (body: ProposeBody) =>
+    withoutFingerprint(JSON.stringify(changeOf(await opened(body), world.now)), body)
+  t.same(await unseen(edits, forModel), [], 'by MCP')
+
+  const revisionOf = (body: ProposeBody) => openRevision(viewOf(body), world)
+  const untold = edits.filter(({ before, after }) => {
+    const told = compareRevisions(revisionOf(before), revisionOf(after), timeText)
+    return Object.values(told).flat().length === 0
+  })
+  t.same(
+    [...new Set(untold.map(({ field }) => field))].sort(),
+    // A change keeps its id and its kind. The sentence about a new revision names its author, and a new base.
+    ['.base[].modRevision', '.changeId', '.kind', '.person', '.revision'],
+    'as the difference from an earlier revision',
+  )
+
+  const people = fieldEdits<Person>({
+    ...{ form: personForm, withoutEffect: {}, count: 2 },
+    examples: [
+      exampleAgent,
+      person('dave', { accounts: ['github:dave'] }),
+      person('watch', { kind: 'service', node: 'node-1' }),
+      person('erin'),
+    ],
+  })
+  const adding = (one: Person) =>
+    sheet(
+      world.proposeBody({
+        by: 'alice',
+        changeId: '5e'.repeat(16),
+        set: { '/sys/people/new': json(one) },
+      }),
+    )
+  t.same(await unseen(people, adding), [], "a person's document in it")
+})
+
+await t.test('labels of a stage cannot pass for other labels', (t) => {
+  const texts = [
+    [
+      { name: 'region', value: 'eu' },
+      { name: 'tier', value: 'free' },
+    ],
+    [{ name: 'region', value: 'eu and tier=free' }],
+    [{ name: 'region=eu and tier', value: 'free' }],
+  ].map((labels) => stageText({ labels, bake: '5m' }))
+  t.equal(new Set(texts).size, 3, texts.join('; '))
+  t.end()
+})
+
+const scene = decisionWorld()
+const { cs, client, sent } = await worldTerminal(scene.world, path.join(folder, 'decisions'))
+const reading = { world: scene.world, timeText }
+
+await t.test('every decision', async (t) => {
+  for (const [word, changeId] of scene.changes) {
+    const command = word === 'pause' || word === 'resume' ? ['stage', word] : [word]
+    const comment = [word === 'reject' ? '--reason' : '--comment', 'As we agreed']
+    const argv = [...command, changeId, ...comment]
+    // What is printed up to a "no" is what a person has read before a "yes".
+    const { stderr, asked } = await cs(argv, { answers: ['n'] })
+    await cs(argv, { answers: ['y'] })
+    t.same(notShown(`${stderr} ${asked.join()}`, sent.pop()!, reading), [], word)
+  }
+})
+
+await t.test('a rollback shows what it sets, and a proposed one what it undoes', async (t) => {
+  const { world } = decisionWorld()
+  const { inverse, planned } = withRollbacks(world)
+  const { contentDigest } = world.change(planned)
+  const undoing = world.propose({
+    by: 'alice',
+    kind: 'rollback',
+    title: 'Tidy up',
+    set: { '/prod/limit': 20 },
+    target: { changeId: planned, contentDigest },
+  })
+  const { cs, client } = await worldTerminal(world, path.join(folder, 'rollbacks'))
+  const sets = async (id: string, more = {}): Promise<string> => {
+    const { stderr } = await cs(['rollback', id, '--yes'], { client: { ...client, ...more } })
+    return (
+      /The rollback sets:(.*)you sign as/s
+        .exec(stderr)?.[1]
+        ?.replace(/ +\(revision \d+\)/g, '')
+        .replace(/\s+/g, ' ')
+        .trim() ?? stderr
+    )
+  }
+  t.equal(await sets(inverse), '- /prod/added - true + /prod/gone + "here" ~ /prod/pool - 2 + 20')
+  t.equal(await sets(planned), '~ /prod/limit - 2 + 7')
+  const refuse = () => Promise.reject(new CountersignError('NOT_CERTIFIED', 'Not yet.'))
+  t.match(
+    await sets(inverse, { receipt: refuse }),
+    /- 2 \+ 20 warning: The values that come back are the word of one node/,
+  )
+  t.match(
+    await sets(inverse, { history: refuse }),
+    '? /prod/pool (the node did not send the new value)',
+    'a value that is kept back is no deletion',
+  )
+
+  const target = `rolls back  change ${planned} "Lower the limit"`
+  t.match((await cs(['approve', undoing.changeId, '--yes'])).stderr, target)
+  t.match(
+    (await cs(['rollback', planned, '--propose', '--title', 'Tidy up', '--yes'])).stderr,
+    target,
+  )
+})
+
+await t.test('the risk that is shown is that of the report that an approval names', async (t) => {
+  const changeId = scene.world.propose({ by: 'alice' }).changeId
+  scene.world.report('analyser', changeId, 'high')
+  const change = scene.world.change(changeId)
+  const [high] = change.reports
+  const { envelope } = scene.world.riskCommand('analyser', changeId, 'low')
+  const reports = [
+    { ...high!, envelope, tier: 'low', messageDigest: '' },
+    { ...high!, tier: 'low', counts: false },
+  ] as const
+  const getChange = () => Promise.resolve({ value: { ...change, reports }, revision: 1 })
+  const { stderr } = await cs(['approve', changeId, '--yes'], { client: { ...client, getChange } })
+  t.match(stderr, 'Risk: high (by analyser)')
+})
+
+await t.test("an author's own key, cluster and expiry", async (t) => {
+  const argv = ['propose', '--set', '/prod/mine=1', '--title', 'Mine']
+  const { stderr } = await cs(argv, { answers: ['n'] })
+  await cs(argv, { answers: ['y'] })
+  t.same(
+    notShown(stderr, sent.pop()!, {
+      ...reading,
+      form: object<Pick<ProposeBody, keyof typeof head>>(head),
+    }),
+    [],
+  )
+})
+
+await t.test('a sponsor whom nobody knows is refused before anything is shown', async (t) => {
+  for (const [sponsor, why] of [
+    ['the-boss', 'not a person of this cluster'],
+    ['The Boss', 'not a person'],
+    ['analyser', 'not an active human'],
+  ] as const) {
+    const { stderr, exit } = await cs([
+      'propose',
+      '--set',
+      '/prod/a=1',
+      '--title',
+      'A',
+      '--yes',
+      '--sponsor',
+      sponsor,
+    ])
+    t.match([exit, stderr], [2, `"${sponsor}" is ${why}`])
+    t.notMatch(stderr, 'asked by')
+  }
+  t.match(
+    (await cs(['propose', '--set', '/prod/a=1', '--title', 'A', '--yes', '--sponsor', 'bob']))
+      .stderr,
+    'asked by bob',
+  )
+})
+
+function sentIn(signed: Json) {
+  const decoded = envelopeFromJson(signed)
+  if (decoded.kind === 'refused') throw new Error(decoded.refusal.message)
+  return { envelope: decoded.envelope, detached: [] }
+}
+
+await t.test('an acknowledgement, a key request and a read token', async (t) => {
+  const { stderr } = await cs(['key', 'ack'])
+  t.same(notShown(stderr, sent.pop()!, reading), [], 'ack')
+
+  const { stdout } = await cs(['key', 'request', '--uses', 'approve'])
+  const file = /request +(\S+)/.exec(stdout)?.[1] ?? ''
+  const { proof } = JSON.parse(readFileSync(file, 'utf8')) as { proof: Json }
+  const read = stdout.replace(/key of (\S+) +(\S+)/, 'sign as $1 key $2')
+  // The proof in a request is checked by the nodes without its expiry.
+  t.same(notShown(read, sentIn(proof), reading), ['.notAfter'], 'key request')
+  t.match(stdout, /can +approve\n/)
+
+  const ran = await cs(['token', '--audience', 'edges'], { isTerminal: true, columns: 400 })
+  const token = sentIn(JSON.parse(Buffer.from(ran.stdout, 'base64url').toString()) as Json)
+  t.same(notShown(ran.stderr, token, { ...reading, form: tokenBody }), [], 'read token')
+})

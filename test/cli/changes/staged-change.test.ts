@@ -1,0 +1,115 @@
+/** A change that goes out in stages, at the terminal: who has it, where it stands, and who stops it. */
+import path from 'node:path'
+import t from 'tap'
+import { isReached } from '../../../src/approval/index.js'
+import { loneMachine } from '../lone-machine.js'
+import { run, type Ran } from '../terminal.js'
+
+const workingDirectory = t.testdir({
+  'prod.yaml': `format: 1
+rules:
+  - id: prod-default
+    paths: [/prod/**]
+    propose: {groups: [operators]}
+    need: [{count: 2, group: operators}]
+    bake: {for: 15m}
+    rollback: {plan: inverse, by: [{count: 1, group: oncall}]}
+`,
+  'oncall.json': '{"name": "oncall", "purpose": "Who is awake", "members": ["bob"]}',
+})
+await run(['init', '--example', '--dir', 'c'], { workingDirectory })
+const client = await loneMachine(path.join(workingDirectory, 'c'))
+
+async function cs(line: string): Promise<Ran> {
+  return run([...line.split(' '), '--dir', 'c', '--yes'], { workingDirectory, client })
+}
+
+async function json(line: string): Promise<Ran['json']> {
+  return (await cs(`${line} --json`)).json
+}
+
+const minute = 60_000
+
+function pass(ms: number): void {
+  const { machine } = client
+  machine.elapse(machine.status().appliedIndex + 1, machine.logTime + ms)
+}
+
+async function activate(line: string): Promise<string> {
+  const proposed = await json(`propose --as alice --title x ${line}`)
+  const id = String(proposed.result['changeId'])
+  for (const by of ['bob', 'carol']) await json(`approve ${id} --as ${by}`)
+  return id
+}
+
+await t.test('without a way back nothing goes out in stages', async (t) => {
+  const { error } = await json('propose --as alice --title x --set /prod/pool=1 --stage 100%:1m')
+  t.match(error, { code: 'BODY_INVALID', message: /lets? (nobody|anybody)|take it back/ })
+})
+
+await activate('--set-file /sys/groups/oncall=oncall.json')
+await activate('--set-file /sys/policies/prod=prod.yaml')
+await activate('--set /prod/pool=20')
+pass(minute)
+pass(15 * minute)
+
+const plan = '--stage 10%:5m --stage region=eu:10m --stage 100%:15m'
+const id = await activate(`--set /prod/pool=40 ${plan}`)
+const short = id.slice(0, 8)
+const units = Array.from({ length: 200 }, (_, n) => `shop-${n}`)
+const isFirst = (unit: string) =>
+  isReached(
+    [
+      { share: 10, bake: '5m' },
+      { share: 100, bake: '15m' },
+    ],
+    0,
+    id,
+    { unit },
+  )
+const first = units.find(isFirst) ?? ''
+const other = units.find((unit) => !isFirst(unit)) ?? ''
+
+await t.test('whoever reviews it reads whom it reaches when', async (t) => {
+  const { stdout } = await cs(`preview --as alice --set /prod/x=1 --title x ${plan}`)
+  t.match(stdout, / first to +10 % of the units for 5m\n/)
+  t.match(stdout, / then to +units with region=eu for 10m\n/)
+  t.match(stdout, / then to +all units for 15m\n/)
+  t.match(stdout, /Rollback: pre-approved until 15m after the change reaches all units\n/)
+})
+
+await t.test('each reader sees what it has, and what is on its way', async (t) => {
+  const value = async (options = '') => (await cs(`get /prod/pool ${options}`.trim())).stdout.trim()
+  t.equal(await value(`--unit ${first}`), '40')
+  t.equal(await value(`--unit ${other}`), '20')
+  t.equal(await value(), '20', 'nobody in particular gets it at last')
+  const { stderr } = await cs(`get /prod/pool --unit ${other}`)
+  t.match(stderr, new RegExp(`revision \\d+ is being rolled out: change ${short}, stage 1 of 3`))
+  t.match((await cs('list /prod/')).stderr, `/prod/pool: revision`)
+  t.match((await cs('history /prod/pool')).stdout, /not all units have this value yet/)
+  const told = async (unit: string) =>
+    (await cs(`watch /prod/ --after 0 --unit ${unit}`)).stdout.match(/pool = \d+/g)
+  t.same(await told(first), ['pool = 20', 'pool = 40'])
+  t.same(await told(other), ['pool = 20'])
+})
+
+await t.test('whoever may take it back holds it, and lets it go on', async (t) => {
+  pass(1)
+  t.match((await cs('changes')).stdout, `${short} has reached 10 % of the units (stage 1 of 3)`)
+  const refused = await json(`stage pause ${id} --as carol`)
+  t.match(refused.error, { code: 'NOT_IN_GROUP' })
+  const paused = await cs(`stage pause ${id} --as bob --comment errors`)
+  t.match(paused.stderr, /paused .* by bob/)
+  pass(5 * minute)
+  t.match((await cs(`show ${id}`)).stdout, /bob asks to pause it\n {4}"errors"\n/)
+  t.match((await json(`show ${id}`)).result, { change: { rollout: { state: 'paused', stage: 0 } } })
+  await json(`stage resume ${id} --as bob`)
+  pass(1)
+  t.match((await cs(`get /prod/pool --unit ${other} --label region=eu`)).stdout, '40')
+  t.match((await cs(`get /prod/pool --unit ${other}`)).stdout, '20')
+  pass(10 * minute)
+  t.match((await cs('get /prod/pool')).stdout, '40')
+  t.match((await cs(`show ${id}`)).stdout, 'Staged rollout: complete')
+  const late = await json(`stage pause ${id} --as bob`)
+  t.match(late.error, { code: 'TRANSITION_NOT_ALLOWED' })
+})

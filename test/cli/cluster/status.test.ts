@@ -1,0 +1,55 @@
+/** `status` at a terminal of 80 columns, also when nodes are down. */
+import path from 'node:path'
+import t from 'tap'
+import { CountersignError } from '../../../src/base/errors.js'
+import type { StatusView } from '../../../src/client/index.js'
+import { loneMachine } from '../lone-machine.js'
+import { run } from '../terminal.js'
+
+const workingDirectory = t.testdir()
+await run(['init', '--example'], { workingDirectory })
+const lone = await loneMachine(path.join(workingDirectory, '.countersign'))
+const addresses = [1, 2, 3].map((number) => `127.0.41.${number}:7200`)
+
+/** A node without a role does not answer. */
+function statusWith(...roles: readonly StatusView['role'][]) {
+  const status = (address?: string): Promise<StatusView> => {
+    const at = addresses.indexOf(address ?? '')
+    const role = roles[at]
+    if (role === undefined) return Promise.reject(new CountersignError('UNREACHABLE', 'No answer.'))
+    const nodeId = `node-${at + 1}`
+    return Promise.resolve({
+      ...lone.machine.status(),
+      ...{ nodeId, role, term: 2, ready: true, clusterName: 'example', auditLog: null },
+      ...{ members: [{ nodeId, role: 'voter' }], peers: [], misplaced: [], certificates: [] },
+      ...{ setBack: [], copies: [] },
+    } as unknown as StatusView)
+  }
+  return run(['status'], {
+    workingDirectory,
+    client: { ...lone, addresses, status },
+    isTerminal: true,
+    environment: { NO_COLOR: '1' },
+  })
+}
+
+await t.test('the nodes stay in a table', async (t) => {
+  const cases = [
+    ['leader', 'follower', 'follower'],
+    ['leader', 'follower'],
+    ['preCandidate'],
+  ] as const
+  for (const roles of cases) {
+    const { stdout, stderr } = await statusWith(...roles)
+    t.match(stdout, /^NODE +ADDRESS .* STATE\n(?:\S+ +127\.0\.41\.\d:7200 .*\n){3}\n/, stderr)
+  }
+})
+
+await t.test(
+  'no node answers: the progress is erased, and both ways to start are named',
+  async (t) => {
+    const { stderr } = await statusWith()
+    t.match(stderr, 'asking every node ...\r\u001b[Kerror: None of the 3 nodes answers')
+    t.match(stderr, /`countersign node --config .*`countersign up`/s)
+  },
+)

@@ -1,0 +1,26 @@
+/** `verify-artifact --max-age` with an approval from before a restore. */
+import t from 'tap'
+import { deploymentPath } from '../../../src/client/deployments/index.js'
+import { ReceiptWorld } from '../../audit/receipt/receipt-world.js'
+import { minute, policy, rule } from '../../state-machine/world.js'
+import { run } from '../terminal.js'
+
+await t.test('the refusal names the earlier receipt, which still passes', async (t) => {
+  const document = policy(rule('all', ['/deployments/**']))
+  const world = new ReceiptWorld({ policies: [{ name: 'deployments', document }] }, 8)
+  world.tick(minute)
+  const deployment = { artifact: 'shop', digest: `sha256:${'ab'.repeat(32)}`, target: 'prod' }
+  const changeId = world.activated({ [deploymentPath(deployment)]: deployment })
+  const earlier = Buffer.from(await world.receiptBytes(changeId))
+  world.restore()
+  const later = Buffer.from(await world.receiptBytes(changeId))
+  const workingDirectory = t.testdir({ earlier, later, genesis: JSON.stringify(world.genesis) })
+  const line = `verify-artifact ${deployment.digest} --for prod --genesis genesis --max-age 1h --restore ${world.restores.join()}`
+  const verify = (receipt: string) =>
+    run([...line.split(' '), '--receipt', receipt], { workingDirectory, wallMs: world.now })
+  t.match(await verify('later'), {
+    exit: 13,
+    stderr: /receipt from before the restore.*deployments revoke.*--again/s,
+  })
+  t.match(await verify('earlier'), { exit: 0 })
+})

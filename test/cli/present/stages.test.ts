@@ -1,0 +1,117 @@
+/** Stages as people write and read them. */
+import t from 'tap'
+import type { Stage } from '../../../src/approval/index.js'
+import { parseStage, readerOf } from '../../../src/cli/shared-options.js'
+import { comingText, rolloutLines, rolloutText } from '../../../src/cli/present/rollout.js'
+import { stageText } from '../../../src/client/review/index.js'
+import { plainStyle } from '../../../src/cli/terminal-text.js'
+import { refusal, type Refusal } from '../../../src/base/errors.js'
+import type { ChangeView, RolloutView } from '../../../src/state-machine/index.js'
+
+const eu = { name: 'region', value: 'eu' }
+
+await t.test('a stage is whom it reaches, and for how long alone', async (t) => {
+  const cases: readonly (readonly [text: string, stage: Stage, shown: string])[] = [
+    ['10%:5m', { share: 10, bake: '5m' }, '10 % of the units'],
+    ['100%:15m', { share: 100, bake: '15m' }, 'all units'],
+    ['region=eu:1h30m', { labels: [eu], bake: '1h30m' }, 'units with region=eu'],
+    [
+      'region=eu,tier=web:10m',
+      { labels: [eu, { name: 'tier', value: 'web' }], bake: '10m' },
+      'units with region=eu and tier=web',
+    ],
+    [
+      'host=[::1]:5m',
+      { labels: [{ name: 'host', value: '[::1]' }], bake: '5m' },
+      'units with host="[::1]"',
+    ],
+  ]
+  for (const [text, stage, shown] of cases) {
+    t.same(parseStage(text), stage, text)
+    t.equal(stageText(stage), shown)
+  }
+  for (const text of ['', '10%', ':5m', '10:5m', 'eu:5m', '10%:', '=eu:5m']) {
+    t.throws(() => parseStage(text), { code: 'USAGE' }, `"${text}"`)
+  }
+})
+
+await t.test('a reader is a unit, with labels or without', async (t) => {
+  t.same(readerOf({}), {})
+  t.same(readerOf({ unit: 'shop-1' }), { reader: { unit: 'shop-1' } })
+  t.same(readerOf({ unit: 'shop-1', label: ['region=eu', 'empty='] }), {
+    reader: { unit: 'shop-1', labels: [eu, { name: 'empty', value: '' }] },
+  })
+  t.throws(() => readerOf({ label: ['region=eu'] }), { code: 'USAGE' })
+  t.throws(() => readerOf({ unit: 'shop-1', label: ['eu'] }), { code: 'USAGE' })
+})
+
+const nowMs = Date.UTC(2026, 11, 17, 12)
+const options = { style: plainStyle, nowMs }
+const running: RolloutView = {
+  ...{ state: 'running', stage: 1, stages: 3, share: 10, asked: [] },
+  plan: [
+    { share: 10, bake: '5m' },
+    { labels: [eu], bake: '10m' },
+    { share: 100, bake: '15m' },
+  ],
+  moves: [
+    { stage: 0, index: 20, at: nowMs - 360_000 },
+    { stage: 1, index: 31, at: nowMs - 60_000 },
+  ],
+  until: nowMs + 540_000,
+}
+
+function linesOf(rollout: RolloutView, ...blocked: readonly Refusal[]): string[] {
+  const explanation = { blocked } as unknown as ChangeView['explanation']
+  return rolloutLines({ rollout, explanation }, options)
+}
+
+await t.test('a rollout says whom it has reached, and when it moves on', async (t) => {
+  t.same(linesOf(running), [
+    'Staged rollout: next stage in 9m (2026-12-17 12:09:00Z)',
+    '  done 10 % of the units for 5m, since revision 20 (2026-12-17 11:54:00Z)',
+    '  now  units with region=eu for 10m, since revision 31 (2026-12-17 11:59:00Z)',
+    '  -    all units for 15m',
+  ])
+  const place = 'has reached 10 % of the units (stage 2 of 3)'
+  const { until: _until, ...begun } = running
+  const cases: readonly (readonly [view: RolloutView, text: string])[] = [
+    [running, `${place}; next stage in 9m (2026-12-17 12:09:00Z)`],
+    [begun, `${place}; next stage after this stage has baked`],
+    [{ ...running, until: nowMs }, `${place}; next stage any moment now`],
+    [{ ...running, state: 'paused' }, `${place}; paused`],
+    [{ ...running, state: 'everywhere', stage: 2 }, 'has reached all units'],
+    [
+      { ...running, share: 0, state: 'ended' },
+      'has reached the units with its labels (stage 2 of 3); rolled back before it reached all units',
+    ],
+  ]
+  for (const [view, text] of cases) t.equal(rolloutText(view, options), text)
+})
+
+await t.test('a paused one says who has paused it, and who wants it to go on', async (t) => {
+  const paused: RolloutView = {
+    ...{ ...running, state: 'paused', asked: ['erin'] },
+    paused: { at: nowMs - 30_000, by: ['dave'] },
+  }
+  const pause = refusal('HELD', 'It was paused by dave.')
+  const freeze = refusal('FROZEN', 'A freeze covers a path of the change.')
+  t.same(linesOf(paused, pause, freeze).slice(4), [
+    '  paused 30s ago by dave',
+    '  on hold: A path of the change is frozen. (FROZEN)',
+    '  resume requested by erin',
+  ])
+  const emergency = { at: nowMs, by: [], emergency: 'abcdef0123456789' }
+  t.match(linesOf({ ...paused, paused: emergency, asked: [] }).slice(4), [
+    '  paused now: emergency change abcdef01 overwrote it',
+  ])
+})
+
+await t.test('an entry says what is on its way, or who does not have it yet', async (t) => {
+  const rollout = { changeId: 'abcdef0123456789', modRevision: 20, stage: 0, stages: 3, share: 10 }
+  t.equal(comingText(rollout, 7), 'revision 20 is being rolled out: change abcdef01, stage 1 of 3')
+  t.equal(
+    comingText(rollout, 20),
+    'not all units have this value yet: change abcdef01, stage 1 of 3',
+  )
+})

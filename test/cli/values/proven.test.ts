@@ -1,0 +1,38 @@
+/** `--proven`: the command line believes genesis.json, and no node. */
+import t from 'tap'
+import { encodeCanonical, type Json } from '../../../src/signing/index.js'
+import { stage } from '../../server/grpc/stage.js'
+import { minute } from '../../state-machine/world.js'
+import { ReceiptWorld } from '../../audit/receipt/receipt-world.js'
+import { run } from '../terminal.js'
+
+await t.test('get and watch take what is proven, and nothing else', async (t) => {
+  const world = new ReceiptWorld()
+  world.tick(minute)
+  world.activated({ '/prod/limit': 25 })
+  const on = await stage(t, { world, size: 1 })
+  const [node] = on.cluster.nodes
+  if (node === undefined) throw new Error('no node')
+  node.receipt = (changeId, { level }) => world.receiptBytes(changeId, level)
+
+  const cluster = {
+    ...{ format: 1, clusterId: world.clusterId, name: 'example', ca: 'ca.pem' },
+    nodes: on.addresses.map((client, i) => ({ id: `node-${i + 1}`, client, status: '' })),
+  }
+  const workingDirectory = t.testdir({
+    '.countersign': {
+      'cluster.json': JSON.stringify(cluster),
+      'genesis.json': new TextDecoder().decode(encodeCanonical(world.genesis as unknown as Json)),
+      'ca.pem': '',
+    },
+  })
+  const cs = (line: string) => run(line.split(' '), { workingDirectory, plaintext: true })
+
+  t.match(await cs('get /prod/limit --proven'), { exit: 0, stdout: '25\n' })
+  node.receipt = () => Promise.resolve(new TextEncoder().encode('{}'))
+  t.match(await cs('get /prod/limit'), { exit: 0, stdout: '25\n' })
+  const refused = await cs('get /prod/limit --proven --json')
+  t.match(refused, { exit: 10, json: { error: { code: 'UNPROVEN' } } })
+  const left = await cs('watch /prod/ --after 0 --proven')
+  t.match(left, { exit: 10, stdout: '', stderr: /UNPROVEN/ })
+})

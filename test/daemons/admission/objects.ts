@@ -1,0 +1,67 @@
+/** Images, Kubernetes objects and reviews of them, for the tests and the benchmark of the webhook. */
+import { once } from 'node:events'
+import type { IncomingMessage } from 'node:http'
+import https from 'node:https'
+import { text } from 'node:stream/consumers'
+import { deploymentPath, deploymentValue } from '../../../src/client/deployments/index.js'
+import type { Json } from '../../../src/signing/index.js'
+
+export const digestOf = (n: number): string => `sha256:${n.toString(16).padStart(64, 'a')}`
+export const imageOf = (n: number): string => `registry.example/shop@${digestOf(n)}`
+export const pathOf = (n: number, target = 'prod/shop'): string =>
+  deploymentPath({ target, digest: digestOf(n) })
+
+/** What a change sets to approve these images. */
+export function approvalsOf(
+  numbers: readonly number[],
+  target = 'prod/shop',
+): Record<string, Json> {
+  return Object.fromEntries(
+    numbers.map((n) => [
+      pathOf(n, target),
+      deploymentValue({ artifact: 'registry.example/shop', digest: digestOf(n), target }),
+    ]),
+  )
+}
+
+export function podSpec(image: unknown, more: object = {}): object {
+  return { containers: [{ name: 'web', image }], ...more }
+}
+
+export function pod(image: unknown, more: object = {}, name = 'web'): object {
+  return { metadata: { name }, spec: podSpec(image, more) }
+}
+
+/** As the API server posts it. */
+export function reviewBody(object: object, request: object = {}): object {
+  return {
+    ...{ apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview' },
+    request: {
+      ...{ uid: 'uid-1', operation: 'CREATE', namespace: 'shop', object },
+      ...{ kind: { group: '', version: 'v1', kind: 'Pod' }, userInfo: { username: 'mallory' } },
+      ...request,
+    },
+  }
+}
+
+export interface Response {
+  readonly uid: string
+  readonly allowed: boolean
+  readonly status?: { readonly code: number; readonly message: string }
+  readonly warnings?: readonly string[]
+  readonly auditAnnotations: { readonly reason: string; readonly changes?: string }
+}
+
+/** Text is sent as it is. */
+export async function post(
+  url: string,
+  body: object | string,
+  options: https.RequestOptions,
+): Promise<{ readonly status: number; readonly response: Response }> {
+  const headers = { 'content-type': 'application/json' }
+  const request = https.request(url, { method: 'POST', headers, agent: false, ...options })
+  request.end(typeof body === 'string' ? body : JSON.stringify(body))
+  const [answer] = (await once(request, 'response')) as [IncomingMessage]
+  const { response } = JSON.parse(await text(answer)) as { response: Response }
+  return { status: answer.statusCode ?? 0, response }
+}

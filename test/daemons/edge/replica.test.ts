@@ -1,0 +1,85 @@
+import t, { type Test } from 'tap'
+import { proveConsistency } from '../../../src/audit/index.js'
+import { EdgePort } from '../../../src/daemons/edge/edge-port.js'
+import { Replica, type ProvenBatch } from '../../../src/daemons/edge/replica.js'
+import type { Proofs } from '../../../src/daemons/edge/known-log.js'
+import type { WatchBatch } from '../../../src/node/ports/index.js'
+import { EdgeStore } from '../../../src/storage/index.js'
+import { NaiveTree } from '../../audit/naive-tree.js'
+import { day, hour, minute } from '../../state-machine/world.js'
+import { youngWorld } from './above.js'
+
+async function below(t: Test) {
+  const world = youngWorld()
+  const { genesis, clusterId, trust } = world
+  const store = await EdgeStore.open(t.testdir(), clusterId)
+  t.teardown(() => store.close())
+  const replica = await Replica.read({
+    ...{ store, genesis, clusterId, trust },
+    completed: () => undefined,
+  })
+  const port = new EdgePort({
+    replica,
+    clusterId,
+    level: 'certified',
+    wallMs: () => world.now,
+    isReady: () => true,
+  })
+  const proofs: Proofs = async function* (first, second) {
+    const tree = new NaiveTree(world.leaves.map(({ bytes }) => bytes))
+    yield await Promise.resolve(proveConsistency(first, second, tree.read))
+  }
+  const take = async (): Promise<void> => {
+    const batches: ProvenBatch[] = []
+    for (const batch of world.machine.writtenSince(replica.view.revision, '/')) {
+      batches.push({ ...batch, receipt: await world.receiptBytes(batch.changeId) })
+    }
+    const note = new TextEncoder().encode(world.machine.audit()?.certified?.note)
+    await replica.checkpoint(note, batches.at(-1)?.revision ?? 0, proofs)
+    await replica.activated(batches, proofs, (news) => {
+      port.activated(news)
+    })
+  }
+  return { world, store, replica, port, take }
+}
+
+await t.test('nobody is told that he has what he was not given yet', async (t) => {
+  const { world, store, replica, port, take } = await below(t)
+  world.activated({ '/prod/a': 1 })
+  await take()
+
+  const given: WatchBatch[] = []
+  const watch = port.watch({ prefix: '/' }, (batch) => given.push(batch))
+  await new Promise(setImmediate)
+  const before = replica.view.revision
+  const write = store.write.bind(store)
+  let writes = 0
+  store.write = async (records) => {
+    writes += 1
+    const has = given.at(-1)?.revision ?? before
+    t.ok(watch.delivered() <= has, 'while something is written down')
+    await write(records)
+  }
+  world.tick(minute)
+  world.activated({ '/prod/a': 2 })
+  await take()
+  t.equal(writes, 3, 'the checkpoint, the change, and that the view has all of both')
+  t.match(given, [{ revision: replica.view.revision, written: [{ path: '/prod/a' }] }])
+  t.equal(watch.delivered(), replica.view.revision)
+})
+
+await t.test(
+  'a view that was signed while the clocks of the nodes were ahead is not the latest for ever',
+  async (t) => {
+    const { world, replica, take } = await below(t)
+    world.now += 300 * day
+    world.activated({ '/prod/a': 1 })
+    await take()
+    const ahead = replica.confirmed?.revision ?? 0
+    world.now -= 300 * day
+    world.activated({ '/prod/a': 2 })
+    await take()
+    t.ok((replica.confirmed?.revision ?? 0) > ahead)
+    t.equal(replica.ageMs(world.now + hour), hour)
+  },
+)

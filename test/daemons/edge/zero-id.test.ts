@@ -1,0 +1,58 @@
+/** Below feature level 11 a change can have the id under which a restore writes. Readers tell the two apart. */
+import path from 'node:path'
+import t, { type Test } from 'tap'
+import { restoreId } from '../../../src/approval/index.js'
+import { connect } from '../../../src/client/index.js'
+import { encodeCanonical, type Json } from '../../../src/signing/index.js'
+import { ReceiptWorld } from '../../audit/receipt/receipt-world.js'
+import { until } from '../../node/in-process-cluster.js'
+import { minute } from '../../state-machine/world.js'
+import { above, edgeBelow } from './above.js'
+
+const set = { '/prod/motd': 'hello' }
+
+const steps = {
+  proposed: (world: ReceiptWorld) => world.propose({ by: 'alice', set, changeId: restoreId }),
+  approved: (world: ReceiptWorld) => world.activated(set, { changeId: restoreId }),
+  restored: (world: ReceiptWorld) => {
+    world.restore()
+  },
+}
+
+async function readersGoOn(t: Test, history: readonly (keyof typeof steps)[]): Promise<void> {
+  const world = new ReceiptWorld({}, 8)
+  world.tick(minute)
+  for (const step of history) steps[step](world)
+  world.certify()
+  const on = await above(t, world)
+  const folder = t.testdir()
+  const { restores } = world
+  const below = (name: string, address: string) =>
+    edgeBelow(t, world, { join: [address], directory: path.join(folder, name), restores })
+  const upper = await below('upper', on.address)
+  await until(() => upper.edge.status().ready)
+  const lower = await below('lower', upper.edge.grpcAddress ?? '')
+  const revision = on.write('/prod/limit', 7)
+  await until(() => lower.edge.status().ready && lower.edge.status().revision === revision)
+  const motd = history.includes('approved') ? [200, 'hello'] : [404]
+  t.match(await lower.get('/config/prod/motd'), motd)
+
+  const trust = { genesis: encodeCanonical(world.genesis as unknown as Json), restores }
+  for (const address of [on.address, upper.edge.grpcAddress ?? '']) {
+    const client = connect({ addresses: [address], plaintext: true, local: true, trust })
+    t.teardown(() => client.close())
+    const first = await client.watch({ prefix: '/' }).next()
+    t.match(first.value, { kind: 'started' })
+  }
+}
+
+for (const history of [
+  ['proposed'],
+  ['approved'],
+  ['approved', 'restored'],
+  ['restored', 'approved'],
+] as const) {
+  await t.test(`edges and verified watches go on: ${history.join(', then ')}`, (t) =>
+    readersGoOn(t, history),
+  )
+}

@@ -1,0 +1,351 @@
+/** `countersign agent` with real files and a real command that reads them. */
+import { chmod, mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { homedir } from 'node:os'
+import path from 'node:path'
+import t, { type Test } from 'tap'
+import type { CountersignClient, WatchEvent } from '../../../src/client/index.js'
+import { Memory } from '../../../src/daemons/file-agent/memory.js'
+import { putBack, putInPlace } from '../../../src/daemons/file-agent/put-in-place.js'
+import { commonPrefix, readPlan } from '../../../src/daemons/file-agent/read-plan.js'
+import { parseTemplate } from '../../../src/daemons/file-agent/template.js'
+import { CountersignError } from '../../../src/base/errors.js'
+import type { EntryView } from '../../../src/state-machine/index.js'
+import type { Json } from '../../../src/signing/index.js'
+import { loneMachine } from '../../cli/lone-machine.js'
+import { run } from '../../cli/terminal.js'
+
+const cluster = t.testdir()
+await run(['init', '--example', '--dir', 'c'], { workingDirectory: cluster })
+const lone = await loneMachine(path.join(cluster, 'c'))
+
+/** A service that does not take what says "bad", and notes what it was called with and what it read. */
+const service = `
+import { appendFileSync, readFileSync } from 'node:fs'
+const [, , file, ...others] = process.argv
+let text = 'nothing'
+try { text = readFileSync(file, 'utf8') } catch {}
+appendFileSync('calls', JSON.stringify([text, ...others]) + '\\n')
+process.exitCode = text.includes('bad') ? 3 : 0
+`
+
+async function shop(t: Test, more = '') {
+  const folder = t.testdir({
+    'service.mjs': service,
+    'a.template': 'a = {{ /shop/a }}\n',
+    'shop.yaml': `
+service: shop
+files: [{template: a.template, to: a.conf}]
+reload: [${JSON.stringify(process.execPath)}, service.mjs, a.conf, '$(id) ; x']
+${more}`,
+  })
+  const at = (name: string) => path.join(folder, name)
+  return {
+    folder,
+    at,
+    read: () => readFile(at('a.conf'), 'utf8'),
+    calls: async () =>
+      (await readFile(at('calls'), 'utf8'))
+        .trimEnd()
+        .split('\n')
+        .map((line) => (JSON.parse(line) as string[])[0]),
+    agent: (client: CountersignClient, ...options: string[]) =>
+      run(['agent', at('shop.yaml'), '--dir', path.join(cluster, 'c'), ...options], {
+        workingDirectory: folder,
+        client,
+      }),
+  }
+}
+
+let revision = 1
+const standing = (a: Json): CountersignClient => ({
+  ...lone,
+  list: () => {
+    revision += 1
+    const entry = { path: '/shop/a', content: { kind: 'value', value: a } } as EntryView
+    return Promise.resolve({ value: [entry], revision })
+  },
+})
+const away: CountersignClient = {
+  ...lone,
+  list: () => Promise.reject(new CountersignError('UNREACHABLE', 'nobody answers')),
+}
+
+await t.test('it writes the files, and calls the service without a shell', async (t) => {
+  const { agent, read, at, calls } = await shop(t)
+  await writeFile(at('a.conf'), 'by hand')
+  await chmod(at('a.conf'), 0o640)
+  const { json } = await agent(standing(1), '--once', '--json')
+  t.match(json.result, { event: 'placed', files: [at('a.conf')] })
+  t.equal(await read(), 'a = 1\n')
+  t.equal((await stat(at('a.conf'))).mode & 0o777, 0o640)
+  t.match(await readFile(at('calls'), 'utf8'), /"\$\(id\) ; x"/)
+  await agent(standing(1), '--once')
+  await agent(standing(2), '--once', '--no-reload')
+  t.equal(await read(), 'a = 2\n')
+  t.same(await calls(), ['a = 1\n'], 'not when nothing changed, and not when it does not run yet')
+})
+
+await t.test('a missing folder is made', async (t) => {
+  const { agent, at } = await shop(t)
+  const plan = await readFile(at('shop.yaml'), 'utf8')
+  await writeFile(at('shop.yaml'), plan.replace('to: a.conf', 'to: run/shop/a.conf'))
+  const { exit, stderr } = await agent(standing(1), '--once', '--no-reload')
+  t.equal(exit, 0, stderr)
+  t.equal(await readFile(at('run/shop/a.conf'), 'utf8'), 'a = 1\n')
+})
+
+await t.test('what a service does not take is rolled back', async (t) => {
+  const { agent, read, calls } = await shop(t)
+  await agent(standing(1), '--once')
+  const ran = await agent(standing('bad'), '--once')
+  t.equal(ran.exit, 4)
+  t.match(ran.stderr, /failed with exit code 3\. Restored the previous files and reloaded shop/)
+  t.match(ran.stderr, /RELOAD_FAILED/)
+  t.equal(await read(), 'a = 1\n')
+  t.same(await calls(), ['a = 1\n', 'a = bad\n', 'a = 1\n'])
+})
+
+await t.test('it follows, and a bad value stops neither the agent nor the service', async (t) => {
+  const { agent, read } = await shop(t)
+  const seen: string[] = []
+  async function* watch(): AsyncGenerator<WatchEvent, void> {
+    for (const value of ['bad', 3]) {
+      seen.push(await read())
+      revision += 1
+      const written = [{ path: '/shop/a', content: { kind: 'value', value } }]
+      const batch = { kind: 'batch', revision, at: 0, changeId: '', written, more: false }
+      yield batch as unknown as WatchEvent
+    }
+    yield { kind: 'resuming', error: new CountersignError('UNREACHABLE', 'gone') }
+  }
+  const ran = await agent({ ...standing(1), watch }, '--json')
+  t.same([...seen, await read()], ['a = 1\n', 'a = 1\n', 'a = 3\n'])
+  const events = ran.stdout.trimEnd().split('\n')
+  t.match(
+    events.map((line) => (JSON.parse(line) as { result: object }).result),
+    [
+      { event: 'placed' },
+      { event: 'kept', error: { code: 'RELOAD_FAILED' } },
+      { event: 'placed' },
+      { event: 'resuming' },
+    ],
+  )
+})
+
+await t.test('without a cluster the last verified configuration serves', async (t) => {
+  const { agent, read, at } = await shop(t)
+  t.equal((await agent(away, '--once')).exit, 8, 'nothing was verified yet')
+  await agent(standing(1), '--once')
+  await rm(at('a.conf'))
+  const ran = await agent(away, '--once')
+  t.match(ran.stderr, /Using the last ones, from revision \d+\. \(UNREACHABLE\)/)
+  t.equal(await read(), 'a = 1\n')
+
+  await agent(standing('bad'), '--once')
+  await rm(at('a.conf'))
+  t.equal((await agent(away, '--once')).exit, 4)
+  t.equal(await read(), 'a = 1\n', 'the last one that the service took')
+})
+
+await t.test('an agent that ends in the middle begins with the previous files', async (t) => {
+  const { at, read, agent } = await shop(t)
+  await agent(standing(1), '--once')
+  const plan = await readPlan(at('shop.yaml'))
+  const memory = await Memory.open(plan.memory, ['x'])
+  const configuration = { revision, values: new Map<string, Json>([['/shop/a', 2]]) }
+  const run = () => Promise.reject(new Error('power cut'))
+  await t.rejects(putInPlace({ plan, memory, run }, configuration), /power cut/)
+  t.equal(await read(), 'a = 2\n')
+  await putBack(await Memory.open(plan.memory, ['another cluster']))
+  t.equal(await read(), 'a = 1\n')
+})
+
+await t.test('after a sudden end and an emptied folder the previous files come back', async (t) => {
+  const { at, agent } = await shop(t)
+  const plan = await readFile(at('shop.yaml'), 'utf8')
+  const to = at('run/shop/a.conf')
+  await writeFile(at('shop.yaml'), plan.replace('to: a.conf', 'to: run/shop/a.conf, mode: "0600"'))
+  await agent(standing(1), '--once', '--no-reload')
+  const killed = async (value: Json): Promise<void> => {
+    const plan = await readPlan(at('shop.yaml'))
+    const memory = await Memory.open(plan.memory, ['x'])
+    const run = () => Promise.reject(new Error('killed'))
+    const configuration = { revision, values: new Map([['/shop/a', value]]) }
+    await t.rejects(putInPlace({ plan, memory, run }, configuration), /killed/)
+  }
+  const putBackAfterStart = async () => {
+    await rm(at('run'), { recursive: true })
+    await putBack(await Memory.open(at('shop.yaml.memory'), ['x']))
+    t.equal(await readFile(to, 'utf8'), 'a = 1\n')
+    t.equal((await stat(to)).mode & 0o777, 0o600, 'for the same eyes')
+  }
+  await killed(2)
+  await putBackAfterStart()
+  await rm(to)
+  await killed(3)
+  await putBackAfterStart()
+})
+
+await t.test('a new mode is applied to a file that says the same', async (t) => {
+  const { at, agent, calls } = await shop(t)
+  await agent(standing(1), '--once')
+  const plan = await readFile(at('shop.yaml'), 'utf8')
+  await writeFile(at('shop.yaml'), plan.replace('to: a.conf', 'to: a.conf, mode: "0600"'))
+  const modeNow = async () => (await stat(at('a.conf'))).mode & 0o777
+  await agent(standing(1), '--once')
+  t.equal(await modeNow(), 0o600)
+  await agent(standing(1), '--once')
+  t.equal((await calls()).length, 2, 'once')
+
+  await writeFile(at('shop.yaml'), plan.replace('to: a.conf', 'to: a.conf, mode: "0640"'))
+  await writeFile(at('service.mjs'), 'process.exitCode = 3')
+  t.match((await agent(standing(1), '--once')).stderr, /RELOAD_FAILED/)
+  t.equal(await modeNow(), 0o600, 'the service did not take it')
+})
+
+await t.test('a lost, empty or damaged memory is no reason not to start', async (t) => {
+  const { at, read, agent } = await shop(t)
+  const memory = at('shop.yaml.memory')
+  const texts = ['', '\0\0\0\0', '{"of":"x","revision":3,"val', '[]', 'null', '{"revision":"x"}']
+  for (const [value, text] of texts.entries()) {
+    await writeFile(memory, text)
+    const ran = await agent(standing(value), '--once')
+    t.equal(ran.exit, 0, ran.stderr)
+    t.match(ran.stderr, /shop\.yaml\.memory is (empty|damaged).*Starting without it/)
+    t.equal(await read(), `a = ${value}\n`)
+  }
+  t.equal(await readFile(`${memory}.broken`, 'utf8'), texts.at(-1), 'it may be of somebody else')
+  await rm(memory)
+  t.equal((await agent(standing('new'), '--once')).stderr, '')
+})
+
+/** What stands at the place of the draft keeps a file from being replaced, as a mount does. */
+const mounted = async (file: string, content: string) => {
+  await writeFile(file, content)
+  await mkdir(`${file}.new`, { recursive: true })
+  return (await stat(file)).ino
+}
+
+await t.test('a file that cannot be replaced is written in place', async (t) => {
+  const { at, read, agent } = await shop(t)
+  const inode = await mounted(at('a.conf'), 'before, and longer than what comes\n')
+  for (const value of ['1', 'much longer than what stood there before it came', '2']) {
+    const ran = await agent(standing(value), '--once')
+    t.equal(ran.exit, 0, ran.stderr)
+    t.equal(await read(), `a = ${value}\n`)
+  }
+  const ran = await agent(standing('bad'), '--once')
+  t.match(ran.stderr, /RELOAD_FAILED/)
+  t.equal(await read(), 'a = 2\n', 'put back in place, too')
+  t.equal((await stat(at('a.conf'))).ino, inode)
+})
+
+await t.test('when one of several files cannot be written, none has changed', async (t) => {
+  const { at, read, agent } = await shop(t)
+  const plan = await readFile(at('shop.yaml'), 'utf8')
+  const second = '{template: a.template, to: closed/b.conf}'
+  await writeFile(at('shop.yaml'), plan.replace('a.conf}]', `a.conf}, ${second}]`))
+  await writeFile(at('a.conf'), 'before')
+  await mkdir(at('closed/b.conf.new'), { recursive: true })
+  for (const attempt of ['first', 'second']) {
+    const ran = await agent(standing(1), '--once')
+    t.equal(ran.exit, 2, attempt)
+    t.match(ran.stderr, /b\.conf cannot be written/)
+    t.match(ran.stderr, /INPUT_INVALID/)
+    t.notMatch(ran.stderr, /The last run stopped/, 'it did not end in the middle')
+    t.equal(await read(), 'before')
+  }
+})
+
+await t.test('what a service has taken stays, also when it cannot be remembered', async (t) => {
+  const { at, read, agent } = await shop(t, 'memory: m/')
+  const breaking = `import { rmSync } from 'node:fs'
+rmSync('m', { recursive: true })
+writeFileSync('m', '')`
+  await writeFile(at('service.mjs'), `import { writeFileSync } from 'node:fs'\n${breaking}`)
+  const ran = await agent(standing(1), '--once')
+  t.equal(ran.exit, 0, ran.stderr)
+  t.match(ran.stderr, /warning: .*shop\.yaml\.memory cannot be written.*\(INPUT_INVALID\)/)
+  t.equal(await read(), 'a = 1\n')
+})
+
+await t.test('files have the line ends of their templates', async (t) => {
+  const { at, read, agent } = await shop(t)
+  await writeFile(at('a.template'), '\ufeff[a]\r\na = {{ /shop/a }}\r\n')
+  await agent(standing(1), '--once')
+  t.equal(await read(), '[a]\r\na = 1\r\n')
+  await writeFile(at('a.template'), Buffer.from('\ufeff{{ /shop/a }}\r\n', 'utf16le'))
+  await agent(standing(2), '--once')
+  t.equal(await read(), '2\r\n')
+})
+
+await t.test('a template with a slip is refused before anything is written', async (t) => {
+  const { at, agent } = await shop(t)
+  await writeFile(at('a.template'), 'ok\na = {{ /shop/a\n or 3 }}\n')
+  const ran = await agent(standing(1), '--once')
+  t.equal(ran.exit, 2)
+  t.match(ran.stderr, /a\.template, line 2: .*not closed/)
+  await writeFile(at('a.template'), '\n')
+  t.match((await agent(standing(1), '--once')).stderr, /a\.template is empty/)
+  t.equal(await stat(at('a.conf')).catch(() => null), null)
+})
+
+await t.test('~ is the home folder, and no other sign of a shell is one', async (t) => {
+  const { at } = await shop(t)
+  const read = async (to: string, more = '') => {
+    const text = `service: shop\nfiles: [{template: a.template, to: ${to}}]\n${more}`
+    await writeFile(at('shop.yaml'), text)
+    return readPlan(at('shop.yaml'))
+  }
+  const plan = await read('~/x/a.conf', 'reload: [~/bin/reload, -a, ~/x]\nmemory: ~/m')
+  t.equal(plan.files[0]?.to, path.join(homedir(), 'x/a.conf'))
+  t.equal(plan.memory, path.join(homedir(), 'm'))
+  t.same(plan.reload?.program, path.join(homedir(), 'bin/reload'))
+  t.equal((await read('./~/a.conf')).files[0]?.to, at('~/a.conf'))
+  t.equal((await read('a.conf', `memory: ${at('')}`)).memory, at('shop.yaml.memory'))
+  for (const to of ['~bob/a.conf', '$HOME/a.conf', '"${HOME}/a.conf"', '"%APPDATA%/a.conf"']) {
+    await t.rejects(read(to), { code: 'INPUT_INVALID', message: /is not expanded here/ }, to)
+  }
+})
+
+await t.test('a command that hangs is ended', async (t) => {
+  const { agent, at } = await shop(t, 'timeout: 300ms')
+  await writeFile(at('service.mjs'), 'setInterval(() => undefined, 1000)')
+  const { stderr } = await agent(standing(1), '--once')
+  t.match(stderr, /timed out after 0\.3 s\. .*, but the second reload also timed out/)
+  t.equal(await stat(at('a.conf')).catch(() => null), null, 'there was none before')
+})
+
+await t.test('a mistake in the plan is named', async (t) => {
+  const { agent, at } = await shop(t)
+  const plan = await readFile(at('shop.yaml'), 'utf8')
+  for (const [text, expected] of [
+    [plan.replace(/reload: .*/, 'reload: nginx -s reload'), /does not run in a shell/],
+    [plan.replace('to: a.conf', 'to: a.conf, mode: "999"'), /files\[0\]\.mode must be/],
+    [plan.replace('to: a.conf', 'to: a.conf, mode: 0o640'), /files\[0\]\.mode must be/],
+    [plan.replace('a.template', 'b.template'), /b\.template cannot be read/],
+    [plan.replace('to: a.conf', 'to: a.template'), /a\.template is a template/],
+    [plan.replace('to: a.conf', 'to: ./shop.yaml'), /shop\.yaml is this plan/],
+    [
+      plan.replace(/(\{.*\})/, '$1, $1'),
+      /files\[1\]\.to: .* is already the target of another template/,
+    ],
+    ['service: shop', /at least one template/],
+  ] as const) {
+    await writeFile(at('shop.yaml'), text)
+    const ran = await agent(standing(1), '--once')
+    t.equal(ran.exit, 2)
+    t.match(ran.stderr, expected)
+  }
+})
+
+await t.test('it watches no more than its templates read', (t) => {
+  const { reads, mayMean } = parseTemplate('{{ each /a/b }}{{ end }}', '')
+  t.equal(commonPrefix([...reads, ...mayMean]), '/a/', 'what stands below tells a slip')
+  t.equal(commonPrefix([]), '/')
+  t.equal(commonPrefix(['/a/b', '/a/b']), '/a/b')
+  t.equal(commonPrefix(['/a/b/c', '/a/b/']), '/a/b/')
+  t.equal(commonPrefix(['/a/bc/x', '/a/b/x']), '/a/')
+  t.equal(commonPrefix(['/a', '/b']), '/')
+  t.end()
+})

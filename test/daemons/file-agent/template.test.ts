@@ -1,0 +1,124 @@
+/** Templates of the file agent: what comes out, and what a mistake is answered with. */
+import t from 'tap'
+import { parseTemplate } from '../../../src/daemons/file-agent/template.js'
+import type { Json } from '../../../src/signing/index.js'
+
+const values = new Map<string, Json>([
+  ['/shop/timeout', 2500],
+  ['/shop/name', 'Tea & more'],
+  ['/shop/key', 'first\nsecond'],
+  ['/shop/debug', false],
+  ['/shop/limits', { rate: 5, by: ['ip', 'user'] }],
+  ['/shop/sealed', { ciphertext: 'YQ==', keyReference: 'age:x' }],
+  ['/shop/backends/b', { host: 'b.example' }],
+  ['/shop/backends/a', { host: 'a.example', port: 8080 }],
+])
+const rendered = (text: string) => parseTemplate(text, 'x.template').render(values)
+
+const cases: readonly (readonly [text: string, expected: string])[] = [
+  ['no tags, { { one } }', 'no tags, { { one } }'],
+  ['{{ /shop/timeout }}ms for {{/shop/name}}', '2500ms for Tea & more'],
+  ['{{ text /shop/key }}', 'first\nsecond'],
+  [
+    '{{ json /shop/key }} {{ json /shop/limits }}',
+    '"first\\nsecond" {"rate":5,"by":["ip","user"]}',
+  ],
+  ['{{ /shop/limits#rate }}{{ /shop/limits#by.1 }}', '5user'],
+  [
+    '{{ /shop/new or 30 }} {{ /shop/limits#burst or "none" }} {{ /shop/timeout or 1 }}',
+    '30 none 2500',
+  ],
+  ['{{ "{{" }} .Values }}', '{{ .Values }}'],
+  [
+    'list:\n  {{ each /shop/backends/ }}\n  - {{ name }} {{ value#host }}:{{ value#port or 80 }}\n  {{ end }}\nend\n',
+    'list:\n  - a a.example:8080\n  - b b.example:80\nend\n',
+  ],
+  ['{{ each /shop/limits#by }}[{{ name }}={{ value }}]{{ end }}', '[0=ip][1=user]'],
+  ['{{ each /shop/none/ }}x{{ else }}nobody{{ end }}', 'nobody'],
+  [
+    '{{ if /shop/debug }}on{{ else }}off{{ end }} {{ if /shop/backends/ }}some{{ end }}',
+    'off some',
+  ],
+  [
+    '{{ if /shop/name }}{{ each /shop/limits#by }}{{ if value }}{{ value }} {{ end }}{{ end }}{{ end }}',
+    'ip user ',
+  ],
+  ['a {{ /shop/timeout }}\r\n  {{ if /shop/name }}\r\nb\r\n{{ end }}\r\n', 'a 2500\r\nb\r\n'],
+  ['{{ if /shop/name }}\ra\r{{ end }}\r', 'a\r'],
+  ['{{\u00a0/shop/timeout\t}}', '2500'],
+  [
+    '{{ json /shop/new or {"a":{"b":"}}"}} }}{{ json /shop/new or {"a":1}}}',
+    '{"a":{"b":"}}"}}{"a":1}',
+  ],
+  ['{{ /shop/new or 1.10 }} {{ json /shop/new or [1.10] }}', '1.10 [1.10]'],
+  ['{"a": {"b": {{ /shop/timeout }}}}', '{"a": {"b": 2500}}'],
+  ...[
+    'map { /old /new; } ${x} {/id}',
+    'selector: { matchLabels: { name: web }}',
+    'a: { b: { text: x, value: 1 }}',
+    'env: { from: { value : 1, end: 2 }}',
+    'volumes: { web: { /srv/a: /a }}',
+    'volumes: { web: {/srv/a: /a}}',
+    'on: { push: { if other }}',
+  ].map((text) => [text, text] as const),
+]
+await t.test('what comes out', (t) => {
+  for (const [text, expected] of cases) t.equal(rendered(text), expected, text)
+  t.end()
+})
+
+const mistakes: readonly (readonly [text: string, code: string, message: RegExp])[] = [
+  ['a\n\nb {{ /shop/new }}', 'UNKNOWN_PATH', /x\.template, line 3: \/shop\/new is not set/],
+  ['{{ /shop/limits#burst.now }}', 'UNKNOWN_PATH', /\/shop\/limits#burst\.now is not set/],
+  ['{{ value }}', 'UNKNOWN_PATH', /value is not set/],
+  ['{{ /shop/key }}', 'INPUT_INVALID', /more than one line/],
+  ['{{ /shop/limits }}', 'INPUT_INVALID', /a list or an object/],
+  ['{{ each /shop/timeout }}{{ end }}', 'INPUT_INVALID', /neither a list nor an object/],
+  ['{{ if /shop/timeout }}', 'INPUT_INVALID', /has no \{\{ end \}\}/],
+  ['{{ if /shop/timeout }}{{ else }}{{ else }}{{ end }}', 'INPUT_INVALID', /two \{\{ else \}\}/],
+  [
+    'a\n  {{ end }}',
+    'INPUT_INVALID',
+    /line 2: \{\{ end \}\} has no \{\{ if \}\} or \{\{ each \}\}/,
+  ],
+  ['{{ shop }}', 'INPUT_INVALID', /"shop" is not a path/],
+  ['{{ /shop/new or none }}', 'INPUT_INVALID', /none is not JSON/],
+  ['{{ }}', 'INPUT_INVALID', /is not a valid tag/],
+  ['{{ eahc /shop/backends/ }}', 'INPUT_INVALID', /eahc .* is not a valid tag/],
+  ['{{ /shop/limits# or 3 }}', 'INPUT_INVALID', /needs a name/],
+  ['{{ if value }}{{ end }}', 'UNKNOWN_PATH', /value is not set/],
+  ['{{ each /shop/sealed }}{{ end }}', 'INPUT_INVALID', /the value is sealed/],
+  ['{{ if /shop/name }}'.repeat(33), 'INPUT_INVALID', /deeper than 32/],
+  // A tag that is not one would stand in the file of the service.
+  [
+    'a\nb {{ /shop/timeout\n or 80 }}',
+    'INPUT_INVALID',
+    /line 2: \{\{ \/shop\/timeout is not closed/,
+  ],
+  ['{{ /shop/timeout };', 'INPUT_INVALID', /line 1: .* is not closed/],
+  ['{{ /shop/timeout } {{ /shop/name }}', 'INPUT_INVALID', /is not closed/],
+  ['{{ /shop/new or "x }}', 'INPUT_INVALID', /is not closed/],
+  ['a\r\n{ /shop/timeout }}', 'INPUT_INVALID', /line 2: \{ \/shop\/timeout \}\} looks like a tag/],
+  ['{{ if /shop/name }}on{ else }}off{{ end }}', 'INPUT_INVALID', /\{ else \}\} looks like a tag/],
+  ['{ json /shop/limits#by }}', 'INPUT_INVALID', /looks like a tag/],
+  ['{/shop/timeout}}', 'INPUT_INVALID', /looks like a tag/],
+  ['{ /shop/new or 3 }}', 'INPUT_INVALID', /looks like a tag/],
+  ['{ value#host }}', 'INPUT_INVALID', /looks like a tag/],
+  ['{ if value }}', 'INPUT_INVALID', /looks like a tag/],
+  ['｛｛ /shop/timeout ｝｝', 'INPUT_INVALID', /looks like a tag/],
+  // One slash too few or too many is no empty list.
+  ['{{ each /shop/backends }}{{ else }}none{{ end }}', 'INPUT_INVALID', /there are paths under it/],
+  ['{{ if /shop/backends }}{{ end }}', 'INPUT_INVALID', /there are paths under it/],
+  ['{{ each /shop/limits/ }}{{ end }}', 'INPUT_INVALID', /\/shop\/limits is a value/],
+]
+await t.test('what a mistake is answered with', (t) => {
+  for (const [text, code, message] of mistakes)
+    t.throws(() => rendered(text), { code, message }, text)
+  t.end()
+})
+
+await t.test('what a template reads is known before it is rendered', (t) => {
+  const text = '{{ if /a/b }}{{ each /c/ }}{{ value#d }}{{ end }}{{ end }}{{ /e#f or 1 }}'
+  t.same(parseTemplate(text, '').reads, ['/a/b', '/c/', '/e'])
+  t.end()
+})

@@ -1,0 +1,93 @@
+/** Whoever is asked to sign a restore sees what it says, and nothing that it makes of his terminal. */
+import fc from 'fast-check'
+import t from 'tap'
+import { stateOldCluster, type GenesisNode, type RecoverBody } from '../../../src/approval/index.js'
+import { restoreLines, unsigned } from '../../../src/provisioning/restore/restore-file.js'
+import { nodeCode } from '../../../src/client/review/index.js'
+import { ReceiptWorld } from '../../audit/receipt/receipt-world.js'
+import { planned } from '../../state-machine/restored-world.js'
+import { day, nodeOf } from '../../state-machine/world.js'
+
+await t.test('no text of the document leaves its line', (t) => {
+  const evil = 'x\u001b[2J\u202e\nshort code'
+  const hex = '0'.repeat(64)
+  const body: RecoverBody = {
+    ...{ v: 1, clusterId: hex, epoch: 1, origin: `${evil}/${hex}`, size: 1, root: hex, post: hex },
+    ...{ revision: 1, logTime: 0, index: 1_000_000_000, term: 2, featureLevel: 8, at: 0 },
+    ...{ nodes: [nodeOf('node-4')], reason: evil },
+  }
+  const lines = restoreLines(body, unsigned(body), { nowMs: 0 })
+  t.notMatch(lines.join(''), /[\p{Cc}\p{Cf}]/u)
+  t.end()
+})
+
+await t.test('the preparer does not choose how much is lost', (t) => {
+  const honest = planned(new ReceiptWorld({}, 8))
+  const nowMs = honest.logTime + 30 * day
+  const undated = { ...honest, at: honest.logTime }
+  const edited = { ...honest, at: nowMs, logTime: nowMs }
+  for (const body of [undated, edited]) {
+    const lines = restoreLines(body, unsigned(body), { nowMs, replayedMs: honest.logTime })
+    t.match(lines.join('\n'), /LOST +all that took effect in the 30d .*\n +UNDONE +all revocations/)
+  }
+  t.end()
+})
+
+await t.test('each new node has the code that its operator saw', (t) => {
+  const body = planned(new ReceiptWorld({}, 8))
+  const lines = restoreLines(body, unsigned(body), { nowMs: body.at })
+  const codes = lines.flatMap((line) => /^ +node code +(\S+)$/.exec(line)?.[1] ?? [])
+  t.same(codes, body.nodes.map(nodeCode))
+  t.end()
+})
+
+const hex = (digits: number) => fc.stringMatching(new RegExp(`^[0-9a-f]{${digits}}$`))
+const word = fc.stringMatching(/^[a-z]{1,8}$/)
+const count = fc.integer({ min: 1, max: 2_000_000_000 })
+const time = fc.integer({ min: 1_767_000_000_000, max: 1_767_000_002_000 })
+
+/** The types ask for a row here when a field is added. */
+type Fields<Of> = { readonly [Name in keyof Of]-?: fc.Arbitrary<Of[Name]> }
+
+const nodeFields: Fields<GenesisNode> = {
+  ...{ id: word, owner: word, address: word, role: fc.constantFrom('voter', 'learner') },
+  ...{ incarnation: hex(32), nodeKey: hex(60), logKey: hex(60), cosignerKey: hex(60) },
+}
+
+const fields: Fields<Omit<RecoverBody, 'v'>> = {
+  ...{ clusterId: hex(64), root: hex(64), post: hex(64), origin: word.map((id) => `shop/${id}`) },
+  ...{ epoch: count, size: count, revision: count, index: count, term: count, featureLevel: count },
+  ...{ logTime: time, at: time },
+  nodes: fc.array(fc.record(nodeFields), { minLength: 1, maxLength: 3 }),
+  reason: fc
+    .constantFrom('gone', 'silent', 'lives', null)
+    .chain((old) => word.map((text) => (old === null ? text : stateOldCluster(text, old)))),
+}
+
+/** Without the digests, which change with anything and tell a reader nothing. */
+function shown(body: Omit<RecoverBody, 'v'>): string {
+  const whole = { ...body, v: 1 } as const
+  return restoreLines(whole, unsigned(whole), { nowMs: 1_767_000_002_000 })
+    .filter((line) => !/^ {2}(name|short code) /.test(line))
+    .join('\n')
+}
+
+await t.test('a change of any one field changes what the signer reads', (t) => {
+  const differs = (one: object, other: object) => JSON.stringify(one) !== JSON.stringify(other)
+  const property = fc.property(fc.record(fields), fc.record(fields), (body, other) => {
+    const [first, ...rest] = body.nodes as [GenesisNode]
+    const edits = [
+      ...Object.entries(other).map(([name, value]) => ({ [name]: value })),
+      ...Object.entries(other.nodes[0] ?? {}).map(([name, value]: [string, unknown]) => ({
+        nodes: [{ ...first, [name]: value }, ...rest],
+      })),
+    ]
+    return edits
+      .map((edit) => ({ ...body, ...edit }))
+      .every((edited) => differs(body, edited) === (shown(body) !== shown(edited)))
+  })
+  t.doesNotThrow(() => {
+    fc.assert(property, { numRuns: 50 })
+  })
+  t.end()
+})

@@ -1,0 +1,66 @@
+/** What the signer of a restore verifies before signing. */
+import { readFile, writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import t from 'tap'
+import { stateOldCluster } from '../../../src/approval/index.js'
+import { readRestoreFile, unsigned, writeRestoreFile } from '../../../src/provisioning/restore/restore-file.js'
+import { replaySurvivor } from '../../../src/provisioning/restore/verify-source.js'
+import { ReceiptWorld } from '../../audit/receipt/receipt-world.js'
+import { planned } from '../../state-machine/restored-world.js'
+import { minute } from '../../state-machine/world.js'
+import { run } from '../../cli/terminal.js'
+
+function worldWith(limit: number): ReceiptWorld {
+  const world = new ReceiptWorld({}, 8)
+  world.tick(minute)
+  world.activated({ '/prod/limit': limit, '/prod/large': 'x'.repeat(20_000) })
+  world.tick(minute)
+  return world
+}
+
+await t.test('a survivor counts only if its audit log leads to its state', (t) => {
+  const world = worldWith(5)
+  const { leaves, machine, genesis, clusterId } = world
+  const survivor = { nodeId: 'node-1', leaves, machine }
+  const cluster = { genesis, clusterId, restores: [] }
+  t.doesNotThrow(() => replaySurvivor(survivor, cluster))
+  const edited = { ...survivor, machine: worldWith(5000).machine }
+  t.throws(() => replaySurvivor(edited, cluster), { code: 'REPLAY_DIFFERS' })
+  const pruned = { ...survivor, leaves: null }
+  t.throws(() => replaySurvivor(pruned, cluster), { code: 'REPLAY_UNDECIDED' })
+  world.restore()
+  const restored = { ...survivor, machine: world.machine }
+  t.throws(() => replaySurvivor(restored, cluster), /add "restores": \["[0-9a-f]{64}"\]/)
+  t.doesNotThrow(() => replaySurvivor(restored, { ...cluster, restores: world.restores }))
+  t.end()
+})
+
+await t.test('a real restore is not signed unverified, unless the signer says so', async (t) => {
+  const workingDirectory = t.testdir()
+  const cs = (line: string) => run([...line.split(' '), '--dir', 'c'], { workingDirectory })
+  await cs('init --example')
+  const folder = path.join(workingDirectory, 'c')
+  const clusterFile = path.join(folder, 'cluster.json')
+  const cluster = JSON.parse(await readFile(clusterFile, 'utf8')) as { readonly clusterId: string }
+  const file = path.join(folder, 'restore.json')
+  const body = planned(worldWith(5), stateOldCluster('Just a drill, honestly', 'silent'))
+  await writeRestoreFile(file, unsigned({ ...body, clusterId: cluster.clusterId }))
+
+  t.match(await cs('restore sign --as bob --yes'), { exit: 2, stderr: /Add --backup/ })
+  t.same((await readRestoreFile(file)).signed.signatures, [])
+  const { exit, stderr } = await cs('restore sign --as bob --yes --unverified')
+  t.equal(exit, 0)
+  t.match(stderr, /REAL, not a drill.*NOT VERIFIED/s)
+
+  for (const field of ['at', 'logTime']) {
+    const ahead = { ...body, clusterId: cluster.clusterId, [field]: Date.now() + 60 * minute }
+    await writeRestoreFile(file, unsigned(ahead))
+    t.match(await cs('restore sign --as bob --yes --unverified'), {
+      exit: 2,
+      stderr: /in the future/,
+    })
+  }
+
+  await writeFile(clusterFile, JSON.stringify({ ...cluster, restores: [1] }))
+  t.match(await cs('restore sign --as bob --yes'), { exit: 2, stderr: /"restores" in .* must be/ })
+})
