@@ -84,7 +84,7 @@ const doors = [
 const compose = '^src/server/(compose\\.ts$|start/)'
 const wiring = '^src/server/((compose|index)\\.ts$|start/)'
 
-/** What is bundled, and what it has in the place of packages (cluster/bundle.js). */
+/** What is bundled, and what it has in the place of packages (scripts/build/bundle.js). */
 const bundled = [
   '^src/web/',
   '^src/cli/loader/',

@@ -6,11 +6,12 @@ COPY package.json package-lock.json .npmrc ./
 RUN npm ci --ignore-scripts --include=dev
 COPY tsconfig.json ./
 COPY proto proto
+COPY scripts/build scripts/build
 COPY cluster cluster
 COPY src src
 ARG COUNTERSIGN_COMMIT
 # Source maps are only for developers.
-RUN node cluster/build.js && find dist -name '*.map' -delete
+RUN node scripts/build/build.js && find dist -name '*.map' -delete
 
 FROM node:20-bookworm-slim
 ENV NODE_ENV=production

@@ -35,7 +35,6 @@ export async function unsyncedBuild({ directory }: Plan): Promise<string> {
 }
 
 const levelFile = 'src/approval/bodies/features.ts'
-const builtFrom = ['src', 'cluster', 'proto', 'test', '*.json']
 
 /**
  * `dist/` of the last commit with a lower feature level, built when it is asked for first; undefined
@@ -50,10 +49,11 @@ export async function olderBuild(): Promise<string | undefined> {
   const making = `${folder}.${process.pid}`
   await mkdir(making, { recursive: true })
   try {
-    const archive = git('archive', '--format=tar', commit, '--', ...builtFrom)
+    const archive = git('archive', '--format=tar', commit)
     execFileSync('tar', ['-x', '-C', making], { input: archive })
     await symlink(path.join(root, 'node_modules'), path.join(making, 'node_modules'))
-    execFileSync(process.execPath, ['cluster/build.js'], { cwd: making, stdio: 'pipe' })
+    // The path of the build script differs between commits.
+    execFileSync('npm', ['run', 'build'], { cwd: making, stdio: 'pipe' })
     await rename(making, folder)
   } finally {
     await rm(making, { recursive: true, force: true })

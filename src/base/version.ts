@@ -16,7 +16,7 @@ export function version(): string {
 let ownCommit: string | undefined
 
 /**
- * What the build was made from, as cluster/build.js wrote it into dist/commit. It is read once, so a running process
+ * What the build was made from, as scripts/build/build.js wrote it into dist/commit. It is read once, so a running process
  * keeps its answer when another build is installed.
  */
 export function commit(): string {

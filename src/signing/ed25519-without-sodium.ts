@@ -1,5 +1,5 @@
 /**
- * What signing asks of libsodium, without a native package: for the verifier that is one file (cluster/bundle.js
+ * What signing asks of libsodium, without a native package: for the verifier that is one file (scripts/build/bundle.js
  * puts this module in the place of `sodium-native`). Slower, and with the same answers: verify.ts decides
  * what libraries decide differently before it asks, and a test holds both together.
  */

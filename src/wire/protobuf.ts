@@ -4,7 +4,7 @@
  * {@link safeInteger}. Every codec of this folder imports the generated code from here, never from
  * generated/, so that the library is configured before that code loads.
  *
- * The build generates that code with protobufjs-cli (cluster/wire.js), which needs only npm: other generators need
+ * The build generates that code with protobufjs-cli (scripts/build/wire.js), which needs only npm: other generators need
  * protoc or a newer Node, and reading the .proto files would slow down every start. Generated classes never leave this
  * folder. Nothing is signed or hashed in its protobuf encoding, which is not canonical.
  */

@@ -16,7 +16,7 @@ interface Run {
 function repositoryWith(t: Test, pages: Record<string, string>): string {
   const linked = ['node_modules', 'proto', 'src', 'cluster', 'dist', 'test', 'package-lock.json']
   const configs = ['package.json', 'tsconfig.json']
-  const scripts = readdirSync(path.join(repositoryRoot, '.ci'))
+  const scripts = readdirSync(path.join(repositoryRoot, 'scripts/docs'))
   return t.testdir({
     ...Object.fromEntries(
       [...linked, ...configs].map((name) => [
@@ -24,7 +24,12 @@ function repositoryWith(t: Test, pages: Record<string, string>): string {
         t.fixture('symlink', path.join(repositoryRoot, name)),
       ]),
     ),
-    '.ci': Object.fromEntries(scripts.map((name) => [name, readRepositoryFile(`.ci/${name}`)])),
+    scripts: {
+      build: t.fixture('symlink', path.join(repositoryRoot, 'scripts/build')),
+      docs: Object.fromEntries(
+        scripts.map((name) => [name, readRepositoryFile(`scripts/docs/${name}`)]),
+      ),
+    },
     docs: pages,
   })
 }
@@ -33,7 +38,7 @@ function check(directory: string): Promise<Run> {
   return new Promise((resolve) => {
     execFile(
       process.execPath,
-      ['.ci/generate.js', '--check'],
+      ['scripts/docs/generate.js', '--check'],
       { cwd: directory },
       (error, stdout, stderr) => {
         resolve({ code: error === null ? 0 : Number(error.code ?? 1), output: stdout + stderr })
@@ -61,7 +66,7 @@ await t.test('a changed byte, and a page that is missing, are found and named', 
 })
 
 await t.test('a limit without a description, and the reverse, fail', async (t) => {
-  const generator = pathToFileURL(path.join(repositoryRoot, '.ci/limits-page.js')).href
+  const generator = pathToFileURL(path.join(repositoryRoot, 'scripts/docs/limits-page.js')).href
   const { limitsPage } = (await import(generator)) as {
     readonly limitsPage: (modules: Readonly<Record<string, unknown>>) => string
   }

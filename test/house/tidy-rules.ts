@@ -15,7 +15,7 @@ export interface Finding {
 
 export type TidyRule = (tree: Tree) => readonly Finding[]
 
-const isProgram = (file: string) => /^(src|cluster|test|\.ci)\/.*\.(ts|js|cjs)$/.test(file)
+const isProgram = (file: string) => /^(src|cluster|test|scripts)\/.*\.(ts|js|cjs)$/.test(file)
 const isGenerated = (file: string) => file.startsWith('src/wire/generated/')
 /** The rules themselves and their bad examples have to name what they forbid. */
 const isAboutRules = (file: string) => /^test\/(house\/|tidy\.test\.ts$)/.test(file)
@@ -297,7 +297,7 @@ const plainWords: TidyRule = (tree) => [
 const printedPages: TidyRule = (tree) =>
   linesMatching(
     tree,
-    (file) => /^(src|cluster|proto)\/|^docker-compose\.yml$/.test(file),
+    (file) => /^(src|cluster|proto|scripts\/build)\/|^docker-compose\.yml$/.test(file),
     (line) => {
       for (const [address, page = '', anchor] of line.matchAll(
         /\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g,

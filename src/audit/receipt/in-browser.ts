@@ -1,6 +1,6 @@
 /**
  * Checks receipts for the page: plain data in and out. `npm run build` makes one file of this
- * one and of all that it imports (cluster/bundle.js).
+ * one and of all that it imports (scripts/build/bundle.js).
  */
 import { decodeGenesis } from '../../approval/index.js'
 import { jsonBytes, textBytes } from '../../base/text.js'

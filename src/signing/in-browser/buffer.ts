@@ -1,4 +1,4 @@
-/** The part of Node's Buffer that judging a receipt needs, for the page (cluster/bundle.js). */
+/** The part of Node's Buffer that judging a receipt needs, for the page (scripts/build/bundle.js). */
 
 type Encoding = 'hex' | 'base64' | 'latin1'
 

@@ -1,5 +1,5 @@
 /**
- * What this project asks of `node:crypto` to check and to compose: cluster/bundle.js puts it there for the page. What
+ * What this project asks of `node:crypto` to check and to compose: scripts/build/bundle.js puts it there for the page. What
  * a browser offers itself is asynchronous, and there only over TLS.
  */
 import { sha256 } from '@noble/hashes/sha2.js'

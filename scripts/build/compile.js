@@ -6,7 +6,7 @@ import { existsSync, readdirSync } from 'node:fs'
 import path from 'node:path'
 import { build } from 'esbuild'
 
-const root = path.resolve(import.meta.dirname, '..')
+const root = path.resolve(import.meta.dirname, '..', '..')
 
 // An image is built without the tests.
 const folders = ['src', 'cluster', 'test'].filter((name) => existsSync(path.join(root, name)))

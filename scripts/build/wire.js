@@ -33,10 +33,10 @@ export function makeWire(root) {
   const sources = [
     ...names.map((name) => path.join(proto, name)),
     path.join(root, generator, 'package.json'),
-    ...['wire.js', 'messages-on-demand.js'].map((name) => path.join(root, 'cluster', name)),
+    ...['wire.js', 'messages-on-demand.js'].map((name) => path.join(import.meta.dirname, name)),
   ]
   for (const file of sources) hash.update(readFileSync(file)).update('\0')
-  const note = `// Made from proto/ by cluster/wire.js. ${hash.digest('hex')}\n`
+  const note = `// Made from proto/ by scripts/build/wire.js. ${hash.digest('hex')}\n`
 
   const made = path.join(root, folder, 'countersign')
   if (existsSync(`${made}.js`) && readFileSync(`${made}.js`, 'utf8').startsWith(note)) return

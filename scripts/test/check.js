@@ -7,17 +7,18 @@ import { once } from 'node:events'
 import os from 'node:os'
 import path from 'node:path'
 
-const root = path.resolve(import.meta.dirname, '..')
+const root = path.resolve(import.meta.dirname, '..', '..')
 
 /** The arguments of `node` for each. The longest stands first. */
 const checks = {
   // The compiler makes much garbage that is short-lived, and keeps more than Node allows on a small machine.
-  'types and lint': '--max-semi-space-size=64 --max-old-space-size=4096 .ci/types-and-lint.js',
+  'types and lint':
+    '--max-semi-space-size=64 --max-old-space-size=4096 scripts/test/types-and-lint.js',
   format: 'node_modules/prettier/bin/prettier.cjs --check --log-level warn .',
   imports:
     'node_modules/dependency-cruiser/bin/dependency-cruise.mjs --output-type err-long src cluster test',
-  generated: '.ci/generate.js --check',
-  'house rules': '.ci/test.js test/tidy test/house/',
+  generated: 'scripts/docs/generate.js --check',
+  'house rules': 'scripts/test/test.js test/tidy test/house/',
 }
 
 const words = process.argv.slice(2)

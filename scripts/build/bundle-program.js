@@ -8,7 +8,7 @@ import path from 'node:path'
 import { rolldown } from 'rolldown'
 import { packageOf } from './bundled-packages.js'
 
-const root = path.resolve(import.meta.dirname, '..')
+const root = path.resolve(import.meta.dirname, '..', '..')
 
 /** Programs that are started by their path: a line there loads the bundled one. */
 const programs = {

@@ -14,10 +14,9 @@ import { spawn } from 'node:child_process'
 import { readdirSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { planOf } from './test-plan.js'
 
-const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '..')
+const root = path.resolve(import.meta.dirname, '..', '..')
 
 const cores = os.availableParallelism()
 /** A test file gives up by itself after this; tap reads it from its environment. */
@@ -69,8 +68,8 @@ function countsOf(output) {
 function run({ name, files }, priority) {
   const startedMs = performance.now()
   const scripts = files.map((file) => path.join('dist/test', file.replace(/\.ts$/, '.js')))
-  const script = files.length === 1 ? scripts : ['.ci/test-group.js', name]
-  const options = [...thrift, '--import', './.ci/no-domains.js', '--enable-source-maps']
+  const script = files.length === 1 ? scripts : ['scripts/test/test-group.js', name]
+  const options = [...thrift, '--import', './scripts/test/no-domains.js', '--enable-source-maps']
   const child = spawn(process.execPath, [...options, ...script], {
     cwd: root,
     env: {

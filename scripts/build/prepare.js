@@ -7,8 +7,9 @@
  */
 import { existsSync, lstatSync, mkdirSync, realpathSync, unlinkSync } from 'node:fs'
 import path from 'node:path'
+import { setUp } from './setup.js'
 
-const root = realpathSync(path.resolve(import.meta.dirname, '..'))
+const root = realpathSync(path.resolve(import.meta.dirname, '..', '..'))
 const { env } = process
 const isGlobal = env['npm_config_global'] === 'true' || env['npm_config_location'] === 'global'
 /** In somebody's own clone, `npm install --global .` and `npm link` are meant to leave a link. */
@@ -25,7 +26,7 @@ function replaceLinkWithFolder() {
 }
 
 if (isGlobal || existsSync(path.join(root, 'node_modules', 'esbuild'))) {
-  await import('./setup.js')
+  await setUp()
   await import('./declarations.js')
   if (isGlobal && isTemporary) replaceLinkWithFolder()
 } else {

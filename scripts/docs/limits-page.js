@@ -617,7 +617,7 @@ export function limitsPage(modules) {
     '',
   ])
   return [
-    '<!-- Made from the limits.ts of each folder and .ci/limits-page.js by `npm run generate`. Do not edit. -->',
+    '<!-- Made from the limits.ts of each folder and scripts/docs/limits-page.js by `npm run generate`. Do not edit. -->',
     '',
     '# Limits',
     '',
@@ -641,13 +641,13 @@ export function limitsPage(modules) {
 function rowsOf({ source, rows, same = {} }, values, signed) {
   for (const name of Object.keys(rows)) {
     if (!(name in values))
-      throw new Error(`.ci/limits-page.js describes ${name}; ${source} has none.`)
+      throw new Error(`scripts/docs/limits-page.js describes ${name}; ${source} has none.`)
   }
   for (const [name, value] of Object.entries(values)) {
     const other = same[name]
     if (other === undefined) {
       if (name in rows) continue
-      throw new Error(`${name} of ${source} has no row in .ci/limits-page.js.`)
+      throw new Error(`${name} of ${source} has no row in scripts/docs/limits-page.js.`)
     }
     if (signed[other] === value) continue
     throw new Error(`${name} of ${source} differs from ${other} of src/approval/limits.ts.`)

@@ -32,9 +32,8 @@ function filesBelow(root, folder) {
 
 function sourceDigest(root) {
   const hash = createHash('sha256')
-  const made = ['build.js', 'compile.js', 'bundle.js'].map((name) => path.join('cluster', name))
-  const single = ['package-lock.json', 'tsconfig.json', ...made]
-  const sources = ['proto', 'src', 'cluster', 'test']
+  const single = ['package-lock.json', 'tsconfig.json']
+  const sources = ['proto', 'src', 'cluster', 'test', 'scripts/build']
     .flatMap((folder) => filesBelow(root, folder))
     .filter((file) => !/^(proto\/clients|test\/fixtures|src\/wire\/generated)\//.test(file))
   for (const file of [...single, ...sources]) {
@@ -87,14 +86,14 @@ export function build(root) {
   const next = path.join(root, 'dist.next')
   rmSync(next, { recursive: true, force: true })
   makeWire(root)
-  run(root, [path.join(root, 'cluster', 'compile.js'), next])
+  run(root, [path.join(import.meta.dirname, 'compile.js'), next])
   for (const file of filesBelow(root, 'src')) {
     // The page is bundled.
     if (file.endsWith('.ts') || file.startsWith(path.join('src', 'web'))) continue
     mkdirSync(path.dirname(path.join(next, file)), { recursive: true })
     copyFileSync(path.join(root, file), path.join(next, file))
   }
-  run(root, [path.join(root, 'cluster', 'bundle.js'), next])
+  run(root, [path.join(import.meta.dirname, 'bundle.js'), next])
   // The compiler does not make it executable, and `npx countersign` needs that.
   chmodSync(path.join(next, 'src', 'cli', 'main.js'), 0o755)
   writeFileSync(path.join(next, stampName), digest)
@@ -115,7 +114,7 @@ function run(root, program) {
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
   try {
-    build(path.resolve(path.dirname(fileURLToPath(import.meta.url)), '..'))
+    build(path.resolve(import.meta.dirname, '..', '..'))
   } catch (error) {
     console.error(error instanceof Error ? error.message : error)
     process.exit(1)

@@ -5,10 +5,9 @@
 import { spawnSync } from 'node:child_process'
 import { accessSync, constants, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
 
-const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '..')
+const root = path.resolve(import.meta.dirname, '..', '..')
 const names = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable']
 
 function isExecutable(file) {
@@ -52,7 +51,7 @@ await build({
 const words = process.argv.slice(2).map((name) => `test/web/${name}`)
 const run = spawnSync(
   process.execPath,
-  [path.join(root, '.ci/test.js'), ...(words.length === 0 ? ['test/web/'] : words)],
+  [path.join(root, 'scripts/test/test.js'), ...(words.length === 0 ? ['test/web/'] : words)],
   { cwd: root, stdio: 'inherit', env: { ...process.env, CHROMIUM_PATH: browser } },
 )
 process.exitCode = run.status ?? 1

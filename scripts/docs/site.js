@@ -9,7 +9,7 @@ import os from 'node:os'
 import path from 'node:path'
 import { Application, KindRouter } from 'typedoc'
 
-const root = path.resolve(import.meta.dirname, '..')
+const root = path.resolve(import.meta.dirname, '..', '..')
 const copies = mkdtempSync(path.join(os.tmpdir(), 'countersign-pages-'))
 const site = path.join(root, 'site')
 

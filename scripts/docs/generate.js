@@ -4,13 +4,13 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { fileURLToPath, pathToFileURL } from 'node:url'
-import { build, isBuilt } from '../cluster/build.js'
+import { pathToFileURL } from 'node:url'
+import { build, isBuilt } from '../build/build.js'
 import { commandLinePage } from './command-line-page.js'
 import { limitsPage } from './limits-page.js'
 import { errorsPage, metricsPage } from './pages.js'
 
-const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '..')
+const root = path.resolve(import.meta.dirname, '..', '..')
 
 /** These describe tables of the program, so they are made from the built program. */
 async function makePages() {

@@ -6,7 +6,7 @@ import path from 'node:path'
 import { ESLint } from 'eslint'
 import ts from 'typescript'
 
-const root = path.resolve(import.meta.dirname, '..')
+const root = path.resolve(import.meta.dirname, '..', '..')
 
 /** Of the rows whose `files` match a file, the last one is its own. */
 const projects = [

@@ -9,7 +9,7 @@ import { rolldown } from 'rolldown'
 import { bundleProgram } from './bundle-program.js'
 import { copyOpenedFiles, licencesOf } from './bundled-packages.js'
 
-const root = path.resolve(import.meta.dirname, '..')
+const root = path.resolve(import.meta.dirname, '..', '..')
 
 /** A folder is entered by its index, which names more than the verifier asks for. */
 const onlyWhatIsUsed = {

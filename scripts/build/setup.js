@@ -14,7 +14,8 @@ import { fileURLToPath } from 'node:url'
 import { build, isBuilt, nameBuild } from './build.js'
 import { withLock } from './setup-lock.js'
 
-const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '..')
+// Not `import.meta.dirname`: a Node that is too old must get as far as the message that says so.
+const root = fileURLToPath(new URL('../..', import.meta.url))
 const installStamp = path.join(root, 'node_modules', '.countersign-setup')
 
 /** What an installation is made from; another platform needs other binaries. */
@@ -84,24 +85,23 @@ function install() {
   writeFileSync(installStamp, installDigest())
 }
 
-const [major = 0, minor = 0] = process.versions.node.split('.').map(Number)
-if (major < 20 || (major === 20 && minor < 19)) {
-  console.error(`Countersign needs Node 20.19 or newer; this is ${process.versions.node}.`)
-  process.exit(1)
-}
-
-// `npm run generate` makes a part of the sources, so it must not need a build that passes.
-const wantsBuild = !process.argv.includes('--no-build')
-
-try {
-  if (!isInstalled() || (wantsBuild && !isBuilt(root))) {
-    await withLock(path.join(root, '.setup.lock'), () => {
-      if (!isInstalled()) install()
-      if (wantsBuild && !isBuilt(root)) build(root)
-    })
+/** Installs and builds where needed. Exits the process with a message when either fails. */
+export async function setUp({ wantsBuild = true } = {}) {
+  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number)
+  if (major < 20 || (major === 20 && minor < 19)) {
+    console.error(`Countersign needs Node 20.19 or newer; this is ${process.versions.node}.`)
+    process.exit(1)
   }
-  if (wantsBuild) nameBuild(root)
-} catch (error) {
-  console.error(error instanceof Error ? error.message : error)
-  process.exit(1)
+  try {
+    if (!isInstalled() || (wantsBuild && !isBuilt(root))) {
+      await withLock(path.join(root, '.setup.lock'), () => {
+        if (!isInstalled()) install()
+        if (wantsBuild && !isBuilt(root)) build(root)
+      })
+    }
+    if (wantsBuild) nameBuild(root)
+  } catch (error) {
+    console.error(error instanceof Error ? error.message : error)
+    process.exit(1)
+  }
 }

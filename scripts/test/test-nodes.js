@@ -7,11 +7,10 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
-import { fileURLToPath } from 'node:url'
 
 const supported = ['20', '22', '24']
 const versions = process.argv.length > 2 ? process.argv.slice(2) : supported
-const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '..')
+const root = path.resolve(import.meta.dirname, '..', '..')
 
 const unknown = versions.filter((version) => !supported.includes(version))
 if (unknown.length > 0) {
@@ -49,7 +48,7 @@ try {
     console.log(`\nThe suite on Node ${exact}`)
     // Tests start programs by process.execPath, and some by name: both must find this version.
     const search = `${path.dirname(node)}${path.delimiter}${process.env['PATH'] ?? ''}`
-    const run = spawnSync(node, [path.join(root, '.ci/test.js')], {
+    const run = spawnSync(node, [path.join(root, 'scripts/test/test.js')], {
       cwd: root,
       stdio: 'inherit',
       env: { ...process.env, PATH: search },
