@@ -475,6 +475,8 @@ const sections = [
     rows: {
       smallAnswerBytesMax: ['an answer that never waits for others', 'it is a large one'],
       largeAnswersMax: ['large answers that are being made or sent', 'the next one waits'],
+      largeAnswersPerHostMax: ['of these, for one host', 'the next one waits'],
+      largeAnswersPerConnectionMax: ['of these, for one connection', 'the next one waits'],
       largeAnswerStallMs: ['time to take a large answer while others wait', closed],
     },
   },

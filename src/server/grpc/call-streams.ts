@@ -84,17 +84,19 @@ class CallStream {
   #answers: StreamedAnswer[] = []
   #unanswered = 0
   #state: 'open' | 'finishing' | 'over' = 'open'
-  /** A large answer is declined here, so none waits to be sent. */
-  readonly #caller: Caller = {
-    isOver: () => this.#state === 'over',
-    whenOver: (then) => then(),
-    disconnect: () => undefined,
-  }
+  readonly #caller: Caller
 
   constructor(call: Stream, parts: CallStreamParts) {
     this.#call = call
     this.#parts = parts
     this.#peer = call.getPeer()
+    // A stream declines large answers, so none waits here to be sent.
+    this.#caller = {
+      peer: this.#peer,
+      isOver: () => this.#state === 'over',
+      whenOver: (then) => then(),
+      disconnect: () => undefined,
+    }
     this.#authorization = call.metadata.get('authorization')[0]?.toString()
     this.#isIdentityRequired = isIdentityRequired(call.metadata.get(readerHeader)[0])
     call.on('data', (bytes: Buffer) => {

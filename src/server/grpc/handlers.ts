@@ -113,6 +113,7 @@ export function unary<Request, Response>(
     const peer = call.getPeer()
     // The library says "cancelled" of every call that has ended, also after its answer.
     const caller: Caller = {
+      peer,
       isOver: () => call.cancelled,
       whenOver: (then) => (call.cancelled ? then() : void call.once('cancelled', then)),
       disconnect: () => context.cut?.(peer),

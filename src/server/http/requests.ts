@@ -82,6 +82,7 @@ export function readFor({ raw }: FastifyReply): {
   const { socket } = raw.req
   const isOver = (): boolean => raw.destroyed || raw.writableFinished || socket.destroyed
   const caller: Caller = {
+    peer: `${socket.remoteAddress ?? ''}:${socket.remotePort ?? 0}`,
     isOver,
     whenOver(then) {
       if (isOver()) {

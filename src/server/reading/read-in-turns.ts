@@ -5,7 +5,13 @@ import type { Steps } from '../../base/steps.js'
 import { turns } from '../../base/turns.js'
 import type { Consistency } from '../../node/ports/index.js'
 import { LargeAnswers, type Caller } from './large-answers.js'
-import { largeAnswersMax, largeAnswerStallMs, smallAnswerBytesMax } from './limits.js'
+import {
+  largeAnswersMax,
+  largeAnswersPerConnectionMax,
+  largeAnswersPerHostMax,
+  largeAnswerStallMs,
+  smallAnswerBytesMax,
+} from './limits.js'
 
 export type { Caller }
 
@@ -70,10 +76,20 @@ export async function readPaced<Reads, T>(
 /** For a read whose result many callers share, so that it goes on when one of them has gone. */
 export const readForAll: { readonly consistency: Consistency; readonly caller: Caller } = {
   consistency: 'local',
-  caller: { isOver: () => false, whenOver: (then) => then(), disconnect: () => undefined },
+  caller: {
+    peer: '',
+    isOver: () => false,
+    whenOver: (then) => then(),
+    disconnect: () => undefined,
+  },
 }
 
-const largeAnswers = new LargeAnswers(largeAnswersMax, largeAnswerStallMs)
+const largeAnswers = new LargeAnswers({
+  total: largeAnswersMax,
+  perHost: largeAnswersPerHostMax,
+  perConnection: largeAnswersPerConnectionMax,
+  stallMs: largeAnswerStallMs,
+})
 /** Reads that have had so many turns wait behind each other, so that all of them delay a short one no more than one. */
 const shortTurnsMax = 2
 let line: Promise<void> = Promise.resolve()
@@ -90,7 +106,7 @@ export async function readInTurns<Reads, T>(
       const how = turn === 1 ? consistency : 'local'
       const { value: step, revision } = await source.read(how, (reads) => {
         if (caller.isOver()) throw new CountersignError('CANCELLED', 'The caller has gone.')
-        return work.goOn(reads)
+        return work.goOn(reads, caller.peer)
       })
       const firstRevision = (work.firstRevision ??= revision)
       if (typeof step === 'object') {
@@ -100,12 +116,12 @@ export async function readInTurns<Reads, T>(
       if (step === 'no place') {
         // Thousands may wait, so none keeps what it has read.
         work = new Work(reading, true)
-        await largeAnswers.wait()
+        await largeAnswers.wait(caller.peer)
       }
       await (turn <= shortTurnsMax ? turns.next() : (line = line.then(() => turns.next())))
     }
   } catch (thrown) {
-    if (work.hasPlace) largeAnswers.leave()
+    if (work.hasPlace) largeAnswers.leave(caller.peer)
     throw thrown
   }
 }
@@ -124,7 +140,7 @@ class Work<Reads, T> {
   }
 
   /** Takes at least one step. */
-  goOn(reads: Reads): { readonly value: T } | 'spent' | 'no place' {
+  goOn(reads: Reads, peer: string): { readonly value: T } | 'spent' | 'no place' {
     this.#reads = reads
     this.#steps ??= this.#reading(() => this.#reads as Reads)
     for (;;) {
@@ -132,7 +148,7 @@ class Work<Reads, T> {
       if (step.done === true) return step
       this.#bytes += step.value
       if (this.#bytes > smallAnswerBytesMax) {
-        this.hasPlace ||= largeAnswers.take()
+        this.hasPlace ||= largeAnswers.take(peer)
         if (!this.hasPlace) return 'no place'
       }
       if (turns.isSpent(step.value)) return 'spent'

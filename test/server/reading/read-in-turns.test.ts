@@ -8,7 +8,10 @@ import { readInTurns, type Caller } from '../../../src/server/reading/index.js'
 
 const mebibyte = 1024 * 1024
 
+let callers = 0
+
 class TestCaller extends EventEmitter implements Caller {
+  readonly peer = `host-${callers++}:1`
   #isOver = false
   isOver = (): boolean => this.#isOver
   whenOver = (then: () => void): void => void this.once('over', then)
@@ -71,12 +74,37 @@ await t.test('large answers wait until others are taken; small ones do not', asy
 })
 
 await t.test('a caller that does not take its answer makes room for one that waits', async (t) => {
-  const answers = new LargeAnswers(1, 1)
+  const answers = new LargeAnswers({ total: 1, perHost: 1, perConnection: 1, stallMs: 1 })
   const stalled = new TestCaller()
-  t.ok(answers.take())
+  t.ok(answers.take(stalled.peer))
   answers.leaveWhenSent(stalled)
-  const waiting = answers.wait()
+  const waiting = answers.wait('other:1')
   while (!stalled.isOver()) await nextTurn()
   await waiting
-  t.notOk(answers.take(), 'its place was given once')
+  t.notOk(answers.take('third:1'), 'its place was given once')
 })
+
+await t.test('a connection and a host get only their share of the slots', async (t) => {
+  const answers = new LargeAnswers({ total: 4, perHost: 3, perConnection: 2, stallMs: 1 })
+  const peers = ['a:1', 'a:1', 'a:1', 'a:2', 'a:3', 'b:1', 'c:1']
+  t.strictSame(
+    peers.map((peer) => answers.take(peer)),
+    [true, true, false, true, false, true, false],
+  )
+})
+
+await t.test(
+  'waiting connections take turns, however much one of them has asked for',
+  async (t) => {
+    const answers = new LargeAnswers({ total: 1, perHost: 1, perConnection: 1, stallMs: 1 })
+    const served: string[] = []
+    await Promise.all(
+      ['a:1', 'a:1', 'a:1', 'a:1', 'b:1', 'c:1'].map(async (peer) => {
+        await answers.wait(peer)
+        served.push(peer)
+        answers.leave(peer)
+      }),
+    )
+    t.strictSame(served, ['a:1', 'a:1', 'b:1', 'c:1', 'a:1', 'a:1'])
+  },
+)
