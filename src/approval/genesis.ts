@@ -11,12 +11,7 @@ import {
   payloadType,
   type Json,
 } from '../signing/index.js'
-import {
-  featureLevelMax,
-  featureLevelPath,
-  levelOfAuthenticators,
-  levelOfSafeguards,
-} from './bodies/features.js'
+import { featureLevelMax, featureLevelPath, features, hasFeature } from './bodies/features.js'
 import { group } from './documents/group.js'
 import { checkUses, key } from './documents/key.js'
 import { foundingNode, node, nodeKeyFields } from './documents/node.js'
@@ -134,16 +129,16 @@ function checkLevel(genesis: Genesis): Refusal | null {
       level: featureLevelMax,
     })
   }
-  if (genesis.featureLevel < levelOfAuthenticators && usesAuthenticators(genesis)) {
-    const message = `genesis: passkeys, security keys and rules with \`keys\` need feature level ${levelOfAuthenticators}`
+  if (!hasFeature(genesis, 'authenticators') && usesAuthenticators(genesis)) {
+    const message = `genesis: passkeys, security keys and rules with \`keys\` need feature level ${features.authenticators}`
     return refusal('GENESIS_INVALID', message, { field: 'featureLevel' })
   }
-  if (genesis.featureLevel < levelOfSafeguards && genesis.people.some((one) => one.accounts)) {
-    const message = `genesis: accounts of people need feature level ${levelOfSafeguards}`
+  if (!hasFeature(genesis, 'safeguards') && genesis.people.some((one) => one.accounts)) {
+    const message = `genesis: accounts of people need feature level ${features.safeguards}`
     return refusal('GENESIS_INVALID', message, { field: 'featureLevel' })
   }
-  if (genesis.schemas.length === 0 || genesis.featureLevel >= 5) return null
-  const message = 'genesis: schemas need feature level 5'
+  if (genesis.schemas.length === 0 || hasFeature(genesis, 'schemas')) return null
+  const message = `genesis: schemas need feature level ${features.schemas}`
   return refusal('GENESIS_INVALID', message, { field: 'schemas' })
 }
 
@@ -185,7 +180,7 @@ function checkKeys(genesis: Genesis): string | null {
 function checkNodes({ nodes, featureLevel }: Genesis): string | null {
   const voters = nodes.filter((one) => one.role === 'voter')
   if (voters.length === 0) return 'no node is a voter'
-  if (featureLevel < 2) return null
+  if (!hasFeature(featureLevel, 'nodeChanges')) return null
   if (voters.length > limits.votersMax) {
     return `${voters.length} nodes are voters, and the limit is ${limits.votersMax}`
   }

@@ -16,12 +16,9 @@ export {
   clockPath,
   featureLevelMax,
   featureLevelPath,
-  levelOfAuthenticators,
-  levelOfClock,
-  levelOfGuardedWatch,
-  levelOfHealing,
-  levelOfSafeguards,
-  levelOfSealing,
+  features,
+  hasFeature,
+  requireKnownLevel,
   signatureFormsAt,
 } from './bodies/features.js'
 export {

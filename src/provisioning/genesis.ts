@@ -1,7 +1,7 @@
 /** The founding document: the example's, or one made from a file that people wrote. */
 import {
   featureLevelMax,
-  levelOfSafeguards,
+  hasFeature,
   limits,
   type Genesis,
   type GenesisNode,
@@ -166,7 +166,7 @@ export function withDeployments(founding: Founding, key: PersonKey): Founding {
 
 /** Each human of the example has a GitHub account of the same name, at the feature levels that have accounts. */
 export function withExampleAccounts(founding: Founding, level = featureLevelMax): Founding {
-  if (level < levelOfSafeguards) return founding
+  if (!hasFeature(level, 'safeguards')) return founding
   const people = founding.people.map((person) =>
     person.kind === 'human' ? { ...person, accounts: [`github:${person.id}`] } : person,
   )

@@ -5,10 +5,12 @@
  */
 import {
   featureLevelPath,
+  hasFeature,
   kindWritten,
   later,
   nodeKeyFields,
   ratifyWithinMs,
+  requireKnownLevel,
   rulesText,
   type ChangeKind,
   type EffectiveRule,
@@ -29,7 +31,6 @@ import { isOpen } from './state/change-index.js'
 import { setBack } from './set-log-time.js'
 import { changesGovernance, contentAfter, writeOp, type Write } from './state/config-tree.js'
 import type { Activation, WrittenPath } from './events.js'
-import { requireKnownLevel } from './features.js'
 import { checkBase, firstObstacle } from './guard.js'
 import { noteIsolatedByPeople } from './healing/autopilot.js'
 import { markRolledBack, reevaluate, transition } from './lifecycle.js'
@@ -282,7 +283,7 @@ export function applyGovernanceOps(context: ApplyContext, ops: readonly Op[]): v
 
 /** From feature level 2 on every node id that is in use counts as used; at level 1 none is kept. */
 export function admitNodes(state: State): void {
-  if (state.governance.featureLevel < 2) return
+  if (!hasFeature(state.governance, 'nodeChanges')) return
   for (const node of state.governance.nodes()) {
     if (state.nodes.has(node.id)) continue
     const entry = state.entries.get(`${nodesPrefix}${node.id}`)

@@ -4,33 +4,31 @@
  * active.
  */
 import {
-  clockPath,
-  decodeDocuments,
-  globTakes,
-  isWeakening as documentsWeaken,
   checkAfterState as checkReachable,
   checkIsolated,
   checkMembership,
   checkSuccession,
+  clockPath,
+  decodeDocuments,
+  globTakes,
+  hasFeature,
+  isWeakening as documentsWeaken,
   kindWritten,
-  levelOfGuardedWatch,
   limits,
   namesOf,
   overlay,
   parsedGlobs,
+  removedBy,
   type GovernedDocument,
   type Op,
   type Path,
   type ProposeBody,
-  levelOfSafeguards,
-  removedBy,
 } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { compareCodeUnits, type Verify } from '../signing/index.js'
 import type { ReadContext } from './apply-context.js'
 import { checkAuditFrom } from './audit/retention.js'
 import { changesGovernance } from './state/config-tree.js'
-import { levelOfRollback } from './features.js'
 import { isolatedOf } from './healing/autopilot.js'
 import { checkAcknowledgement } from './noise-alarm.js'
 import type { ChangeRow, NodeRow } from './state/records.js'
@@ -94,7 +92,7 @@ export function checkDeletions(
   { state }: Pick<ReadContext, 'state'>,
   ops: readonly Op[],
 ): Refusal | null {
-  if (state.governance.featureLevel < 2) return null
+  if (!hasFeature(state.governance, 'strictDeletes')) return null
   const missing = ops
     .filter(({ action, path }) => action === 'delete' && !state.entries.has(path))
     .map(({ path }) => path)
@@ -116,7 +114,7 @@ export function weakens(
 ): boolean {
   const { governance } = state
   const written = kindWritten({ kind, paths: ops.map(({ path }) => path) })
-  const isWatchGuarded = governance.featureLevel >= levelOfGuardedWatch
+  const isWatchGuarded = hasFeature(governance, 'guardedMonitoring')
   if (!changesGovernance(written) && !(isWatchGuarded && written === 'node')) return false
   const decoded = decodeDocuments(ops, governance.featureLevel)
   if (decoded.kind === 'refused') return true
@@ -202,7 +200,7 @@ function checkOneWay(
   { governance }: Pick<State, 'governance'>,
   documents: readonly GovernedDocument[],
 ): Refusal | null {
-  if (governance.featureLevel < levelOfRollback) return null
+  if (!hasFeature(governance, 'rollback')) return null
   const after = new Map(governance.services)
   let isMore = false
   for (const document of documents) {
@@ -226,5 +224,5 @@ export function isRemoval(
   { governance }: ReadContext['state'],
   { ops }: Pick<ProposeBody, 'ops'>,
 ): boolean {
-  return governance.featureLevel >= levelOfSafeguards && removedBy(governance, ops).length > 0
+  return hasFeature(governance, 'safeguards') && removedBy(governance, ops).length > 0
 }

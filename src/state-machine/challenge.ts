@@ -3,7 +3,7 @@
  * feature level 11 on, a passkey's approval must name the challenge of the revision, which exists only once the
  * revision is in the log. A modified page therefore cannot collect approvals for a change that nobody can see yet.
  */
-import { levelOfSafeguards, type Seen } from '../approval/index.js'
+import { hasFeature, type Seen } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { isWebAuthn, sha256Hex, toHex } from '../signing/index.js'
 import type { Admitted } from './admit.js'
@@ -16,7 +16,7 @@ const genesisHead: Seen = { size: 0, root: sha256Hex() }
 
 /** For a revision that this entry brings. It covers the whole audit log so far, the log index and the log time. */
 export function newChallenge({ state, index }: ApplyContext): Seen | undefined {
-  if (state.governance.featureLevel < levelOfSafeguards) return undefined
+  if (!hasFeature(state.governance, 'safeguards')) return undefined
   const text = `${toHex(rootIn(state.tree))} ${index} ${state.logTime}`
   return { size: index, root: sha256Hex(new TextEncoder().encode(text)) }
 }

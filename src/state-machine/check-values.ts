@@ -3,11 +3,11 @@
  * value is judged before it is written, and what stands already before a schema is in force.
  */
 import {
-  validateEntry,
   checkSealed,
-  levelOfSealing,
+  hasFeature,
   limits,
   tooMuchWork,
+  validateEntry,
   workOfEntry,
   type Glob,
   type Op,
@@ -135,7 +135,7 @@ export function checkSealedValues(
   { state }: { readonly state: State },
   { kind, ops, rollback }: ProposeBody,
 ): Refusal | null {
-  if (state.governance.featureLevel < levelOfSealing || kind === 'rollback') return null
+  if (!hasFeature(state.governance, 'sealing') || kind === 'rollback') return null
   return checkSealedOps({ state }, [...ops, ...(rollback?.ops ?? [])])
 }
 

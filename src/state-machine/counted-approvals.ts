@@ -5,11 +5,11 @@
 import {
   checkAuthor as checkAuthorByRules,
   floorOf,
+  hasFeature,
   isActiveHuman,
   isKeyAdmitted,
   isMember,
   later,
-  levelOfSafeguards,
   limits,
   membersOf,
   removedBy,
@@ -216,7 +216,7 @@ export function personWithoutVeto(
   change: ChangeRow,
 ): Id | undefined {
   const { governance } = state
-  if (governance.featureLevel < levelOfSafeguards || change.kind === 'config') return undefined
+  if (!hasFeature(governance, 'safeguards') || change.kind === 'config') return undefined
   const humans = removedBy(governance, reader.body(change).ops).filter(
     (id) => governance.person(id)?.kind === 'human',
   )

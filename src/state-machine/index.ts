@@ -18,7 +18,7 @@ export { SortedList } from './state/sorted-list.js'
 export { MultisetDigest, recordHash } from './state/digest.js'
 export type { RecordSource, StateWrite, Unsaved } from './state/shelf.js'
 export { batchesOf, isFor, type WrittenBatch } from './reads/watch.js'
-export { featureLevelMax } from '../approval/index.js'
+export { featureLevelMax, requireKnownLevel } from '../approval/index.js'
 export type { MemberBuild } from './membership.js'
 export type { Leaf } from './audit/leaves.js'
 export type { AuditFacts, CertifiedCheckpoint, NodeLogKeys } from './audit/certify.js'
@@ -37,4 +37,3 @@ export {
   stateProofFormat,
   type StateProof,
 } from './audit/state-proof.js'
-export { requireKnownLevel } from './features.js'

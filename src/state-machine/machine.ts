@@ -5,7 +5,15 @@
  */
 import { refusal } from '../base/errors.js'
 import type { Refusal } from '../base/errors.js'
-import type { Genesis, Hex32, Ms, Path, RecoverBody, Revision } from '../approval/index.js'
+import {
+  features,
+  type Genesis,
+  type Hex32,
+  type Ms,
+  type Path,
+  type RecoverBody,
+  type Revision,
+} from '../approval/index.js'
 import type { LeafDraft, MapProof } from '../audit/index.js'
 import { invariant } from '../base/invariant.js'
 import { unpaced } from '../base/pacing.js'
@@ -27,7 +35,6 @@ import {
   type ClusterConstants,
 } from './apply-context.js'
 import { isBasisOpen, mayChangeNodes } from './check-basis.js'
-import { auditLevel } from './features.js'
 import type { Command, CommittedCommand } from './commands.js'
 import { MultisetDigest, recordHash } from './state/digest.js'
 import type { RecordSource, StateWrite, Unsaved } from './state/shelf.js'
@@ -484,7 +491,7 @@ function undecodable(reason: string): Refusal {
 }
 
 function noLog(): Refusal {
-  return refusal('FEATURE_LEVEL', `There is no audit log below feature level ${auditLevel}.`)
+  return refusal('FEATURE_LEVEL', `There is no audit log below feature level ${features.auditLog}.`)
 }
 
 interface Given {

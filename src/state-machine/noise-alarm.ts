@@ -3,7 +3,7 @@
  * index and not a count: noise leaves no leaf, so a replay of the audit log and a restore do not know the count.
  */
 import {
-  levelOfSafeguards,
+  hasFeature,
   noiseAcknowledgedPath,
   type GovernedDocument,
   type Revision,
@@ -14,7 +14,7 @@ import type { State } from './state/state.js'
 
 /** Within a draft of the state. */
 export function countNoise(state: State, index: Revision): void {
-  const keepsIndex = state.governance.featureLevel >= levelOfSafeguards
+  const keepsIndex = hasFeature(state.governance, 'safeguards')
   state.setMeta({ noise: state.stored.noise + 1, ...(keepsIndex && { lastNoiseIndex: index }) })
 }
 

@@ -1,11 +1,5 @@
 /** Who may revise or withdraw a change. Both void its approvals, so each is a veto for those who may do it. */
-import {
-  checkAuthor,
-  levelOfSafeguards,
-  whoLosesRights,
-  type Id,
-  type Person,
-} from '../approval/index.js'
+import { checkAuthor, hasFeature, whoLosesRights, type Id, type Person } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import type { ReadContext } from './apply-context.js'
 import { authorSetNow } from './counted-approvals.js'
@@ -13,13 +7,13 @@ import type { ChangeRow } from './state/records.js'
 
 /** Below feature level 11, everybody who may propose the new revision may revise. */
 export function checkReviser(context: ReadContext, change: ChangeRow, id: Id): Refusal | null {
-  if (context.state.governance.featureLevel < levelOfSafeguards) return null
+  if (!hasFeature(context.state.governance, 'safeguards')) return null
   const why = whyNotOwner(context, change, id)
   return why === null ? null : refusal('NOT_AN_AUTHOR', `${id} cannot revise this change: ${why}.`)
 }
 
 export function checkWithdrawer(context: ReadContext, change: ChangeRow, id: Id): Refusal | null {
-  if (context.state.governance.featureLevel < levelOfSafeguards) {
+  if (!hasFeature(context.state.governance, 'safeguards')) {
     if (isAuthorOrProposer(context, change, id)) return null
     return refusal(
       'NOT_IN_GROUP',

@@ -6,7 +6,7 @@ import { definedFields } from '../base/defined-fields.js'
 import type { Refusal } from '../base/errors.js'
 import { refusal } from '../base/errors.js'
 import type { ProposeBody } from '../approval/index.js'
-import { epochPath, isActiveHuman, later, levelOfSafeguards, ownersOf } from '../approval/index.js'
+import { epochPath, hasFeature, isActiveHuman, later, ownersOf } from '../approval/index.js'
 import { checkAfterState, checkDeletions, isRemoval } from './after-state.js'
 import { newChallenge } from './challenge.js'
 import { checkReviser } from './ownership.js'
@@ -97,7 +97,7 @@ function checkRevision(
 /** Approvers are shown the sponsor, so a human author cannot make one up either. */
 function checkSponsor({ state }: ApplyContext, { sponsor }: ProposeBody): Refusal | null {
   const { governance } = state
-  if (sponsor === undefined || governance.featureLevel < levelOfSafeguards) return null
+  if (sponsor === undefined || !hasFeature(governance, 'safeguards')) return null
   if (isActiveHuman(governance.person(sponsor))) return null
   return refusal('BODY_INVALID', `The sponsor ${sponsor} is not an active human.`, {
     field: 'sponsor',

@@ -7,7 +7,7 @@
  * by whoever has kept it. So the latest of these are kept longer. What had an effect is safe: it stays with its
  * change. So is an `ack`, by the state of its key.
  */
-import { clockPath, levelOfClock, limits, type Hex16, type Id } from '../approval/index.js'
+import { clockPath, hasFeature, limits, type Hex16, type Id } from '../approval/index.js'
 import { notAfterAheadMs } from './apply-context.js'
 import type { CommandResult } from './events.js'
 import type { Admitted, Message } from './admit.js'
@@ -73,7 +73,7 @@ export function remember(
 
 /** It carries no number, and nothing else in the state shows that it was here. */
 function mayComeAgain(state: State, { body }: Message, result: FirstResult): boolean {
-  if (state.governance.featureLevel < levelOfClock || 'seq' in body) return false
+  if (!hasFeature(state.governance, 'clockReset') || 'seq' in body) return false
   // Of the words about nodes only the latest stay in the state.
   return result.kind === 'refused' || 'node' in body
 }

@@ -3,7 +3,7 @@
  * result. A refusal here is an authenticated attempt: it is recorded, and the same bytes get the same
  * answer.
  */
-import { levelOfSafeguards, type AckBody, type KeyUse } from '../approval/index.js'
+import { hasFeature, type AckBody, type KeyUse } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
 import { envelopeFromJson, messageDigest } from '../signing/index.js'
@@ -147,7 +147,7 @@ function checkEntitled(state: State, admitted: Admitted): Refusal | null {
       keyId: key.keyId,
     })
   }
-  const isLimited = state.governance.featureLevel >= levelOfSafeguards
+  const isLimited = hasFeature(state.governance, 'safeguards')
   return (
     checkFresh(state, admitted) ??
     checkSeen(state, admitted) ??

@@ -1,11 +1,5 @@
 /** When rejections end a change. */
-import {
-  isDeploymentPath,
-  isVetoed,
-  levelOfSafeguards,
-  type Id,
-  type Path,
-} from '../approval/index.js'
+import { hasFeature, isDeploymentPath, isVetoed, type Id, type Path } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { compareCodeUnits } from '../signing/index.js'
 import type { ReadContext } from './apply-context.js'
@@ -26,7 +20,7 @@ export function vetoesBy(context: ReadContext, change: ChangeRow): readonly Veto
   if (!fillVeto(context, change, rejectedBy)) return []
   const names = rejectedBy.join(', ')
   const own = { change, reason: refusal('NOT_APPROVED', `Rejected by ${names}.`, { rejectedBy }) }
-  if (context.state.governance.featureLevel < levelOfSafeguards) return [own]
+  if (!hasFeature(context.state.governance, 'safeguards')) return [own]
   const { changeId } = change
   const message = `Rejected by ${names} in change ${changeId}, which asks for the same deployment.`
   const reason = refusal('NOT_APPROVED', message, { rejectedBy, rejectedIn: changeId })

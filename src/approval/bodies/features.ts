@@ -1,89 +1,121 @@
 /**
- * What belongs to a later feature level. A build knows the names of what comes, so that
- * it can say FEATURE_LEVEL and not "unknown field"; judging by the level committed at the entry's
- * index keeps every log valid under every later build.
- *
- * What each level brings: docs/protocol.md#approval-model.
+ * Feature levels, and the checks that refuse what a later level introduces. Every build evaluates
+ * an entry at the level committed at its index, so an old log always gives the same state. The
+ * checks look for the names of later fields to answer FEATURE_LEVEL instead of "unknown field".
  */
-import { refusal, type Refusal } from '../../base/errors.js'
+import { CountersignError, refusal, type Refusal } from '../../base/errors.js'
 import type { Json, JsonObject, PayloadWord, SignatureForms } from '../../signing/index.js'
 import { isObject } from '../forms/shape.js'
 import type { ChangeKind } from '../types.js'
 
-/** Where the committed level stands in the config tree. */
+/** The path that holds the committed feature level. */
 export const featureLevelPath = '/sys/cluster/featureLevel'
 
-/** Written once each time that people set log time back, to the time that it has gone on from. */
+/** The path written when log time is set back. It holds the new time. */
 export const clockPath = '/sys/cluster/clock'
 
-/** The highest level that this build knows. */
+/** The highest feature level that this build knows. */
 export const featureLevelMax = 11
 
-/** Changes of kind `emergency`, with their ratification. */
-export const levelOfEmergencies = 6
+/** The level that introduces each feature. A released level never changes. */
+export const features = {
+  /** People, keys, groups, policies, freezes and configuration changes. */
+  basics: 1,
+  /** Changes that add, replace and remove nodes. */
+  nodeChanges: 2,
+  /** Deleting a path that does not exist is refused. */
+  strictDeletes: 2,
+  auditLog: 3,
+  /** The message type `recover`, with which people approve a restore. */
+  recovery: 3,
+  riskReports: 4,
+  deployments: 4,
+  services: 4,
+  schemas: 5,
+  signals: 5,
+  rollback: 5,
+  /** Detectors report a bad change, and the cluster rolls it back. */
+  automaticRollback: 6,
+  /** Changes of kind `emergency`, and their ratification. */
+  emergencies: 6,
+  stages: 7,
+  /** Detectors report unhealthy nodes, and `/sys/cluster/autopilot` says what follows. */
+  healing: 7,
+  /** Signals keep separate samples for each unit. */
+  signalUnits: 7,
+  /** A change that reduces monitoring counts as weakening the cluster. */
+  guardedMonitoring: 7,
+  /** A restored cluster records its epoch. */
+  epochs: 8,
+  /** Changes that carry proof from another cluster. */
+  federation: 8,
+  /** Sealed values are checked, and services have recipients. */
+  sealing: 8,
+  /** `/sys/readers/` restricts who may read a path. */
+  readers: 8,
+  /** A change can set log time back. */
+  clockReset: 9,
+  /** Passkeys and security keys, and rules that require device-bound keys. */
+  authenticators: 10,
+  /** One key can neither bypass the quorum nor block it. People have accounts in other systems. */
+  safeguards: 11,
+} as const
 
-/** Detectors judge nodes; `/sys/cluster/autopilot` says what follows. */
-export const levelOfHealing = 7
+export type Feature = keyof typeof features
 
-/** Signals that tell their samples apart by unit. */
-export const levelOfUnits = 7
+/** Checks a level, or anything that has one, for a feature. */
+export function hasFeature(
+  at: number | { readonly featureLevel: number },
+  feature: Feature,
+): boolean {
+  return (typeof at === 'number' ? at : at.featureLevel) >= features[feature]
+}
 
-/** From this level on it weakens a cluster to blind what watches changes. */
-export const levelOfGuardedWatch = 7
+/** Throws VERSION_UNKNOWN for a level above this build's, whose entries it could not check. */
+export function requireKnownLevel(level: number): void {
+  if (level <= featureLevelMax) return
+  throw new CountersignError(
+    'VERSION_UNKNOWN',
+    `The cluster has committed feature level ${level}; this build knows ${featureLevelMax}.`,
+    { details: { committed: level, known: featureLevelMax } },
+  )
+}
 
-/** Changes that come with proof from another cluster. */
-export const levelOfFederation = 8
-
-/** What is sealed for services is judged, and services have recipients. */
-export const levelOfSealing = 8
-
-/** `/sys/readers/` closes paths to all but those whom it names. */
-export const levelOfReaders = 8
-
-/** People may set log time back. */
-export const levelOfClock = 9
-
-/** Humans sign with passkeys and security keys, and a rule can ask for keys that cannot be copied. */
-export const levelOfAuthenticators = 10
-
-/** One key can neither get around the quorum nor block it, and people have accounts in other systems. */
-export const levelOfSafeguards = 11
-
-/** Which signatures apply reads in proofs. What it says of a longer one is recorded, so it stays as it was. */
+/** The signature forms accepted in proofs. Older levels keep theirs, because refusals are recorded. */
 export function signatureFormsAt(level: number): SignatureForms {
-  return level < levelOfAuthenticators ? 'plain' : 'any'
+  return hasFeature(level, 'authenticators') ? 'any' : 'plain'
 }
 
 const levelOfWord: Partial<Record<PayloadWord, number>> = {
-  recover: 3,
-  risk: 4,
-  rollback: 5,
-  detect: 6,
-  ratify: levelOfEmergencies,
-  stage: 7,
+  recover: features.recovery,
+  risk: features.riskReports,
+  rollback: features.rollback,
+  detect: features.automaticRollback,
+  ratify: features.emergencies,
+  stage: features.stages,
 }
 
 const levelOfKind: Partial<Record<ChangeKind, number>> = {
-  schema: 5,
-  rollback: 5,
-  emergency: levelOfEmergencies,
+  schema: features.schemas,
+  rollback: features.rollback,
+  emergency: features.emergencies,
 }
 
 const levelOfProposeField: Readonly<Record<string, number>> = {
-  deploy: 4,
-  target: 5,
-  stages: 7,
-  origin: levelOfFederation,
-  requestedBy: levelOfSafeguards,
+  deploy: features.deployments,
+  target: features.rollback,
+  stages: features.stages,
+  origin: features.federation,
+  requestedBy: features.safeguards,
 }
 
-const levelOfOpField: Readonly<Record<string, number>> = { schemaId: 5 }
+const levelOfOpField: Readonly<Record<string, number>> = { schemaId: features.schemas }
 
 export function laterWord(word: PayloadWord, level: number): Refusal | null {
   return above(`messages of type ${word}`, levelOfWord[word], level)
 }
 
-/** Body version 1 is the only one so far; which level brings the next is not known here. */
+/** Refuses every body version above 1: no level introduces one. */
 export function laterVersion(body: JsonObject, level: number): Refusal | null {
   const version = body['v']
   if (typeof version !== 'number' || version <= 1) return null
@@ -98,12 +130,14 @@ export function laterKind(kind: ChangeKind, level: number): Refusal | null {
   return above(`changes of kind ${kind}`, levelOfKind[kind], level)
 }
 
-/** A detector that speaks of a node and not of a change. */
+/** Refuses a detection about a node below the level that introduces it. */
 export function laterDetection(body: JsonObject, level: number): Refusal | null {
-  return Object.hasOwn(body, 'node') ? above('detections about nodes', levelOfHealing, level) : null
+  return Object.hasOwn(body, 'node')
+    ? above('detections about nodes', features.healing, level)
+    : null
 }
 
-/** Looks at raw JSON, before its shape is judged. */
+/** Checks the raw JSON of a proposal, before its shape is validated. */
 export function laterProposeField(body: JsonObject, level: number): Refusal | null {
   const kind = body['kind']
   if (kind === 'schema' || kind === 'rollback' || kind === 'emergency') {

@@ -3,7 +3,7 @@
  * apart now, `/sys/cluster/isolated` (docs/rollback.md).
  */
 import type { Refusal } from '../../base/errors.js'
-import { levelOfHealing } from '../bodies/features.js'
+import { features, hasFeature } from '../bodies/features.js'
 import { duration, durationMs } from '../forms/duration.js'
 import {
   by,
@@ -86,8 +86,8 @@ export const autopilotRow: DocumentKind<Autopilot | 'deleted'> = {
   path: autopilotPath,
   change: 'node',
   // Its path was let in one level before its value.
-  level: 6,
-  check: (level) => (level < levelOfHealing ? notUsedYet : autopilot),
+  level: features.automaticRollback,
+  check: (level) => (hasFeature(level, 'healing') ? autopilot : notUsedYet),
   mayDelete: true,
   mayFollow: (written, _name, input) =>
     written === 'deleted' ? null : checkAutopilot(written, input.after),
@@ -97,7 +97,7 @@ export const autopilotRow: DocumentKind<Autopilot | 'deleted'> = {
 export const isolatedRow: DocumentKind<readonly IsolatedNode[]> = {
   path: isolatedPath,
   change: 'node',
-  level: levelOfHealing,
+  level: features.healing,
   check: () => isolatedNodes,
   mayDelete: false,
   mayFollow: (written, _name, input) => checkIsolated(written, input.after),

@@ -1,5 +1,5 @@
 /** What the cluster as a whole has one value of, below `/sys/cluster/`. */
-import { clockPath, featureLevelPath, levelOfClock, levelOfSafeguards } from '../bodies/features.js'
+import { clockPath, featureLevelPath, features } from '../bodies/features.js'
 import { integer, invalid, oneOf, type Check } from '../forms/shape.js'
 import { limits } from '../limits.js'
 import type { Ms } from '../types.js'
@@ -19,7 +19,7 @@ const setting = {
 export const featureLevelRow: DocumentKind<number> = {
   ...setting,
   path: featureLevelPath,
-  level: 1,
+  level: features.basics,
   check: () => integer({ min: 1, max: limits.featureLevelNumberMax }),
 }
 
@@ -27,7 +27,7 @@ export const featureLevelRow: DocumentKind<number> = {
 export const auditFromRow: DocumentKind<number> = {
   ...setting,
   path: auditFromPath,
-  level: 3,
+  level: features.auditLog,
   check: () => integer({ min: 1, max: Number.MAX_SAFE_INTEGER }),
 }
 
@@ -38,7 +38,7 @@ export const auditFromRow: DocumentKind<number> = {
 export const automationRow: DocumentKind<'on' | 'off'> = {
   ...setting,
   path: '/sys/cluster/automation',
-  level: 6,
+  level: features.automaticRollback,
   check: () => oneOf('on', 'off'),
 }
 
@@ -46,7 +46,7 @@ export const automationRow: DocumentKind<'on' | 'off'> = {
 export const clockRow: DocumentKind<Ms> = {
   ...setting,
   path: clockPath,
-  level: levelOfClock,
+  level: features.clockReset,
   check: () => integer({ min: 1, max: Number.MAX_SAFE_INTEGER }),
 }
 
@@ -56,7 +56,7 @@ export const noiseAcknowledgedPath = '/sys/cluster/noiseAcknowledged'
 export const noiseAcknowledgedRow: DocumentKind<number> = {
   ...setting,
   path: noiseAcknowledgedPath,
-  level: levelOfSafeguards,
+  level: features.safeguards,
   check: () => integer({ min: 1, max: Number.MAX_SAFE_INTEGER }),
 }
 
@@ -66,6 +66,6 @@ export const notUsedYet: Check = (_value, at) => invalid(at, 'is not used at thi
 export const cosignQuorumRow: DocumentKind<never> = {
   ...setting,
   path: '/sys/cluster/cosignQuorum',
-  level: 3,
+  level: features.auditLog,
   check: () => notUsedYet,
 }

@@ -10,7 +10,7 @@ import {
   decodePublicKey,
   type KeyDescription,
 } from '../../signing/index.js'
-import { levelOfAuthenticators, levelOfFederation } from '../bodies/features.js'
+import { features, hasFeature } from '../bodies/features.js'
 import { duration } from '../forms/duration.js'
 import { isPath, isSystemPath } from '../forms/path.js'
 import {
@@ -132,8 +132,8 @@ const withAnyKeys = clusterOf(personWithAnyKey)
 export const federationRow: DocumentKind<FederatedCluster | 'deleted'> = {
   path: '/sys/federation/',
   change: 'policy',
-  level: levelOfFederation,
-  check: (level) => (level < levelOfAuthenticators ? withPlainKeys : withAnyKeys),
+  level: features.federation,
+  check: (level) => (hasFeature(level, 'authenticators') ? withAnyKeys : withPlainKeys),
   mayDelete: true,
   mayFollow: followsAny,
   // To cut another cluster off is never delayed.

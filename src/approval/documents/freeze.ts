@@ -1,4 +1,5 @@
 /** Paths and a time in which nothing ordinary is activated, at `/sys/freezes/<id>`. */
+import { features } from '../bodies/features.js'
 import { glob } from '../forms/path.js'
 import {
   integer,
@@ -39,7 +40,7 @@ const freeze = object<Freeze>(
 export const freezeRow: DocumentKind<Freeze | 'deleted'> = {
   path: '/sys/freezes/',
   change: 'freeze',
-  level: 1,
+  level: features.basics,
   check: () => freeze,
   mayDelete: true,
   mayFollow: followsAny,

@@ -1,4 +1,5 @@
 /** Groups of people, at `/sys/groups/<name>` and in genesis: rules name groups, never people. */
+import { features } from '../bodies/features.js'
 import type { Refusal } from '../../base/errors.js'
 import { id, invalid, object, required, setOfStrings, text } from '../forms/shape.js'
 import type { Governed } from '../governed.js'
@@ -17,7 +18,7 @@ export const groupRow: DocumentKind<Group | 'deleted'> = {
   path: '/sys/groups/',
   nameField: 'name',
   change: 'identity',
-  level: 1,
+  level: features.basics,
   check: () => group,
   mayDelete: true,
   mayFollow: (after, _name, input) =>

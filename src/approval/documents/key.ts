@@ -7,7 +7,7 @@ import {
   payloadType,
   verifyEnvelope,
 } from '../../signing/index.js'
-import { levelOfAuthenticators, levelOfFederation, signatureFormsAt } from '../bodies/features.js'
+import { features, hasFeature, signatureFormsAt } from '../bodies/features.js'
 import {
   anyJson,
   base64,
@@ -64,8 +64,8 @@ export const keyRow: DocumentKind<PersonKey> = {
   isName: (name) => isHex(name, 32),
   nameField: 'keyId',
   change: 'identity',
-  level: 1,
-  check: (level) => (level < levelOfAuthenticators ? plainKey : key),
+  level: features.basics,
+  check: (level) => (hasFeature(level, 'authenticators') ? key : plainKey),
   mayDelete: false,
   mayFollow: (after, _keyId, input) => checkKey(after, input),
   weakens: (after, keyId, { before }) => !isAsTight(before.key(keyId), after),
@@ -88,7 +88,7 @@ export function checkUses(
     return invalid(within(at, 'algorithm'), `must be ed25519: ${owner.id} is of kind ${owner.kind}`)
   }
   // A service proposes what another cluster proves, and nothing else.
-  const mayBring = owner.kind === 'service' && level >= levelOfFederation
+  const mayBring = owner.kind === 'service' && hasFeature(level, 'federation')
   const wrong = one.uses.find(
     (use) => !usesOf[owner.kind].includes(use) && !(mayBring && use === 'propose'),
   )
@@ -132,7 +132,7 @@ function checkNewKey(one: PersonKey, at: string, input: Succession): Refusal | n
  * and never comes back after it was revoked.
  */
 function checkUnused(one: PersonKey, at: string, input: Succession): Refusal | null {
-  if (input.featureLevel < levelOfAuthenticators) return null
+  if (!hasFeature(input, 'authenticators')) return null
   for (const other of input.after.keys()) {
     if (other.publicKey !== one.publicKey || other.keyId === one.keyId) continue
     // Which one is not named: the order of the keys differs from node to node.

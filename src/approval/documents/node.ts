@@ -1,4 +1,5 @@
 /** The nodes of the cluster, at `/sys/nodes/<id>` and in genesis. What may follow what: membership.ts. */
+import { features } from '../bodies/features.js'
 import type { Refusal } from '../../base/errors.js'
 import {
   compareCodeUnits,
@@ -102,7 +103,7 @@ export const nodeRow: DocumentKind<GenesisNode | 'deleted'> = {
   path: '/sys/nodes/',
   nameField: 'id',
   change: 'node',
-  level: 2,
+  level: features.nodeChanges,
   check: () => node,
   mayDelete: true,
   // All nodes of a change are looked at together: `checkMembership`.

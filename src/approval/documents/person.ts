@@ -1,6 +1,6 @@
 /** People, agents and services, at `/sys/people/<id>` and in genesis. They are never deleted. */
 import type { Refusal } from '../../base/errors.js'
-import { levelOfSafeguards } from '../bodies/features.js'
+import { features, hasFeature } from '../bodies/features.js'
 import { account } from '../forms/account.js'
 import { glob, globCovers, parseGlob } from '../forms/path.js'
 import {
@@ -70,8 +70,8 @@ export const personRow: DocumentKind<Person> = {
   path: '/sys/people/',
   nameField: 'id',
   change: 'identity',
-  level: 1,
-  check: (level) => (level < levelOfSafeguards ? plainPerson : person),
+  level: features.basics,
+  check: (level) => (hasFeature(level, 'safeguards') ? person : plainPerson),
   mayDelete: false,
   mayFollow: (after, _id, input) => checkPerson(after, input),
   weakens: (after, name, { before }) => !isAsTight(before.person(name), after),

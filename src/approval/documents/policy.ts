@@ -5,7 +5,7 @@
  */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { depthOf, valueDepthMax, type Json } from '../../signing/index.js'
-import { levelOfAuthenticators, levelOfFederation } from '../bodies/features.js'
+import { features, hasFeature } from '../bodies/features.js'
 import { duration, durationMs } from '../forms/duration.js'
 import { glob } from '../forms/path.js'
 import {
@@ -174,14 +174,14 @@ const policyWithoutOrigins = documentOf(
 
 /** Below its level a field is unknown, as for the builds of that time. */
 function documentAt(level: number): Check {
-  if (level < levelOfFederation) return policyWithoutOrigins
-  return level < levelOfAuthenticators ? policyWithoutKeys : policyDocument
+  if (!hasFeature(level, 'federation')) return policyWithoutOrigins
+  return hasFeature(level, 'authenticators') ? policyDocument : policyWithoutKeys
 }
 
 export const policyRow: DocumentKind<PolicyDocument | 'deleted'> = {
   path: '/sys/policies/',
   change: 'policy',
-  level: 1,
+  level: features.basics,
   check: (level) => (value) => {
     const decoded = decodePolicy(value, level)
     return decoded.kind === 'ok' ? null : decoded.refusal

@@ -1,5 +1,5 @@
 /** Who may read some paths, at `/sys/readers/<name>` (docs/security.md#read-access). */
-import { levelOfReaders } from '../bodies/features.js'
+import { features } from '../bodies/features.js'
 import { glob, globCovers, parsedGlobs } from '../forms/path.js'
 import { id, itself, object, required, uniqueListOf } from '../forms/shape.js'
 import { limits } from '../limits.js'
@@ -17,7 +17,7 @@ const readers = object<Readers>({
 export const readersRow: DocumentKind<Readers | 'deleted'> = {
   path: '/sys/readers/',
   change: 'policy',
-  level: levelOfReaders,
+  level: features.readers,
   check: () => readers,
   mayDelete: true,
   mayFollow: followsAny,

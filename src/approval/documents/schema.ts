@@ -1,4 +1,5 @@
 /** What the values below some paths must be like, at `/sys/schemas/<name>` (docs/policies.md#schemas). */
+import { features } from '../bodies/features.js'
 import { schemaDocument } from '../schemas/check-schema.js'
 import type { SchemaDocument } from './types.js'
 import { followsAny, neverWeakens, type DocumentKind } from './document-kind.js'
@@ -6,7 +7,7 @@ import { followsAny, neverWeakens, type DocumentKind } from './document-kind.js'
 export const schemaRow: DocumentKind<SchemaDocument | 'deleted'> = {
   path: '/sys/schemas/',
   change: 'schema',
-  level: 5,
+  level: features.schemas,
   check: () => schemaDocument,
   mayDelete: true,
   mayFollow: followsAny,

@@ -3,7 +3,7 @@
  * do. It binds nobody; the analysis of changes goes by it (docs/risk.md).
  */
 import { canonicalText, compareCodeUnits, type Json } from '../../signing/index.js'
-import { levelOfSealing } from '../bodies/features.js'
+import { features, hasFeature } from '../bodies/features.js'
 import { glob, isPath } from '../forms/path.js'
 import {
   by,
@@ -66,9 +66,9 @@ export const serviceRow: DocumentKind<Service | 'deleted'> = {
   path: '/sys/services/',
   nameField: 'name',
   change: 'policy',
-  level: 4,
+  level: features.services,
   // Below the level of sealing `recipient` is an unknown field, as for the builds of that time.
-  check: (level) => (level < levelOfSealing ? serviceWithoutRecipient : service),
+  check: (level) => (hasFeature(level, 'sealing') ? service : serviceWithoutRecipient),
   mayDelete: true,
   mayFollow: followsAny,
   weakens: (written, name, { watch }) => {

@@ -5,7 +5,7 @@
  */
 import type { Refusal } from '../../base/errors.js'
 import { canonicalText, compareCodeUnits, type Json } from '../../signing/index.js'
-import { levelOfUnits } from '../bodies/features.js'
+import { features, hasFeature } from '../bodies/features.js'
 import { duration, durationMs } from '../forms/duration.js'
 import {
   by,
@@ -104,9 +104,9 @@ export const signalRow: DocumentKind<Signal | 'deleted'> = {
   path: '/sys/signals/',
   nameField: 'name',
   change: 'policy',
-  level: 5,
+  level: features.signals,
   // Below the level of units they are an unknown field, as for the builds of that time.
-  check: (level) => (level < levelOfUnits ? signalWithoutUnits : signal),
+  check: (level) => (hasFeature(level, 'signalUnits') ? signal : signalWithoutUnits),
   mayDelete: true,
   mayFollow: (after, _name, input) =>
     after === 'deleted' ? null : checkPosters(after, input.after),

@@ -1,7 +1,7 @@
 /** What the judges of a state share: the state, its rules in a fixed order, and what each worked out already. */
 import { refusal, type ErrorCode, type ErrorDetails, type Refusal } from '../../base/errors.js'
 import { compareCodeUnits } from '../../signing/index.js'
-import { levelOfEmergencies } from '../bodies/features.js'
+import { hasFeature } from '../bodies/features.js'
 import { globsOverlap, parseGlob } from '../forms/path.js'
 import {
   deviceBoundApprovers,
@@ -63,8 +63,8 @@ export function inspectionOf(
     after,
     floor,
     code: codeFor[what],
-    hasEmergencies: featureLevel >= levelOfEmergencies,
-    families: featureLevel < 2 ? firstFamilies : [...firstFamilies, 'nodes'],
+    hasEmergencies: hasFeature(featureLevel, 'emergencies'),
+    families: hasFeature(featureLevel, 'nodeChanges') ? [...firstFamilies, 'nodes'] : firstFamilies,
     rules,
     approvers: possibleApprovers(after),
     authors: sortedIds(possibleAuthors(after)),

@@ -8,8 +8,8 @@ import {
   epochPath,
   featureLevelMax,
   grantTermsOf,
+  hasFeature,
   isInDrill,
-  levelOfSafeguards,
   type Genesis,
   type Id,
   type Op,
@@ -40,7 +40,7 @@ interface LineageCheck {
 
 /** A cluster that was founded at this level has never made a receipt without the proof. */
 export function requiresLineage({ featureLevel }: Pick<Genesis, 'featureLevel'>): boolean {
-  return featureLevel >= levelOfSafeguards
+  return hasFeature(featureLevel, 'safeguards')
 }
 
 export function asksForLineage(trust: Trust): boolean {

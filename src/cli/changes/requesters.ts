@@ -2,7 +2,7 @@
  * Who asked a pipeline for a change. The people who have these accounts count as its authors, so they cannot approve
  * it. It is the pipeline's claim: nothing proves it.
  */
-import { isAccount, levelOfSafeguards, limits, ownersOf } from '../../approval/index.js'
+import { features, hasFeature, isAccount, limits, ownersOf } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { readLevel, type CountersignClient } from '../../client/index.js'
 import { plainWords } from '../../client/review/index.js'
@@ -52,8 +52,8 @@ export async function lookUpRequesters(
   }
   const { genesis } = await session.cluster()
   // The level never falls, so a node cannot talk it below that of genesis.
-  if (genesis.featureLevel < levelOfSafeguards && (await readLevel(client)) < levelOfSafeguards) {
-    const caveat = `Requested by ${accounts.join(', ')}. Below feature level ${levelOfSafeguards}, that person can approve this change.`
+  if (!hasFeature(genesis, 'safeguards') && !hasFeature(await readLevel(client), 'safeguards')) {
+    const caveat = `Requested by ${accounts.join(', ')}. Below feature level ${features.safeguards}, that person can approve this change.`
     return { ...nobody, caveats: [caveat] }
   }
   const { governed } = await readGovernance(client, genesis)

@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import { clockPath, levelOfClock } from '../../approval/index.js'
+import { clockPath, features, hasFeature } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import type { OpenSession } from '../command-module.js'
@@ -25,7 +25,7 @@ export function define(command: Command, open: OpenSession): void {
       const { logTime, featureLevel } = clocks
       const nowMs = environment.wallMs()
       const backTo = timeToSet(clocks, nowMs)
-      if (featureLevel < levelOfClock) throw levelMissing(featureLevel)
+      if (!hasFeature(featureLevel, 'clockReset')) throw levelMissing(featureLevel)
       output.note(
         `The cluster's time is ${momentText(logTime)}, ${aheadText(logTime, backTo)} ahead. ${clockList(clocks)}.`,
       )
@@ -50,7 +50,7 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 function levelMissing(level: number): CountersignError {
-  const message = `Setting the time back needs feature level ${levelOfClock}. The cluster is at level ${level}.`
-  const next = `Upgrade all nodes, then raise the level: countersign propose --set /sys/cluster/featureLevel=${levelOfClock}`
+  const message = `Setting the time back needs feature level ${features.clockReset}. The cluster is at level ${level}.`
+  const next = `Upgrade all nodes, then raise the level: countersign propose --set /sys/cluster/featureLevel=${features.clockReset}`
   return new CountersignError('FEATURE_LEVEL', message, { details: { next } })
 }

@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import { levelOfSafeguards, noiseAcknowledgedPath } from '../../approval/index.js'
+import { features, hasFeature, noiseAcknowledgedPath } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import type { AuditLogStatusView, StatusView } from '../../client/index.js'
 import { plainWords } from '../../client/review/index.js'
@@ -155,8 +155,8 @@ function noiseLines(status: StatusView, style: Style): readonly string[] {
   return [
     style.red(`forged entries in the log: ${noise}. A leader may have been tampered with.`),
     '  They had no effect. See docs/runbook.md#forged-entries-in-the-log',
-    featureLevel < levelOfSafeguards
-      ? `  To acknowledge them, first raise the cluster to feature level ${levelOfSafeguards}.`
+    !hasFeature(featureLevel, 'safeguards')
+      ? `  To acknowledge them, first raise the cluster to feature level ${features.safeguards}.`
       : `  Once you know why: countersign propose --set ${set} --title WHY`,
   ]
 }

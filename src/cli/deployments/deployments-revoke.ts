@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { hasFeature } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import {
   deploymentAt,
@@ -17,9 +18,6 @@ import { readArtifact, readTarget, targetOption } from './artifact.js'
 import { titleFor } from './propose-deployment.js'
 import { usage } from '../../base/failures.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
-
-/** The first feature level with changes of kind `rollback`. */
-const levelOfRollback = 5
 
 export function define(command: Command, open: OpenSession): void {
   command
@@ -45,7 +43,7 @@ export function define(command: Command, open: OpenSession): void {
         return
       }
       // As a rollback it does not wait for the bake time, nor for a freeze of ordinary changes.
-      const isRollback = isUndoable && (await client.status()).featureLevel >= levelOfRollback
+      const isRollback = isUndoable && hasFeature(await client.status(), 'rollback')
       const request = {
         ops: [{ action: 'delete', path: entry.path } as const],
         title: title ?? titleFor('Revoke', deployment),

@@ -2,7 +2,7 @@
  * From a request to a message that is ready to be signed, based on the current values. The command line and the page
  * both propose through it.
  */
-import { isId, isPath, levelOfSafeguards, type ProposeBody } from '../../approval/index.js'
+import { hasFeature, isId, isPath, type ProposeBody } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
 import { decodeDetached, detachedDigest, type Json } from '../../signing/index.js'
@@ -122,12 +122,9 @@ async function assertsOf(
   }))
 }
 
-/** The first feature level with rollback plans. */
-const levelOfRollback = 5
-
 /**
  * A change that revokes a deployment allows no rollback, or the few people who may roll back could approve the digest
- * again. From `levelOfSafeguards` on the nodes see to that.
+ * again. From the feature `safeguards` on the nodes see to that.
  */
 async function planOfRevocation(
   client: ProposalSource,
@@ -135,7 +132,9 @@ async function planOfRevocation(
 ): Promise<ProposeBody['rollback']> {
   if (!ops.some(({ action, path }) => action === 'delete' && deploymentAt(path))) return undefined
   const level = await readLevel(client)
-  return level >= levelOfRollback && level < levelOfSafeguards ? { plan: 'none' } : undefined
+  return hasFeature(level, 'rollback') && !hasFeature(level, 'safeguards')
+    ? { plan: 'none' }
+    : undefined
 }
 
 /** An agent must name who asked and what wrote the change; a human need not. */

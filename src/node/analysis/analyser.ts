@@ -6,6 +6,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import type { Logger } from 'pino'
+import { features } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { Turns } from '../../base/turns.js'
 import type { Command, CommandResult, Machine, MachineEvent } from '../../state-machine/index.js'
@@ -20,7 +21,6 @@ const retryMs = 100
 const patienceMs = 100
 /** The loop of the node is shared: for each millisecond of analysis it has four for everything else. */
 const restPerWork = 4
-const riskLevel = 4
 
 interface AnalyserOptions {
   readonly key: Signer
@@ -50,7 +50,7 @@ export class Analyser {
 
   constructor(options: AnalyserOptions) {
     this.#options = options
-    this.#service = new OwnService(options, riskLevel)
+    this.#service = new OwnService(options, features.riskReports)
   }
 
   start(): void {

@@ -2,7 +2,7 @@
  * What happens inside of a node when something happens to it: the loop of the consensus core, and
  * everything that follows from what the core decides. cluster-node.ts is its outside.
  */
-import { levelOfSafeguards } from '../../approval/index.js'
+import { hasFeature } from '../../approval/index.js'
 import {
   InvariantChecker,
   logIndex,
@@ -329,7 +329,7 @@ function createNodeLogClock(parts: NodeLogClockParts): LogClock {
     hasImpatientPeer: () =>
       peers
         .links()
-        .some(({ hello }) => hello !== null && hello.featureLevelMax < levelOfSafeguards),
+        .some(({ hello }) => hello !== null && !hasFeature(hello.featureLevelMax, 'safeguards')),
     machine,
     attested: (ms) => {
       clockTrust?.attested(ms)

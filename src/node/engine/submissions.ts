@@ -6,7 +6,7 @@
  *
  * Noise in the log accuses the leader, so an honest one appends nothing whose check an unapplied entry could overturn.
  */
-import { levelOfSafeguards } from '../../approval/index.js'
+import { hasFeature } from '../../approval/index.js'
 import { CountersignError, type ErrorCode, type Refusal } from '../../base/errors.js'
 import { membersOf, type Event, type ProposalOutcome } from '../../raft/index.js'
 import {
@@ -105,7 +105,7 @@ export class Submissions {
     const { featureLevel } = options.machine
     const payload = encodeCommand(
       command,
-      featureLevel < levelOfSafeguards ? undefined : featureLevel,
+      hasFeature(featureLevel, 'safeguards') ? featureLevel : undefined,
     )
     this.#commands.set(payload, command)
     this.#lastId += 1

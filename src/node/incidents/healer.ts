@@ -6,7 +6,7 @@
 import { randomBytes } from 'node:crypto'
 import type { Logger } from 'pino'
 import {
-  levelOfHealing,
+  features,
   type LearnedAction,
   type NodeAction,
   type Outcome,
@@ -67,7 +67,7 @@ export class Healer {
   constructor(options: HealerOptions) {
     const { clock, node, agreementMs: patienceMs } = options
     this.#options = options
-    this.#service = new OwnService(options, levelOfHealing)
+    this.#service = new OwnService(options, features.healing)
     this.#unheard = new UnheardStatements({
       clock,
       patienceMs,

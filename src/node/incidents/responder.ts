@@ -4,6 +4,7 @@
  * nodes say so, and uses the rollback that people have approved with the change.
  */
 import type { Logger } from 'pino'
+import { features } from '../../approval/index.js'
 import type { LiveChange, Machine, MachineEvent } from '../../state-machine/index.js'
 import { chooseAction, type SignalAlert } from '../../incidents/index.js'
 import type { Signer } from '../../signing/index.js'
@@ -26,7 +27,6 @@ import { logTimeBehindMaxMs } from './limits.js'
 const lookEveryMs = 1000
 /** Nobody could be blamed: by then there may be more to go by. */
 const secondLookMs = 5000
-const detectionLevel = 6
 /** Of the others only log time tells when. */
 const tookEffectMax = 200
 /** Rates look back: so long after its cause has gone, harm may still reach others. */
@@ -83,7 +83,7 @@ export class Responder implements ResponsePort {
   constructor(options: ResponderOptions) {
     const { clock, node, agreementMs, signals } = options
     this.#options = options
-    this.#service = new OwnService(options, detectionLevel)
+    this.#service = new OwnService(options, features.automaticRollback)
     this.#watches = new SignalWatches(signals)
     this.#canaries = new CanaryWatch(signals)
     this.#unheard = new UnheardStatements({

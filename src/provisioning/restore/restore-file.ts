@@ -2,8 +2,8 @@
 import path from 'node:path'
 import {
   decodeRecovery,
+  hasFeature,
   readOldCluster,
-  levelOfSafeguards,
   restoreName,
   type GenesisNode,
   type OldCluster,
@@ -86,7 +86,7 @@ export function restoreLines(
     `  prepared      ${exactTime(at)}`,
     '  closed        all open changes; propose them again if they are still needed',
     '  ended         the pre-approved rollbacks of earlier changes; use `rollback --propose`',
-    ...(featureLevel < levelOfSafeguards
+    ...(!hasFeature(featureLevel, 'safeguards')
       ? [
           '  UNSETTLED     unfinished rollouts and unratified emergencies stop edges; settle them at once',
         ]

@@ -4,6 +4,7 @@
  */
 import {
   beginningOf,
+  features,
   restoreId,
   restoreProofId,
   seatGroups,
@@ -19,7 +20,6 @@ import { shortId } from '../../base/short-id.js'
 import { detachedDigest, type Envelope, type Json, type JsonObject } from '../../signing/index.js'
 import { restoredAt } from '../epoch/earlier-changes.js'
 import type { Activation } from '../events.js'
-import { auditLevel } from '../features.js'
 import { epochRowId, revisionRowId, writeRowId, type ChangeRow } from '../state/records.js'
 import { bodyOf, type ReadContext } from '../apply-context.js'
 import { refuse, type Refused } from '../refused.js'
@@ -101,7 +101,7 @@ export function evidenceOf(
   const text = state.rules.get(activation.rulesDigest)?.text
   if (own === undefined || text === undefined) {
     if (epoch !== null) return stoodEvidence(state, change, { epoch, genesis })
-    const message = `The change has no receipt: it was activated before the audit log began (feature level ${auditLevel}).`
+    const message = `The change has no receipt: it was activated before the audit log began (feature level ${features.auditLog}).`
     return refuse(refusal('FEATURE_LEVEL', message, { changeId, index: activation.index }))
   }
   const rules = JSON.parse(text) as Json

@@ -2,7 +2,7 @@
  * What an entry did, as drafts of leaves: one for each event, in order. The first one carries the
  * signed command, so that the log alone is enough to check everything again.
  */
-import { nodesDigest } from '../../approval/index.js'
+import { hasFeature, nodesDigest } from '../../approval/index.js'
 import {
   appendLeaf,
   encodeLeaf,
@@ -24,7 +24,6 @@ import {
 import type { ApplyContext, ClusterConstants } from '../apply-context.js'
 import type { Command } from '../commands.js'
 import type { Activation, MachineEvent } from '../events.js'
-import { auditLevel } from '../features.js'
 import type { SubjectRow, TreeRow } from '../state/records.js'
 import { isProven, type State } from '../state/state.js'
 import { logOriginOf, openKeys } from './log-keys.js'
@@ -340,7 +339,7 @@ export function beginLog(
   { state, index, term }: Pick<ApplyContext, 'state' | 'index' | 'term'>,
   clusterId: string,
 ): readonly LeafDraft[] {
-  if (state.governance.featureLevel < auditLevel) return []
+  if (!hasFeature(state.governance, 'auditLog')) return []
   state.setTree({ size: 0, frontier: [], news: 0 })
   for (const node of state.governance.nodes()) openKeys(state, node)
   countStart(state)

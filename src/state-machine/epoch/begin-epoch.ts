@@ -8,8 +8,8 @@ import {
   clockPath,
   epochPath,
   featureLevelPath,
-  levelOfClock,
-  levelOfSafeguards,
+  features,
+  hasFeature,
   restoreId,
   type Genesis,
   type GenesisNode,
@@ -41,7 +41,6 @@ import {
 import { countStart, rootIn, seal, startOf, stoodLeaves, type Leaf } from '../audit/leaves.js'
 import { logOriginOf } from '../audit/log-keys.js'
 import { statePartsOf } from '../audit/state-parts.js'
-import { levelOfEpochs } from '../features.js'
 import { transition } from '../lifecycle.js'
 import { approverKey } from '../counted-approvals.js'
 import { findRollback, rollBack } from '../rollback/roll-back.js'
@@ -94,7 +93,7 @@ export function planEpoch(ended: EndedState, wish: EpochWish): RecoverBody {
   const { tree, epoch, stored } = state
   const { appliedIndex: revision } = stored
   const logTime = Math.min(stored.logTime, wish.logTime ?? stored.logTime)
-  const levelNeeded = logTime < stored.logTime ? levelOfClock : levelOfEpochs
+  const levelNeeded = logTime < stored.logTime ? features.clockReset : features.epochs
   const beginning = {
     epoch: epoch + 1,
     index: beginningFor({ revision, reason: wish.reason }),
@@ -206,7 +205,7 @@ function beginAnew(constants: ClusterConstants, state: State, beginning: Beginni
   closeChanges(context)
   const isSetBack = beginning.logTime < state.logTime
   if (isSetBack) setBack(context, beginning.logTime)
-  if (beginning.featureLevel >= levelOfSafeguards) endRollouts(context)
+  if (hasFeature(beginning, 'safeguards')) endRollouts(context)
   empty(state.subjects)
   empty(state.logKeys)
   empty(state.checkpoints)

@@ -2,7 +2,7 @@
  * Changes that took effect before the latest restore. Their leaves are in a log that has ended, so no receipt could
  * prove a later write in their name, and every verified reader would stop at it.
  */
-import { epochPath, levelOfSafeguards, type Revision } from '../../approval/index.js'
+import { epochPath, hasFeature, type Revision } from '../../approval/index.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import type { ChangeRow } from '../state/records.js'
@@ -25,5 +25,5 @@ export function checkSameEpoch(state: State, change: ChangeRow): Refusal | null 
 
 /** The same for applying entries. Logs below feature level 11 may have such writes, and must replay as they were. */
 export function checkMayWrite(state: State, change: ChangeRow): Refusal | null {
-  return state.governance.featureLevel < levelOfSafeguards ? null : checkSameEpoch(state, change)
+  return hasFeature(state.governance, 'safeguards') ? checkSameEpoch(state, change) : null
 }

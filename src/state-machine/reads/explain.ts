@@ -1,13 +1,14 @@
 /** What blocks a change, and who can unblock it: what `countersign show` prints. */
 import {
   asksForDeviceBound,
+  checkAuthor,
   decodeBody,
+  features,
+  hasFeature,
   isActiveHuman,
   isKeyAdmitted,
   isMember,
-  checkAuthor,
   later,
-  levelOfAuthenticators,
   linesAt,
   matchRules,
   membersOf,
@@ -268,14 +269,13 @@ export function explainRefusal(context: ReadContext, command: Command, refusal: 
 
 /** Below their level these are unknown fields, as they were for the builds of that time. */
 function isTooEarly({ state }: ReadContext, { code, message }: Refusal): boolean {
-  if (code !== 'BODY_INVALID' || state.governance.featureLevel >= levelOfAuthenticators)
-    return false
+  if (code !== 'BODY_INVALID' || hasFeature(state.governance, 'authenticators')) return false
   const fields = ['.authenticator', '].algorithm', '].keys']
   return fields.some((field) => message.endsWith(`${field} is not a known field`))
 }
 
 function withLevel({ state }: ReadContext, refusal: Refusal): Refusal {
-  const needed = String(levelOfAuthenticators)
+  const needed = String(features.authenticators)
   const next = `Upgrade all nodes and edges, then propose /sys/cluster/featureLevel=${needed}.`
   return {
     ...refusal,

@@ -6,10 +6,10 @@
 import {
   decodeDocuments,
   grantTermsOf,
+  hasFeature,
   isDeploymentPath,
   isSystemPath,
   kindWritten,
-  levelOfSafeguards,
   whoLosesRights,
   type Op,
   type Path,
@@ -22,7 +22,6 @@ import { oneWayAmong, weakens } from '../after-state.js'
 import type { BindingRules, ReadContext } from '../apply-context.js'
 import { checkSealedOps, checkValues } from '../check-values.js'
 import type { Activation, EntryContent, Grant } from '../events.js'
-import { levelOfRollback } from '../features.js'
 import { refuse, type Refused } from '../refused.js'
 import { isUnfinished } from '../state/change-index.js'
 import { contentAfter, lastWriter, type Parts, type Write } from '../state/config-tree.js'
@@ -54,7 +53,7 @@ function grantFor(
   const { state } = context
   const { kind } = body
   const paths = body.ops.map(({ path }) => path)
-  if (state.governance.featureLevel < levelOfRollback) return { kind: 'none', why: 'level' }
+  if (!hasFeature(state.governance, 'rollback')) return { kind: 'none', why: 'level' }
   if (kindWritten({ kind, paths }) === 'node') return { kind: 'none', why: 'node' }
   const verdict = grantTermsOf(rules, body, terms)
   if (verdict.kind === 'none') return verdict
@@ -79,7 +78,7 @@ function grantFor(
  */
 function revocationsIn(context: ReadContext, { kind, ops, base, rollback }: ProposeBody): Path[] {
   const { governance } = context.state
-  if (governance.featureLevel < levelOfSafeguards) return []
+  if (!hasFeature(governance, 'safeguards')) return []
   const rewritten =
     rollback?.ops?.filter(({ action }) => action === 'put') ??
     base.filter(({ modRevision }) => modRevision > 0)
@@ -111,7 +110,7 @@ export function checkPlan(
 ): Refusal | null {
   const { featureLevel } = context.state.governance
   const ops = rollback?.ops
-  if (ops === undefined || featureLevel < levelOfSafeguards) return null
+  if (ops === undefined || !hasFeature(featureLevel, 'safeguards')) return null
   // A rollback may need fewer people than other changes, so it must not bring new values by a plan either.
   if (kind === 'rollback') {
     const message = 'A rollback cannot have a plan with values of its own.'
@@ -271,10 +270,9 @@ export function checkTarget(
   }
   if (inTheWay.length > 0) return conflict(state, inTheWay)
   const oneWay = oneWayAmong(state, [...left.keys()])
-  const stays =
-    state.governance.featureLevel < levelOfSafeguards
-      ? []
-      : [...(activation.grant?.stays ?? []), ...writtenOver(state, change)]
+  const stays = hasFeature(state.governance, 'safeguards')
+    ? [...(activation.grant?.stays ?? []), ...writtenOver(state, change)]
+    : []
   for (const { path, previousModRevision } of left.values()) {
     const now = state.entries.get(path)?.content
     if (oneWay.includes(path) || stays.includes(path)) continue

@@ -3,10 +3,10 @@
  * caller to check; whether it is still possible is checked here.
  */
 import {
+  hasFeature,
   isActiveHuman,
   isMember,
   later,
-  levelOfSafeguards,
   whoLosesRights,
   type ActionBody,
   type Hex16,
@@ -184,7 +184,7 @@ function checkOwnRemoval(
   person: Id,
 ): Refusal | null {
   const { governance, changeIndex, changes } = state
-  if (governance.featureLevel < levelOfSafeguards) return null
+  if (!hasFeature(governance, 'safeguards')) return null
   const removal = [...changeIndex.openOn(change.paths)].sort(compareCodeUnits).find((id) => {
     const open = changes.get(id)
     return (

@@ -1,6 +1,6 @@
 /** Use a passkey that the cluster knows, or create one. */
 import { useState } from 'preact/hooks'
-import { levelOfAuthenticators, type PersonKey } from '../../approval/index.js'
+import { features, hasFeature, type PersonKey } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { descriptionOf } from '../../signing/index.js'
 import { ask } from '../http.js'
@@ -23,11 +23,11 @@ export function UsePasskey() {
 
 function obstacleOf({ cluster: { featureLevel } }: StatusView) {
   const here = new URL(location.href)
-  if (featureLevel < levelOfAuthenticators) {
+  if (!hasFeature(featureLevel, 'authenticators')) {
     return (
       <p>
-        Passkeys need feature level {levelOfAuthenticators}. This cluster is at level {featureLevel}
-        .
+        Passkeys need feature level {features.authenticators}. This cluster is at level{' '}
+        {featureLevel}.
       </p>
     )
   }

@@ -1,6 +1,6 @@
 /** The two properties about a dishonest member and agent hold, and each of them can fail. */
 import t from 'tap'
-import { levelOfSafeguards } from '../../../../src/approval/index.js'
+import { features } from '../../../../src/approval/index.js'
 import { failureKind } from '../../level.js'
 import { activateNothing } from '../ledger.js'
 import { clusterOptionsFromSeed, type ClusterOptions } from '../options.js'
@@ -39,7 +39,7 @@ await t.test('they activate nothing, and the others remove them', async (t) => {
 })
 
 await t.test('below the level of safeguards, the member blocks her own removal', async (t) => {
-  t.equal(await failureOf(4, { featureLevel: levelOfSafeguards - 1, faultyMs: 0 }), removable)
+  t.equal(await failureOf(4, { featureLevel: features.safeguards - 1, faultyMs: 0 }), removable)
 })
 
 await t.test(
