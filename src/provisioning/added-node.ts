@@ -13,7 +13,13 @@ import { Fields } from '../formats/documents/fields.js'
 import { generateSigner } from '../signing/key-file.js'
 import { makeKeyRequest } from '../cli/people/key-request-file.js'
 import { authorityOf } from './authority.js'
-import { draftBeside, exists, refuseExisting, syncFolder, writeFileSynced } from '../base/durable-files.js'
+import {
+  draftBeside,
+  exists,
+  refuseExisting,
+  syncFolder,
+  writeFileSynced,
+} from '../base/durable-files.js'
 import { memberOf, writeEnrolment, type Member } from './enrolment.js'
 import { detectorOf, detectorsGroup } from './genesis.js'
 import {

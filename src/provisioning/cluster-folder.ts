@@ -13,12 +13,7 @@ import { randomBytes } from 'node:crypto'
 import { mkdir, rename, rm } from 'node:fs/promises'
 import { isIP } from 'node:net'
 import path from 'node:path'
-import {
-  decodeGenesis,
-  type Genesis,
-  type GenesisNode,
-  type PersonKey,
-} from '../approval/index.js'
+import { decodeGenesis, type Genesis, type GenesisNode, type PersonKey } from '../approval/index.js'
 import { CountersignError, type Refusal } from '../base/errors.js'
 import { textIn } from '../base/text.js'
 import { encodeCanonical, toBase64, type Json, type Signer } from '../signing/index.js'
@@ -32,7 +27,13 @@ import {
   makeAuthority,
   type Authority,
 } from './authority.js'
-import { draftBeside, refuseExisting, syncFolder, writeFileSynced, type Draft } from '../base/durable-files.js'
+import {
+  draftBeside,
+  refuseExisting,
+  syncFolder,
+  writeFileSynced,
+  type Draft,
+} from '../base/durable-files.js'
 import { enrolmentFileOf, writeEnrolment } from './enrolment.js'
 import {
   analyserId,

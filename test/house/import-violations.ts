@@ -90,7 +90,11 @@ const rulesForAll: readonly Violation[] = [
     content: value('node:net'),
   },
   { rule: 'only-up-launches', file: 'src/node/tested.ts', content: value('../../test/helper.js') },
-  { rule: 'only-up-launches', file: 'src/cli/down.ts', content: value('../../src/provisioning/launcher/launch.js') },
+  {
+    rule: 'only-up-launches',
+    file: 'src/cli/down.ts',
+    content: value('../../src/provisioning/launcher/launch.js'),
+  },
   {
     rule: 'up-launches',
     file: 'src/cli/cluster/up.ts',

@@ -8,7 +8,9 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 
-const modulePath = fileURLToPath(new URL('../../src/provisioning/launcher/node-process.js', import.meta.url))
+const modulePath = fileURLToPath(
+  new URL('../../src/provisioning/launcher/node-process.js', import.meta.url),
+)
 
 /** Starts a stand-in for a node, which never ends, and tells its process id. */
 const launcher = (folder: string, more: string): string => `

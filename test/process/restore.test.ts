@@ -8,7 +8,11 @@ import { launch } from '../../src/provisioning/launcher/launch.js'
 import { loopbackHosts } from '../../cluster/loopback.js'
 import { programPath, runProgram } from '../../cluster/program.js'
 import { Stage, type Outcome } from '../../cluster/stage.js'
-import { readRestoreFile, unsigned, writeRestoreFile } from '../../src/provisioning/restore/restore-file.js'
+import {
+  readRestoreFile,
+  unsigned,
+  writeRestoreFile,
+} from '../../src/provisioning/restore/restore-file.js'
 import { connect } from '../../src/client/index.js'
 import { onlyThorough } from '../thorough.js'
 

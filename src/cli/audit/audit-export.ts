@@ -1,6 +1,12 @@
 import { Option, type Command } from 'commander'
 import { exportFormats, shortOrigin } from '../../audit/index.js'
-import { altered, chainAt, checkExport, exportedLeaves, ExportFile } from '../../client/audit-log/export-log.js'
+import {
+  altered,
+  chainAt,
+  checkExport,
+  exportedLeaves,
+  ExportFile,
+} from '../../client/audit-log/export-log.js'
 import { servedLogOf } from './trust.js'
 import { openLogSource } from '../../client/audit-log/log-source.js'
 import type { OpenSession } from '../command-module.js'

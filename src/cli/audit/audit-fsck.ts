@@ -3,7 +3,12 @@ import { shortOrigin } from '../../audit/index.js'
 import { toHex } from '../../signing/index.js'
 import { checkTiles } from '../../storage/index.js'
 import { mirrorOr, policyOr } from './trust.js'
-import { accepted, cosignatureJson, cosignatureLine, findingLine } from '../../client/audit-log/checkpoint.js'
+import {
+  accepted,
+  cosignatureJson,
+  cosignatureLine,
+  findingLine,
+} from '../../client/audit-log/checkpoint.js'
 import { openMirror } from '../../client/audit-log/mirror.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'

@@ -8,7 +8,12 @@ import {
 } from '../../audit/index.js'
 import { toBase64, toHex } from '../../signing/index.js'
 import { genesisOr, mirrorOr } from './trust.js'
-import { consistencyIn, inclusionIn, openMirror, type Mirror } from '../../client/audit-log/mirror.js'
+import {
+  consistencyIn,
+  inclusionIn,
+  openMirror,
+  type Mirror,
+} from '../../client/audit-log/mirror.js'
 import { mirroredLog } from '../../client/audit-log/log-source.js'
 import { proveState } from '../../client/audit-log/replay-log.js'
 import type { OpenSession } from '../command-module.js'

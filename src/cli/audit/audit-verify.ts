@@ -13,7 +13,12 @@ import { textBytes } from '../../base/text.js'
 import { looksLikeReceipt, receiptBytesMax, type ReceiptLevel } from '../../audit/receipt/index.js'
 import { toHex } from '../../signing/index.js'
 import { plainReason } from '../../client/review/index.js'
-import { cosignatureJson, cosignatureLine, findingLine, reasonOf } from '../../client/audit-log/checkpoint.js'
+import {
+  cosignatureJson,
+  cosignatureLine,
+  findingLine,
+  reasonOf,
+} from '../../client/audit-log/checkpoint.js'
 import {
   checkDivergence,
   checkStateFile,

@@ -5,12 +5,7 @@ import { isId } from '../../approval/index.js'
 import { certificatesIn, identityProblem } from '../../base/certificates.js'
 import { CountersignError } from '../../base/errors.js'
 import type { OpenSession } from '../command-module.js'
-import {
-  addCopyOptions,
-  copyOptionsOf,
-  followCertificate,
-  type CopyFlags,
-} from './copy-options.js'
+import { addCopyOptions, copyOptionsOf, followCertificate, type CopyFlags } from './copy-options.js'
 import { readTextFile } from '../../formats/documents/read-text.js'
 import { badInput, usage } from '../../base/failures.js'
 import type { Session } from '../session.js'

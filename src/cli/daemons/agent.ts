@@ -5,7 +5,12 @@ import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { follow, openValues, readConfiguration } from '../../daemons/file-agent/follow.js'
 import { Memory, type Configuration } from '../../daemons/file-agent/memory.js'
-import { putBack, putInPlace, runReload, type Placing } from '../../daemons/file-agent/put-in-place.js'
+import {
+  putBack,
+  putInPlace,
+  runReload,
+  type Placing,
+} from '../../daemons/file-agent/put-in-place.js'
 import { readPlan } from '../../daemons/file-agent/read-plan.js'
 import { failureJson, type Output } from '../output.js'
 import type { Session } from '../session.js'

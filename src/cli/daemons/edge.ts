@@ -3,12 +3,7 @@ import type { Command } from 'commander'
 import type { EdgeOptions, EdgeStatus } from '../../daemons/edge/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { OpenSession } from '../command-module.js'
-import {
-  addCopyOptions,
-  copyOptionsOf,
-  followCertificate,
-  type CopyFlags,
-} from './copy-options.js'
+import { addCopyOptions, copyOptionsOf, followCertificate, type CopyFlags } from './copy-options.js'
 import { usage } from '../../base/failures.js'
 import type { Session } from '../session.js'
 

@@ -7,7 +7,12 @@ import { encodeVerifierKey } from '../../signing/index.js'
 import { generateSigner, writeKeyFile } from '../../signing/key-file.js'
 import { WitnessState } from '../../storage/index.js'
 import type { OpenSession } from '../command-module.js'
-import { draftBeside, refuseExisting, syncFolder, writeFileSynced } from '../../base/durable-files.js'
+import {
+  draftBeside,
+  refuseExisting,
+  syncFolder,
+  writeFileSynced,
+} from '../../base/durable-files.js'
 import { badInput } from '../../base/failures.js'
 import { readPassphrase } from '../read-material.js'
 import { gather } from '../shared-options.js'

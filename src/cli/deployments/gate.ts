@@ -12,12 +12,7 @@ import {
 import { readTrustPolicy, trustInFolder } from '../audit/trust.js'
 import { requestedByOption, requestersOf } from '../changes/requesters.js'
 import type { OpenSession } from '../command-module.js'
-import {
-  approvalJson,
-  approvalLines,
-  policyOption,
-  provenLevelOption,
-} from './approval.js'
+import { approvalJson, approvalLines, policyOption, provenLevelOption } from './approval.js'
 import {
   artifactArgument,
   readArtifact,

@@ -10,7 +10,12 @@ import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { analyserId, detectorOf } from '../../provisioning/genesis.js'
 import { readHandedKey } from '../../provisioning/genesis-file.js'
-import { isRequestFile, nodeRequestSuffix, planNodes, type PlannedNode } from '../../provisioning/node-request.js'
+import {
+  isRequestFile,
+  nodeRequestSuffix,
+  planNodes,
+  type PlannedNode,
+} from '../../provisioning/node-request.js'
 import { loopbackPlaces, parsePlace, placeText } from '../../provisioning/node-addresses.js'
 
 export interface Asked extends Answers {

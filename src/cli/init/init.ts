@@ -17,7 +17,12 @@ import {
 import { exists, hasDraft, refuseExisting } from '../../base/durable-files.js'
 import { foundingIn, readFounding } from '../../provisioning/genesis-file.js'
 import { foundCluster, genesisKey, type Founded } from '../../provisioning/cluster-folder.js'
-import { planNodes, requestCode, requestLine, type PlannedNode } from '../../provisioning/node-request.js'
+import {
+  planNodes,
+  requestCode,
+  requestLine,
+  type PlannedNode,
+} from '../../provisioning/node-request.js'
 import { hostPort, loopbackPlaces, parseBasePort } from '../../provisioning/node-addresses.js'
 import type { Session } from '../session.js'
 import { countOption, gather } from '../shared-options.js'

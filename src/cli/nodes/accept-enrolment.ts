@@ -15,7 +15,11 @@ import { exists } from '../../base/durable-files.js'
 import { readEnrolment } from '../../provisioning/enrolment.js'
 import { detectorOf } from '../../provisioning/genesis.js'
 import { jsonText, nodeDocument } from '../../provisioning/cluster-folder.js'
-import { nodeRequestSuffix, readNodeRequest, type NodeRequest } from '../../provisioning/node-request.js'
+import {
+  nodeRequestSuffix,
+  readNodeRequest,
+  type NodeRequest,
+} from '../../provisioning/node-request.js'
 import { nodeFile } from '../../provisioning/node-addresses.js'
 import { replaceFile } from '../../base/replace-file.js'
 import type { Session } from '../session.js'

@@ -4,7 +4,12 @@ import { chmod, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { generateSigner, writeKeyFile } from '../../signing/key-file.js'
 import { usage } from '../../base/failures.js'
-import { draftBeside, refuseExisting, syncFolder, writeFileSynced } from '../../base/durable-files.js'
+import {
+  draftBeside,
+  refuseExisting,
+  syncFolder,
+  writeFileSynced,
+} from '../../base/durable-files.js'
 import {
   eachNodeKey,
   nodeKeyNames,

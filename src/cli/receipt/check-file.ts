@@ -17,7 +17,12 @@ import {
 } from '../../audit/receipt/index.js'
 import { shortId } from '../../base/short-id.js'
 import { toHex } from '../../signing/index.js'
-import { cosignatureJson, cosignatureLine, findingLine, reasonOf } from '../../client/audit-log/checkpoint.js'
+import {
+  cosignatureJson,
+  cosignatureLine,
+  findingLine,
+  reasonOf,
+} from '../../client/audit-log/checkpoint.js'
 import { plainReason, escapeLine, contentLine } from '../../client/review/index.js'
 import { timeText } from '../../base/time-text.js'
 

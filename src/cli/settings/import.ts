@@ -21,7 +21,11 @@ import { plainJson } from '../present/plain-json.js'
 import { decisionQuestion, proposalQuestion, signatoryLines } from '../present/review.js'
 import { refuseProductionChange } from '../drill.js'
 import type { Session } from '../session.js'
-import { sourceOf, withdrawOvertaken, type EarlierChange } from '../../client/import/earlier-imports.js'
+import {
+  sourceOf,
+  withdrawOvertaken,
+  type EarlierChange,
+} from '../../client/import/earlier-imports.js'
 import {
   quotaLines,
   quotaNext,
@@ -30,7 +34,12 @@ import {
   resumeNext,
   type Quota,
 } from './import-quota.js'
-import { planImport, planLines, type ImportPlan, type Wish } from '../../client/import/plan-import.js'
+import {
+  planImport,
+  planLines,
+  type ImportPlan,
+  type Wish,
+} from '../../client/import/plan-import.js'
 import { leftOutLines, type LeftOut } from '../../client/import/read-folder.js'
 import {
   addPlacingOptions,
@@ -38,12 +47,7 @@ import {
   readSettings,
   type PlacingOptions,
 } from '../../client/import/read-settings.js'
-import {
-  onBaseOf,
-  prepareChanges,
-  splitDifferences,
-  type Prepared,
-} from './prepare-changes.js'
+import { onBaseOf, prepareChanges, splitDifferences, type Prepared } from './prepare-changes.js'
 import { maskSecrets, pathsWithSecrets, secretLines } from '../../client/import/secrets.js'
 import { escapeLine } from '../terminal-text.js'
 

@@ -4,7 +4,12 @@ import { Counter, Gauge, Histogram, Registry } from 'prom-client'
 import { CountersignError } from '../../base/errors.js'
 import type { CopyStatus } from '../edge/index.js'
 import { collectProcessMetrics } from '../../server/admin/index.js'
-import { addFailures, answerError, securityHeaders, type RouteRow } from '../../server/http/index.js'
+import {
+  addFailures,
+  answerError,
+  securityHeaders,
+  type RouteRow,
+} from '../../server/http/index.js'
 import { allowingReasons, denyingReasons, type Decision } from './decide.js'
 import { deadlines, limitConnections } from './in-flight.js'
 import type { PolicyState } from './knowledge.js'

@@ -5,7 +5,11 @@
 import path from 'node:path'
 import t from 'tap'
 import { stateOldCluster, type RecoverBody } from '../../../src/approval/index.js'
-import { readRestoreFile, unsigned, writeRestoreFile } from '../../../src/provisioning/restore/restore-file.js'
+import {
+  readRestoreFile,
+  unsigned,
+  writeRestoreFile,
+} from '../../../src/provisioning/restore/restore-file.js'
 import { nodeOf } from '../../state-machine/world.js'
 import { loneMachine } from '../lone-machine.js'
 import { run, type Ran, type TerminalOptions } from '../terminal.js'

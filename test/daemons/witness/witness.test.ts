@@ -3,7 +3,11 @@ import { readFile, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { readWitnessConfig } from '../../../src/daemons/witness/config.js'
-import { createWitnessServer, originHash, WitnessService } from '../../../src/daemons/witness/server.js'
+import {
+  createWitnessServer,
+  originHash,
+  WitnessService,
+} from '../../../src/daemons/witness/server.js'
 import {
   cosignatureVerifier,
   cosignerKeyOf,

@@ -3,7 +3,11 @@ import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
 import { stateOldCluster } from '../../../src/approval/index.js'
-import { readRestoreFile, unsigned, writeRestoreFile } from '../../../src/provisioning/restore/restore-file.js'
+import {
+  readRestoreFile,
+  unsigned,
+  writeRestoreFile,
+} from '../../../src/provisioning/restore/restore-file.js'
 import { replaySurvivor } from '../../../src/provisioning/restore/verify-source.js'
 import { ReceiptWorld } from '../../audit/receipt/receipt-world.js'
 import { planned } from '../../state-machine/restored-world.js'
