@@ -1,6 +1,6 @@
 /**
- * How a node is put together, as a table of contents: `composeNode` is the order of a start, each
- * step is in start/, and what a stop undoes in stop-order.ts.
+ * How a node is put together. `composeNode` lists the steps of startup in order, and start/ implements them.
+ * stop-order.ts has the order of shutdown.
  */
 import { startEngine } from './start/engine.js'
 import { readParts, type StartOptions } from './start/parts.js'
@@ -12,11 +12,11 @@ import { StopOrder } from './stop-order.js'
 export interface RunningNode {
   readonly clientAddress: string
   readonly statusUrl: string
-  /** What /readyz says. */
+  /** Returns what /readyz reports. */
   isReady(): boolean
-  /** Takes up new certificate files now; it does so anyway within seconds. */
+  /** Reloads the certificate files immediately. The node also notices new files by itself within seconds. */
   reloadCertificates(): Promise<void>
-  /** Hands leadership over, lets running calls finish, closes everything. */
+  /** Transfers leadership, lets running calls finish, and closes everything. */
   stop(): Promise<void>
 }
 
@@ -36,7 +36,7 @@ export async function composeNode(options: StartOptions): Promise<RunningNode> {
     const watching = await startWatching(parts, engine, ends)
     const ports = await startPorts(parts, engine, watching, ends)
     startScrub(parts, stores, engine, ends)
-    // Entered last: a node that never served has no leadership to hand over.
+    // Registered last, because a node that never served has no leadership to transfer.
     ends.set('drain', () => engine.node.drain())
     return {
       ...ports,
@@ -47,7 +47,7 @@ export async function composeNode(options: StartOptions): Promise<RunningNode> {
       stop: () => ends.run(),
     }
   } catch (thrown) {
-    // What could not be closed is in the log; why the node did not start is what counts.
+    // Failures to close are logged. The caller needs the error that prevented startup.
     await ends.run().catch(() => undefined)
     throw thrown
   }

@@ -1,4 +1,4 @@
-/** `countersign node` and `transfer`: read the configuration, compose, run. No logic. */
+/** Entry points for the commands that run a node or use its files. Each reads the configuration and delegates. */
 import type { Logger } from 'pino'
 import { loadNodeConfig } from '../node/config/index.js'
 import { CountersignError, errorTable, type ErrorCode, type ErrorRow } from '../base/errors.js'
@@ -14,9 +14,8 @@ import type { Survivor } from '../node/recovery/recover-node.js'
 import type { TransferResult } from '../node/membership/leadership-transfer.js'
 
 /**
- * Runs one node until it is asked to stop, then resolves. Rejects when it cannot start. A node that
- * cannot go on logs why and ends the process with the exit code of the error: nothing restarts
- * inside the process.
+ * Runs one node until it is asked to stop. Rejects if the node cannot start. After a fatal error, the node logs it and
+ * exits with the error's exit code; nothing restarts inside the process.
  */
 export async function runNode(configFile: string): Promise<void> {
   try {
@@ -47,7 +46,8 @@ async function run(configFile: string): Promise<void> {
     stop: stop.signal,
     logLinesLost: () => output.lost,
   })
-  // Until it serves, nobody relies on it, and its stores outlive any end: a large log is not loaded first.
+  // A signal during startup stops the node without waiting for a large log to load. That is safe: the node serves no
+  // clients yet, and its stores survive a crash at any point.
   const node = await Promise.race([starting, asked])
   if (typeof node === 'string') {
     starting.catch(() => undefined)
@@ -70,7 +70,7 @@ async function run(configFile: string): Promise<void> {
   await output.close()
 }
 
-/** Hands leadership over with the certificate of the node that this configuration belongs to. */
+/** Requests a leadership transfer, authenticated by the certificate of the node with this configuration. */
 export async function transferLeadership(
   configFile: string,
   wish: { readonly to: string | null; readonly deadlineMs: number },
@@ -79,7 +79,7 @@ export async function transferLeadership(
   return composeTransfer(config, wish)
 }
 
-/** Of the stopped node that this configuration belongs to. */
+/** Reads what a restore needs from the stores of the stopped node with this configuration. */
 export async function surviving(configFile: string, wish?: SurvivorWish): Promise<Survivor> {
   return composeSurvivor(await loadNodeConfig({ file: configFile, environment: process.env }), wish)
 }
@@ -87,7 +87,7 @@ export async function surviving(configFile: string, wish?: SurvivorWish): Promis
 export type { Survivor, SurvivorWish }
 export { restoredStart } from '../node/recovery/recover-node.js'
 
-/** The runbook entry for the last log line of a node. */
+/** Returns the runbook section to cite in the log line of a fatal error. */
 function runbookOf(code: ErrorCode): string {
   const { runbook }: ErrorRow = errorTable[code]
   return `docs/runbook.md${runbook === undefined ? '' : `#${runbook}`}`

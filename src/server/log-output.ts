@@ -1,9 +1,9 @@
 /**
- * Where a node's log lines go. A node must outlive its log: a full disk, a reader that stands still, and one that
- * is gone cost lines, never the process. How many were lost is said as soon as lines can be written again.
+ * The output of a node's log lines. A full disk, a stalled reader or a closed pipe loses lines but never stops the
+ * node. The number of lost lines is logged as soon as writing works again.
  *
- * Lines are written at once, since the last one before an exit is the one that matters. Only a pipe whose reader is
- * slow keeps them waiting, in memory and up to a bound.
+ * Lines are written immediately, because the last one before an exit matters most. Only a pipe with a slow reader
+ * buffers them, in bounded memory.
  */
 import { fstatSync, writeSync } from 'node:fs'
 import { Socket } from 'node:net'
@@ -12,9 +12,9 @@ import { setTimeout } from 'node:timers/promises'
 import { pino, type Logger } from 'pino'
 import type { NodeConfig } from '../node/config/index.js'
 
-/** Held for a reader that is slow. */
+/** The buffer for a slow reader. */
 const waitingBytesMax = 1024 * 1024
-/** A reader that takes nothing for so long at the end keeps the process no longer. */
+/** How long the process waits at exit for a slow reader. */
 const lastLinesMs = 1000
 
 export function createLogger(config: NodeConfig): {
@@ -48,7 +48,7 @@ export function createLogger(config: NodeConfig): {
   return { log, output }
 }
 
-/** One readable line an event: time, level, message, facts. */
+/** Formats a JSON log line for people: time, level, node, message, fields. */
 function prettyLine(line: string): string {
   const { time, level, node, msg, ...facts } = JSON.parse(line) as Record<string, unknown>
   const rest = Object.entries(facts).map(([name, value]) => `${name}=${JSON.stringify(value)}`)
@@ -57,9 +57,9 @@ function prettyLine(line: string): string {
 }
 
 interface LineSink {
-  /** Takes a whole line; false when it is lost. */
+  /** Writes a whole line. Returns false if the line is lost. */
   write(line: string): boolean
-  /** Resolves when the last lines are out, or nobody takes them. */
+  /** Resolves once the buffered lines are written or the wait for the reader has timed out. */
   close(): Promise<void>
 }
 
@@ -69,13 +69,13 @@ export class LogOutput {
   #lost = 0
   #lostInAll = 0
 
-  /** `lostText`: the line that says how many are missing before it. */
+  /** `lostText` builds the line that reports how many lines were lost before it. */
   constructor(sink: LineSink, lostText: (count: number) => string) {
     this.#sink = sink
     this.#lostText = lostText
   }
 
-  /** Since the process started. */
+  /** The number of lines lost since the process started. */
   get lost(): number {
     return this.#lostInAll
   }
@@ -92,14 +92,14 @@ export class LogOutput {
   }
 }
 
-/** Lines for an open file descriptor, such as 1 for stdout. */
+/** Returns a sink for an open file descriptor, such as 1 for stdout. */
 export function linesTo(fd: number): LineSink {
   const kind = fstatSync(fd)
   return kind.isFIFO() || kind.isSocket() ? linesToReader(fd) : linesToFile(fd)
 }
 
 function linesToFile(fd: number): LineSink {
-  /** A part of a line may be all that found room. */
+  /** True after a partial write, as on a full disk. The next line then starts with a line break. */
   let isWithinLine = false
   return {
     write: (line) => {
@@ -125,7 +125,7 @@ function linesToReader(fd: number): LineSink {
   socket.on('error', () => {
     isClosed = true
   })
-  // The log keeps no process alive.
+  // The log must not keep the process alive.
   socket.unref()
   return {
     write: (line) => {

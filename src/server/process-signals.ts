@@ -1,18 +1,18 @@
 import type { Logger } from 'pino'
 import { CountersignError } from '../base/errors.js'
 
-/** Why a node is to end, by the event of the process that says so. */
+/** The process events that stop a node, each with the reason to log. */
 const reasons = {
   SIGTERM: 'SIGTERM',
   SIGINT: 'SIGINT',
-  // `countersign up` holds a channel to each of its nodes, which closes however it ends: no node is left behind that
-  // nobody knows of.
+  // `countersign up` holds an IPC channel to each of its nodes. The channel closes however the parent exits, so no node
+  // is orphaned.
   disconnect: 'its parent process has exited',
 } as const
 
 /**
- * Resolves with the reason. The same signal again ends the process at once. `inTerminal`: the node runs in a
- * terminal, so SIGHUP means that it was closed.
+ * Resolves with the reason once the node should stop. Repeating the signal ends the process immediately. If
+ * `inTerminal` is set, SIGHUP means that the terminal was closed and also stops the node.
  */
 export function stopAsked({ inTerminal }: { readonly inTerminal: boolean }): Promise<string> {
   return new Promise((resolve) => {
@@ -25,12 +25,12 @@ export function stopAsked({ inTerminal }: { readonly inTerminal: boolean }): Pro
   })
 }
 
-/** What can be read again while a node runs, by name. One that fails leaves in force what was. */
+/** The settings that can be reloaded at run time, by name. A failed reload keeps the old setting. */
 type Reloads = ReadonlyMap<string, () => Promise<void>>
 
 /**
- * SIGHUP, for a node that runs in no terminal: a service manager asks for a reload, or a program that rotates logs
- * has moved one. Neither is a reason to end. The node reads again what it can, and goes on.
+ * Reloads settings on SIGHUP, for a node that does not run in a terminal. There the signal comes from a service manager
+ * or from log rotation, and must not stop the node.
  */
 export function reloadOnHangUp(log: Logger, reloads: Reloads): void {
   const reload = async (): Promise<void> => {

@@ -1,22 +1,22 @@
 import type { Logger } from 'pino'
 import { CountersignError } from '../base/errors.js'
 
-/** All that a start of a node sets going, in the order in which it ends. */
+/** All parts of a running node, in the order in which they stop. */
 export const order = [
-  // Background work first, so that nothing new begins.
+  // Background work stops first, so that nothing new begins.
   ...['certificates', 'scrub', 'replacedNodes', 'detector', 'signals', 'notifier'],
-  // Leadership is handed over while clients are still answered.
+  // Leadership is transferred while clients are still served.
   ...['drain', 'status', 'client', 'api'],
-  // It closes its stores, too. What it used comes after it.
+  // The node also closes its stores. The parts that it uses stop after it.
   ...['node', 'setBackRecord', 'ownClock', 'analysis', 'tracing'],
-  // Only of a start that failed before there was a node.
+  // Stores are closed here only if startup failed before the node was created.
   'stores',
 ] as const
 
 type Part = (typeof order)[number]
 type End = () => Promise<void> | void
 
-/** What is undone when a node stops, and when its start fails: the same list for both. */
+/** Stops the parts that have been started. A normal shutdown and a failed startup use the same order. */
 export class StopOrder {
   readonly #ends = new Map<Part, readonly End[]>()
   readonly #log: Pick<Logger, 'warn'>
@@ -25,17 +25,17 @@ export class StopOrder {
     this.#log = log
   }
 
-  /** Called as soon as the part is there. */
+  /** Registers how to stop a part. Call it as soon as the part exists. */
   set(part: Part, ...ends: readonly End[]): void {
     this.#ends.set(part, ends)
   }
 
-  /** Somebody else ends it from now on. */
+  /** Unregisters a part because another part has taken over stopping it. */
   release(part: Part): void {
     this.#ends.delete(part)
   }
 
-  /** A part that cannot be ended keeps no other one open. Rejects at last with the first failure. */
+  /** Stops all parts even if some fail, and then rejects with the first failure. */
   async run(): Promise<void> {
     const failures: Error[] = []
     for (const part of order) {

@@ -1,12 +1,14 @@
 import { setTimeout as delay } from 'node:timers/promises'
 
 const lookEveryMs = 10
-/** A node that waits longer, for a majority or to be taken in, leaves it to its parent to ask. */
+/**
+ * If the node takes longer, as when it waits for a majority or to be added to the cluster, the parent has to poll it.
+ */
 const looksMax = 1000
 
 /**
- * Sends `ready` to a parent that holds a channel to this process, as `countersign up` does. Asking starting nodes
- * over HTTP often enough would take the processor that they need.
+ * Sends `ready` to a parent that holds an IPC channel to this process, as `countersign up` does. Frequent HTTP polling
+ * would take processor time from the starting nodes.
  */
 export async function tellParentWhenReady(
   isReady: () => boolean,
@@ -14,7 +16,7 @@ export async function tellParentWhenReady(
 ): Promise<void> {
   for (let look = 0; look < looksMax && process.connected && !stop.aborted; look++) {
     if (isReady()) {
-      // A parent that has gone meanwhile is noticed by `disconnect`.
+      // Ignore errors: the `disconnect` event reports a parent that has exited.
       process.send?.('ready', () => undefined)
       return
     }

@@ -1,23 +1,24 @@
 /**
- * How V8 collects garbage in a node. Set while it runs, so that it holds however the node was started. Only options
- * belong here that V8 reads anew between collections: `--no-flush-bytecode` must not change during one, and the size
- * of the young generation is fixed before any of our code runs.
+ * Garbage collection options for a node. They are set at run time, so that they apply however the node was started.
+ * Only options that V8 rereads between collections belong here: `--no-flush-bytecode` must not change during a
+ * collection, and the size of the young generation is fixed before any of our code runs.
  */
 import { setFlagsFromString } from 'node:v8'
 
 const settings = [
   // On a machine with much memory V8 lets the heap grow to four times what is in use.
   { ours: '--heap-growing-percent=50', usual: '--heap-growing-percent=0' },
-  // Little survives: waking other threads for it costs more than copying it.
+  // Few objects survive a scavenge, so waking other threads costs more than copying them.
   { ours: '--no-parallel-scavenge', usual: '--parallel-scavenge' },
 ]
 
-/** That of Node 24. V8 complains on stderr of an option that it does not know, so a later one is left as it is. */
+/** The V8 version of Node 24. Later versions keep their defaults, because V8 warns on stderr about unknown options. */
 const newestV8 = 13
 
 /**
- * Leaves alone what was given to `node` itself. Returns the way back. Compiled code is taken, and kept, only under
- * the options that it was made with: so they are set after the start, and taken back before the end.
+ * Applies the options, except those given on the `node` command line, and returns a function that restores the
+ * defaults. V8 reads and writes its code cache only under matching options, so they are set after startup and restored
+ * before exit.
  */
 export function applyV8Settings(): () => void {
   const given = new Set(process.execArgv.map(nameOf))

@@ -17,7 +17,7 @@ import {
   type Json,
 } from '../../signing/index.js'
 
-/** A client makes a new one long before; a token that is found later opens nothing. */
+/** The longest accepted lifetime of a token. Clients renew much earlier, and a leaked token soon becomes useless. */
 const tokenLifeMsMax = 10 * 60 * 1000
 const tokenCharactersMax = 4096
 const rememberedMax = 1000
@@ -28,15 +28,15 @@ interface Proved extends Claim {
 
 export interface CallerOptions {
   readonly present: PresentState
-  /** Tokens for others are not taken here. */
+  /** Tokens for any other audience are refused. */
   readonly audience?: string
-  /** What one person may do here in a second, whatever the number of connections; five times as much at once. */
+  /** Rate limits per person, across all connections. A burst may be five times as large. */
   readonly messagesPerSecond?: number
   readonly readsPerSecond?: number
   readonly wallMs?: () => number
 }
 
-/** Since the start, because one person did too much. */
+/** Calls that the per-person rate limits have refused since the process started. */
 export interface RefusedCalls {
   readonly messages: number
   readonly reads: number
@@ -66,8 +66,8 @@ export class Callers {
   }
 
   /**
-   * For a signed message, before it is looked at: so many at once cannot slip through. Returns how to take it
-   * back, for a message that this key has not signed. Throws RATE_LIMITED.
+   * Charges a message to the key's owner before its signature is checked, so that concurrent messages cannot exceed the
+   * limit. Returns a function that refunds the charge if the signature turns out to be invalid. Throws RATE_LIMITED.
    */
   takeMessage(keyId: string): () => void {
     const name = ownerOf(this.#present, keyId) ?? keyId
@@ -78,9 +78,8 @@ export class Callers {
   }
 
   /**
-   * Who reads, by an `authorization` header. Throws TOKEN_REFUSED for a token that is at fault itself, and
-   * RATE_LIMITED. `isRequired`: throws TOKEN_REFUSED too for a person or key that counts for nothing here, who
-   * else reads what everybody may read.
+   * Identifies the reader from an `authorization` header. Throws RATE_LIMITED, and TOKEN_REFUSED for an invalid token.
+   * An unregistered or inactive person or key reads anonymously, or gets TOKEN_REFUSED if `isRequired` is set.
    */
   reader(authorization: string | undefined, isRequired = false): ReaderIdentity {
     if (authorization === undefined) return everybody
@@ -133,7 +132,7 @@ export class Callers {
     const { person, keyId, notAfter } = body
     const proved = { person, keyId, notAfter }
     const document = valueAt(this.#present, `/sys/keys/${keyId}`) as PersonKey | undefined
-    // Nothing can be proved of a key that nobody has registered, and nothing is given for it.
+    // An unregistered key cannot be verified. Its claim grants no access and is not cached.
     if (document === undefined) return proved
     if (document.person !== person) throw refused(`its key does not belong to ${person}`)
     const key = decodePersonKey(document)
@@ -147,7 +146,7 @@ export class Callers {
   }
 }
 
-/** Undefined for an unknown or revoked key, so that a stolen one cannot use up the rate of its owner's new key. */
+/** Returns undefined for an unknown or revoked key, so that a stolen key cannot use up its owner's rate limit. */
 function ownerOf(present: PresentState, keyId: string): string | undefined {
   const key = valueAt(present, `/sys/keys/${keyId}`) as PersonKey | undefined
   return key?.status === 'active' ? key.person : undefined
@@ -169,7 +168,7 @@ function refused(why: string): CountersignError {
   return new CountersignError('TOKEN_REFUSED', `The token was refused: ${why}.`)
 }
 
-/** Names the server's time, so that the caller can compare clocks and make another token. */
+/** The error includes the server's time, so that the caller can compare clocks and make another token. */
 function untimely(why: string, serverTimeMs: number): CountersignError {
   const shown = new Date(serverTimeMs).toISOString().replace(/\.\d+/, '')
   const next = `Make a new token. If that is refused too, check the clock of the machine that made it. The server time is ${shown}.`
@@ -178,27 +177,26 @@ function untimely(why: string, serverTimeMs: number): CountersignError {
   })
 }
 
-/** For a reader who is known and counts for nothing. */
+/** Returns the error for a reader whose person or key is unregistered or inactive. */
 export function refusedBecause({ why, next }: NotCounted): CountersignError {
   return new CountersignError('TOKEN_REFUSED', `${why}.`, { details: { next } })
 }
 
-/**
- * Who reads. A key or person that counts for nothing here reads what everybody may read, so nobody is worse off
- * for having signed; the answer says why.
- */
 export type Documents = Pick<PresentState, 'get' | 'list'>
 
 export interface ReaderIdentity {
-  /** Null: reads what everybody may read. */
+  /**
+   * Null for an anonymous reader. An unregistered or inactive signer also reads anonymously, so that sending a token
+   * never gives less access than sending none.
+   */
   readonly person: Id | null
-  /** Why somebody who signed reads as everybody does; null for others. Evaluated each time. */
+  /** Returns why a signer is treated as anonymous, or null. Each call checks the current state. */
   readonly notCounted: () => NotCounted | null
 }
 
 export interface NotCounted {
   readonly why: string
-  /** What the person can do about it. */
+  /** Advice that tells the person how to fix the problem. */
   readonly next: string
 }
 
@@ -209,7 +207,7 @@ interface Claim {
   readonly keyId: string
 }
 
-/** Null while person and key count. */
+/** Returns why the claim grants no access, or null if both the person and the key are active. */
 function notCounted(documents: Documents, { person, keyId }: Claim): NotCounted | null {
   const key = valueAt(documents, `/sys/keys/${keyId}`) as PersonKey | undefined
   const owner = valueAt(documents, `/sys/people/${person}`) as Person | undefined

@@ -1,4 +1,4 @@
-/** Who is calling, and what they may read (docs/security.md#read-access). */
+/** Authentication of callers, and control of read access (docs/security.md#read-access). */
 export {
   Callers,
   everybody,

@@ -1,6 +1,9 @@
 import type { ErrorCode } from '../../base/errors.js'
 
-/** Refused by checks 1 to 6 of docs/protocol.md#approval-model, or before: nobody is known to have said it. */
+/**
+ * Noise is a message without an authenticated sender: it fails checks 1 to 6 of docs/protocol.md#approval-model, or
+ * cannot be parsed at all.
+ */
 const noiseCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'NON_CANONICAL',
   'BAD_TYPE',
@@ -14,7 +17,7 @@ const noiseCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'BAD_SIGNATURE',
   'MALFORMED_REQUEST',
   'INPUT_INVALID',
-  // Anybody can send an old message from the audit log again, so it must not count against its signer.
+  // An attacker can replay an old message from the audit log, so it must not count against its signer.
   'EXPIRED',
 ])
 

@@ -1,6 +1,6 @@
 /**
- * A node or an edge as one reader has it. Request handlers get only this port, so a route
- * that is added later can hand out no more than those before it.
+ * A view of a node or an edge that is restricted to what one reader may see. Request handlers get only this view, so a
+ * new route cannot bypass access control.
  */
 import {
   restoreId,
@@ -36,9 +36,9 @@ import { readWhenDue } from '../reading/index.js'
 import { refusedBecause, type Documents, type NotCounted, type ReaderIdentity } from './callers.js'
 
 export interface ReaderPort extends ConfigPort {
-  /** For what is kept of the change: throws when a path that it wrote is closed to this reader now. */
+  /** Throws if this reader may not currently read a path that the change wrote. */
   admitChange(changeId: string): void
-  /** `ended`: the reader's key or person was taken away since, and nothing more comes. */
+  /** `ended` is called if the reader's key or person is deactivated during the watch. No more batches follow. */
   watch(
     request: WatchRequest,
     next: (batch: WatchBatch) => void,
@@ -65,7 +65,7 @@ export function configFor(port: ConfigPort, reader: ReaderIdentity): ReaderPort 
     watch(request, next, ended = () => undefined) {
       permissions().admit(rootOf(request.prefix))
       return port.watch(request, (batch) => {
-        // Going on with less would look as if nothing more happened at the closed paths.
+        // End the watch. If it continued anonymously, the restricted paths would appear to have stopped changing.
         const problem = reader.person === null ? null : reader.notCounted()
         if (problem !== null) {
           ended(refusedBecause(problem))
@@ -77,19 +77,20 @@ export function configFor(port: ConfigPort, reader: ReaderIdentity): ReaderPort 
           return
         }
         const written = batch.written.filter(({ path }) => sees(path))
-        // The same object is encoded once for all who get it.
+        // Pass on the same object if possible, because a shared batch is encoded once for all watchers.
         if (written.length === batch.written.length) next(batch)
         else if (written.length > 0) next({ ...batch, written })
       })
     },
     async receipt(changeId, options) {
       const receipt = await port.receipt(changeId, options)
-      // It holds all that the change wrote. A restore's proof holds its own values, whatever a change of its id names.
+      // A receipt contains every value that the change wrote. The proof of a restore contains other values than a
+      // change with the same id, so its own paths are checked.
       const restored =
         changeId === restoreId || changeId === restoreProofId ? restoredPaths(receipt) : null
       if (restored === null) admitChange(changeId)
       else permissions().admitChange(changeId, restored)
-      // Its lineage holds the whole of each change that proves what its rollback restored.
+      // The lineage contains, in full, each change that proves a value which the rollback restored.
       const seen = permissions()
       if (!seen.isWhole) seen.admitChange(changeId, pathsInLineage(receipt))
       return receipt
@@ -98,14 +99,14 @@ export function configFor(port: ConfigPort, reader: ReaderIdentity): ReaderPort 
   }
 }
 
-/** Null unless the file proves values that a restore began with. */
+/** Returns the paths in a proof of restored state, or null if the file is no such proof. */
 function restoredPaths(receipt: Uint8Array): readonly Path[] | null {
   const file = decodeReceiptFile(receipt)
   if (file.kind === 'refused' || file.value.kind !== 'stood') return null
   return Object.keys(file.value.stood.records).map((key) => key.slice(key.indexOf('/') + 1))
 }
 
-/** What somebody can read of a node. Messages go to the node itself: their signatures say who may. */
+/** The read-only part of a node. Signed messages bypass it, because their signatures authorize them. */
 export type NodeReads = Omit<NodePort, 'submit' | 'refuseClients' | 'onApplied' | 'onLatency'>
 
 export function nodeFor(node: NodePort, reader: ReaderIdentity): NodeReads {
@@ -123,7 +124,7 @@ export function nodeFor(node: NodePort, reader: ReaderIdentity): NodeReads {
       readWhenDue(node, consistency, (reads: ConfigReads) =>
         query(readsFor(reads, permissionsOf(node.present, reader))),
       ),
-    // A report names values of other paths, to say what is odd about this one.
+    // A risk report quotes values at other paths, so only unrestricted readers get one.
     previewRisk: (command) =>
       permissionsOf(node.present, reader).isWhole
         ? node.previewRisk(command)
@@ -140,7 +141,7 @@ function entriesFor(reads: EntryReads, permissions: ReadPermissions): EntryReads
     },
     paths(prefix, page, viewer) {
       permissions.admit(rootOf(prefix))
-      // `next` may name a closed path: it is a place to go on from, and never part of an answer.
+      // `next` may name a restricted path. That is safe: it is an internal cursor and never part of a response.
       const { paths, next } = reads.paths(prefix, page, viewer)
       return { paths: paths.filter(permissions.sees), next }
     },
@@ -159,8 +160,8 @@ function entriesFor(reads: EntryReads, permissions: ReadPermissions): EntryReads
 }
 
 /**
- * The state as one reader sees it: what is closed is refused where it is asked for by its name, and left out of
- * lists. A change is seen as a whole or not at all, since its signed bytes cannot be cut.
+ * Restricts the state to what one reader may see. A restricted item is refused when it is requested by name, and
+ * omitted from lists. A change is visible entirely or not at all, because its signed bytes cannot be redacted.
  */
 function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads {
   if (permissions.isWhole) return reads
@@ -230,17 +231,17 @@ function changeNamedIn(command: Command): string | undefined {
   return decoded.signed.body.changeId
 }
 
-/** The path that a prefix begins with: `/prod/**` closes `/prod` too. */
+/** Returns the prefix as a path without its trailing slash, because `/prod/**` also restricts `/prod`. */
 function rootOf(prefix: string): readonly string[] {
   return prefix === '/' ? [] : [prefix.endsWith('/') ? prefix.slice(0, -1) : prefix]
 }
 
-/** Looked through at once: where much is closed, a short page would be begun again and again. */
+/** The minimum number of items to scan at once. If most are restricted, small batches would need many scans. */
 const lookedThroughMin = 256
 
 /**
- * A page as long as it was asked for: a shorter one would be taken for the last. It is longer when several
- * share the place of its last item, since the next one begins behind that place.
+ * Collects `limit` visible items, because callers take a shorter page for the last one. The page is longer if more
+ * items share the cursor of its last item, since the next page starts after that cursor.
  */
 function filled<Item, Place>(
   limit: number,
@@ -268,17 +269,17 @@ function filled<Item, Place>(
 }
 
 /**
- * What a reader may see (docs/security.md#read-access), by the current documents: a path is
- * closed once a document at `/sys/readers/` covers it, and then each that does has to name the reader.
- * `/sys/` is never closed: it is needed to verify a change or a token.
+ * A reader's permissions under the current documents (docs/security.md#read-access). A path is restricted once a
+ * document under `/sys/readers/` covers it, and every such document must then name the reader. `/sys/` is never
+ * restricted, because it is needed to verify changes and tokens.
  */
 interface ReadPermissions {
-  /** No document closes anything to this reader. */
+  /** True if this reader may read every path. */
   readonly isWhole: boolean
   readonly sees: (path: Path) => boolean
-  /** Throws TOKEN_NEEDED, NOT_A_READER: the same whether the path exists or not. */
+  /** Throws TOKEN_NEEDED or NOT_A_READER for a restricted path, whether or not the path exists. */
   readonly admit: (paths: readonly Path[]) => void
-  /** The same for a change that would write these: it does not say which of them is closed. */
+  /** Like `admit`, for the paths of a change. The error does not reveal which path is restricted. */
   readonly admitChange: (changeId: string, paths: readonly Path[]) => void
 }
 
@@ -348,7 +349,10 @@ function isNamed(documents: Documents, { people, groups }: Readers, person: Id):
   })
 }
 
-/** For a copy that must not take a path that it was never sent for one that is not set. Null: anonymous. */
+/**
+ * Returns a test for the paths that `person` (null: anonymous) may read. A replica needs it to distinguish a path that
+ * was withheld from one that is not set.
+ */
 export function pathsOpenTo(documents: Documents, person: Id | null): (path: Path) => boolean {
   const globs = closedTo(documents, person)
   return (path) => isSystemPath(path) || !globs.some((glob) => globTakes(glob, namesOf(path)))

@@ -1,4 +1,4 @@
-/** What every list of changes can be narrowed by, as it stands in an address. */
+/** The query parameters that filter every list of changes. */
 import type { ChangeState } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { NodeReads } from '../access/index.js'
@@ -11,7 +11,7 @@ export const changeFilters = {
   author: { type: 'string', minLength: 1, maxLength: 63 },
 } as const
 
-/** `next` of a search: one or two log indexes. */
+/** A search cursor is one or two log indexes. */
 export const cursorSchema = { type: 'string', pattern: '^[0-9]{1,15}(-[0-9]{1,15})?$' } as const
 
 export const behindOf = (cursor: string | undefined): { readonly behind?: readonly number[] } =>
@@ -19,7 +19,7 @@ export const behindOf = (cursor: string | undefined): { readonly behind?: readon
 
 export const cursorOf = (place: readonly number[] | null): string | null => place?.join('-') ?? null
 
-/** Of `open,approved`. Throws INPUT_INVALID. */
+/** Parses a list of states such as `open,approved`. Throws INPUT_INVALID. */
 export function statesIn(
   node: NodeReads,
   text: string | undefined,

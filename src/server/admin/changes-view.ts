@@ -1,6 +1,6 @@
 /**
- * The latest changes for people who watch: what, who, where it stands, who approved, who could.
- * Titles, paths and names only; a value never leaves through the status endpoint.
+ * The list of recent changes: author, state, approvals given and approvals missing. It contains titles, paths and
+ * names, but never a value.
  */
 import { CountersignError } from '../../base/errors.js'
 import type { Steps } from '../../base/steps.js'
@@ -24,9 +24,9 @@ import {
 
 export interface ChangesView {
   readonly changes: readonly ChangeRow[]
-  /** Applied index of the answer. */
+  /** The applied index at which the list was read. */
   readonly revision: number
-  /** Pass as `before` for the page below; null when there is no more. */
+  /** Pass as `before` to get the next page. Null on the last page. */
   readonly next: number | null
 }
 
@@ -38,47 +38,47 @@ export interface ChangeRow {
   readonly author: string
   readonly sponsor: string | null
   readonly revision: number
-  /** Of the latest revision, hex. */
+  /** The digest of the latest revision, in hex. */
   readonly contentDigest: string
-  /** The digest's beginning, to compare by eye with what the command line shows. */
+  /** The start of the digest, to compare by eye with what the command line shows. */
   readonly shortCode: string
   readonly paths: readonly string[]
-  /** All of them; `paths` holds the first. */
+  /** The total number of paths. `paths` lists only the first few. */
   readonly pathCount: number
   /** Log time. */
   readonly openedAtMs: number
   readonly openedIndex: number
-  /** Log index of what happened to it last: of two rows the later one tells more. */
+  /** The log index of the last event on this change. A client keeps the row with the higher index. */
   readonly updatedIndex: number
   readonly activatedIndex: number | null
-  /** Log time at which it was activated, or later closed; null while it is open. */
+  /** The log time at which the change was activated or, if later, closed. Null while it is open. */
   readonly decidedAtMs: number | null
-  /** How far it has come; null unless it goes out in stages. */
+  /** The progress of a staged rollout. Null if the change has no stages. */
   readonly rollout: RolloutRow | null
   /** People whose latest decision is an approval that counts. */
   readonly approvedBy: readonly string[]
   readonly rejectedBy: readonly string[]
-  /** Empty seats of an open change, and who could fill each. */
+  /** The approvals that an open change still needs, and the people who could give each. */
   readonly missing: readonly { readonly group: string; readonly candidates: readonly string[] }[]
-  /** Of an emergency that took effect: who has ratified it, and the seats that are empty. */
+  /** Set for an activated emergency change: the people who have ratified it, and the ratifications still needed. */
   readonly ratification: {
     readonly by: readonly string[]
     readonly missing: ChangeRow['missing']
   } | null
-  /** What an analyser found: how grave, by which rule, where. Null while there is no report. */
+  /** A summary of the risk report. Null while there is no report. */
   readonly risk: RiskRow | null
-  /** Why an open change does not go on, or why a closed one ended; null when there is nothing. */
+  /** Why an open change is blocked, or why a closed one ended. Null if there is no such reason. */
   readonly reason: { readonly code: string; readonly message: string } | null
 }
 
 export interface RolloutRow extends RolloutSummary {
-  /** Log time; null while nobody can say. */
+  /** The log time at which the stage ends. Null while that is unknown. */
   readonly untilMs: number | null
 }
 
 export interface RiskRow {
   readonly tier: string
-  /** The gravest first. */
+  /** The most severe finding comes first. */
   readonly findings: readonly {
     readonly severity: string
     readonly ruleId: string
@@ -103,7 +103,7 @@ export function* changesView(
   }
 }
 
-/** Until the page is full, or enough was looked through for one request. */
+/** Searches until the page is full or the request has examined `changesSearchedMax` changes. */
 export function* searchInSteps(now: () => ConfigReads, search: ChangeSearch): Steps<FoundChanges> {
   const changeIds: string[] = []
   let [behind, searched] = [search.behind, 0]
@@ -113,7 +113,7 @@ export function* searchInSteps(now: () => ConfigReads, search: ChangeSearch): St
     changeIds.push(...found.changeIds)
     searched += found.searched
     if (found.next === null) return { changeIds, next: null, searched }
-    // It has stopped at a change that fits and has no room.
+    // The search stopped at a matching change for which the page has no room.
     if (found.searched === 0) return { changeIds, next: behind ?? null, searched }
     behind = found.next
     if (searched >= changesSearchedMax) return { changeIds, next: behind, searched }
@@ -121,7 +121,7 @@ export function* searchInSteps(now: () => ConfigReads, search: ChangeSearch): St
   }
 }
 
-/** The rows of the changes that are known, and open to the reader. */
+/** Returns a row for each of these changes that exists and that the reader may see. */
 export function changeRows(
   now: () => ConfigReads,
   changeIds: readonly string[],
@@ -129,7 +129,7 @@ export function changeRows(
   return rowsOf(now, changeIds, (changeId) => rowIfOpen(now(), changeId))
 }
 
-/** What is closed to those who look on is left out, as in every list: nothing says that it is there. */
+/** A restricted change is omitted without an error, as in every list, so that its existence is not revealed. */
 function rowIfOpen(reads: ConfigReads, changeId: string): ChangeRow | undefined {
   try {
     const change = reads.change(changeId, undefined, 'latest')
@@ -179,7 +179,7 @@ function rolloutRow({ rollout }: ChangeSummary, change: ChangeView | undefined):
   return { state, stage, stages, share, untilMs: change?.rollout?.until ?? null }
 }
 
-/** After the activation the counted approvals say it; before, the decisions that count now. */
+/** Returns the people whose approvals were counted at activation or, before activation, whose approvals count now. */
 function approvers(change: ChangeView): readonly string[] {
   if (change.activation !== undefined) {
     return distinct(change.activation.counted.map((approval) => approval.person))
@@ -202,7 +202,7 @@ function latestOf(change: ChangeView, word: 'reject'): readonly string[] {
     .map((decision) => decision.person)
 }
 
-/** Messages speak of values, so they stay away. */
+/** Omits the messages of findings, because they quote values. */
 function riskRow({ reports, revision }: ChangeView): RiskRow | null {
   const ofThis = reports.filter((each) => each.revision === revision)
   const shown = ofThis.find(({ counts }) => counts) ?? ofThis.at(-1)

@@ -1,4 +1,4 @@
-/** Who asked for which deployment, who approved it, and what became of the approval: as `countersign deployments`. */
+/** The page's equivalent of `countersign deployments`: each deployment with its author, approvers and outcome. */
 import type { Path } from '../../approval/index.js'
 import type { Steps } from '../../base/steps.js'
 import { recordOf, type RecordedDeployment } from '../../client/deployments/index.js'
@@ -8,14 +8,14 @@ import { cursorOf } from './change-filters.js'
 import { searchInSteps } from './changes-view.js'
 
 export interface DeploymentsAnswer {
-  /** The latest first. Fewer than `limit`, or none, do not mean the end: only `next` does. */
+  /** Newest first. A short or empty list is not the end: only a null `next` is. */
   readonly deployments: readonly RecordedDeployment[]
-  /** Pass as `cursor` to go on; null when every change has been looked at. */
+  /** Pass as `cursor` to continue. Null once every change has been searched. */
   readonly next: string | null
   readonly revision: number
 }
 
-/** `search.limit` counts changes. One may approve several deployments, or revoke one. */
+/** `search.limit` counts changes, not deployments. One change may approve several deployments, or revoke one. */
 export function* deploymentsView(
   now: () => ConfigReads,
   search: ChangeSearch & { readonly prefix: Path },
@@ -28,7 +28,7 @@ export function* deploymentsView(
       now().change(changeId, undefined, 'latest')?.activation ?? {}
     for (const { path } of written.filter((one) => one.path.startsWith(search.prefix))) {
       const writes = yield* writesSince(now, path, index)
-      // Its rollback writes in its name too, and may bring an approval back.
+      // A rollback writes under the id of the change that it undoes, and may restore an approval.
       deployments.push(
         ...writes.flatMap((write, at) =>
           write.changeId === changeId ? (recordOf(write, writes[at - 1]) ?? []) : [],
@@ -39,7 +39,10 @@ export function* deploymentsView(
   return { deployments: deployments.sort((a, b) => b.revision - a.revision), next: cursorOf(next) }
 }
 
-/** Newest first. A path names one digest for one target, so it is written once or twice. */
+/**
+ * Returns the writes newest first. The list is short: a path stands for one digest and target, so it is written once or
+ * twice.
+ */
 function* writesSince(
   now: () => ConfigReads,
   path: Path,

@@ -1,6 +1,6 @@
 /**
- * `POST /v1/metrics`: where exporters of OpenTelemetry send their metrics (OTLP over HTTP). The one thing
- * that this port takes in, and the one that asks for a token; who has none sends no body in vain.
+ * `POST /v1/metrics` receives metrics from OpenTelemetry exporters (OTLP over HTTP). The token is checked before the
+ * body is read.
  */
 import { promisify } from 'node:util'
 import { gunzip } from 'node:zlib'
@@ -46,7 +46,7 @@ export function addExportRoute(server: FastifyInstance, signals: SignalsPort): v
         const type = (request.headers['content-type'] ?? '').split(';')[0]?.trim().toLowerCase()
         const format = type === 'application/json' ? 'json' : 'protobuf'
         exporters.get(request)?.take(await unpacked(request), format)
-        // An empty answer of this type says that everything was taken.
+        // In OTLP, an empty response of the request's content type means that all data was accepted.
         return reply
           .type(format === 'json' ? 'application/json' : 'application/x-protobuf')
           .send(format === 'json' ? '{}' : Buffer.alloc(0))

@@ -1,4 +1,4 @@
-/** What people look for: changes by any word, what waits for them, what was rolled back, what was deployed. */
+/** Routes that search changes, and that list waiting changes, rollbacks and deployments. */
 import type { FastifyInstance } from 'fastify'
 import type { Steps } from '../../base/steps.js'
 import { deploymentLimits, deploymentsPrefix } from '../../client/deployments/index.js'
@@ -33,11 +33,11 @@ export const findRoutes: readonly RouteRow[] = [
 ]
 
 export interface SearchAnswer {
-  /** Fewer than `limit`, or none, do not mean the end: only `next` does. */
+  /** A short or empty list is not the end: only a null `next` is. */
   readonly changes: readonly ChangeRow[]
-  /** Pass as `cursor` to go on; null when every change has been looked at. */
+  /** Pass as `cursor` to continue. Null once every change has been searched. */
   readonly next: string | null
-  /** Changes that this request has looked at. */
+  /** The number of changes that this request examined. */
   readonly searched: number
   readonly revision: number
 }
@@ -53,7 +53,7 @@ interface SearchQuery {
   /** Milliseconds since the epoch. */
   readonly from?: number
   readonly to?: number
-  /** The time as it was typed: a title that has this text is found too. */
+  /** The date as the user typed it. A change whose title contains this text also matches. */
   readonly dated?: string
   readonly state?: string
   readonly prefix?: string
@@ -114,7 +114,7 @@ export function addFindRoutes(
     async (request): Promise<RollbacksAnswer> => {
       const { node } = readerOf(request)
       const { change, ...where } = request.query
-      // A change that is asked for by its id stays rolled back, however long ago that was.
+      // A query by change id has no time limit.
       const which =
         change === undefined ? { since: clock().nowMs - rollbackNoticeMs } : { changeId: change }
       const { value, revision } = await node.read('local', (reads) =>
@@ -125,7 +125,7 @@ export function addFindRoutes(
   )
 }
 
-/** It shows values, so it is for those who may read the configuration here. */
+/** This route shows values, so it admits only callers that may read the configuration on this port. */
 export function addDeploymentsRoute(
   server: FastifyInstance,
   readerOf: ReaderOf,

@@ -1,6 +1,6 @@
 /**
- * One incident for people who look into it: what led to the change, what happened to it, and what each detector
- * showed with its word. The signed bytes themselves are in the audit log.
+ * The details of one incident: how the change was approved, what happened to it, and the evidence of each detector. The
+ * signed messages themselves are in the audit log.
  */
 import { havingOf } from '../../approval/index.js'
 import type { Steps } from '../../base/steps.js'
@@ -18,7 +18,7 @@ import {
 } from './limits.js'
 
 export interface IncidentAnswer extends Omit<IncidentView, 'detections'> {
-  /** From the proposal to the latest approval. */
+  /** The proposal and the approvals that were counted. */
   readonly before: readonly StepBefore[]
   readonly detections: readonly DetectionAnswer[]
 }
@@ -31,11 +31,11 @@ export interface StepBefore {
 }
 
 interface DetectionAnswer extends Omit<DetectionView, 'detached' | 'envelope' | 'messageDigest'> {
-  /** Null when it is not kept. */
+  /** Null if the evidence is not stored. */
   readonly evidence: Json | null
 }
 
-/** Undefined when the change was neither blamed nor rolled back. */
+/** Returns undefined if the change was neither blamed nor rolled back. */
 export function incidentAnswer(
   reads: Pick<ConfigReads, 'incident' | 'change'>,
   changeId: string,
@@ -66,25 +66,25 @@ function stepsBefore(change: ReturnType<ConfigReads['change']>): readonly StepBe
   return [{ what: 'proposed', at, index, by }, ...approvals.slice(0, candidatesShownMax)]
 }
 
-/** It was held against the signed digest when the word was taken in. */
+/** The evidence was checked against its signed digest when the detector's message was applied. */
 function evidenceIn([part]: DetectionView['detached']): Json | null {
   const decoded = part === undefined ? null : decodeDetached(part)
   return decoded?.kind === 'ok' ? decoded.value : null
 }
 
 /**
- * What this node has of the signals around an incident: samples as they came, units that had the change beside those
- * that had not, and what else went live meanwhile. It lies in memory only, for an hour or so; what detectors signed
- * stays with the incident.
+ * This node's data from around an incident: raw samples, units with and without the change, and other changes activated
+ * at the time. Samples are kept only in memory, for about an hour. The evidence that detectors signed stays with the
+ * incident.
  */
 export interface IncidentSignals {
-  /** That collected them. */
+  /** The node that collected the samples. */
   readonly nodeId: string
   readonly from: number
   readonly to: number
-  /** Those that were blamed first. */
+  /** Signals that a detector named come first. */
   readonly signals: readonly SignalAround[]
-  /** In the order in which they took effect; the change itself among them. */
+  /** In order of activation, including the incident's own change. */
   readonly wentLive: readonly WentLive[]
 }
 
@@ -92,7 +92,7 @@ export interface SignalAround extends Pick<
   SignalFacts,
   'name' | 'unit' | 'direction' | 'intervalMs'
 > {
-  /** A detector named it. */
+  /** True if a detector named this signal. */
   readonly isBlamed: boolean
   readonly sources: readonly SourceAround[]
 }
@@ -100,13 +100,13 @@ export interface SignalAround extends Pick<
 interface SourceAround {
   readonly id: string
   readonly times: readonly number[]
-  /** Null: the source was asked and had none. */
+  /** Null where the source was queried and had no value. */
   readonly values: readonly (number | null)[]
-  /** Null: it does not tell units apart, or the change went to all at once. */
+  /** Null if the source does not distinguish units, or if the change was not staged. */
   readonly units: UnitsAround | null
 }
 
-/** The median of each side, interval by interval; null where nobody of a side was heard. */
+/** The median of each group in each interval. Null where no unit of the group reported a value. */
 interface UnitsAround {
   readonly times: readonly number[]
   readonly withChange: readonly (number | null)[]
@@ -125,7 +125,7 @@ interface Window {
   readonly to: number
 }
 
-/** Undefined when the change was neither blamed nor rolled back. */
+/** Returns undefined if the change was neither blamed nor rolled back. */
 export function* signalsAround(
   now: () => ConfigReads,
   signals: Pick<SignalsPort, 'list' | 'samplesOf' | 'roundsOf' | 'readerOf'> | undefined,
@@ -151,7 +151,10 @@ export function* signalsAround(
   return { ...window, signals: shown, wentLive: yield* wentLiveIn(now, incident, window) }
 }
 
-/** From before the change took effect, or before the harm if that came much later, to after its end. */
+/**
+ * The window starts before the activation, or before the first bad sample if that came much later. It ends shortly
+ * after the incident.
+ */
 function windowOf(incident: IncidentView, nowMs: number): Window {
   const { activatedAt, firstBadAt, detectedAt, endedAt } = incident
   const began = firstBadAt ?? detectedAt
@@ -191,7 +194,7 @@ function signalAround(
   }
 }
 
-/** Before the change took effect it is drawn of those who were to have it first: both sides were alike then. */
+/** Before the activation, units are grouped as in the first stage, to show that both groups behaved alike then. */
 function unitsAround({ facts, signals, change, window }: Question, source: string) {
   const { plan = [], moves = [] } = change.rollout ?? {}
   if (plan.length < 2 || moves.length === 0) return null
@@ -216,7 +219,9 @@ function unitsAround({ facts, signals, change, window }: Question, source: strin
   }
 }
 
-/** Of changes that were proposed long before only the latest are looked at. */
+/**
+ * Examines only the last `changesLookedThroughMax` proposals, so it can miss a change that was proposed long before.
+ */
 function* wentLiveIn(
   now: () => ConfigReads,
   incident: IncidentView,

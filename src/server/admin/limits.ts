@@ -1,9 +1,9 @@
-/** Bounds of the status port. docs/limits.md says what happens above. */
+/** Limits of the status port. docs/limits.md says what happens above each. */
 
-/** Every page, scraper and probe of a cluster fits in; the rest waits or is refused. */
+/** Enough for all pages, scrapers and probes of a cluster. Further connections wait or are refused. */
 export const connectionsMax = 256
 
-/** Requests here have no body and short addresses; a slow sender is disconnected. */
+/** Most requests to this port have no body. Routes that take one set their own limit. */
 export const bodyBytesMax = 1024
 /** The cookies and tokens of a proxy's login are often larger than 8 KiB. */
 export const headerBytesMax = 32 * 1024
@@ -11,52 +11,52 @@ export const requestTimeoutMs = 10_000
 export const keepAliveTimeoutMs = 30_000
 
 /**
- * Of what an exporter of OpenTelemetry sends at once: what the specification of OTLP recommends. A collector sends
- * 8192 points by default, some megabytes. Metrics that no signal asks for cost nothing but this memory.
+ * The size of one OpenTelemetry export, as the OTLP specification recommends. A collector sends 8192 points by default,
+ * which is a few megabytes. Metrics that no signal uses cost only this memory.
  */
 export const exportBytesMax = 20 * 1024 * 1024
 
-/** Changes in one answer. */
+/** Changes in one response. */
 export const changesListedMax = 200
-/** Enough to recognise a change; a change may hold 256 paths, a group as many people. */
+/** Enough to recognise a change. A change may have 256 paths, and a group as many people. */
 export const pathsShownMax = 20
 export const candidatesShownMax = 20
 export const findingsShownMax = 20
 
-/** Changes that one request for a search looks through, about; its answer says where to go on. */
+/** The approximate number of changes that one search request examines. The response has a cursor to continue. */
 export const changesSearchedMax = 5000
-/** What somebody searches for. */
+/** The length of a search text. */
 export const searchLengthMax = 200
-/** How long a rollback is announced, and how many are. */
+/** How long the page announces a rollback, and how many it announces at once. */
 export const rollbackNoticeMs = 6 * 3_600_000
 export const rollbacksShownMax = 20
 
-/** Changes in one event of the live view; a decision as it comes over HTTP, with its remark. */
+/** Changes in one event of the live view, and the size of a decision sent over HTTP, including its comment. */
 export const changesToldMax = 100
 export const messageBytesMax = 96 * 1024
-/** The largest command that the nodes take, in base64. */
+/** The largest command that nodes accept, encoded in base64. */
 export const proposalBytesMax = 1408 * 1024
 
-/** Rows of `/values`, and how far the values of a folder are counted. */
+/** Rows in a response of `/values`, and the number at which counting the values of a folder stops. */
 export const valuesListedMax = 200
 export const folderCountMax = 100
-/** What one request for a search looks through; its answer says where to go on. */
+/** How much one search of values examines. The response has a cursor to continue. */
 export const pathsSearchedMax = 200_000
 export const valuesSearchedMax = 10_000
 export const valueBytesSearchedMax = 16 * 1024 * 1024
 export const searchTextMax = 200
-/** Writes of one path in one answer. Above the size of a value, so that there are always two to compare. */
+/** Limits of one response of a path's history. The byte limit always fits two values, so that they can be compared. */
 export const writesListedMax = 100
 export const historyBytesMax = 2 * 1024 * 1024
 
-/** Readers of the live view at one time, and how long one may take nothing. */
+/** Concurrent listeners of the live view, and how long a listener may stop reading before it is disconnected. */
 export const liveListenersMax = 64
 export const liveStuckAfterMs = 10_000
 
-/** Around an incident: series of samples in one answer, and how much time. */
+/** The number of sample series and the time range that are shown for an incident. */
 export const seriesShownMax = 16
 export const incidentMsMax = 2 * 3_600_000
 export const incidentBeforeMs = 300_000
 export const incidentAfterMs = 300_000
-/** Among which those are sought that went live meanwhile: each has to be judged to be shown. */
+/** Recent changes that are searched for activations during an incident. Each one is expensive to evaluate. */
 export const changesLookedThroughMax = 50

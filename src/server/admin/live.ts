@@ -1,8 +1,7 @@
 /**
- * The page's live view: Server-Sent Events. A listener is told once all there is to see, and from then on
- * what is new: soon after something was applied, and at least once a second, so that silence means a node
- * that is gone. What a listener does not take is not kept for it: it is told all again when it reads on,
- * and cut when it takes nothing for long.
+ * The page's live view, sent as Server-Sent Events. A listener gets a snapshot and then updates: shortly after an entry
+ * is applied, and at least once a second, so that silence means the node is down. Events are not buffered for a slow
+ * listener. It gets a new snapshot when it resumes reading, and is disconnected if it stalls for long.
  */
 import type { ServerResponse } from 'node:http'
 import { CountersignError } from '../../base/errors.js'
@@ -14,32 +13,32 @@ import { changeRows, changesView } from './changes-view.js'
 import { changesToldMax, liveListenersMax, liveStuckAfterMs } from './limits.js'
 import { statusView, type ViewClock } from './status-view.js'
 
-/** JSON in one line each. */
+/** Each field is one line of JSON. */
 export interface LiveNews {
-  /** All there is to see; null when nobody asked for it. */
+  /** The full snapshot. Null if no listener needs one. */
   readonly whole: string | null
-  /** What has changed since the last look. */
+  /** The changes since the previous event. */
   readonly news: string
 }
 
 export interface LiveOptions {
   readonly look: (wanted: {
-    /** Ids of the changes that something has happened to since the last look. */
+    /** Ids of the changes that were modified since the previous event. */
     readonly touched: ReadonlySet<string>
     readonly isWholeWanted: boolean
   }) => Promise<LiveNews>
   readonly listenersMax?: number
   readonly intervalMs?: number
-  /** After something was applied: time to gather what comes with it. */
+  /** The delay after an entry is applied, so that entries close together share one event. */
   readonly gatherMs?: number
   readonly stuckAfterMs?: number
 }
 
 interface Listener {
   readonly response: ServerResponse
-  /** `old`: it has missed something. */
+  /** `old` means that the listener has missed an event. */
   knows: 'nothing' | 'old' | 'all'
-  /** Null while the listener takes what it is given; else since when it does not. */
+  /** The time since which the listener has not been reading. Null while it keeps up. */
   stuckSinceMs: number | null
 }
 
@@ -61,7 +60,7 @@ export class Live {
     }
   }
 
-  /** Something was applied, to these changes. Costs nothing while nobody listens. */
+  /** Schedules an event after an entry has modified these changes. Does nothing while there are no listeners. */
   changed(changeIds: readonly string[] = []): void {
     if (this.#listeners.size === 0) return
     for (const id of changeIds) this.#touched.add(id)
@@ -71,14 +70,14 @@ export class Live {
     }, this.#options.gatherMs)
   }
 
-  /** Throws BUSY when there are enough listeners. */
+  /** Throws BUSY if the limit of listeners is reached. */
   refuseWhenFull(): void {
     if (this.#listeners.size < this.#options.listenersMax) return
     const message = `This node has reached its limit of ${this.#options.listenersMax} live listeners.`
     throw new CountersignError('BUSY', message)
   }
 
-  /** Takes over an answer that has no head yet. */
+  /** Takes over a response whose headers have not been sent. */
   add(response: ServerResponse, headers: Readonly<Record<string, string>>): void {
     const listener: Listener = { response, knows: 'nothing', stuckSinceMs: null }
     response.on('drain', () => {
@@ -94,7 +93,7 @@ export class Live {
       // Otherwise nginx holds events back until its buffer is full.
       'x-accel-buffering': 'no',
     })
-    // Browsers come back by themselves after this time.
+    // Browsers reconnect after this many milliseconds.
     response.write('retry: 1000\n\n')
     this.#listeners.add(listener)
     this.#interval ??= setInterval(() => {
@@ -144,7 +143,7 @@ export class Live {
       for (const listener of this.#listeners) this.#give(listener, event)
     }
     this.#making = false
-    // A listener that came in the meantime need not wait for the next second.
+    // A listener that connected in the meantime need not wait for the next interval.
     if ([...this.#listeners].some(({ knows }) => knows === 'nothing')) void this.#send()
   }
 
@@ -163,7 +162,7 @@ export class Live {
     for (const listener of this.#listeners) listener.knows = 'old'
   }
 
-  /** False when the listener has not taken the last event yet: then it does not get this one. */
+  /** Returns false and drops the event if the listener has not yet read the previous one. */
   #give(listener: Listener, event: string): boolean {
     const nowMs = performance.now()
     if (listener.stuckSinceMs !== null) {
@@ -175,7 +174,7 @@ export class Live {
   }
 }
 
-/** What a page that has just been opened shows without asking further. */
+/** The numbers of changes and incidents in a snapshot. */
 const latestChanges = 30
 const latestIncidents = 5
 
@@ -184,18 +183,17 @@ interface LiveUpdatesParts {
   readonly signals: SignalsPort | undefined
   readonly response: ResponsePort | undefined
   readonly clock: () => ViewClock
-  /** Absent: only this node is known. */
+  /** If absent, the view shows only this node. */
   readonly others?: Others | undefined
 }
 
 /**
- * What listeners of the live view are told. Of the status only the parts that read otherwise than at the last look,
- * of the changes only those that something has happened to: with ten thousand changes an event is as small as with
- * ten.
+ * Builds the events of the live view. An update contains only the parts of the status and the changes that were
+ * modified, so its size does not grow with the number of changes.
  */
 export class LiveUpdates {
   readonly #parts: LiveUpdatesParts
-  /** By name: the text of each part of the status, as it was told last. */
+  /** The JSON last sent for each part of the status, by name. */
   #latest: ReadonlyMap<string, string> = new Map()
 
   constructor(parts: LiveUpdatesParts) {
@@ -241,7 +239,7 @@ export class LiveUpdates {
   }
 }
 
-/** The changes that an entry has done something to. */
+/** Returns the ids of the changes that an entry has modified. */
 export function touchedBy(events: readonly MachineEvent[]): readonly string[] {
   return events.flatMap((event) => {
     if (event.kind === 'activated') return [event.activation.changeId]
@@ -249,7 +247,7 @@ export function touchedBy(events: readonly MachineEvent[]): readonly string[] {
   })
 }
 
-/** The part of a node's status over gRPC that is shown. */
+/** The fields of another node's gRPC status that the page shows. */
 interface NodeWord {
   readonly lastIndex: number
   readonly appliedIndex: number
@@ -260,16 +258,16 @@ export interface OtherNode {
   readonly id: string
   readonly last: number
   readonly applied: number
-  /** Leaves of the latest tree that it knows to be cosigned by enough nodes; 0: none. */
+  /** The size of the latest audit tree that the node knows to be cosigned by enough nodes, or 0. */
   readonly certified: number
 }
 
-/** `address`: host:port of a client port. */
+/** `address` is the host:port of a client port. */
 export type AskNode = (address: string) => Promise<NodeWord>
 
 /**
- * How far the other nodes are, by their own word: the page of one node shows the cluster. They are asked while
- * somebody looks, and nobody waits for their answers.
+ * Tracks the progress that the other nodes report, so that one node's page can show the whole cluster. They are polled
+ * in the background, and only while a page is open.
  */
 export class Others {
   readonly #ask: AskNode
@@ -280,7 +278,7 @@ export class Others {
     this.#ask = ask
   }
 
-  /** What they said last; asks them again. One that does not answer is left out from then on. */
+  /** Returns the last responses and polls again. A node that fails to respond is omitted until it responds again. */
   look(
     peers: readonly { readonly id: string; readonly clientAddress: string | null }[],
   ): readonly OtherNode[] {

@@ -1,8 +1,8 @@
-/** The longest turn of the event loop: for so long the node has heard nobody and sent no heartbeat. */
+/** Tracks the longest turn of the event loop. During a turn, the node reads no messages and sends no heartbeats. */
 
 const minuteMs = 60_000
 
-/** The longest turn of this minute and the one before, so that every scraper sees it and none resets it for another. */
+/** Reports the maximum over this minute and the previous one, so that every scraper sees it and no scrape resets it. */
 export class LongestTurn {
   #minute = 0
   #inThisMs = 0

@@ -1,4 +1,4 @@
-/** Every metric of our own, by name. docs/metrics.md is made from this list. */
+/** All of Countersign's own metrics. docs/metrics.md is generated from this list. */
 export interface MetricRow {
   readonly name: string
   readonly type: 'gauge' | 'counter' | 'histogram'
@@ -29,7 +29,7 @@ const histogram = (name: string, help: string): RowOf<'histogram'> => ({
   labels: [],
 })
 
-/** Upper bounds of the buckets of every latency, in seconds: from a fast disk to a lost second. */
+/** The upper bounds of all latency buckets, in seconds. */
 export const latencyBuckets = [
   0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5,
 ] as const
@@ -379,7 +379,7 @@ export const metricCatalogue = {
 
 export type MetricKey = keyof typeof metricCatalogue
 
-/** The rows of one type: what is set of another one would be shown nowhere. */
+/** The keys of the metrics of one type. Setting a metric of another type would silently do nothing. */
 export type KeyOf<Type extends MetricRow['type']> = {
   [Key in MetricKey]: (typeof metricCatalogue)[Key]['type'] extends Type ? Key : never
 }[MetricKey]

@@ -1,4 +1,6 @@
-/** The Prometheus registry of one node: asked for at each scrape, counted as entries are applied. */
+/**
+ * The Prometheus registry of a node. Most metrics are read at each scrape; events are counted as entries are applied.
+ */
 import { performance } from 'node:perf_hooks'
 import { Counter, Gauge, Histogram, Registry } from 'prom-client'
 import { commit } from '../../base/version.js'
@@ -29,7 +31,7 @@ const peerStates = ['probe', 'replicate', 'snapshot']
 const rolloutStates = ['running', 'held', 'paused'] as const
 const roles = ['follower', 'preCandidate', 'candidate', 'leader']
 
-/** Beside our own it carries what prom-client tells of the process: `process_*` and `nodejs_*`. */
+/** The registry also includes prom-client's `process_*` and `nodejs_*` metrics. */
 export function createMetrics(
   node: Pick<NodePort, 'status' | 'onApplied' | 'onLatency'>,
   options: {
@@ -195,7 +197,7 @@ function fillAudit(rows: RowSet, { audit }: NodeStatus): void {
 }
 
 function fillCertificates(rows: RowSet, { certificates }: NodeStatus): void {
-  // While two CAs are trusted side by side, the older one may end.
+  // While two CAs are trusted, only the later expiry matters.
   const ends = new Map<string, number>()
   for (const { name, endsAtMs } of certificates) {
     ends.set(name, Math.max(endsAtMs, ends.get(name) ?? 0))
@@ -281,7 +283,7 @@ function countEvent(rows: RowSet, event: MachineEvent): void {
 
 type Labels = Readonly<Record<string, string>>
 
-/** The rows of the catalogue as metrics of a registry: one object for each row that is asked for. */
+/** Registers the given rows of the catalogue as prom-client metrics. */
 export class RowSet {
   readonly #gauges = new Map<MetricKey, Gauge>()
   readonly #counters = new Map<MetricKey, Counter>()
@@ -301,8 +303,8 @@ export class RowSet {
   }
 
   /**
-   * Forgets the scrape before: a peer or what only a leader knows may be gone. What is not set again is absent:
-   * prom-client shows a gauge without labels as 0, which would pass for a measured value.
+   * Removes all gauge values, because a peer may have left or this node may have lost leadership. Gauges without labels
+   * are removed explicitly: prom-client would report them as 0, which looks like a measurement.
    */
   clear(): void {
     for (const [key, gauge] of this.#gauges) {
@@ -315,7 +317,7 @@ export class RowSet {
     this.#gauges.get(key)?.set(labels, value)
   }
 
-  /** A counter that is kept elsewhere: shown as it stands there. */
+  /** Sets a counter to a total that is maintained elsewhere. */
   total(key: KeyOf<'counter'>, value: number, labels: Labels = {}): void {
     const counter = this.#counters.get(key)
     counter?.remove(labels)
@@ -331,7 +333,7 @@ export class RowSet {
   }
 }
 
-/** Of the process since its start, so that several who scrape do not disturb each other. */
+/** Reports the total since the process started, so that scrapers do not affect each other. */
 export function fillLoop(rows: RowSet): void {
   rows.total('loopBusy', performance.eventLoopUtilization().active / 1000)
 }

@@ -1,6 +1,6 @@
 /**
- * Who reads on the page: the owner of the key that is open there, by a token. It has a header of its own, since
- * `authorization` belongs to the proxy with a login that may stand in front of the page.
+ * The page identifies its user by a token signed with the key that is open in the browser. The token has its own
+ * header, because a login proxy in front of the page may use `authorization`.
  */
 import type { FastifyRequest } from 'fastify'
 import { CountersignError } from '../../base/errors.js'
@@ -10,9 +10,9 @@ import { everybody, nodeFor, type Callers, type NodeReads } from '../access/inde
 const tokenHeader = 'countersign-token'
 
 export interface PageReader {
-  /** The node as this reader may see it. */
+  /** The node, restricted to what this reader may see. */
   readonly node: NodeReads
-  /** Absent for one who reads what everybody may read. */
+  /** Absent for an anonymous reader. */
   readonly token?: string
 }
 
@@ -29,7 +29,7 @@ export function pageReaders(node: NodePort, callers: Callers): ReaderOf {
     } catch (thrown) {
       const { code, message } = CountersignError.from(thrown)
       if (code !== 'TOKEN_REFUSED') throw thrown
-      // A wrong clock must not close what is open to all. What is restricted says why it stays closed.
+      // A wrong clock must not block public data. Fall back to anonymous access, and explain why on restricted paths.
       const problem = { why: message.replace(/\.$/, ''), next: 'Check the clock of your machine.' }
       return { node: nodeFor(node, { person: null, notCounted: () => problem }) }
     }

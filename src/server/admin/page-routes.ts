@@ -1,11 +1,11 @@
-/** The files of the web page. */
+/** Serves the static files of the web page. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { FastifyInstance } from 'fastify'
 import { CountersignError } from '../../base/errors.js'
 
-/** Fonts and parts of the script: the build puts a hash of the content into their names. */
+/** Matches fonts and script chunks, whose names contain a hash of their content. */
 const isNamedByContent = /-([A-Z0-9]{8}|[a-f0-9]{8})\.(js|woff2)$/
 const forever = 'private, max-age=31536000, immutable'
 
@@ -32,8 +32,8 @@ const typeOf: Readonly<Record<string, string>> = {
 }
 
 /**
- * The files of the page, as the build makes them; nothing else is reachable. They are read once at start, but for the
- * large source maps of a clone.
+ * Lists the built files of the page; no other file is served. They are read once at startup, except for the large
+ * source maps of a development build.
  */
 function readPageFiles(): readonly PageFile[] {
   const folder = folderOfPage()
@@ -44,13 +44,13 @@ function readPageFiles(): readonly PageFile[] {
       contentType: typeOf[path.extname(name)] ?? 'application/octet-stream',
       content: () => kept ?? read(),
     }
-    // Receipts and documents name the second address.
+    // Receipts and the manual link to `/verify`.
     const routes = name === 'index.html' ? ['/', '/verify'] : [`/page/${name}`]
     return routes.map((route) => ({ ...file, route }))
   })
 }
 
-/** Seen from dist/src/, from the bundle, and from the sources, which take that of dist/ too. */
+/** Tries the relative paths from dist/src/, from the bundle, and from the sources, which also use the page in dist/. */
 function folderOfPage(): string {
   const found = ['../../web/', '../../dist/src/web/', '../../../dist/src/web/']
     .map((place) => fileURLToPath(new URL(place, import.meta.url)))

@@ -1,13 +1,13 @@
-/** What prom-client tells of the process (`process_*`, `nodejs_*`), without waking it a hundred times a second. */
+/** Collects prom-client's `process_*` and `nodejs_*` metrics without waking the process a hundred times a second. */
 import { collectDefaultMetrics, type Gauge, type Registry } from 'prom-client'
 
-/** A shorter delay of the event loop is sampled, a longer one is always seen. */
+/** An event-loop delay longer than this is always seen. Shorter ones are only sampled. */
 const sampleEveryMs = 250
 const delays = ['min', 'max', 'mean', 'p50', 'p90', 'p99']
 
 export function collectProcessMetrics(registry: Registry): void {
   collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: sampleEveryMs })
-  // Node counts the interval between two samples as delay. Alerts should not see that.
+  // Node counts the sampling interval itself as delay. Subtract it, so that it triggers no alerts.
   for (const delay of delays) {
     const gauge = registry.getSingleMetric(`nodejs_eventloop_lag_${delay}_seconds`) as Gauge
     const set = gauge.set.bind(gauge)

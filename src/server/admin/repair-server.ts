@@ -1,6 +1,6 @@
 /**
- * The status endpoint of a node that repairs its log: it says what is damaged and what is missing,
- * also to those who only read metrics. Nothing else is served until the log is whole.
+ * The status endpoint while a node repairs its log. It reports the damaged and missing data, also as metrics, and
+ * serves nothing else.
  */
 import Fastify from 'fastify'
 import { collectDefaultMetrics, Registry } from 'prom-client'
@@ -18,7 +18,7 @@ interface RepairStatusOptions {
   readonly facts: () => RepairFacts
 }
 
-/** Starts to listen. Throws CONFIG_INVALID when it cannot listen there. */
+/** Starts listening. Throws CONFIG_INVALID if the address cannot be used. */
 export async function startRepairStatus(options: RepairStatusOptions): Promise<StatusServer> {
   const { listen, nodeId, facts } = options
   const server = Fastify({
@@ -56,8 +56,7 @@ export async function startRepairStatus(options: RepairStatusOptions): Promise<S
 }
 
 /**
- * What a node that repairs its log has to tell: nothing of its log, which is not whole. Of each other row there is
- * none: zeros would look like a node that has lost everything.
+ * The only metrics reported during a repair. Zeros for the others would look like a node that has lost all its data.
  */
 const told = ['ready', 'loopBusy', 'repairing', 'repairRounds', 'repairMissing'] as const
 

@@ -1,4 +1,4 @@
-/** What the status endpoint answers, route by route. Read-only; nothing here changes anything. */
+/** The read routes of the status endpoint. */
 import type { FastifyInstance, FastifyReply } from 'fastify'
 import { parsePath, tileWidthMax } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -25,17 +25,16 @@ import { statusView, type ViewClock } from './status-view.js'
 const prefix = '/tlog/'
 const witnessedPrefix = '/tlog/witnessed/'
 
-/** Seconds: a cluster certifies a next checkpoint soon. */
+/** Cache lifetimes in seconds. That of a checkpoint is short, because the cluster soon certifies the next one. */
 const checkpointAge = 5
 const partialAge = 3600
-/** A year: what has a digest or a full width for its name is never another. */
+/** Full tiles and parts named by their digest never change, so they are cached for a year. */
 const immutable = 'public, max-age=31536000, immutable'
 
 /**
- * The audit log as static files below `/tlog`, where C2SP tlog-tiles has them: the latest certified checkpoint,
- * tiles and entry bundles of the certified tree; and detached parts by their digest. Below `/tlog/witnessed` it is
- * the same log up to what the external witnesses have cosigned: a client that needs their cosignatures finds them on
- * each checkpoint there.
+ * Serves the audit log under `/tlog` in the layout of C2SP tlog-tiles: the latest certified checkpoint, the tiles and
+ * entry bundles of its tree, and detached parts by digest. `/tlog/witnessed` serves the same log up to the checkpoint
+ * that external witnesses have cosigned, for clients that require those cosignatures.
  */
 function addAuditLogRoutes(server: FastifyInstance, audit: AuditPort): void {
   server.get(`${prefix}checkpoint`, async (_request, reply) => {
@@ -62,7 +61,7 @@ function sendCheckpoint(reply: FastifyReply, note: string): FastifyReply {
 
 function addResources(server: FastifyInstance, audit: AuditPort, below: string): void {
   server.get(`${below}*`, async (request, reply) => {
-    // As it was sent: a path that is only the same when decoded is a second name.
+    // Use the raw URL, so that percent-encoding cannot give a resource a second name.
     const path = request.url.slice(below.length)
     const bytes = await audit.resource(path)
     if (bytes === null) throw lacking(path, audit.entriesFrom())
@@ -89,7 +88,7 @@ function lacking(path: string, entriesFrom: number): CountersignError {
 }
 
 interface RouteParts {
-  /** As everybody may see it. */
+  /** The node, restricted to what an anonymous reader may see. */
   readonly node: NodeReads
   readonly readerOf: ReaderOf
   readonly signals: SignalsPort | undefined
@@ -99,7 +98,7 @@ interface RouteParts {
   readonly clock: () => ViewClock
 }
 
-/** Shown by the answer to an unknown route. */
+/** The list of routes in the response to an unknown route. */
 export const routes: readonly RouteRow[] = [
   { path: '/', what: 'the web page' },
   { path: '/healthz', what: '200 while the process runs' },
@@ -187,7 +186,7 @@ interface ChangesQuery {
   readonly state?: string
   readonly prefix?: string
   readonly author?: string
-  /** The beginning of a change id. */
+  /** A prefix of a change id. */
   readonly id?: string
 }
 
@@ -244,7 +243,7 @@ export function addRoutes(server: FastifyInstance, parts: RouteParts): void {
   addAuditLogRoutes(server, node.audit)
   if (signals !== undefined) addExportRoute(server, signals)
   server.get('/events', { exposeHeadRoute: false }, (_request, reply) => {
-    // Before the answer is taken from fastify, so that a refusal is an ordinary one.
+    // Check before hijacking the reply, so that fastify sends the refusal as an ordinary error.
     live.refuseWhenFull()
     reply.hijack()
     live.add(reply.raw, securityHeaders)

@@ -1,7 +1,4 @@
-/**
- * The status endpoint of one node: health, status, metrics and the page. Plain HTTP, and read-only but for
- * what exporters send.
- */
+/** The status endpoint of a node, over plain HTTP: health, status, metrics and the web page. */
 import type { FastifyInstance, FastifyReply } from 'fastify'
 import type { Genesis } from '../../approval/index.js'
 import { canonicalText, type Json } from '../../signing/index.js'
@@ -45,34 +42,33 @@ import { addValueRoutes } from './value-routes.js'
 
 export interface StatusOptions {
   readonly node: NodePort
-  /** The page verifies the values that genesis wrote against it. */
+  /** The page uses this document to verify the values that genesis wrote. */
   readonly genesis?: Genesis
-  /** Absent: the node collects none. */
+  /** Absent if the node collects no signals. */
   readonly signals?: SignalsPort
   readonly response?: ResponsePort
-  /** Those that this node tells what happened; absent: none. */
+  /** Returns the state of the webhooks that this node notifies. */
   readonly webhooks?: () => readonly WebhookFacts[]
-  /** Who reads, and how much; shared by all ports of this process. Absent: of its own. */
+  /** Authentication and rate limits, shared by all ports of the process. If absent, this port creates its own. */
   readonly callers?: Callers
-  /** Of this process; absent: nobody counts. */
+  /** Returns the number of log lines that this process could not write. */
   readonly logLinesLost?: () => number
   /** host:port; port 0 takes a free one. */
   readonly listen: string
-  /** Who may read the configuration here; absent: programs of this machine. */
+  /** The callers that may read the configuration on this port. The default is loopback only. */
   readonly config?: ConfigCallers
-  /** Absent: nobody signs here. */
+  /** If absent, this port accepts no signed messages. */
   readonly messages?: MessagesPort
-  /** How to ask another node how it is; absent: it is not asked. */
+  /** Fetches the status of another node. If absent, the page shows only this node. */
   readonly askNode?: AskNode
   readonly logger?: StatusLog
-  /** Absent: nobody traces requests. */
   readonly tracing?: Tracing
-  /** {@link connectionsMax}, or fewer where the system lets the process open few files. */
+  /** Defaults to {@link connectionsMax}. Lower if the process's open file limit is low. */
   readonly connectionsMax?: number
-  /** Length of one tick of the consensus core, to show silence in milliseconds. */
+  /** The length of a Raft tick, used to show tick counts as milliseconds. */
   readonly tickMs?: number
   readonly wallMs?: () => number
-  /** Time for a request to arrive whole; {@link requestTimeoutMs} unless a test says less. */
+  /** The time in which a request must arrive completely. Tests lower the default, {@link requestTimeoutMs}. */
   readonly requestTimeoutMs?: number
 }
 
@@ -82,23 +78,23 @@ export interface StatusLog {
 }
 
 export interface StatusServer {
-  /** `http://host:port` as it listens. */
+  /** The bound address, as `http://host:port`. */
   readonly url: string
   close(): Promise<void>
 }
 
-/** Starts to listen. Throws CONFIG_INVALID when it cannot listen there. */
+/** Starts listening. Throws CONFIG_INVALID if the address cannot be used. */
 export async function startStatus(options: StatusOptions): Promise<StatusServer> {
   const server = createStatusServer(options)
   const url = await listenOn(server, options.listen, 'status')
   return { url, close: () => server.close() }
 }
 
-/** The same server without a socket, for tests that inject requests. */
+/** Creates the server without listening, so that tests can inject requests. */
 export function createStatusServer(options: StatusOptions): FastifyInstance {
   const { signals, response } = options
   const callers = options.callers ?? new Callers({ present: options.node.present })
-  // The page is for everybody who reaches it, and shows no more than anybody may see.
+  // Routes that do not identify their caller show only what an anonymous reader may see.
   const node = nodeFor(options.node, everybody)
   const wallMs = options.wallMs ?? Date.now
   const clock = (): ViewClock => ({ nowMs: wallMs(), tickMs: options.tickMs ?? 10 })
@@ -121,7 +117,7 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
     ...httpLimits(options.requestTimeoutMs ?? requestTimeoutMs),
     forceCloseConnections: true,
     genReqId: requestIdFor,
-    // What fails before there is a route, such as an address that cannot be decoded.
+    // Handles failures before routing, such as a URL that cannot be decoded.
     frameworkErrors: (thrown, _request, reply: FastifyReply) => {
       void reply.headers(securityHeaders).send(answerError(reply, fromThrown(thrown)))
     },
@@ -177,7 +173,7 @@ function httpLimits(timeoutMs: number) {
     http: {
       maxHeaderSize: headerBytesMax,
       headersTimeout: timeoutMs,
-      // Node itself looks only every 30 seconds whose time is up.
+      // By default, Node checks for timed-out requests only every 30 seconds.
       connectionsCheckingInterval: Math.min(1000, timeoutMs),
     },
   } as const

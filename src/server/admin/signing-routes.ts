@@ -1,7 +1,7 @@
 /**
- * One change with the bytes that people signed, and what stands or stood at its paths: a client that shows it
- * computes what it says, and need not believe this node. It holds values, so it is for those who may read
- * the configuration here.
+ * Routes for reviewing and signing in the browser. A change is served with its signed bytes and the previous values at
+ * its paths, so that the client can compute the diff without trusting this node. The response contains values, so only
+ * callers that may read the configuration on this port get it.
  */
 import type { FastifyInstance, FastifyRequest, RouteShorthandOptions } from 'fastify'
 import { limits, linesAt, type Group, type Id } from '../../approval/index.js'
@@ -35,7 +35,7 @@ import { changesPage, readInTurns } from '../reading/index.js'
 import { messageBytesMax, proposalBytesMax } from './limits.js'
 import type { ReaderOf } from './page-reader.js'
 
-/** `envelope` as DSSE JSON, detached parts in base64. */
+/** A signed message in JSON form: `envelope` as DSSE JSON, and detached parts in base64. */
 type Shown<T> = Omit<T, 'envelope' | 'detached'> & {
   readonly envelope: Json
   readonly detached: readonly string[]
@@ -47,14 +47,14 @@ export interface ChangeAnswer {
       ChangeView[K][number]
     >[]
   }
-  /** At its paths: what stands there now, or stood there before it took effect. */
+  /** The current entries at the change's paths or, once it is active, the entries that it replaced. */
   readonly before: readonly Pick<EntryView, 'path' | 'modRevision' | 'content' | 'changeId'>[]
-  /** For each group that its rules name, the members among the asker and those who have signed something. */
+  /** The members of each group in the change's rules, limited to the caller and the people who have signed. */
   readonly groups: Readonly<Record<Id, readonly Id[]>>
   readonly revision: number
 }
 
-/** In `details.candidates` of UNKNOWN_CHANGE, when several ids begin with the digits that were given. */
+/** An item of `details.candidates` in UNKNOWN_CHANGE, when several ids begin with the given digits. */
 export type ChangeCandidate = Pick<
   ChangeView,
   'changeId' | 'title' | 'state' | 'author' | 'openedAt'
@@ -93,7 +93,7 @@ export function addChangeRoute(
   )
 }
 
-/** The steps of a {@link ChangeAnswer}. Throws UNKNOWN_CHANGE. */
+/** Builds a {@link ChangeAnswer} in steps. Throws UNKNOWN_CHANGE. */
 function* changeAnswer(
   now: () => ConfigReads,
   given: string,
@@ -110,7 +110,7 @@ function* changeAnswer(
   return { change: shown(change), before, groups, revision }
 }
 
-/** Anybody who proposes chooses the id, so many may begin alike. */
+/** Proposers choose the ids of their changes, so many ids may share a prefix. */
 const candidatesMax = 20
 
 function candidatesFor(
@@ -132,7 +132,7 @@ function unknownChange(changeId: string, candidates: readonly ChangeCandidate[])
   return new CountersignError('UNKNOWN_CHANGE', message, { details: { changeId, candidates } })
 }
 
-/** With these a client computes what one more signature would do. */
+/** A client needs these memberships to compute the effect of one more signature. */
 function groupsAround(
   reads: ConfigReads,
   { rules, decisions, actions, wayBack }: ChangeView,
@@ -171,7 +171,7 @@ function withText<
   return { ...rest, envelope: envelopeToJson(envelope), detached: detached.map(toBase64) }
 }
 
-/** Each may be large. They are those of the revision, whatever is written meanwhile. */
+/** Encodes one entry per step, because each may be large. Writes after `revision` do not affect the result. */
 function* entriesBefore(
   now: () => ConfigReads,
   { paths, activation }: ChangeView,
@@ -205,27 +205,27 @@ function entryBefore(
 }
 
 /**
- * Signed messages over HTTP: how a person proposes and decides in a browser. The signature says who speaks, so there is
- * no login and no cookie. Here only what a known key has really signed is let through; what it says is
- * judged where every message is judged, by the node that leads.
+ * Accepts signed messages over HTTP, so that people can propose and decide in a browser. The signature authenticates
+ * the sender, so there is no login or cookie. This port only verifies that a registered key signed the message. The
+ * leader checks everything else, as it does for every message.
  */
 export interface MessagesPort {
   readonly callers: ConfigCallers
-  /** To the node that leads. Rejects with what it refuses. */
+  /** Forwards the message to the leader. Rejects if the leader refuses it. */
   readonly submit: (message: Message) => Promise<object>
-  /** What the node that leads would say to it, and its risk. `readToken`: of who asks. */
+  /** Returns how the leader would respond to the message, and its risk. `readToken` is the caller's token. */
   readonly preview: (message: Message, readToken?: string) => Promise<Preview>
-  /** Bounds what one address may send that nobody is known to have signed. */
+  /** The rate limit on unauthenticated messages from one address. */
   readonly noise: { waitMs(address: string): number; charge(address: string): void }
 }
 
-/** What people propose, what they say about changes that exist, and that they have a key. */
+/** The message types that this port accepts: proposals, actions on existing changes, and key acknowledgements. */
 const words: readonly PayloadWord[] = [
   ...(['propose', 'approve', 'reject', 'revoke', 'ratify', 'withdraw'] as const),
   ...(['activate', 'rollback', 'stage', 'ack'] as const),
 ]
 
-/** A value for each op, the reason, and the proof of an origin. */
+/** One part for each op's value, one for the reason, and one for the proof of origin. */
 const partsMax = limits.opsMax + 2
 
 interface Message {
@@ -233,7 +233,7 @@ interface Message {
   readonly detached: readonly Uint8Array[]
 }
 
-/** Without a difference: a page computes that from the bytes that it signs. */
+/** There is no diff here, because the page computes it from the bytes that it signs. */
 export type PreviewAnswer = Pick<Preview, 'result' | 'rules' | 'explanation' | 'wayBack' | 'risk'>
 
 const messageSchema = {
@@ -253,7 +253,7 @@ interface Body {
   readonly detached: readonly string[]
 }
 
-/** `readers`: a preview says something about values, so it is for those who may read them. */
+/** A preview reveals information about values, so the caller must also be admitted by `readers`. */
 export function addMessageRoutes(
   server: FastifyInstance,
   node: NodeReads,
@@ -263,7 +263,7 @@ export function addMessageRoutes(
   const guarded: RouteShorthandOptions = {
     schema: messageSchema,
     bodyLimit: proposalBytesMax,
-    // Before the body is read.
+    // These checks run before the body is read.
     onRequest: (request, _reply, done) => {
       admit(request, callers, 'http.messages')
       refuseOtherPages(request)
@@ -296,7 +296,7 @@ function refuseNoisy(waitMs: number): void {
   throw new CountersignError('RATE_LIMITED', message, { details: { retryAfterMs: waitMs } })
 }
 
-/** Another site must not even replay a message that it has picked up. Browsers say which site is asking. */
+/** Refuses cross-site requests, so that another site cannot even replay a captured message through a browser. */
 function refuseOtherPages({ headers }: FastifyRequest): void {
   const site = headers['sec-fetch-site']
   if (site === undefined || site === 'same-origin') return
@@ -331,7 +331,7 @@ function requireWithin(size: number, limit: number): void {
   throw new CountersignError('TOO_LARGE', message, { details: { size, limit } })
 }
 
-/** Otherwise anybody who reaches this port could use up the rate limit that the leader applies to this node. */
+/** Without this check, any caller of this port could use up the rate limit that the leader applies to this node. */
 async function requireSigned(node: NodeReads, envelope: Envelope, verify: Verify): Promise<void> {
   const { value: entry } = await node.read('local', (reads) =>
     reads.get(`/sys/keys/${envelope.keyId}`),

@@ -1,4 +1,4 @@
-/** What `GET /status` answers: this node's own view, plain JSON, a documented stable shape. */
+/** The response of `GET /status`: this node's own view as JSON. Its shape is documented and stable. */
 import { commit } from '../../base/version.js'
 import type {
   AuditLogFacts,
@@ -21,15 +21,17 @@ export interface StatusView {
     readonly id: string
     readonly incarnation: string
     readonly version: string
-    /** What the build was made from. */
+    /** The git commit of the build. */
     readonly commit: string
     readonly ready: boolean
-    /** The cluster has given this node up: stop it. */
+    /** True if this node was removed from the cluster and should be stopped. */
     readonly removed: boolean
-    /** It votes and stores, and serves nobody. */
+    /** True if this node votes and stores entries, but serves no clients. */
     readonly isolated: boolean
     readonly clientAddress: string
-    /** Milliseconds since the Unix epoch, by the node's wall clock; by that of the majority while it is wrong. */
+    /**
+     * Milliseconds since the Unix epoch, by this node's wall clock, or by the majority's while this node's is wrong.
+     */
     readonly startedAtMs: number
     readonly nowMs: number
   }
@@ -38,12 +40,12 @@ export interface StatusView {
     readonly name: string
     readonly featureLevel: number
     readonly voters: readonly string[]
-    /** The consensus configuration in force, and the index of its entry (0: genesis). */
+    /** The active Raft configuration, and the index of its entry (0 for genesis). */
     readonly members: readonly MemberFacts[]
     readonly configurationIndex: number
     readonly configurationCommitted: boolean
   }
-  /** Members that are not found at the address of their document: they have moved. */
+  /** Members that have moved away from the address in their node document. */
   readonly misplaced: NodeStatus['misplaced']
   readonly role: string
   readonly term: number
@@ -54,41 +56,38 @@ export interface StatusView {
     readonly durable: number
     readonly commit: number
     readonly applied: number
-    /** First one that the log still holds. */
+    /** The first index that is still in the log. */
     readonly first: number
   }
   readonly snapshot: SnapshotFacts
   readonly log: LogFacts
-  /** Null below the feature level that has the audit log. */
+  /** Null below the feature level that introduces the audit log. */
   readonly audit: AuditLogFacts | null
-  /** External witnesses of the audit log, as this node is configured with them. */
+  /** The external witnesses of the audit log in this node's configuration. */
   readonly witnesses: readonly WitnessFacts[]
-  /** That this node collects, by name. */
+  /** The signals that this node collects, ordered by name. */
   readonly signals: readonly SignalFacts[]
-  /** Null: this node has no detector. */
+  /** Null if this node has no detector. */
   readonly response: ResponseFacts | null
   /** The health of the members, as this node sees it. */
   readonly health: NodeStatus['health']
-  /** Between all members, as each end told last. */
+  /** The latest measurements of the links between all members, as each end reported them. */
   readonly measuredLinks: NodeStatus['measuredLinks']
-  /**
-   * The clocks of the nodes, as far as this one knows them: ahead of that of a majority, or of its own as long as
-   * no majority agrees.
-   */
+  /** The offset of each node's clock from the majority's clock, or from this node's while no majority agrees. */
   readonly clocks: NodeStatus['clocks']['clocks']
-  /** Which clock is wrong, and what to do; null: none is known to be. */
+  /** Says which clock is wrong and how to fix it. Null if no clock is known to be wrong. */
   readonly clockProblem: string | null
   /** Members that run on an older copy of their disk, until they are replaced. */
   readonly setBack: NodeStatus['setBack']
-  /** Two processes with one identity, seen in the last minutes. */
+  /** Node identities that two processes have used in the last few minutes. */
   readonly copies: NodeStatus['copies']
-  /** How often this leader has found itself unfit and asked another node to lead, since the start. */
+  /** How often this node, as an unhealthy leader, has asked another node to take over since it started. */
   readonly handovers: number
-  /** A write of the log has not come back for longer than an election timeout. */
+  /** True while a log write has been pending for longer than an election timeout. */
   readonly diskStalled: boolean
-  /** Why this leader lets log time stand still; null when it goes on. */
+  /** Why this leader does not advance log time. Null while log time advances. */
   readonly timeHeldBack: string | null
-  /** Of this node, of the CA, and of the nodes that it has seen. */
+  /** The certificates of this node, of the CA, and of the peers that this node has seen. */
   readonly certificates: NodeStatus['certificates']
   /** Equal on every node at an equal applied index. */
   readonly stateDigest: string
@@ -96,15 +95,15 @@ export interface StatusView {
   readonly logTimeMs: number
   readonly peers: readonly PeerView[]
   readonly changes: { readonly open: number; readonly byState: Readonly<Record<string, number>> }
-  /** Emergencies that have to be ratified, the most urgent first. */
+  /** Emergency changes that need ratification, the most urgent first. */
   readonly unratified: NodeStatus['machine']['unratified']
-  /** Changes that go out in stages now, the oldest first. */
+  /** Staged rollouts in progress, the oldest first. */
   readonly rollouts: NodeStatus['machine']['rollouts']
   readonly refusals: number
   readonly noise: number
   /** The index that `/sys/cluster/noiseAcknowledged` has to name. */
   readonly lastNoiseIndex: number
-  /** There is noise, and people have acknowledged all of it. */
+  /** True if the log contains forged entries and people have acknowledged all of them. */
   readonly noiseAcknowledged: boolean
   readonly watchers: number
   readonly raft: {
@@ -113,11 +112,11 @@ export interface StatusView {
     readonly uncommittedBytes: number
     readonly pendingReads: number
     readonly proposalsRefused: ProposalsRefused
-    /** What this node waits now; it follows what it measures. */
+    /** The current election timeouts, which adapt to what the node measures. */
     readonly timing: {
       readonly electionMsMin: number
       readonly electionMsMax: number
-      /** It is unhealthy, and lets others campaign first. */
+      /** True if this node is unhealthy and lets others campaign first. */
       readonly yields: boolean
     }
     readonly counters: Readonly<Record<string, number>>
@@ -129,13 +128,13 @@ export interface StatusView {
 export interface PeerView {
   readonly id: string
   readonly address: string
-  /** Our stream to it stands. */
+  /** True while this node's stream to the peer is open. */
   readonly connected: boolean
   readonly clientAddress: string | null
-  /** Of its web page, as it said when it last connected. */
+  /** The URL of the peer's web page, as it reported when it last connected. */
   readonly pageUrl: string | null
   readonly lastError: string | null
-  /** What only a leader knows of its followers; null on every other node. */
+  /** The follower's progress. Null unless this node is the leader. */
   readonly replication: {
     readonly state: string
     readonly matchIndex: number
@@ -145,20 +144,20 @@ export interface PeerView {
     readonly inflightMessages: number
     readonly inflightBytes: number
     readonly silentMs: number
-    /** False: a learner. */
+    /** False for a learner. */
     readonly votes: boolean
-    /** Of a learner that shall be promoted: its catch-up rounds, and what it waits for. */
+    /** Set for a learner that awaits promotion: its catch-up rounds, and what it is waiting for. */
     readonly catchUp: CatchUpStatus | null
   } | null
 }
 
 export interface ViewClock {
   readonly nowMs: number
-  /** Length of one tick of the consensus core. */
+  /** The length of a Raft tick. */
   readonly tickMs: number
 }
 
-/** What the node is told of the world that it configures; absent: nothing. */
+/** The node's signal collection and incident response, where it has them. */
 export interface Watching {
   readonly signals?: Pick<SignalsPort, 'list'> | undefined
   readonly response?: ResponsePort | undefined
@@ -275,7 +274,7 @@ function peerView(status: NodeStatus, id: string, clock: ViewClock): PeerView {
   }
 }
 
-/** Changes that still wait for something: people, or their activation. */
+/** Counts the changes that wait for approvals or for activation. */
 export function openChanges(byState: NodeStatus['machine']['changesByState']): number {
   return byState.OPEN + byState.APPROVED
 }

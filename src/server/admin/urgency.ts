@@ -1,9 +1,11 @@
-/** In which order people should attend to what waits. Pure. */
+/** Orders waiting changes by urgency. */
 import type { WaitingChange } from '../../state-machine/index.js'
 
-/** The next moment that matters for a change. */
+/** The next deadline or scheduled time of a change. */
 export interface Due {
-  /** `reverts`: an emergency is rolled back unless it is ratified. `opens`, `closes`: the time in which it may go live. */
+  /**
+   * `reverts`: an emergency change is rolled back unless it is ratified. `opens` and `closes`: its activation window.
+   */
   readonly what: 'expires' | 'reverts' | 'opens' | 'closes'
   readonly atMs: number
 }
@@ -11,13 +13,13 @@ export interface Due {
 export interface Ranked {
   readonly change: WaitingChange
   readonly due: Due | null
-  /** It is an emergency that waits to go live, or a chance to act ends within the hour. */
+  /** True for an emergency change that is not active yet, and if a deadline is less than an hour away. */
   readonly isUrgent: boolean
 }
 
 const soonMs = 3_600_000
 
-/** The most urgent first; of two that are alike, the one that has waited longer. */
+/** Sorts the most urgent change first. Ties go to the change that has waited longer. */
 export function byUrgency(changes: readonly WaitingChange[], nowMs: number): readonly Ranked[] {
   const ranked = changes.map((change) => {
     const due = dueOf(change)

@@ -1,4 +1,4 @@
-/** The configuration for people: what there is, what a path holds now, and who wrote it before. */
+/** Routes that let people browse the configuration: folders, the current value at a path, and its history. */
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { isPath, limits } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -14,7 +14,7 @@ import type { ReaderOf } from './page-reader.js'
 import { browse, bytesOf, search, type ValuesAnswer } from './values-view.js'
 
 export interface CurrentAnswer {
-  /** The latest write, also where not everybody has it yet. Null: nothing is set. */
+  /** The latest write, even if its rollout has not reached every reader. Null if the path is not set. */
   readonly entry: EntryView | null
   readonly revision: number
 }
@@ -22,12 +22,12 @@ export interface CurrentAnswer {
 export interface HistoryAnswer {
   /** Newest first. */
   readonly writes: readonly HistoryView[]
-  /** `before` of the next page; null: there is no earlier write. */
+  /** Pass as `before` to get the next page. Null if there is no earlier write. */
   readonly next: number | null
   readonly revision: number
 }
 
-/** With room for what ends a folder. */
+/** The extra character is for the trailing slash of a folder. */
 const place = { type: 'string', minLength: 1, maxLength: limits.pathBytesMax + 1 } as const
 
 const listQuery = {
@@ -135,7 +135,10 @@ export function addValueRoutes(
   )
 }
 
-/** The steps of a {@link HistoryAnswer}. Past writes do not change, so all are of the first revision. */
+/**
+ * Builds a {@link HistoryAnswer} in steps. Past writes never change, so the result is consistent with the first
+ * revision.
+ */
 function* history(
   now: () => ConfigReads,
   path: string,

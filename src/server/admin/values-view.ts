@@ -1,6 +1,6 @@
 /**
- * A page of the configuration: a folder, or what a search finds. Both go by the index of paths, so a folder costs
- * the same however much lies under it, and the node does its other work between two steps.
+ * Lists one page of a folder or of search results. Both use the index of paths, so the cost of a folder does not depend
+ * on its size. Both run in steps, between which the node does its other work.
  */
 import type { Steps } from '../../base/steps.js'
 import { contentLine, escapeJson } from '../../client/review/index.js'
@@ -20,23 +20,23 @@ export interface ValueRow extends Pick<
   'path' | 'modRevision' | 'at' | 'changeId' | 'author' | 'rollout'
 > {
   readonly isSealed: boolean
-  /** A part of the value in one line, safe to print; of a sealed one, who can open it. */
+  /** One line of the value, escaped for display. For a sealed value, the line says who can open it. */
   readonly excerpt: string
 }
 
 export interface FolderRow {
   /** Ends in "/". */
   readonly prefix: string
-  /** Values under it that the reader may see. */
+  /** The number of values in the folder that the reader may see. */
   readonly count: number
-  /** There are more than were counted. */
+  /** True if counting stopped at the limit. */
   readonly hasMore: boolean
 }
 
 export interface ValuesAnswer {
   readonly folders: readonly FolderRow[]
   readonly values: readonly ValueRow[]
-  /** `after` of the next page; null: this is the last. A search may stop before its page is full. */
+  /** Pass as `after` to get the next page. Null on the last page. A search may stop before its page is full. */
   readonly next: string | null
   readonly revision: number
 }
@@ -44,7 +44,7 @@ export interface ValuesAnswer {
 interface Page {
   /** Ends in "/". */
   readonly prefix: string
-  /** A path, or a folder with all that is under it. */
+  /** A path, or a folder. In the latter case the whole folder is skipped. */
   readonly after?: string
   readonly limit: number
 }
@@ -53,7 +53,7 @@ type Listing = Omit<ValuesAnswer, 'revision'>
 
 type Now = () => ConfigReads
 
-/** What fits on one page is shown whole: nobody should click through folders for a dozen values. */
+/** Lists values without subfolders if they all fit on one page, to save clicks. `/sys/` always stays folded. */
 export function* browse(now: Now, page: Page): Steps<Listing> {
   const whole = page.after === undefined ? yield* walk(now, page, (name) => name === '/sys/') : null
   const { folders, paths, next } = whole?.next === null ? whole : yield* walk(now, page, () => true)
@@ -90,10 +90,10 @@ function* walk(
   }
 }
 
-/** The size of a step that follows one which has met closed paths. */
+/** The batch size after a first batch that contained restricted paths. */
 const pathsInStep = 256
 
-/** So many that the reader may see, unless there are no more. */
+/** Returns the next `limit` paths that the reader may see, or fewer at the end. */
 function* pathsUnder(
   now: Now,
   prefix: string,
@@ -110,7 +110,7 @@ function* pathsUnder(
   }
 }
 
-/** The character after the last one that a path may have. */
+/** This character sorts after every character that a path may contain. */
 const aboveAll = '\x7f'
 
 function behind(place: string | undefined): { readonly after?: string } {
@@ -119,7 +119,7 @@ function behind(place: string | undefined): { readonly after?: string } {
 }
 
 interface Search extends Page {
-  /** In lower case. Each has to be in the path or, `within` values, in the value. */
+  /** Lower-case words. Each must occur in the path or, if `within` is `values`, in the value. */
   readonly words: readonly string[]
   readonly within: 'paths' | 'values'
 }
@@ -157,7 +157,7 @@ export function* search(now: Now, { prefix, after, limit, words, within }: Searc
   }
 }
 
-/** Nothing of a sealed value is searched. */
+/** Sealed values are not searched. */
 function textOf(content: EntryView['content'] | undefined): string {
   if (content === undefined || content.kind === 'sealed') return ''
   return canonicalText(content.value).toLowerCase()
@@ -171,7 +171,7 @@ function latestAt(reads: ConfigReads, path: string): HistoryView | undefined {
 const excerptLength = 160
 /** Characters that an excerpt shows before the word that was found. */
 const excerptLead = 24
-/** Escaping is slow, so of a large value only so much on either side of the excerpt is looked at. */
+/** Escaping is slow, so only this many characters on each side of the match are escaped. */
 const excerptMargin = 2048
 
 function rowOf(write: HistoryView | undefined, word = ''): ValueRow | undefined {
@@ -181,7 +181,7 @@ function rowOf(write: HistoryView | undefined, word = ''): ValueRow | undefined 
   const found = line.length > excerptLength ? line.toLowerCase().indexOf(word) : 0
   const from = Math.max(0, found - excerptLead)
   const to = from + excerptLength
-  // A cut may go through a character of two code units.
+  // The cut may split a surrogate pair.
   const part = line.slice(from, to).replace(/\p{Surrogate}/gu, '')
   return {
     path,
@@ -201,7 +201,7 @@ function lineAround(value: Json, word: string): string {
   return escapeJson(text.slice(Math.max(0, at - excerptMargin), at + excerptMargin))
 }
 
-/** About what it takes in an answer. */
+/** Returns the approximate size of the content in a response. */
 export function bytesOf(content: HistoryView['content']): number {
   return content.kind === 'detached' ? content.size : JSON.stringify(content).length
 }

@@ -1,4 +1,4 @@
-/** What waits for one person and what waits for others, out of all open changes: the top of the overview. */
+/** The top of the overview page: all waiting changes, split into those that need one person and the rest. */
 import { setTimeout } from 'node:timers/promises'
 import type { Steps } from '../../base/steps.js'
 import type { ConfigReads } from '../../node/ports/index.js'
@@ -9,17 +9,17 @@ import type { PageReader } from './page-reader.js'
 import { byUrgency, type Due, type Ranked } from './urgency.js'
 
 export interface WaitingAnswer {
-  /** Empty when nobody is named. */
+  /** Empty if the request names no person. */
   readonly own: WaitingList
   readonly others: WaitingList
-  /** Of that person: those that have to be acknowledged, or are in their cool-off. */
+  /** The person's keys that need an acknowledgement or are in their cool-off period. */
   readonly keys: ReturnType<ConfigReads['keysOf']>
   readonly revision: number
 }
 
 export interface WaitingList {
   readonly count: number
-  /** The most urgent of them, in that order. */
+  /** The most urgent changes, in order of urgency. */
   readonly changes: readonly WaitingRow[]
 }
 
@@ -29,17 +29,17 @@ export interface WaitingRow extends ChangeRow {
   readonly isUrgent: boolean
 }
 
-/** Changes in one step. */
+/** Changes that one step reads. */
 const portion = 2
-/** However many pages ask, passes take this share of the node's time at most. */
+/** Scans of the waiting changes take at most this share of the node's time, however many pages are open. */
 const timeShare = 0.2
-/** Of a quiet time this much is saved up, so that a page that has just been opened does not wait. */
+/** Idle time is credited up to this limit, so that a newly opened page does not have to wait. */
 const savedMsMax = 10_000
 
 export class WaitingChanges {
   /**
-   * By the reader's token: passes that have not begun. One that is under way may have missed what its asker has
-   * just done.
+   * Scans that have not started yet, by the reader's token. A request never joins a running scan, which may have missed
+   * what the reader has just done.
    */
   readonly #queued = new Map<string, Promise<readonly WaitingChange[]>>()
   #latest: Promise<unknown> = Promise.resolve()
@@ -85,12 +85,12 @@ export class WaitingChanges {
       return this.#pass(node)
     })
     this.#queued.set(token, pass)
-    // Those who asked get its failure.
+    // The requests that wait for this scan get its error.
     this.#latest = pass.catch(() => undefined)
     return pass
   }
 
-  /** Bounded by `limits.openChanges` of the genesis. */
+  /** Scans all waiting changes. `limits.openChanges` in the genesis bounds their number. */
   async #pass(node: PageReader['node']): Promise<readonly WaitingChange[]> {
     let workedMs = 0
     const { value: changes } = await readInTurns(

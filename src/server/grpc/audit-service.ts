@@ -1,4 +1,4 @@
-/** Service `Audit`: what others can check without the cluster. */
+/** The `Audit` service: receipts and checkpoints, which can be verified without the cluster. */
 import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import { restoreProofId } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -20,7 +20,7 @@ export function auditService(
       return { receipt: await node.receipt(id, { ...how, lineage }) }
     }),
     getCheckpoint: unary(context, auditMethods.getCheckpoint, async ({ known, size }) => {
-      // Who names a size wants a proof, and has its checkpoint already.
+      // A caller that gives a size already has its checkpoint and only wants a proof.
       if (size === 0) await node.audit.upToDate()
       const note = node.audit.checkpoint()
       const { machine, audit } = node.status()

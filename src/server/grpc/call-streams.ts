@@ -1,7 +1,7 @@
 /**
- * Service `Calls`: unary calls that come on a stream. Each goes through the same handler as a call of its own, for the
- * reader that the token of the stream names at that moment. Above a window of unanswered calls, or while answers are not
- * read, nothing more is read, so that the pressure reaches the caller and not the memory.
+ * The `Calls` service multiplexes unary calls on a stream. Each call uses the ordinary handler, and the stream's token
+ * is checked again for each. Reading pauses while too many calls are unanswered or the caller does not read its
+ * responses, so that backpressure reaches the caller and memory stays bounded.
  */
 import type { ServerDuplexStream, UntypedServiceImplementation } from '@grpc/grpc-js'
 import { toBuffer } from '../../base/bytes.js'
@@ -40,7 +40,7 @@ export class CallStreams {
   readonly #handlers = new Map<string, HandlerFor>()
   readonly #open = new Set<CallStream>()
 
-  /** `window`: unanswered calls of one stream. */
+  /** `window` is the limit of unanswered calls on one stream. */
   constructor(context: ServiceContext, window: number) {
     this.service = {
       stream: bidiStream(context, method, (call) => {
@@ -51,7 +51,7 @@ export class CallStreams {
     }
   }
 
-  /** Takes those of a service's methods that a stream may carry. */
+  /** Registers those methods of a service that may be called on a stream. */
   offer(methods: Readonly<Record<string, AnyMethod>>, serviceFor: ServiceFor): void {
     for (const [name, { path }] of Object.entries(methods)) {
       if (!isStreamed(path)) continue
@@ -62,7 +62,7 @@ export class CallStreams {
     }
   }
 
-  /** Each stream ends when what it has taken is answered. */
+  /** Ends each stream once the calls that it has accepted are answered. */
   stop(): void {
     for (const stream of this.#open) stream.finish()
   }
@@ -80,7 +80,7 @@ class CallStream {
   readonly #peer: string
   readonly #authorization: string | undefined
   readonly #isIdentityRequired: boolean
-  /** They leave together, at the end of this turn. */
+  /** Responses that are sent together at the end of this turn. */
   #answers: StreamedAnswer[] = []
   #unanswered = 0
   #state: 'open' | 'finishing' | 'over' = 'open'
@@ -151,19 +151,19 @@ class CallStream {
       }
     } catch (error) {
       const refusal = fitted(toRefusal(error))
-      // What is wrong with a token is said to a call of its own, which brings a new one.
+      // Decline on a token error. The client then repeats the call outside the stream, with a new token.
       if (refusal.code !== 'TOKEN_REFUSED') answer = { ...answer, refusal, declined: false }
     }
     if (this.#answers.push(answer) === 1) process.nextTick(this.#flush)
   }
 
-  /** Null: not on this stream. Throws TOKEN_REFUSED, RATE_LIMITED. */
+  /** Returns null if the call must be made outside the stream. Throws TOKEN_REFUSED or RATE_LIMITED. */
   #handlerOf(path: string): UnaryHandler | null {
     const { handlers, context } = this.#parts
     const handlerFor = handlers.get(path)
     if (handlerFor === undefined) return null
     const reader = context.callers.reader(this.#authorization, this.#isIdentityRequired)
-    // Only a call of its own has a header that can say why.
+    // Only an ordinary call has a response header that can explain why the signer reads anonymously.
     return reader !== everybody && reader.person === null ? null : handlerFor(reader)
   }
 

@@ -1,4 +1,4 @@
-/** Service `Changes`: signed messages go to the node, and results, refusals and changes come back. */
+/** The `Changes` service: submits signed messages to the node, and reads changes. */
 import type { ServerDuplexStream, UntypedServiceImplementation } from '@grpc/grpc-js'
 import { durationText, type Ms } from '../../approval/index.js'
 import { toBuffer } from '../../base/bytes.js'
@@ -102,7 +102,7 @@ export function changesService(
       const { value, revision } = await readPaced(reads, how, (state: ConfigReads) =>
         state.preview(command),
       )
-      // An analysis is work: it is done for those only who could propose this.
+      // Risk analysis is expensive, so it runs only for a proposal that would be accepted.
       const risk = value.result.kind === 'accepted' ? await reads.previewRisk(command) : null
       return { preview: explainedPreview(value, context.wallMs()), risk, revision }
     }),
@@ -137,7 +137,7 @@ async function submit(
   gate.admitSigner(keyId)
   const giveBack = callers.takeMessage(keyId)
   const result = await node.submit(command)
-  // Anybody can forge or repeat a message, so neither counts against the person whom it names.
+  // An attacker can forge or replay a message, so neither counts against the person whom it names.
   if (result.repeated || (result.kind === 'refused' && isNoise(result.refusal.code))) giveBack()
   return acceptedOf(result, { gate, wallMs }, keyId)
 }
@@ -158,14 +158,14 @@ function acceptedOf(
   }
   const { code, message, details } = explainLifetime(result.refusal, wallMs())
   if (!result.repeated) gate.signedRefusal(keyId, code)
-  // Where the refusal is recorded: it is an entry of the log, and audited.
+  // A recorded refusal is an audited log entry. Tell the caller its index.
   const recorded = { logIndex: result.index, repeated: result.repeated }
   throw new CountersignError(code, message, {
     details: result.index === 0 ? { ...details } : { ...details, ...recorded },
   })
 }
 
-/** Types that a call takes. */
+/** The message types that each method accepts. */
 const wordsOf = {
   propose: ['propose'],
   decide: ['approve', 'reject', 'revoke', 'ratify'],
@@ -177,12 +177,12 @@ const wordsOf = {
   attachRisk: ['risk'],
 } as const satisfies Record<string, readonly PayloadWord[]>
 
-/** Every type that a person submits: for the stream and for previews. */
+/** The stream and previews accept every message type. */
 const anyWord: readonly PayloadWord[] = Object.values(wordsOf).flat()
 
 /**
- * A signed message on its way in: fits the call, fits the limits. What it says is for the machine. Throws
- * TOO_LARGE, BODY_INVALID, BAD_TYPE.
+ * Checks the type and sizes of a signed message. The state machine checks its content. Throws TOO_LARGE, BODY_INVALID,
+ * BAD_SIGNATURE or BAD_TYPE.
  */
 function commandOf(message: SignedMessage, words: readonly PayloadWord[]): Command {
   const { envelope, detached } = message
@@ -223,12 +223,12 @@ function badType(what: string, words: readonly PayloadWord[]): CountersignError 
   )
 }
 
-/** Clocks that are kept by a time service differ by less. */
+/** Synchronized clocks differ by less than this. */
 const clocksDifferMs = 5 * 60_000
 
 /**
- * Why a message is refused for its `notAfter`. The state machine knows no clock, so it can only say that the
- * message and log time do not go together; the node that answers sees which of them is wrong.
+ * Explains a refusal that is due to a message's `notAfter`. The state machine has no clock, so it knows only that the
+ * message and log time disagree. This node's clock shows which of the two is wrong.
  */
 export function explainLifetime(refusal: Refusal, nodeClock: Ms): Refusal {
   const { code, details } = refusal
@@ -263,7 +263,7 @@ function explained(times: Record<'notAfter' | 'logTime' | 'nodeClock', Ms>): [st
   ]
 }
 
-/** To the minute: the next answer would have other seconds. */
+/** Rounds down to minutes, so that the text does not change with every retry. */
 const spanText = (ms: Ms): string => durationText(Math.max(60_000, ms - (ms % 60_000)))
 
 function timeText(ms: Ms): string {
@@ -274,9 +274,9 @@ function timeText(ms: Ms): string {
 const method = changesMethods.proposeStream
 
 /**
- * ProposeStream: messages are handed to the node as they arrive and answered as they are done, at most a window of
- * them at a time. Above it, or while answers are not read, nothing more is read from the stream, so that the
- * pressure reaches the caller and not the memory.
+ * Serves ProposeStream. Messages are submitted as they arrive and answered as they complete. Reading pauses while too
+ * many are unanswered or the caller does not read its responses, so that backpressure reaches the caller and memory
+ * stays bounded.
  */
 function serveSubmitStream(
   call: ServerDuplexStream<Buffer, Buffer>,
@@ -296,7 +296,7 @@ function serveSubmitStream(
     try {
       request = method.request.decode(bytes)
     } catch (error) {
-      // Without its number there is nothing to answer to.
+      // A request that cannot be decoded has no number to respond to, so the whole stream fails.
       context.gate.noted(peer, CountersignError.from(error).code)
       end(error)
       return

@@ -1,4 +1,4 @@
-/** Service `Cluster`: this node as it sees itself. */
+/** The `Cluster` service: this node's own view of the cluster. */
 import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import type { NodeStatus } from '../../node/ports/index.js'
 import type { NodeReads } from '../access/index.js'

@@ -1,4 +1,4 @@
-/** Service `Config`: the configuration that services consume. */
+/** The `Config` service: the configuration that services consume. */
 import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import type { ReaderPort } from '../access/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -82,7 +82,10 @@ export function configService(
   }
 }
 
-/** As many as fit; always one, so that paging goes on. Past writes do not change, so all are of the first revision. */
+/**
+ * Encodes as many writes as fit, and at least one so that paging makes progress. Past writes never change, so the
+ * result is consistent with the first revision.
+ */
 function* encodedHistory(
   now: Now,
   path: string,

@@ -1,6 +1,6 @@
 /**
- * The socket side of the client port. The sockets are ours and are handed to grpc-js, so that the
- * number of connections is bounded and one that misbehaves can be closed.
+ * The sockets of the client port. We accept them ourselves and pass them to grpc-js, so that we can limit their number
+ * and close a misbehaving connection.
  */
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
@@ -21,28 +21,31 @@ import type { ApiLimits } from './limits.js'
 import { toGrpcStatus } from './to-grpc-status.js'
 
 const sayFullEveryMs = 60_000
-/** Above the bound, so many are let in to be told that they should ask another node; the rest is closed at once. */
+/** This many connections above the limit are accepted only to be redirected to another node. Any more are closed. */
 const surplusMax = 16
-/** Time to set a connection up: a crowd that comes at once would else cut itself off. */
+/**
+ * A new connection is not evicted for this long. Otherwise a burst of clients would evict each other during their
+ * handshakes.
+ */
 const handshakeMs = 1000
-/** A caller closes when it is told to go; one that does not is cut after this. */
+/** A client that is told to leave has this long to close its connection before we close it. */
 const leaveMs = 250
 
 export interface Listener {
-  /** host:port that is really listened on. */
+  /** The bound address, as host:port. */
   readonly address: string
   readonly connections: () => number
-  /** A call has begun on the connection of this peer. */
+  /** Records that a call has started on this peer's connection. */
   used(peer: string): void
-  /** All connections were taken when this one came: its calls are refused. */
+  /** Returns true if the peer connected while the port was full. Its calls are refused. */
   isSurplus(peer: string): boolean
   /** Closes the connection of this peer (`call.getPeer()`); its other calls end with it. */
   cut(peer: string): void
-  /** For new connections; those that stand go on with what they began with. */
+  /** Uses these credentials for new connections. Existing connections keep theirs. */
   renew(credentials: ServerCredentials): void
-  /** No new connections. */
+  /** Stops accepting connections. */
   close(): void
-  /** Gives those who are leaving a moment to take their last answers, and ends what is left. */
+  /** Gives clients a moment to read their last responses, then closes the remaining connections. */
   finish(): Promise<void>
 }
 
@@ -58,7 +61,7 @@ export async function listen(options: {
   const { host, port } = splitAddress(options.address)
   let injector = server.createConnectionInjector(options.credentials)
   const sockets = new Map<string, net.Socket>()
-  /** Those on which no call has begun, oldest first. */
+  /** Connections on which no call has started, oldest first. */
   const unused = new Map<string, { readonly timer: NodeJS.Timeout; readonly sinceMs: number }>()
   const surplus = new Set<string>()
   const used = (peer: string): void => {
@@ -106,7 +109,7 @@ export async function listen(options: {
     socket.once('close', () => {
       if (sockets.get(peer) === socket) forget(peer)
     })
-    // A peer that resets the connection is no event of ours; grpc-js ends its calls.
+    // A connection reset needs no further handling, because grpc-js ends the peer's calls.
     socket.on('error', () => socket.destroy())
     injector.injectConnection(socket)
   })
@@ -161,7 +164,7 @@ function listening(
   })
 }
 
-/** As grpc-js names the peer of a call. */
+/** Returns the name that grpc-js gives to the peer of a call. */
 function peerName(socket: net.Socket): string {
   return `${socket.remoteAddress ?? ''}:${socket.remotePort ?? 0}`
 }
@@ -178,33 +181,34 @@ interface Unfinished {
   readonly sinceMs: number
 }
 
-/** How often the ages are looked at, and the age below which nobody makes room for others. */
+/** How often the ages of requests are checked, and the minimum age at which one is evicted for others. */
 const checkEveryMs = 250
 const ageToMakeRoomMs = 500
 
 /**
- * Requests that have begun to arrive and are not complete. The library gathers the parts of a message in memory,
- * so whoever begins many and completes none would make the node grow without bound. Calls with one request must
- * complete it in time, and when too many are on their way the oldest goes first; calls with a stream of requests,
- * which may rest, are bounded in number.
+ * Limits requests that have arrived only in part. grpc-js buffers partial messages, so a client that starts many and
+ * completes none could exhaust memory. A call with a single request must complete it in time, and the oldest is evicted
+ * when there are too many. Streams of requests may be idle, so only their number is limited.
  */
 export class UnfinishedRequests {
   readonly #limits: ApiLimits
   readonly #began: (peer: string) => void
   readonly #cut: (peer: string) => void
-  /** In order of their beginning. */
+  /** Oldest first. */
   readonly #requests = new Set<Unfinished>()
   readonly #streams = new Set<Unfinished>()
-  /** Counted apart: clients open them unasked, which must not take the place of a stream that a program asks for. */
+  /**
+   * Counted separately, because clients open these automatically and must not crowd out streams that a program opens.
+   */
   readonly #callStreams = new Set<Unfinished>()
-  /** Null while no request is on its way. */
+  /** Null while no request is incomplete. */
   #timer: NodeJS.Timeout | null = null
 
   constructor(options: {
     readonly limits: ApiLimits
-    /** A call has begun on the connection of this peer. */
+    /** Called when a call starts on this peer's connection. */
     readonly began: (peer: string) => void
-    /** Closes the connection of this peer: only then is what it sent forgotten. */
+    /** Closes this peer's connection, which is the only way to free what it has sent. */
     readonly cut: (peer: string) => void
   }) {
     this.#limits = options.limits
@@ -249,7 +253,7 @@ export class UnfinishedRequests {
   }
 }
 
-/** In `open` until the caller has said all, or the call is over. */
+/** Keeps the call in `open` until the client has finished sending or the call ends. */
 function watched(
   call: ServerInterceptingCallInterface,
   open: Set<Unfinished>,
@@ -286,15 +290,16 @@ function refused(call: ServerInterceptingCallInterface): ServerInterceptingCall 
 }
 
 /**
- * Kept for the program itself: 52 while it is loaded, some 45 while it serves beside two others, and more for moments
- * while stores are compacted; 16 for callers that are told to ask another node. Without them a store fails, and the
- * process with it.
+ * File descriptors reserved for the process itself: 52 while it loads, about 45 in a three-node cluster, more during
+ * compaction, and 16 for surplus connections. Without this reserve a store could fail and end the process.
  */
 const ownFiles = 80
-/** With fewer there is no use in serving. */
+/** Serving is pointless with fewer connections than this. */
 const connectionsMin = 16
 
-/** How many files this process may have open; null where the system does not say. Node.js has raised it as far as it may. */
+/**
+ * Returns the open file limit, or null if the system does not report it. Node.js has already raised it to the maximum.
+ */
 export function openFilesMax(): number | null {
   try {
     const [, soft] =
@@ -305,7 +310,7 @@ export function openFilesMax(): number | null {
   }
 }
 
-/** The part of the wanted connections that fits, from 0 to 1. Throws FILE_LIMIT when hardly any would. */
+/** Returns the share of the wanted connections that fits, from 0 to 1. Throws FILE_LIMIT if too few fit. */
 export function fittingShare(filesMax: number | null, wanted: number): number {
   if (filesMax === null) return 1
   const spare = filesMax - ownFiles

@@ -1,4 +1,4 @@
-/** Fields of requests, checked before the node is asked. INPUT_INVALID names the field. */
+/** Validates the fields of requests. Each function throws INPUT_INVALID with the name of the field. */
 import { CountersignError } from '../../base/errors.js'
 import { isChangeState } from '../../wire/index.js'
 import { isId, isPath, type ChangeState, type Label, type Reader } from '../../approval/index.js'
@@ -13,7 +13,7 @@ export function path(text: string): string {
   throw invalid('path', 'is not a path of the config tree, such as /prod/timeout_ms')
 }
 
-/** A path, a path with `/` behind it, or `/` for everything. */
+/** Accepts a path, a path with a trailing `/`, or `/` for everything. */
 export function prefix(text: string): string {
   if (text === '/' || isPath(text.endsWith('/') ? text.slice(0, -1) : text)) return text
   throw invalid('prefix', 'is not a path, or a prefix that ends in "/"')
@@ -24,20 +24,20 @@ export function changeId(text: string): string {
   throw invalid('change_id', 'is not 16 bytes in lower-case hex')
 }
 
-/** With fewer digits a node would read a good part of its history for one call. */
+/** With fewer than four digits, one call could read a large part of the history. */
 export function idPrefix(text: string): string {
   if (/^[0-9a-f]{4,32}$/.test(text)) return text
   throw invalid('id_prefix', 'is not 4 to 32 lower-case hex digits')
 }
 
-/** A person's id; empty means nobody. */
+/** Accepts an id. The empty string means none. */
 export function optionalId(text: string, field: string): string | undefined {
   if (text === '') return undefined
   if (isId(text)) return text
   throw invalid(field, 'is not an id: a to z, 0 to 9 and "-", at most 63 characters')
 }
 
-/** Absent means nobody in particular; a service alone is one unit. */
+/** Returns undefined for an unnamed reader. A service that names no unit counts as a single unit. */
 export function reader(given: Reader | undefined, service?: string): Reader | undefined {
   if (given === undefined) return service === undefined ? undefined : { unit: service }
   const { unit, labels = [] } = given
@@ -68,14 +68,14 @@ export function states(words: readonly string[]): readonly ChangeState[] {
   })
 }
 
-/** Empty means certified. */
+/** The default is `certified`. */
 export function receiptLevel(text: string): ReceiptLevel {
   if (text === '') return 'certified'
   if (text === 'promised' || text === 'certified' || text === 'witnessed') return text
   throw invalid('level', 'is not promised, certified or witnessed')
 }
 
-/** Of the receipts that a watch carries. A promise would prove nothing there. */
+/** Validates the level of the receipts in a watch. `promised` is not allowed, because it would prove nothing there. */
 export function watchReceipts(text: string | undefined): Exclude<ReceiptLevel, 'promised'> | null {
   if (text === undefined) return null
   if (text === 'certified' || text === 'witnessed') return text

@@ -1,6 +1,6 @@
 /**
- * Between grpc-js and the services: bytes are decoded here, errors become statuses here, and nothing
- * is ever thrown into the library.
+ * The glue between grpc-js and the services. It decodes requests and turns errors into statuses, so that nothing is
+ * ever thrown into the library.
  */
 import type {
   handleBidiStreamingCall,
@@ -33,22 +33,21 @@ export interface ServiceContext {
   readonly gate: Gate
   readonly callers: Callers
   readonly logger: Logger
-  /** The time of day, as this node judges by it. */
+  /** The wall time that this node uses for its checks. */
   readonly wallMs: () => number
-  /** Throws when clients should ask another node; absent: whoever asks is answered. */
+  /** Throws if clients should use another node. If absent, all calls are served. */
   readonly refuse?: () => void
   /** Closes the connection of a peer. */
   readonly cut?: (peer: string) => void
-  /** Absent: nobody traces calls. */
   readonly tracing?: Tracing
 }
 
-/** The service as this reader gets it. */
+/** Returns the service restricted to what this reader may see. */
 export type ServiceFor = (reader: ReaderIdentity) => UntypedServiceImplementation
 
 type Bytes = MethodDefinition<Buffer, Buffer>
 
-/** Bytes in, bytes out: decoding in the library would answer garbage with its own words. */
+/** Passes raw bytes, because grpc-js would answer a request that it cannot decode with an error of its own. */
 export function definitionOf(method: AnyMethod): Bytes {
   return {
     path: method.path,
@@ -67,7 +66,7 @@ export interface AnyMethod {
   readonly responseStream: boolean
 }
 
-/** A unary call, however it has come. */
+/** A unary call, made directly or on a stream of calls. */
 interface UnaryCall {
   readonly peer: string
   readonly request: Uint8Array
@@ -75,7 +74,7 @@ interface UnaryCall {
   readonly caller: Caller
 }
 
-/** For the library; with `answer`, for a stream of calls. */
+/** grpc-js calls the function itself. A stream of calls uses `answer`. */
 export type UnaryHandler = handleUnaryCall<Buffer, Buffer> & {
   readonly answer: (call: UnaryCall) => Promise<Uint8Array>
 }
@@ -83,9 +82,9 @@ export type UnaryHandler = handleUnaryCall<Buffer, Buffer> & {
 export function unary<Request, Response>(
   context: ServiceContext,
   method: Method<Request, Response>,
-  /** Bytes are an answer that is encoded already. */
+  /** May return a response that is already encoded. */
   run: (request: Request, caller: Caller) => Promise<Response | Uint8Array>,
-  /** Of a call that brings a signed message. */
+  /** Extracts the envelope, if the request is a signed message. */
   envelopeOf?: (request: Request) => Envelope,
 ): UnaryHandler {
   async function answer({ peer, request: bytes, arrival, caller }: UnaryCall): Promise<Uint8Array> {
@@ -97,7 +96,8 @@ export function unary<Request, Response>(
         return run(request, caller)
       })
       const isEncoded = response instanceof Uint8Array
-      // Reads that waited for the same round of the leader end together. The answer to a message is small.
+      // Reads that waited for the same ReadIndex round finish together, so spread their encoding over turns. The
+      // response to a signed message is small and need not wait.
       if (!isEncoded && envelopeOf === undefined && turns.isSpent()) await turns.next()
       const encoded = isEncoded ? response : method.response.encode(response)
       arrival.ended()
@@ -111,7 +111,7 @@ export function unary<Request, Response>(
   const handle: handleUnaryCall<Buffer, Buffer> = (call, callback) => {
     const arrival = new IncomingRequest(() => call.metadata.get(traceparentHeader)[0])
     const peer = call.getPeer()
-    // The library says "cancelled" of every call that has ended, also after its answer.
+    // grpc-js reports every finished call as cancelled, even after a successful response.
     const caller: Caller = {
       peer,
       isOver: () => call.cancelled,
@@ -131,12 +131,12 @@ export function unary<Request, Response>(
   return Object.assign(handle, { answer })
 }
 
-/** Protobuf messages that follow each other read as one, so a page is the encoded answers of its items and its end. */
+/** Concatenated protobuf messages decode as one message, so a page can be encoded item by item. */
 export function joined(parts: readonly Uint8Array[]): Uint8Array {
   return Buffer.concat(parts)
 }
 
-/** `serve` ends the call itself, or throws before it began. */
+/** `serve` must either end the call itself or throw before it sends anything. */
 export function serverStream<Request, Response>(
   context: ServiceContext,
   method: Method<Request, Response>,
@@ -154,7 +154,7 @@ export function serverStream<Request, Response>(
       failStream(call, error)
     }
   }
-  // When a node fails, all of its watchers come at once.
+  // When another node fails, all of its watchers arrive at once. Spread them over turns.
   return (call) => (turns.isSpent() ? void turns.next().then(() => begin(call)) : begin(call))
 }
 
@@ -175,7 +175,7 @@ export function bidiStream(
   }
 }
 
-/** Ends a stream with a status; grpc-js takes it from an `error` event. */
+/** Ends a stream with a status, which grpc-js takes from an `error` event. */
 export function failStream(
   call: ServerWritableStream<Buffer, Buffer> | ServerDuplexStream<Buffer, Buffer>,
   error: unknown,
@@ -183,7 +183,7 @@ export function failStream(
   call.emit('error', toGrpcStatus(error))
 }
 
-/** Only what nobody expected is worth a line; refusals are answers. */
+/** Logs internal errors as errors. Refusals are normal responses and are logged only at debug level. */
 export function logFailure(
   logger: Logger,
   call: { readonly path: string; readonly requestId?: string },
@@ -202,8 +202,8 @@ function asIs(bytes: Buffer): Buffer {
 }
 
 /**
- * What stands before every call: is the node stopping, is there room, has this caller sent too much
- * noise. One gate a server.
+ * Admission control for all calls of a server. It refuses a call if the node is stopping, if too many calls are in
+ * flight, or if the caller has sent too much noise (see access/noise.ts).
  */
 export class Gate {
   readonly #callsInFlightMax: number
@@ -232,7 +232,7 @@ export class Gate {
     return this.#inFlight
   }
 
-  /** Runs a call inside the bounds; throws NODE_STOPPING, BUSY, RATE_LIMITED. */
+  /** Runs a call if it is admitted. Throws NODE_STOPPING, BUSY or RATE_LIMITED. */
   async pass<T>(peer: string, run: () => Promise<T>): Promise<T> {
     this.admit(peer)
     if (this.#inFlight >= this.#callsInFlightMax) {
@@ -255,7 +255,7 @@ export class Gate {
     }
   }
 
-  /** For streams, whose messages pass one by one. */
+  /** Checks admission without counting a call in flight. Streams use this, since their messages pass one by one. */
   admit(peer: string): void {
     if (this.#isStopping) {
       throw new CountersignError('NODE_STOPPING', 'This node is shutting down. Try another node.')
@@ -267,26 +267,26 @@ export class Gate {
     if (waitMs > 0) throw rateLimited('this connection', waitMs)
   }
 
-  /** Charges noise to the connection and to where it came from. */
+  /** Charges the connection and its address if the error code means noise. */
   noted(peer: string, code: ErrorCode): void {
     if (!isNoise(code)) return
     this.#noisePerConnection.charge(peer)
     this.#noisePerAddress.charge(addressOf(peer))
   }
 
-  /** `keyId` as the envelope claims: only what was really signed has emptied its bucket. */
+  /** `keyId` is not verified yet. That is safe, because only validly signed messages are charged to a key. */
   admitSigner(keyId: string): void {
     const waitMs = this.#refusalsPerPerson.waitMs(keyId)
     if (waitMs > 0) throw rateLimited('this key', waitMs)
   }
 
-  /** A refusal that was committed: the signature was good, the message was not. */
+  /** Charges a key for a refused message whose signature was valid. */
   signedRefusal(keyId: string, code: ErrorCode): void {
     if (!isNoise(code)) this.#refusalsPerPerson.charge(keyId)
   }
 }
 
-/** A caller can open many connections, but hardly from many addresses. */
+/** Strips the port. A caller can easily open many connections, but not from many addresses. */
 function addressOf(peer: string): string {
   const at = peer.lastIndexOf(':')
   return at < 0 ? peer : peer.slice(0, at)
@@ -300,19 +300,22 @@ function rateLimited(who: string, waitMs: number): CountersignError {
   )
 }
 
-/** One request that has come in: what it is called, and its part of a trace. */
+/** The request id and the trace span of one incoming request. */
 export class IncomingRequest {
   readonly #traceparent: () => unknown
   #envelope: Envelope | undefined
   #id: string | undefined
   #span: ReturnType<Tracing['began']> = null
 
-  /** What came with it is read only when somebody wants to know the id. */
+  /** The `traceparent` header is read only when it is needed. */
   constructor(traceparent: () => unknown) {
     this.#traceparent = traceparent
   }
 
-  /** A signed message has the id that every node finds in it; another request that of its caller. */
+  /**
+   * The id of a signed message is derived from its envelope, so all nodes agree on it. Other requests use the caller's
+   * trace id, or a new id.
+   */
   get id(): string {
     this.#id ??=
       this.#envelope === undefined
@@ -321,7 +324,7 @@ export class IncomingRequest {
     return this.#id
   }
 
-  /** It can be read, and is worked on from now. */
+  /** Starts the span. Call it once the request is decoded. */
   began(name: string, envelope: Envelope | undefined, tracing: Tracing | undefined): void {
     this.#envelope = envelope
     if (tracing === undefined) return
@@ -339,7 +342,7 @@ export class IncomingRequest {
   }
 }
 
-/** What the API asks of a logger; pino's fits. Never a key, a value or a signed body. */
+/** The subset of pino's logger that the API uses. Never log a key, a value or a signed body. */
 export interface Logger {
   debug(facts: object, message: string): void
   info(facts: object, message: string): void

@@ -1,4 +1,4 @@
-/** Service `Incidents`: what went wrong with active changes, as every node can tell it. */
+/** The `Incidents` service: active changes that were blamed or rolled back. Every node can serve it. */
 import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import { CountersignError } from '../../base/errors.js'
 import type { ConfigReads, NodePort } from '../../node/ports/index.js'

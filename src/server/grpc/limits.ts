@@ -1,51 +1,51 @@
 import { limits } from '../../approval/index.js'
 import type { Allowance } from '../access/index.js'
 
-/** Bounds of the client port. Each has a reason; all may be set in tests. */
+/** Limits of the client port. Tests may override any of them. */
 export interface ApiLimits {
-  /** Connections at one time; further ones are closed at once. */
+  /** Concurrent connections. Further clients are refused. */
   readonly connectionsMax: number
-  /** A connection on which no call has begun is closed after this; the oldest when all are taken. */
+  /** A connection without a call is closed after this time. The oldest is closed earlier if the port is full. */
   readonly firstCallMs: number
-  /** Requests that have begun and are not complete; above it the oldest connection is closed. */
+  /** Partly received requests. Above this number, the connection with the oldest one is closed. */
   readonly unfinishedRequestsMax: number
-  /** Time for one request to arrive whole. */
+  /** The time in which a request must arrive completely. */
   readonly requestTimeoutMs: number
-  /** Calls with a stream of requests (ProposeStream, reflection) at one time. */
+  /** Concurrent calls with a stream of requests (ProposeStream, reflection). */
   readonly requestStreamsMax: number
   readonly requestStreamsPerConnectionMax: number
-  /** Calls at one time on one connection, watches among them. */
+  /** Concurrent calls on one connection, including watches. */
   readonly streamsPerConnectionMax: number
-  /** Calls of any kind that wait for the node at one time; above it BUSY. */
+  /** Concurrent calls of any kind that wait for the node. Further calls get BUSY. */
   readonly callsInFlightMax: number
-  /** Answers of one watch that wait for its reader, and those of all watches together. */
+  /** Queued responses of one watch, and of all watches together. */
   readonly watchQueueBytesMax: number
   readonly watchQueuesBytesMax: number
   readonly watchQueueBatchesMax: number
-  /** A watcher with a full queue that has not read anything for so long is cut. */
+  /** A watcher that has not read a pending message for this long is disconnected. */
   readonly watchStallMs: number
-  /** A silent watch says so often how far it has come. */
+  /** The interval at which an idle watch reports its revision. */
   readonly watchProgressMs: number
-  /** Receipts that are kept for all watches that ask for them. */
+  /** The size of the receipt cache for watches. */
   readonly watchReceiptsBytesMax: number
-  /** A receipt that cannot be had yet is asked for again after this. */
+  /** The longest pause between attempts to get a receipt that is not available yet. */
   readonly watchReceiptRetryMs: number
-  /** Unanswered messages on one ProposeStream; then the node stops reading from it. */
+  /** Unanswered messages on one stream. At this number the node stops reading from it. */
   readonly submitStreamWindow: number
-  /** Refused noise, which nobody is known to have said: tokens at once, and per second. */
+  /** Token buckets for messages without an authenticated sender. */
   readonly noisePerConnection: Allowance
   readonly noisePerAddress: Allowance
-  /** Refusals of messages that the person really signed. */
+  /** The token bucket for validly signed messages that were refused. */
   readonly refusalsPerPerson: Allowance
-  /** Bytes of entries in one page, so that an answer fits gRPC's default of 4 MiB. */
+  /** Bytes of entries in one page, so that a response fits gRPC's default limit of 4 MiB. */
   readonly pageBytesMax: number
-  /** Keepalive pings to clients, and how long an answer may take. */
+  /** The interval of keepalive pings to clients, and the timeout for the reply. */
   readonly keepaliveMs: number
   readonly keepaliveTimeoutMs: number
-  /** Connections are renewed, so that load spreads and nothing lives for ever. */
+  /** Connections are renewed at this age, so that load spreads over the nodes. */
   readonly connectionAgeMs: number
   readonly connectionAgeGraceMs: number
-  /** Time for running calls at a stop. */
+  /** The time that running calls get to finish at shutdown. */
   readonly stopGraceMs: number
 }
 
@@ -77,20 +77,20 @@ export const defaultLimits: ApiLimits = {
   stopGraceMs: 2_000,
 }
 
-/** Largest gRPC message that is read at all; what is above is refused before it is decoded. */
+/** A larger gRPC message is refused before it is decoded. */
 export const receiveBytesMax = 1.5 * 1024 * 1024
 
-/** A signed body, and a command with its detached parts. */
+/** The sizes of a signed body, and of a command with its detached parts. */
 export const { bodyBytesMax, commandBytesMax } = limits
-/** 256 ops with a detached value each, the rationale, and room for one more. */
+/** One part for each of 256 ops, one for the reason, and one more. */
 export const detachedPartsMax = 258
 export const payloadTypeBytesMax = 128
 export const keyIdLength = 64
 
-/** Of a reader that names itself; characters of each of its words. */
+/** The number of a reader's labels, and the length of its unit and of each label's name and value. */
 export const readerLabelsMax = 32
 export const readerTextMax = 128
 
 export const listLimitMax = 1000
-/** Words in the filter of a list of changes: there are fewer states. */
+/** States in the filter of a list of changes. This is more than the number of states that exist. */
 export const listStatesMax = 16

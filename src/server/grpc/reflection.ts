@@ -1,4 +1,4 @@
-/** The description of our services that server reflection gives, made from the .proto files. */
+/** Builds the service descriptions for server reflection from the .proto files. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import protoLoader, { type PackageDefinition } from '@grpc/proto-loader'
 import { ReflectionService } from '@grpc/reflection'
@@ -8,7 +8,7 @@ import descriptor, {
   type IFileDescriptorProto,
 } from 'protobufjs/ext/descriptor.js'
 
-/** Each step takes up to a tenth of a second; between them the node sends its heartbeats. */
+/** Each step takes up to 100 ms, so the function yields between them to let the node send heartbeats. */
 export async function reflectionOf(
   root: string,
   files: readonly string[],
@@ -25,8 +25,8 @@ export async function reflectionOf(
 }
 
 /**
- * A map is described as a list of entries, whose type has to be named after the field: `StatusesEntry` for
- * `statuses`. protobufjs leaves the ending out, and Go programs such as grpcurl refuse the whole file.
+ * Fixes the type names of map entries. The entry type of a field `statuses` must be named `StatusesEntry`. protobufjs
+ * omits the suffix, and Go programs such as grpcurl then refuse the whole file.
  */
 function withEntryNames(definitions: PackageDefinition): PackageDefinition {
   const named = new Map<Buffer, Buffer>()

@@ -1,4 +1,4 @@
-/** The client port of a node: gRPC over TLS, `countersign.v1` beside health and reflection. */
+/** The client port of a node: gRPC over TLS with the `countersign.v1` services, health checks and reflection. */
 import tls from 'node:tls'
 import {
   Metadata,
@@ -57,13 +57,13 @@ import { Watches } from './watches.js'
 
 export interface ApiOptions extends PortOptions {
   readonly node: NodePort
-  /** Absent: the node collects none, and offers no such service. */
+  /** If absent, the `Signals` service is not offered. */
   readonly signals?: SignalsPort
   /** The detector of this node. */
   readonly response?: ResponsePort
-  /** The time of day, as the node judges by it; that of the process when it is left out. */
+  /** The wall time that the node uses for its checks. The default is the system clock. */
   readonly wallMs?: () => number
-  /** Length of a Raft tick, to say silence in milliseconds. Default 10. */
+  /** The length of a Raft tick, used to show tick counts as milliseconds. The default is 10. */
   readonly tickMs?: number
 }
 
@@ -73,29 +73,28 @@ export interface PortOptions {
   /** `plaintext` is refused on anything but loopback. */
   readonly tls: ServerIdentity | 'plaintext'
   readonly limits?: Partial<ApiLimits>
-  /** Shared by all ports of this process; absent: one of its own. */
+  /** Authentication and rate limits, shared by all ports of the process. If absent, this port creates its own. */
   readonly callers?: Callers
   readonly logger?: Logger
-  /** Absent: nobody traces calls. */
   readonly tracing?: Tracing
   /** Default true. */
   readonly reflection?: boolean
 }
 
-/** PEM. Its fields are read again after each change. */
+/** A certificate and key in PEM. The fields are read again after each renewal. */
 export interface ServerIdentity {
   readonly certificate: Uint8Array | string
   readonly key: Uint8Array | string
-  /** Calls back when the fields have changed; returns the end of that. Absent: they never do. */
+  /** Subscribes to renewals and returns a function that unsubscribes. Absent if the fields never change. */
   readonly onRenewed?: (listener: () => void) => () => void
 }
 
 export interface Api {
-  /** host:port that is really listened on. */
+  /** The bound address, as host:port. */
   readonly address: string
-  /** For metrics. */
+  /** Returns the counters for metrics. */
   counters(): ApiCounters
-  /** Ends watches with NODE_STOPPING, lets running calls finish for a moment, closes the rest. */
+  /** Ends watches with NODE_STOPPING, gives running calls a moment to finish, and closes the rest. */
   stop(): Promise<void>
 }
 
@@ -108,7 +107,7 @@ export interface ApiCounters {
 
 type Add = (methods: Readonly<Record<string, AnyMethod>>, serviceFor: ServiceFor) => void
 
-/** Throws CONFIG_INVALID when the address cannot be listened on, or plaintext is not allowed. */
+/** Throws CONFIG_INVALID if the address cannot be used, or if plaintext is not allowed on it. */
 export function startApi(options: ApiOptions): Promise<Api> {
   const { node, signals, response, tickMs = 10 } = options
   const refuse = (): void => {
@@ -131,10 +130,10 @@ export function startApi(options: ApiOptions): Promise<Api> {
   })
 }
 
-/** Status requests are always answered. */
+/** Status requests are always answered, even by a node that refuses other calls. */
 const nobody = (): void => undefined
 
-/** The same port with nothing but the configuration and its proofs. Throws as `startApi` does. */
+/** Starts a port with only the `Config` and `Audit` services, as an edge needs. Throws like `startApi`. */
 export function startConfigApi(
   options: PortOptions & { readonly source: ConfigPort },
 ): Promise<Api> {
@@ -248,7 +247,7 @@ async function serve(
   }
 }
 
-/** `countersign.v1.Config` of `/countersign.v1.Config/Get`. */
+/** Extracts the service name, such as `countersign.v1.Config` from `/countersign.v1.Config/Get`. */
 function serviceIn(methods: Readonly<Record<string, AnyMethod>>): readonly string[] {
   const [first] = Object.values(methods)
   return first?.path.split('/').slice(1, 2) ?? []
@@ -256,7 +255,7 @@ function serviceIn(methods: Readonly<Record<string, AnyMethod>>): readonly strin
 
 interface ConnectionGuard {
   readonly callers: Callers
-  /** Throws BUSY for a peer that came when all connections were taken. */
+  /** Throws BUSY for a peer that connected while the port was full. */
   readonly refuseSurplus: (peer: string) => void
 }
 
@@ -276,7 +275,7 @@ function add(
   server.addService(Object.fromEntries(definitions), Object.fromEntries(handlers))
 }
 
-/** Every call goes this way, so that none can answer more than its reader may see. */
+/** Wraps every handler, so that no call can return more than its reader may see. */
 function forReader(
   name: string,
   { callers, refuseSurplus }: ConnectionGuard,
@@ -316,9 +315,9 @@ function serverOptions(limits: ApiLimits): Record<string, number> {
     'grpc.keepalive_timeout_ms': limits.keepaliveTimeoutMs,
     'grpc.max_connection_age_ms': limits.connectionAgeMs,
     'grpc.max_connection_age_grace_ms': limits.connectionAgeGraceMs,
-    // In MB and for one connection: a caller cannot make the node hold more.
+    // The memory limit of one connection, in MB.
     'grpc-node.max_session_memory': 32,
-    // Bookkeeping for a debugging service that is not offered.
+    // Channelz is not offered, so skip its bookkeeping.
     'grpc.enable_channelz': 0,
   }
 }
@@ -327,9 +326,9 @@ function credentialsOf(pair: ApiOptions['tls']): ServerCredentials {
   if (pair === 'plaintext') return ServerCredentials.createInsecure()
   const [cert, key] = [Buffer.from(pair.certificate), Buffer.from(pair.key)]
   try {
-    // The library looks at them only at the first connection.
+    // Validate the pair now. grpc-js would do so only at the first connection.
     tls.createSecureContext({ cert, key })
-    // No caller shows a certificate. Without any root the library would read those of the system.
+    // Clients present no certificates. A root is passed only so that grpc-js does not load the system's roots.
     return ServerCredentials.createSsl(cert, [{ cert_chain: cert, private_key: key }])
   } catch (error) {
     throw new CountersignError('CONFIG_INVALID', 'The TLS certificate or key cannot be used.', {

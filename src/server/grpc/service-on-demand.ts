@@ -1,4 +1,4 @@
-/** Offers the methods of a library's service at once, and loads the library when the first call comes. */
+/** Registers the methods of a library's service immediately, but loads the library only at the first call. */
 import {
   status,
   type MethodDefinition,
@@ -12,7 +12,7 @@ import {
 
 export type MethodKind = 'unary' | 'server stream' | 'two-way stream'
 
-/** What the libraries of standard services have in common. */
+/** The interface that the health and reflection libraries share. */
 export interface LibraryService {
   addToServer(server: Pick<Server, 'addService'>): void
 }
@@ -28,7 +28,7 @@ interface Method {
 export function addOnDemand(
   server: Server,
   kindsByPath: Readonly<Record<string, MethodKind>>,
-  /** `forCall` is asked before each call is handed to the library. */
+  /** `forCall` runs before each call is passed to the library. */
   service: { load(): Promise<LibraryService>; forCall?(call: Call, kind: MethodKind): void },
 ): void {
   let loading: Promise<ReadonlyMap<string, Method>> | undefined
@@ -43,7 +43,8 @@ export function addOnDemand(
       path,
       requestStream: isTwoWay,
       responseStream: kind !== 'unary',
-      // A stream is not read until its handler listens. A single request is here before that.
+      // A stream is not read until its handler listens. A single request arrives before the library is loaded, so it is
+      // decoded later.
       requestDeserialize: (bytes: Buffer) =>
         isTwoWay ? loaded().definition.requestDeserialize(bytes) : bytes,
       responseSerialize: (answer: unknown) => loaded().definition.responseSerialize(answer),

@@ -1,4 +1,4 @@
-/** Service `Signals`: what this node has collected, and what services post to it. */
+/** The `Signals` service: lists the samples that this node has collected, and accepts samples from services. */
 import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import { CountersignError } from '../../base/errors.js'
 import type {
@@ -29,7 +29,7 @@ export function signalsService(
       if (name !== '' && wanted.length === 0) {
         throw new CountersignError('UNKNOWN_SIGNAL', `There is no signal ${name}.`)
       }
-      // The past of all signals would not fit into one answer.
+      // The history of all signals would not fit into one response.
       const count = name === '' ? 1 : fields.limit(samples, 1)
       const comparisons = response?.facts().comparisons ?? []
       return Promise.resolve({

@@ -1,6 +1,6 @@
 /**
- * grpc.health.v1 and server reflection: what every gRPC tool knows. Their libraries read .proto files, which takes
- * as long as all the rest of a node's start, so each is loaded by its first call.
+ * grpc.health.v1 and server reflection. Their libraries parse .proto files, which takes as long as the rest of a node's
+ * startup, so each is loaded by its first call.
  */
 import { existsSync } from 'node:fs'
 import path from 'node:path'
@@ -9,14 +9,14 @@ import type { Server } from '@grpc/grpc-js'
 import type { HealthImplementation } from 'grpc-health-check'
 import { addOnDemand } from './service-on-demand.js'
 
-/** How often readiness is looked at while somebody watches it. */
+/** How often readiness is polled while a client watches it. */
 const healthMs = 250
 
 interface Health {
   stop(): void
 }
 
-/** The name of the leader among health services: balancers and clients can keep to the node that has it. */
+/** The health service that is SERVING only on the leader, so that load balancers and clients can find that node. */
 const leaderName = 'leader'
 
 const healthMethods = {
@@ -25,14 +25,14 @@ const healthMethods = {
   '/grpc.health.v1.Health/Watch': 'server stream',
 } as const
 
-/** What is offered here, SERVING while the node is ready; the empty name is the server as a whole. */
+/** Reports each service as SERVING while the node is ready. The empty name stands for the whole server. */
 export function addHealth(
   server: Server,
   options: {
-    /** Full names. */
+    /** Fully qualified service names. */
     readonly services: readonly string[]
     readonly isReady: () => boolean
-    /** Absent where nobody ever leads. */
+    /** Absent on an edge, which never leads. */
     readonly isLeader?: () => boolean
   },
 ): Health {
@@ -77,11 +77,11 @@ const reflectionMethods = {
   '/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo': 'two-way stream',
 } as const
 
-/** `services`: full names. False when the proto files are not beside this build. */
+/** `services` are fully qualified names. Returns false if the .proto files are missing from this build. */
 export function addReflection(server: Server, services: readonly string[]): boolean {
   const files = [
     ...services.map((name) => `${name.replaceAll('.', '/').toLowerCase()}.proto`),
-    // So that tools can show the code in the details of an error.
+    // Tools need this file to show the code in an error's details.
     'google/rpc/error_details.proto',
   ]
   const root = protoRoot(files)
@@ -92,7 +92,7 @@ export function addReflection(server: Server, services: readonly string[]): bool
   return true
 }
 
-/** `proto/` of the package, seen from the bundle, from the sources and from dist/src/. */
+/** Finds the package's `proto/` folder from the bundle, from the sources or from dist/src/. */
 function protoRoot(files: readonly string[]): string | undefined {
   const here = path.dirname(fileURLToPath(import.meta.url))
   return ['../../proto', '../../../proto', '../../../../proto']

@@ -1,4 +1,4 @@
-/** Errors on their way out: gRPC status, one sentence, and trailers for machines. */
+/** Converts errors to gRPC statuses with a readable message and machine-readable trailers. */
 import { Metadata, status, type StatusObject } from '@grpc/grpc-js'
 import { CountersignError, errorTable, refusal, type Refusal } from '../../base/errors.js'
 import {
@@ -9,20 +9,20 @@ import {
 } from '../../wire/index.js'
 
 /**
- * Some gRPC libraries refuse a call with more than 8 KiB of headers, as HTTP/2 counts them: names, values as they
- * are sent, and 32 bytes for each. The rest is for what others add: the status, the date, ids of requests.
+ * Some gRPC libraries refuse more than 8 KiB of headers, counted as in HTTP/2: names, encoded values, and 32 bytes per
+ * header. The remaining KiB is for the status, the date and request ids.
  */
 const headersBytesMax = 7 * 1024
 const messageLengthMax = 1024
-/** As sent: a letter that is not ASCII takes six bytes, an emoji twelve. */
+/** The size after percent-encoding, in which a non-ASCII letter takes six bytes and an emoji twelve. */
 const messageBytesMax = 3 * 1024
 
-/** A plain client that has to ask the leader finds here where that is, as host:port. */
+/** This trailer gives the leader's host:port to clients that do not decode the refusal. */
 const leaderTrailer = 'countersign-leader'
 
 type GrpcFailure = Pick<StatusObject, 'code' | 'details'> & { readonly metadata: Metadata }
 
-/** Normalises anything that was thrown; the unknown becomes INTERNAL and keeps its words inside. */
+/** Converts any thrown value. An unknown error becomes INTERNAL, and its message is not revealed. */
 export function toGrpcStatus(thrown: unknown): GrpcFailure {
   return statusOf(fitted(toRefusal(thrown)))
 }
@@ -54,8 +54,8 @@ function leaderIn({ code, details }: Refusal): string | null {
 }
 
 /**
- * Inside the bounds, and well-formed: grpc-js throws on a lone surrogate in the details. Facts that do not fit are
- * left out, then the end of the message, never the code.
+ * Makes a refusal fit the header limit, and replaces lone surrogates, on which grpc-js throws. Large details and the
+ * end of a long message are dropped, but never the code.
  */
 export function fitted(refused: Refusal): Refusal {
   const message = shortened(refused.message)
@@ -76,14 +76,14 @@ function fits(refused: Refusal): boolean {
   return bytes <= headersBytesMax
 }
 
-/** As grpc-js sends it. */
+/** Returns the size after the percent-encoding that grpc-js applies. */
 function sentBytes(text: string): number {
   return encodeURI(text).length
 }
 
-/** Cut between characters as people see them: an emoji may be several signs. */
+/** Truncates between grapheme clusters, since an emoji may consist of several code points. */
 function shortened(text: string): string {
-  // What can be cut at the end of this is never kept.
+  // This slice may split a character, but only beyond the part that is kept.
   const message = wellFormed(text.slice(0, messageLengthMax + 100))
   if (message.length <= messageLengthMax && sentBytes(message) <= messageBytesMax) return message
   let kept = ''
@@ -96,12 +96,12 @@ function shortened(text: string): string {
   return `${kept}…`
 }
 
-/** Without halves of characters. */
+/** Replaces lone surrogates. */
 function wellFormed(text: string): string {
   return Buffer.from(text).toString()
 }
 
-/** Numbers and short words survive; lists and texts go. */
+/** Keeps numbers, booleans and short strings, and drops lists and long texts. */
 function smallFacts(details: Readonly<Record<string, unknown>>): Record<string, unknown> {
   const small = Object.entries(details).filter(
     ([name, value]) =>

@@ -1,7 +1,7 @@
 /**
- * What waits for the reader of one watch, in order. One message is written at a time: the library's own
- * buffer must not become a second queue. A batch that needs a receipt gets it when it is the next one, so
- * no more than one receipt a watch is held; meanwhile the reader still hears that the watch lives.
+ * The outgoing queue of one watch. Messages are written one at a time, so that the buffer of grpc-js does not become a
+ * second queue. A batch gets its receipt only at the head of the queue, so a watch holds at most one receipt. While it
+ * waits for that receipt, the client gets progress messages.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { ServerWritableStream } from '@grpc/grpc-js'
@@ -15,10 +15,10 @@ import type { ApiLimits } from './limits.js'
 
 type Batch = Extract<WatchResponse, { kind: 'batch' }>
 
-/** Null: nobody waits for it any more. */
+/** Resolves with null if the watch has ended in the meantime. */
 export type ReceiptOf = (batch: Batch) => Promise<Uint8Array | null>
 
-/** Bytes that wait in the queues of all watches of a server. */
+/** The bytes queued by all watches of a server. */
 export interface QueueBudget {
   bytes: number
   readonly bytesMax: number
@@ -41,9 +41,9 @@ export class WatchOutbox {
   #isWriting = false
   #isProving = false
   #isClosed = false
-  /** Null unless the reader has a message that it has not taken. */
+  /** The time at which the message that the client has not yet read was written, or null. */
   #writtenAtMs: number | null = null
-  /** Everything up to here has been written. */
+  /** Everything up to this revision has been written. */
   #toldRevision = 0
 
   constructor(options: {
@@ -51,7 +51,7 @@ export class WatchOutbox {
     readonly limits: ApiLimits
     readonly budget: QueueBudget
     readonly receiptOf: ReceiptOf | null
-    /** Calls after each write that leaves nothing to be written. */
+    /** Called after each write that leaves the queue empty. */
     readonly emptied: () => void
     readonly failed: (error: unknown) => void
   }) {
@@ -63,7 +63,7 @@ export class WatchOutbox {
     this.#failed = options.failed
   }
 
-  /** The reader has not taken the last message yet. */
+  /** True until the client has read the last message. */
   get isWriting(): boolean {
     return this.#isWriting
   }
@@ -85,7 +85,7 @@ export class WatchOutbox {
     return this.#writtenAtMs === null ? 0 : performance.now() - this.#writtenAtMs
   }
 
-  /** What is sent from now on waits for the first message. */
+  /** Queues all messages until `begin` has written the first one. */
   hold(): void {
     this.#isWriting = true
   }
@@ -100,7 +100,7 @@ export class WatchOutbox {
     else this.#enqueue(waiting)
   }
 
-  /** While a receipt is waited for: says again how far the reader has come. */
+  /** Repeats the last progress message, to keep the watch alive while it waits. */
   stillThere(): void {
     if (this.#isWriting) return
     const response = { kind: 'progress', revision: this.#toldRevision } as const
@@ -139,13 +139,13 @@ export class WatchOutbox {
     this.#isProving = true
     try {
       const receipt = await receiptOf(batch)
-      // Thousands of watches get the same receipt at the same moment.
+      // Thousands of watches may get the same receipt at once. Spread them over turns.
       if (turns.isSpent()) await turns.next()
       if (receipt === null || this.#isClosed) return
       const response = { ...batch, receipt }
       const proven = { response, bytes: encoded(response) }
       this.#isProving = false
-      // A sign of life may be under way.
+      // A keep-alive message may be being written.
       if (this.#isWriting) this.#enqueueFirst(proven)
       else this.#write(proven)
     } catch (thrown) {
@@ -153,7 +153,7 @@ export class WatchOutbox {
     }
   }
 
-  /** The library copies the bytes for each watch, and the socket encrypts them. */
+  /** Writes are spread over turns, because each one copies and encrypts the bytes. */
   #write(waiting: Waiting): void {
     this.#isWriting = true
     if (turns.isSpent()) void turns.next().then(() => this.#writeNow(waiting))
@@ -188,8 +188,8 @@ export class WatchOutbox {
 }
 
 /**
- * By what an activation wrote, as all watches of a prefix are given it: a receipt is some 40 kB, and thousands
- * of queues may hold the same one.
+ * Encoded batches, keyed by the `written` array that all watches of a prefix share. A receipt is about 40 kB, and
+ * thousands of queues may hold the same one.
  */
 const shared = new WeakMap<Batch['written'], { readonly of: Batch; readonly bytes: Buffer }>()
 
@@ -208,12 +208,12 @@ function encode(response: WatchResponse): Buffer {
 }
 
 /**
- * Receipts for watches. Many services watch the same paths, so each receipt is made once for all of them
- * and kept for a while. One that cannot be had yet is waited for: a watch is late rather than short.
+ * Receipts for watches. Many services watch the same paths, so each receipt is built once and cached. If a receipt is
+ * not available yet, the watch waits for it and never omits it.
  */
 export type WatchedLevel = Exclude<ReceiptLevel, 'promised'>
 
-/** Most are there some hundred milliseconds after the change: asking adds no more than a quarter to that. */
+/** Most receipts are ready a few hundred milliseconds after the change. This backoff adds at most 25% to the wait. */
 const firstRetryMs = 10
 const retryGrowth = 1.25
 
@@ -225,7 +225,7 @@ interface Asked {
 export class WatchReceipts {
   readonly #node: Pick<ReaderPort, 'receipt' | 'admitChange'>
   readonly #limits: Pick<ApiLimits, 'watchReceiptsBytesMax' | 'watchReceiptRetryMs'>
-  /** By level, change and revision; the oldest first. */
+  /** Cached receipts by level, lineage, change and revision, oldest first. */
   readonly #made = new Map<string, Uint8Array>()
   readonly #asked = new Map<string, Asked>()
   #bytes = 0
@@ -238,7 +238,7 @@ export class WatchReceipts {
     this.#limits = limits
   }
 
-  /** Null once it is not wanted any more. Rejects with UNPROVEN when this node will never have it. */
+  /** Resolves with null once `isWanted` is false. Rejects with UNPROVEN if this node will never have the receipt. */
   async of(
     { changeId, revision }: { readonly changeId: string; readonly revision: number },
     level: WatchedLevel,
@@ -249,7 +249,7 @@ export class WatchReceipts {
     while (isWanted()) {
       const made = this.#made.get(name)
       if (made !== undefined) return this.#admitted(changeId, made)
-      // Thousands of watches wait for the same one: it is asked for once.
+      // Thousands of watches may wait for the same receipt, so they share one request.
       const asked = this.#asked.get(name) ?? { wantedBy: new Set(), receipt: null }
       this.#asked.set(name, asked)
       asked.wantedBy.add(isWanted)
@@ -261,7 +261,7 @@ export class WatchReceipts {
     return null
   }
 
-  /** It may have been made before a path of the change was closed. */
+  /** Checks access again, because a path of the change may have been restricted since the receipt was cached. */
   #admitted(changeId: string, receipt: Uint8Array): Uint8Array {
     try {
       this.#node.admitChange(changeId)
@@ -271,7 +271,7 @@ export class WatchReceipts {
     }
   }
 
-  /** Null when nobody wants it any more. */
+  /** Retries until the receipt is available. Returns null once no watch wants it. */
   async #untilMade(
     name: string,
     changeId: string,
@@ -318,7 +318,7 @@ function unproven(changeId: string, { code, message }: CountersignError): Counte
   })
 }
 
-/** Leaves that are missing here come from the other nodes, unless the cluster keeps them no longer. */
+/** Missing leaves are fetched from the other nodes, unless the cluster has removed their content. */
 function isBeingFetched({ code, details }: CountersignError): boolean {
   const { index = 0, entriesFrom = 0 } = details as {
     readonly index?: number

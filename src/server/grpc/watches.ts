@@ -1,4 +1,4 @@
-/** All watches of this server: what they share, and their end when the server stops. */
+/** All watches of a server, with their shared queue budget and timer. */
 import type { ServerWritableStream } from '@grpc/grpc-js'
 import { beginningOf } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -22,7 +22,7 @@ export class Watches {
   readonly #cut: (peer: string) => void
   readonly #open = new Set<WatchStream>()
   readonly #budget: QueueBudget
-  /** A reader's port hands out no receipt that is closed to him. */
+  /** Receipts are cached per reader's port, so that one reader never gets a receipt that only another may see. */
   readonly #receipts = new WeakMap<ReaderPort, WatchReceipts>()
   readonly #timer: NodeJS.Timeout
 
@@ -30,7 +30,7 @@ export class Watches {
     readonly isReady: () => boolean
     readonly limits: ApiLimits
     readonly logger: Logger
-    /** Closes the connection of a peer that does not even take its status. */
+    /** Closes the connection of a peer that does not even read its final status. */
     readonly cut: (peer: string) => void
   }) {
     this.#isReady = options.isReady
@@ -52,8 +52,8 @@ export class Watches {
   }
 
   /**
-   * `receipts`: their level; null for none. Throws NODE_STARTING when the node does not know the present;
-   * COMPACTED, BUSY of the node.
+   * Starts a watch. `receipts` is the receipt level, or null for none. Throws NODE_STARTING if the node is not ready.
+   * If the node refuses with COMPACTED or BUSY, the call ends with that error.
    */
   open(
     node: ReaderPort,
@@ -101,7 +101,9 @@ export class Watches {
     for (const stream of [...this.#open]) stream.fail(error)
   }
 
-  /** A node that lost its leader shows an old state: its watchers are better off elsewhere. */
+  /**
+   * A node without a leader may have a stale state, so its watches are ended and their clients move to another node.
+   */
   async #tick(): Promise<void> {
     if (this.#open.size === 0) return
     const isReady = this.#isReady()
@@ -120,15 +122,15 @@ function notReady(): CountersignError {
   )
 }
 
-/** Time for the status of a cut watch to leave, before its connection is closed. */
+/** The time that a stalled watcher gets to read its final status before its connection is closed. */
 const lastWordMs = 5_000
-/** Clients give up a watch after five. */
+/** Progress ticks that a watch may skip while it catches up. Clients give up after five silent ticks. */
 const silentTicksMax = 2
 
 /**
- * One watch. The node pushes, the caller pulls; between them is a queue with a bound. When it is full the watch
- * lets go of the node and takes hold again after the last queued revision once there is room: nothing is lost,
- * nothing grows. A caller that reads nothing for long is cut; it may resume after the last revision that it has.
+ * One watch, with a bounded queue between the node and the client. When the queue is full, the watch unsubscribes from
+ * the node. Once there is room, it resubscribes after the last queued revision, so nothing is lost and memory stays
+ * bounded. A client that stops reading is disconnected, and can resume after its last revision.
  */
 class WatchStream {
   readonly #call: ServerWritableStream<Buffer, Buffer>
@@ -141,14 +143,14 @@ class WatchStream {
   readonly #outbox: WatchOutbox
   #isOver = false
   #subscription: WatchSubscription | null = null
-  /** Everything up to here is queued or sent. */
+  /** Everything up to this revision is queued or sent. */
   #completeRevision: number
-  /** Changes of the next revision that are queued or sent already, when it has several. */
+  /** The changes of the next revision that are already queued or sent. One revision may have several. */
   readonly #ofNextRevision = new Set<string>()
-  /** Kept back until it is known whether another activation of its revision follows. */
+  /** A batch that is held back until it is known whether its revision has another activation. */
   #held: WatchBatch | null = null
   #toldRevision: number
-  /** False while a reader who resumes does not know yet that it has everything. */
+  /** False until a resuming client has been told that it is up to date. */
   #isCaughtUp: boolean
   #notReadyTicks = 0
   #catchingUpTicks = 0
@@ -160,7 +162,7 @@ class WatchStream {
       readonly request: WatchRequest
       readonly limits: ApiLimits
       readonly budget: QueueBudget
-      /** Of each batch; null: the watch goes without. */
+      /** Gets the receipt of each batch. Null for a watch without receipts. */
       readonly receiptOf: ReceiptOf | null
       readonly closed: (why: 'ended' | 'stalled') => void
       readonly cut: (peer: string) => void
@@ -194,7 +196,7 @@ class WatchStream {
     return this.#isOver
   }
 
-  /** Subscribes first, so that a refusal of the node ends the call before anything was sent. */
+  /** Subscribes first, so that a refusal by the node ends the call before anything is sent. */
   start(): void {
     this.#call.on('cancelled', () => {
       this.#end('ended')
@@ -202,7 +204,7 @@ class WatchStream {
     this.#call.on('close', () => {
       this.#end('ended')
     })
-    // A node may deliver at once: that waits in the queue behind the first message.
+    // The node may deliver batches synchronously. They must wait behind the `started` message.
     const revision = this.#completeRevision
     this.#outbox.hold()
     try {
@@ -220,7 +222,7 @@ class WatchStream {
     failStream(this.#call, error)
   }
 
-  /** Every few seconds: progress, stalls, and whether this node still knows the present. */
+  /** Runs every few seconds to report progress, detect a stalled client, and end the watch if the node is not ready. */
   tick(notReady: CountersignError | null): void {
     if (this.#isOver) return
     this.#notReadyTicks = notReady === null ? 0 : this.#notReadyTicks + 1
@@ -236,7 +238,8 @@ class WatchStream {
       this.#outbox.stillThere()
       return
     }
-    // A service takes the first progress for the end of its start, so it comes only if silence would end the watch.
+    // A client takes the first progress message to mean that it has caught up. Send it earlier only if the client would
+    // otherwise time out.
     if (!this.#isCaughtUp && ++this.#catchingUpTicks <= silentTicksMax) return
     if (this.#held !== null) this.#outbox.stillThere()
     else this.#reportProgress()
@@ -248,7 +251,7 @@ class WatchStream {
     this.#outbox.send({ kind: 'progress', revision: this.#toldRevision })
   }
 
-  /** At once, and not only with the next tick: a service waits for it at its start. */
+  /** Reports without waiting for the next tick, because a starting service waits for this message. */
   readonly #reportCaughtUp = (): void => {
     if (this.#isCaughtUp || this.#isOver || this.#held !== null || !this.#outbox.isIdle) return
     if (this.#subscription === null) return
@@ -270,13 +273,13 @@ class WatchStream {
         this.fail(error)
       },
     )
-    // A node that delivers at once may have filled the queue already.
+    // Synchronous delivery may already have filled the queue.
     if (this.#outbox.isFull() || this.#isOver) subscription.close()
     else this.#subscription = subscription
   }
 
   #take(batch: WatchBatch): void {
-    // What is left here comes again with the next subscription.
+    // A batch that is dropped here is delivered again by the next subscription.
     if (this.#isOver) return
     if (isRestore(batch)) {
       this.fail(restored(batch.revision))
@@ -295,7 +298,7 @@ class WatchStream {
     else this.#held = batch
   }
 
-  /** Once the node says that it delivered the whole revision. */
+  /** Sends the held batch once the node has delivered its whole revision. */
   readonly #releaseWhenComplete = (): void => {
     const held = this.#held
     if (held === null || this.#isOver) return
@@ -342,7 +345,7 @@ class WatchStream {
     )
     this.#end('stalled')
     failStream(this.#call, error)
-    // The status waits behind what was not read. The caller's other calls end with the connection.
+    // The status is queued behind unread data, so the connection may have to be closed. That ends its other calls too.
     const timer = setTimeout(() => {
       if (this.#outbox.isWriting) this.#cut(this.#peer)
     }, lastWordMs)
@@ -361,14 +364,17 @@ class WatchStream {
   }
 }
 
-/** An edge tells it as one batch, which may be of any size and has no receipt of its own. */
+/** A restore ends the watch, because an edge reports it as one batch of unbounded size that has no receipt. */
 function restored(goesOnAt: number): CountersignError {
   const message =
     'The cluster was restored. List the current values, then watch from their revision.'
   return new CountersignError('COMPACTED', message, { details: { goesOnAt } })
 }
 
-/** A node has a restore at the first revision of an epoch. The change id says nothing: a change may have it too. */
+/**
+ * On a node, a restore is the first revision of an epoch. Its change id is no proof, since an ordinary change may use
+ * the same id.
+ */
 function isRestore(batch: WatchBatch): boolean {
   return batch.isRestore === true || batch.revision === beginningOf(batch.revision)
 }

@@ -1,6 +1,6 @@
 /**
- * The configuration over HTTP, for services without a library of ours: a value, a list, a request that waits
- * for a change, and a stream of changes (docs/reading-configuration.md#http). Nodes and edges serve the same.
+ * Serves the configuration over HTTP, for services without a client library: a value, a list, a long poll and a stream
+ * of changes (docs/reading-configuration.md#http). Nodes and edges use the same routes.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { configFor, type Callers } from '../access/index.js'
@@ -33,9 +33,9 @@ import {
 } from './limits.js'
 
 export interface ConfigRoutes {
-  /** Streams and waiting requests. */
+  /** Returns the number of open streams and long polls. */
   readonly readers: () => number
-  /** Ends them. */
+  /** Ends all streams and long polls. */
   close(): void
 }
 
@@ -65,15 +65,15 @@ const query = {
 interface Query {
   readonly wait?: string
   readonly limit: number
-  /** Of a list: a path. */
+  /** The path after which a list continues. */
   readonly after?: string
-  /** Of a stream: a revision. */
+  /** The revision after which a stream starts. */
   readonly since?: number
-  /** The service that asks, as it calls itself. */
+  /** The name that the calling service gives itself. */
   readonly consumer?: string
-  /** Its process or host, while a change goes out in stages. */
+  /** The caller's process or host, which decides its stage in a rollout. */
   readonly unit?: string
-  /** Of the unit: `name=value`. */
+  /** The labels of the unit, each as `name=value`. */
   readonly label?: readonly string[]
 }
 
@@ -81,10 +81,10 @@ type Request = FastifyRequest<{ Querystring: Query }>
 
 interface Answer {
   readonly revision: number
-  /** Of the representation; null when there is nothing to show. */
+  /** The ETag of the response. */
   readonly tag: string
   readonly send: (reply: FastifyReply) => FastifyReply
-  /** It is not going to be sent. */
+  /** Releases the response's memory slot if its body will not be sent. */
   readonly discard: () => void
 }
 
@@ -93,12 +93,12 @@ export function addConfigRoutes(
   options: {
     readonly source: ConfigPort
     readonly callers: ConfigCallers
-    /** What the operator does to let other callers in; absent: what a node needs. */
+    /** Tells the operator how to admit other callers. The default describes the setting of a node. */
     readonly remedy?: string
-    /** Who reads, and how much; shared by all ports of this process. */
+    /** Authentication and rate limits, shared by all ports of the process. */
     readonly access: Callers
     readonly limits: ConfigHttpLimits
-    /** Throws when readers should ask another node. */
+    /** Throws if readers should use another node. */
     readonly refuse?: () => void
   },
 ): ConfigRoutes {
@@ -107,7 +107,7 @@ export function addConfigRoutes(
 
   server.get<{ Querystring: Query }>(
     `${below}/*`,
-    // HEAD too: the same without its body.
+    // Fastify also routes HEAD requests here.
     { schema: { querystring: query } },
     async (request, reply) => {
       if (wantsEvents(request)) {
@@ -158,7 +158,10 @@ export function addConfigRoutes(
     }
   }
 
-  /** At once; with `wait`, and a tag that still holds, when something has changed or the time is over. */
+  /**
+   * Responds immediately, unless `wait` is given and the client's ETag still matches. Then it waits for a change or the
+   * timeout.
+   */
   async function read(request: Request, reply: FastifyReply, wanted: Wanted): Promise<Answer> {
     const untilMs = performance.now() + waitIn(request.query)
     const gone = new AbortController()
@@ -167,7 +170,7 @@ export function addConfigRoutes(
     })
     let answer = await look(request, reply, wanted)
     while (isTagKnown(request, answer.tag)) {
-      // The reader has the body already, and thousands may wait.
+      // Drop the body: the reader already has it, and thousands of readers may be waiting.
       answer.discard()
       answer = { ...answer, ...bodiless }
       const leftMs = untilMs - performance.now()
@@ -271,8 +274,8 @@ const streamHeaders = { 'content-type': 'text/event-stream; charset=utf-8' } as 
 const absentTag = '"0"'
 
 /**
- * What is asked for, and by whom. The path as it was sent: one that is only the same when decoded would be a
- * second name. Throws INPUT_INVALID.
+ * Parses the path and the reader. The raw URL is used, so that percent-encoding cannot give a path a second name.
+ * Throws INPUT_INVALID.
  */
 function wantedIn({ url, query }: Request): Omit<Wanted, 'source'> {
   const prefix = url.slice(below.length).split('?')[0] ?? ''
@@ -288,7 +291,7 @@ function wantedIn({ url, query }: Request): Omit<Wanted, 'source'> {
   return { prefix, ...(consumer !== undefined && { consumer }), ...(reader && { reader }) }
 }
 
-/** A service that names no process is one unit. Throws INPUT_INVALID. */
+/** A service that names no unit counts as a single unit. Throws INPUT_INVALID. */
 function readerIn({ consumer, unit = consumer, label = [] }: Query): Reader | undefined {
   if (unit === undefined) {
     if (label.length === 0) return undefined
@@ -308,7 +311,7 @@ function waitIn({ wait }: Query): number {
   throw invalid('wait', `must be a duration such as 30s, and at most ${longestWaitMs / 1000}s`)
 }
 
-/** Where the stream broke off, or what the reader asks for; null: from now on. Throws INPUT_INVALID. */
+/** Returns the position from `Last-Event-ID` or `since`, or null to start at the present. Throws INPUT_INVALID. */
 function startOf({ headers, query: { since } }: Request): Place | null {
   const last = headers['last-event-id']
   if (typeof last === 'string' && last !== '') {

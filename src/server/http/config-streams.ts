@@ -1,7 +1,7 @@
 /**
- * Readers that stay: Server-Sent Events, and requests that wait for a change. What a reader has not taken
- * is never kept for it: its watch is let go while its socket is full, and taken up again behind the last
- * event that went out. So nothing is left out, and a slow reader costs no more than what its socket holds.
+ * Server-Sent Events and long polls. Events are never buffered for a slow reader: its watch is closed while its socket
+ * is full, and reopened after the last event that was sent. No event is lost, and a slow reader costs only its socket's
+ * buffer.
  */
 import { createHash } from 'node:crypto'
 import type { ServerResponse } from 'node:http'
@@ -13,14 +13,16 @@ import type { EntryView, WrittenPath } from '../../state-machine/index.js'
 import type { ReaderPort } from '../access/index.js'
 import { eventTextBytesMax, eventTextsMax, type ConfigHttpLimits } from './limits.js'
 
-/** Everything before `revision`, and so many of its own activations: one entry may have several. */
+/**
+ * A position in the stream: after all earlier revisions and `taken` activations of `revision`, which may have several.
+ */
 export interface Place {
   readonly revision: number
   readonly taken: number
 }
 
 export interface Wanted extends Omit<WatchRequest, 'afterRevision'> {
-  /** As this reader has it. */
+  /** The node or edge, restricted to what this reader may see. */
   readonly source: ReaderPort
 }
 
@@ -29,7 +31,7 @@ interface Reader {
   readonly wanted: Wanted
   at: Place
   watch: WatchSubscription | null
-  /** Null while it takes what it is given. */
+  /** The time since which the socket has been full. Null while the reader keeps up. */
   stuckSinceMs: number | null
 }
 
@@ -38,12 +40,12 @@ export class ConfigStreams {
   readonly #refuse: () => void
   readonly #readers = new Set<Reader>()
   readonly #endings = new Set<() => void>()
-  /** Most readers of a prefix get the same. */
+  /** Encoded events are cached, because most readers of a prefix get the same ones. */
   readonly #texts = new Map<string, Buffer>()
   #textBytes = 0
   readonly #timer: NodeJS.Timeout
 
-  /** `refuse` throws when readers should ask another node. */
+  /** `refuse` throws if readers should use another node. */
   constructor(limits: ConfigHttpLimits, refuse: () => void) {
     this.#limits = limits
     this.#refuse = refuse
@@ -63,7 +65,7 @@ export class ConfigStreams {
     throw new CountersignError('BUSY', message)
   }
 
-  /** Takes over an answer whose head is written; throws what the watch throws, and then has not. */
+  /** Takes over a response. `begin` writes its headers, and is not called if opening the watch throws. */
   add(response: ServerResponse, wanted: Wanted, after: Place, begin: () => void): void {
     const reader: Reader = { response, wanted, at: after, watch: null, stuckSinceMs: null }
     this.#follow(reader)
@@ -80,7 +82,9 @@ export class ConfigStreams {
     })
   }
 
-  /** False when nothing under the prefix has changed in that time. Throws what the watch throws. */
+  /**
+   * Waits for a change under the prefix. Resolves with false after the timeout. Throws if the watch cannot be opened.
+   */
   async changed(
     wanted: Wanted,
     afterRevision: number,
@@ -148,7 +152,7 @@ export class ConfigStreams {
   }
 
   #take(reader: Reader, batch: WatchBatch): void {
-    // What is left here comes again with the next watch.
+    // A batch that is dropped here is delivered again by the next watch.
     if (reader.stuckSinceMs !== null) return
     const { revision } = batch
     const { at } = reader
@@ -158,7 +162,7 @@ export class ConfigStreams {
 
   #textOf({ at }: Reader, batch: WatchBatch): Buffer {
     const id = idOf(at)
-    // Not everybody gets all of a change, and what is open today may be closed tomorrow.
+    // The key includes the paths, because readers may see different parts of a change and access can change.
     const name = [id, batch.changeId, ...batch.written.map(({ path }) => path)].join(' ')
     const known = this.#texts.get(name)
     if (known !== undefined) return known
@@ -174,12 +178,12 @@ export class ConfigStreams {
     return text
   }
 
-  /** Moves where the reader will resume. */
+  /** Sends each reader its current position as a keep-alive, and disconnects stalled readers. */
   async #look(): Promise<void> {
     try {
       this.#refuse()
     } catch {
-      // The clients reconnect, and learn then where to ask.
+      // The clients reconnect, and then learn which node to use.
       this.#endAll()
       return
     }
@@ -216,20 +220,20 @@ function letGo(reader: Reader): void {
 }
 
 /**
- * A sign of life, and what the reader sends when it comes back. It has data because some clients forget the id of
- * an event without; and that of a change which wrote nothing, for those that look at no names of events.
+ * A keep-alive whose id is the position at which the reader can resume. It has data because some clients ignore the id
+ * of an event without data. The data looks like an empty change, for clients that ignore event names.
  */
 export function positionEvent(at: Place): string {
   const data = JSON.stringify({ revision: at.revision, written: [] })
   return `event: position\nid: ${idOf(at)}\ndata: ${data}\n\n`
 }
 
-/** `12`: all of revision 12. `12.1`: its first activation. */
+/** The id `12` means after all of revision 12, and `12.1` means after its first activation. */
 function idOf({ revision, taken }: Place): string {
   return taken === Infinity ? String(revision) : `${revision}.${taken}`
 }
 
-/** Null if it is not an event id. */
+/** Returns null if the text is not an event id. */
 export function placeIn(id: string): Place | null {
   const [, revision, taken] = /^(\d{1,15})(?:\.(\d{1,6}))?$/.exec(id) ?? []
   if (revision === undefined) return null
@@ -238,7 +242,7 @@ export function placeIn(id: string): Place | null {
 
 type Content = WrittenPath['content']
 
-/** `{path, revision, value}`; or `sealed` or `deleted` instead of `value`. */
+/** Returns `{path, revision, value}`, or the same with `sealed` or `deleted` instead of `value`. */
 export function shownEntry({
   path,
   modRevision: revision,
@@ -263,7 +267,7 @@ function shownContent(content: Content): JsonObject {
   }
 }
 
-/** The body of a single value, and what kind of thing it is. */
+/** Returns the response body and media type of a single value. */
 export function bodyOf({ content }: EntryView): { readonly type: string; readonly json: Json } {
   return content.kind === 'sealed'
     ? { type: 'application/vnd.countersign.sealed+json', json: sealedOf(content) }
@@ -277,7 +281,7 @@ function sealedOf({
   return { ciphertext, keyReference }
 }
 
-/** Of a list: the same as long as it has the same paths, each as it was last written. */
+/** Returns the ETag of a list. It changes when a path is added, removed or written. */
 export function tagOf(entries: readonly Pick<EntryView, 'path' | 'modRevision'>[]): string {
   const hash = createHash('sha256')
   for (const { path, modRevision } of entries) hash.update(`${path} ${modRevision}\n`)

@@ -1,18 +1,18 @@
-/** Bounds of configuration over HTTP. docs/limits.md says what happens above. */
+/** Limits of the configuration routes. docs/limits.md says what happens above each. */
 export interface ConfigHttpLimits {
-  /** Streams and waiting requests at one time. */
+  /** Concurrent streams and long polls. */
   readonly readersMax: number
-  /** Of a reader that takes nothing. */
+  /** A reader that reads nothing for this long is disconnected. */
   readonly stuckAfterMs: number
-  /** A stream on which nothing happens says so often that it lives, and how far it has come. */
+  /** The interval at which a stream sends its position as a keep-alive. */
   readonly signOfLifeMs: number
-  /** Browsers come back by themselves after this time when a stream breaks off ... */
+  /** The delay after which browsers reconnect to a broken stream. */
   readonly retryMs: number
-  /** ... and after this one when it was refused. */
+  /** The delay after which browsers reconnect to a stream that was refused. */
   readonly refusedRetryMs: number
 }
 
-/** Below the connections of the status port, which probes and scrapers need too. */
+/** `readersMax` is below the status port's connection limit, to leave room for probes and scrapers. */
 export const nodeConfigLimits: ConfigHttpLimits = {
   readersMax: 192,
   stuckAfterMs: 30_000,
@@ -21,15 +21,17 @@ export const nodeConfigLimits: ConfigHttpLimits = {
   refusedRetryMs: 5_000,
 }
 
-/** Proxies cut what is silent for longer. */
+/** Proxies close connections that are silent for longer. */
 export const longestWaitMs = 60_000
-/** Entries in one answer. */
+/** Entries in one response. */
 export const entriesListedMax = 1000
-/** Bytes of their values, nearly; one entry is always shown. */
+/** The approximate size of the values in one response. The first entry is always included. */
 export const listBytesMax = 4 * 1024 * 1024
-/** Events that are kept as text for the next readers of the same prefix. */
+/** The cache of encoded events, which readers of the same prefix share. */
 export const eventTextsMax = 64
 export const eventTextBytesMax = 16 * 1024 * 1024
-/** Labels of a reader, and characters of its unit and of each name and value: those of the gRPC API. */
+/**
+ * The number of a reader's labels, and the length of its unit and of each label's name and value, as in the gRPC API.
+ */
 export const readerLabelsMax = 32
 export const readerTextMax = 128

@@ -1,4 +1,4 @@
-/** Who may read the configuration, or sign here: whom the operator has let in, and nobody by accident. */
+/** Helpers for HTTP requests: which callers are admitted, request ids, and tracking when a caller has disconnected. */
 import type { Socket } from 'node:net'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { isLoopback } from '../../base/address.js'
@@ -13,7 +13,10 @@ import {
 } from '../../wire/index.js'
 import type { Caller } from '../reading/index.js'
 
-/** `setting`: where the operator has said so. `remedy`: for a program that has no such setting. Throws CALLER_REFUSED. */
+/**
+ * Throws CALLER_REFUSED unless `callers` admits the request. The error names the configuration key `setting`. A program
+ * without that key passes its own `remedy`.
+ */
 export function admit(
   request: FastifyRequest,
   callers: ConfigCallers,
@@ -46,12 +49,14 @@ function hostIn(header: string): string {
   return header.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1')
 }
 
-/** For the `genReqId` of fastify. */
+/** Implements fastify's `genReqId`. */
 export function requestIdFor({ headers }: Pick<FastifyRequest, 'headers'>): string {
   return readTraceparent(headers[traceparentHeader])?.traceId ?? newRequestId()
 }
 
-/** Each request over HTTP has an id: that of its caller's trace, else a new one. Its answer says it. */
+/**
+ * Returns each request's id in a response header, and traces the request. The id is the caller's trace id or a new one.
+ */
 export function followRequests(server: FastifyInstance, tracing?: Tracing): void {
   server.addHook('onRequest', (request, reply, done) => {
     const { id: requestId, method, routeOptions, headers } = request
@@ -73,12 +78,12 @@ export function followRequests(server: FastifyInstance, tracing?: Tracing): void
   })
 }
 
-/** How a read is done for an HTTP request: from the state of this node, for as long as the caller is there. */
+/** Returns the options for a read on behalf of an HTTP request: local, and cancelled when the caller disconnects. */
 export function readFor({ raw }: FastifyReply): {
   readonly consistency: 'local'
   readonly caller: Caller
 } {
-  // An answer that waits behind another on its connection is told nothing when that closes.
+  // Watch the socket too: a pipelined response that waits behind another gets no event when the connection closes.
   const { socket } = raw.req
   const isOver = (): boolean => raw.destroyed || raw.writableFinished || socket.destroyed
   const caller: Caller = {
@@ -102,7 +107,7 @@ export function readFor({ raw }: FastifyReply): {
 
 const closeCallbacks = new WeakMap<Socket, Set<() => void>>()
 
-/** What is called when the connection closes. One listener serves all of its requests. */
+/** Returns the callbacks to run when the connection closes. All of its requests share one listener. */
 function waitingOn(socket: Socket): Set<() => void> {
   const known = closeCallbacks.get(socket)
   if (known !== undefined) return known

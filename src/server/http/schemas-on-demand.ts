@@ -1,6 +1,6 @@
 /**
- * The schemas of routes are compiled by the first request that has one. Fastify would compile all of them before it
- * listens, and probes and scrapes have none.
+ * Compiles each route's schema at its first request. Fastify would compile them all before it listens, which delays
+ * probes and scrapes although they have no schema.
  */
 import type { Ajv, ErrorObject, ValidateFunction } from 'ajv'
 import Fastify, { type FastifyHttpOptions, type FastifyInstance } from 'fastify'
@@ -41,13 +41,14 @@ export function fastifyWithSchemasOnDemand(options: FastifyHttpOptions<Server>):
   return server
 }
 
-/** Without a factory Fastify loads its own compilers, whether a route needs them or not. */
+/** Without a factory, Fastify loads its own compilers even if no route needs them. */
 function unused(): never {
   throw new Error('Answers have no schema here, and requests have a compiler of their own.')
 }
 
 async function loadAjv(): Promise<Ajv> {
   const { Ajv } = await import('ajv')
-  // A query is text, and one label is a list of one. Without `meta` the schema of schemas is not compiled first.
+  // Coercion turns query strings into numbers, and a single label into a list. `meta: false` skips compiling the
+  // meta-schema.
   return new Ajv({ coerceTypes: 'array', useDefaults: true, meta: false, validateSchema: false })
 }

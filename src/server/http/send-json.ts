@@ -1,4 +1,4 @@
-/** Answers with a list whose items were encoded one at a time, because all at once would hold up the node. */
+/** Sends a response whose list items were encoded one at a time, because encoding all at once would block the node. */
 import type { FastifyReply } from 'fastify'
 
 /** The JSON of each item of a list. */

@@ -3,8 +3,8 @@ import { parseAddress } from '../../base/address.js'
 import { CountersignError, errorTable, type ErrorCode } from '../../base/errors.js'
 
 /**
- * `listen`: host:port; port 0 takes a free one. Returns `http://host:port` as it listens. Throws
- * CONFIG_INVALID when it cannot listen there.
+ * Listens on host:port, where port 0 picks a free port. Returns the bound address as `http://host:port`. Throws
+ * CONFIG_INVALID if the address cannot be used.
  */
 export async function listenOn(
   server: FastifyInstance,
@@ -22,13 +22,12 @@ export async function listenOn(
   }
 }
 
-/** What an HTTP port of ours says when it cannot do what it was asked for. */
 export interface RouteRow {
   readonly path: string
   readonly what: string
 }
 
-/** `routes`: shown by the answer to an unknown one. */
+/** Installs the error handlers. The response to an unknown route lists `routes`. */
 export function addFailures(
   server: FastifyInstance,
   routes: readonly RouteRow[],
@@ -52,7 +51,7 @@ function withoutQuery(url: string): string {
   return url.slice(0, 200).split('?')[0] ?? ''
 }
 
-/** Every failure of the status endpoint in one shape, with the stable codes of errors.ts. */
+/** The body of every HTTP error response. The codes are the stable ones of base/errors.ts. */
 export interface ErrorAnswer {
   readonly error: {
     readonly code: ErrorCode
@@ -68,7 +67,7 @@ export function answerError(reply: FastifyReply, error: CountersignError): Error
   return {
     error: {
       code: error.code,
-      // The particulars of what nobody expected are for the log of the node, not for a stranger.
+      // The details of an internal error go to the node's log, and are not revealed to the caller.
       message: error.code === 'INTERNAL' ? row.sentence : error.message,
       retryable: row.retryable,
       details: error.code === 'INTERNAL' ? {} : error.details,
@@ -76,7 +75,7 @@ export function answerError(reply: FastifyReply, error: CountersignError): Error
   }
 }
 
-/** What fastify itself refuses (a bad URL, a query) is an input that is not valid, or too large. */
+/** Maps fastify's own client errors, such as a bad URL or query, to INPUT_INVALID or TOO_LARGE. */
 export function fromThrown(thrown: unknown): CountersignError {
   if (thrown instanceof CountersignError) return thrown
   const status = statusCodeOf(thrown)
@@ -95,8 +94,8 @@ function statusCodeOf(thrown: unknown): number | null {
 }
 
 /**
- * Headers of every answer. The page loads its own files and nothing else, runs no inline script,
- * cannot be framed, and cannot send anything anywhere but to its own node.
+ * The headers of every response. The page loads only its own files, runs no inline script, cannot be framed, and can
+ * connect only to its own node.
  */
 export const securityHeaders: Readonly<Record<string, string>> = {
   'content-security-policy': [
@@ -109,7 +108,7 @@ export const securityHeaders: Readonly<Record<string, string>> = {
     "base-uri 'none'",
     "form-action 'none'",
     "frame-ancestors 'none'",
-    // No string becomes markup or code; the one policy only names the page's own workers.
+    // Strings cannot become markup or code. The only policy creates the URLs of the page's own workers.
     "require-trusted-types-for 'script'",
     'trusted-types countersign-workers',
   ].join('; '),

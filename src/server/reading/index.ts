@@ -1,4 +1,4 @@
-/** Answers that are too much work for one turn of the event loop (docs/reading-configuration.md#large-configurations). */
+/** Reads that are too much work for one turn of the event loop (docs/reading-configuration.md#large-configurations). */
 export { changesPage, entriesPage, incidentsPage, rowsOf, valueAt } from './lists.js'
 export {
   readForAll,

@@ -1,4 +1,4 @@
-/** The lists that all ports serve, in steps. */
+/** The lists that all ports serve, each read in steps. */
 import { isAtOrBelow } from '../../approval/index.js'
 import type { Steps } from '../../base/steps.js'
 import type { ChangeFilter, ConfigReads, EntryReads } from '../../node/ports/index.js'
@@ -10,12 +10,12 @@ import type {
 } from '../../state-machine/index.js'
 import { pageOf, type Finished } from './page.js'
 
-/** Paths that one step looks at. */
+/** Paths that one step examines. */
 const pathsInStep = 256
 const incidentsInStep = 8
 
 interface EntriesWanted {
-  /** The path itself and everything below it. */
+  /** Selects this path and all paths under it. */
   readonly prefix: string
   readonly after?: string
   readonly limit: number
@@ -23,7 +23,9 @@ interface EntriesWanted {
   readonly viewer: Viewer | undefined
 }
 
-/** In code-unit order. `next`: the `after` of the next page; null when this is the last. */
+/**
+ * Reads entries in code-unit order of their paths. `next` is the `after` of the next page, or null on the last page.
+ */
 export function* entriesPage<Item>(
   now: () => EntryReads,
   { prefix, after, limit, bytesMax, viewer }: EntriesWanted,
@@ -51,7 +53,7 @@ export function* entriesPage<Item>(
   }
 }
 
-/** Newest first. `rowOf` is called in the step that has read the summary. */
+/** Reads changes newest first. `rowOf` is called in the same step that read the summary. */
 export function* changesPage<Item>(
   now: () => Pick<ConfigReads, 'touched' | 'changes' | 'scanChanges'>,
   filter: ChangeFilter,
@@ -61,7 +63,7 @@ export function* changesPage<Item>(
     changeId.startsWith(filter.idPrefix ?? '')
       ? now().changes({ ...filter, idPrefix: changeId, limit: 1 })[0]
       : undefined
-  // Places rise, and log indexes fall.
+  // Positions are negated log indexes, because `pageOf` sorts in ascending order.
   const { items } = yield* pageOf(now, {
     limit: filter.limit,
     scan(from: number | undefined) {
@@ -90,7 +92,7 @@ export function* changesPage<Item>(
   return items
 }
 
-/** A row for each of these paths or changes that has one, in their order. */
+/** Returns the rows for these paths or change ids in the given order, skipping those that have none. */
 export function* rowsOf<Row>(
   now: () => Pick<ConfigReads, 'touched'>,
   names: readonly string[],
@@ -107,7 +109,7 @@ export function* rowsOf<Row>(
   return items
 }
 
-/** It is of the first revision. A large one is encoded in a turn of its own, and counts as a large answer. */
+/** Reads one entry at the first revision. A large value is encoded in its own turn and counts as a large response. */
 export function* valueAt(
   now: () => EntryReads,
   path: string,
@@ -118,7 +120,10 @@ export function* valueAt(
   return entry
 }
 
-/** Newest first, as of the first revision; a page is longer than `limit` when several began with its last entry. */
+/**
+ * Reads incidents newest first, as of the first revision. The page exceeds `limit` if more incidents began at the same
+ * log index as its last one.
+ */
 export function* incidentsPage(
   now: () => Pick<ConfigReads, 'incidents'>,
   { limit, before }: { readonly limit: number; readonly before?: number },

@@ -1,31 +1,31 @@
 /**
- * A page of a list that is gathered over several turns and is still that of one revision: the last. At the end it
- * reads again whatever was written in the meantime.
+ * Collects a page of a list over several turns of the event loop. The page is consistent with the last revision,
+ * because items that were written in the meantime are read again at the end.
  */
 import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 
 export interface Candidate<Place> {
-  /** As `touched` names it: a path, or the id of a change. */
+  /** A path or a change id, as `touched` reports it. */
   readonly name: string
   readonly place: Place
 }
 
 export interface PagePlan<Place extends string | number, Value, Item> {
   readonly limit: number
-  /** The first item is taken whatever its size, so that paging goes on. */
+  /** The first item is included whatever its size, so that paging makes progress. */
   readonly bytesMax?: number
-  /** The next few that may belong to the list, by rising place. `upTo`: how far it has looked; null: to the end. */
+  /** Returns the next few candidates in ascending order. `upTo` is the last position scanned, or null at the end. */
   scan(after: Place | undefined): {
     readonly candidates: readonly Candidate<Place>[]
     readonly upTo: Place | null
   }
-  /** The place of something that was written meanwhile. Undefined: it does not belong to the list. */
+  /** Returns the position of an item that was written during the read, or undefined if it is not in the list. */
   placeOf(name: string): Place | undefined
-  /** Undefined: it does not belong to the list. It is paced, so it may be broken off and called again. */
+  /** Returns undefined if the item is not in the list. The call is paced, so it may be aborted and repeated. */
   read(name: string): Value | undefined
-  /** A step of its own, because encoding a large value costs as much as reading it. */
+  /** Runs as a separate step, because encoding a large value costs as much as reading it. */
   finish(value: Value): Finished<Item>
 }
 
@@ -39,12 +39,12 @@ interface Slot<Place, Item> extends Candidate<Place> {
   readonly isRewritten?: true
 }
 
-/** After so many rounds, what was written during the last one is read without a pause: else writers could starve a reader. */
+/** After this many rounds, rewritten items are read without pausing. Otherwise writers could starve a reader. */
 const pausedRoundsMax = 4
 
 type Touches = Pick<ConfigReads, 'touched'>
 
-/** `isShort`: there is no more, and the page is shorter than its limit. */
+/** `isShort` in the result means that the list ended before the page reached its limit. */
 export function* pageOf<Place extends string | number, Value, Item>(
   now: () => Touches,
   plan: PagePlan<Place, Value, Item>,
@@ -96,11 +96,11 @@ export function* pageOf<Place extends string | number, Value, Item>(
   }
 }
 
-/** What was written during the pauses of a read. */
+/** Records the paths and changes that are written while a read is paused. */
 class Written {
   readonly #now: () => Touches
   #mark: ReturnType<Touches['touched']>['mark']
-  /** Null: nobody knows any more. */
+  /** Null if the state no longer knows which names were written. Everything must then be read again. */
   #names: Set<string> | null = new Set()
 
   constructor(now: () => Touches) {

@@ -1,4 +1,4 @@
-/** Runs the steps of a read on the budget that all work shares (base/turns.ts). */
+/** Runs the steps of a read within the time budget that all work on the event loop shares (base/turns.ts). */
 import { CountersignError } from '../../base/errors.js'
 import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
@@ -25,19 +25,19 @@ interface Source<Reads> {
 }
 
 /**
- * `now` gives the state for one step only, because entries are applied between two. A step yields the bytes that it
- * adds to the answer. The steps may be dropped and begun again, so they change nothing outside of them.
+ * A read in steps. The state from `now` is valid for one step only, because entries are applied between steps. Each
+ * step yields the bytes that it adds to the response. The read may be restarted, so it must have no side effects.
  */
 export type Reading<Reads, T> = (now: () => Reads) => Steps<T>
 
 export interface LongRead<T> extends Read<T> {
-  /** The revision of the first step, as `revision` is that of the last. */
+  /** The revision at the first step. `revision` is that at the last step. */
   readonly firstRevision: number
-  /** For an answer that is not going to be sent. */
+  /** Releases the slot of a large response that will not be sent. */
   readonly discard: () => void
 }
 
-/** A read of one step. When this turn is spent it takes place in a later one, where the state is only newer. */
+/** Runs a single-step read. If this turn's budget is spent, it runs in a later turn, on a state at least as new. */
 export async function readWhenDue<Reads, T>(
   source: Source<Reads>,
   consistency: Consistency,
@@ -52,8 +52,8 @@ export async function readWhenDue<Reads, T>(
 }
 
 /**
- * A read of one state that may need many rows, such as the view of a change. It is begun again in later turns until it
- * has them all (base/pacing.ts), so `query` changes nothing outside of it.
+ * Runs a read that must see a single state and may need many rows, such as the view of a change. It is restarted in
+ * later turns until all rows are loaded (base/pacing.ts), so `query` must have no side effects.
  */
 export async function readPaced<Reads, T>(
   source: Source<Reads>,
@@ -73,7 +73,7 @@ export async function readPaced<Reads, T>(
   }
 }
 
-/** For a read whose result many callers share, so that it goes on when one of them has gone. */
+/** Options for a read that many callers share, and that must continue when one of them disconnects. */
 export const readForAll: { readonly consistency: Consistency; readonly caller: Caller } = {
   consistency: 'local',
   caller: {
@@ -90,11 +90,11 @@ const largeAnswers = new LargeAnswers({
   perConnection: largeAnswersPerConnectionMax,
   stallMs: largeAnswerStallMs,
 })
-/** Reads that have had so many turns wait behind each other, so that all of them delay a short one no more than one. */
+/** Reads that need more turns than this queue up, so that together they delay a short read no more than one would. */
 const shortTurnsMax = 2
 let line: Promise<void> = Promise.resolve()
 
-/** Throws CANCELLED when the caller has gone, and what the steps throw. */
+/** Throws CANCELLED if the caller has disconnected, and passes on errors from the steps. */
 export async function readInTurns<Reads, T>(
   source: Source<Reads>,
   { consistency, caller }: { readonly consistency: Consistency; readonly caller: Caller },
@@ -113,8 +113,8 @@ export async function readInTurns<Reads, T>(
         const discard = work.hasPlace ? largeAnswers.leaveWhenSent(caller) : () => undefined
         return { value: step.value, revision, firstRevision, discard }
       }
-      if (step === 'no place') {
-        // Thousands may wait, so none keeps what it has read.
+      if (step === 'no slot') {
+        // Drop the partial result before waiting, because thousands of reads may be waiting.
         work = new Work(reading, true)
         await largeAnswers.wait(caller.peer)
       }
@@ -139,8 +139,8 @@ class Work<Reads, T> {
     this.hasPlace = hasPlace
   }
 
-  /** Takes at least one step. */
-  goOn(reads: Reads, peer: string): { readonly value: T } | 'spent' | 'no place' {
+  /** Runs steps, at least one, until the read is done, the turn's budget is spent, or a slot is needed. */
+  goOn(reads: Reads, peer: string): { readonly value: T } | 'spent' | 'no slot' {
     this.#reads = reads
     this.#steps ??= this.#reading(() => this.#reads as Reads)
     for (;;) {
@@ -149,7 +149,7 @@ class Work<Reads, T> {
       this.#bytes += step.value
       if (this.#bytes > smallAnswerBytesMax) {
         this.hasPlace ||= largeAnswers.take(peer)
-        if (!this.hasPlace) return 'no place'
+        if (!this.hasPlace) return 'no slot'
       }
       if (turns.isSpent(step.value)) return 'spent'
     }

@@ -1,4 +1,4 @@
-/** The node itself: its state recovered from the stores, consensus, and what both need to run. */
+/** Recovers the state from the stores and starts consensus, with everything that both depend on. */
 import { featureLevelPath } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { turns } from '../../base/turns.js'
@@ -41,7 +41,7 @@ import type { StopOrder } from '../stop-order.js'
 export interface Engine {
   readonly node: ClusterNode
   readonly machine: Machine
-  /** Null: nobody traces calls. */
+  /** Null if tracing is off. */
   readonly tracing: Tracing | null
 }
 
@@ -115,7 +115,7 @@ export async function startEngine(
     },
   })
   ends.set('node', () => node.stop())
-  // The node closes them.
+  // From here on, the node closes the stores.
   ends.release('stores')
   await keepFeatureLevel(parts, node, machine)
   await node.start()
@@ -123,7 +123,10 @@ export async function startEngine(
   return { node, machine, tracing }
 }
 
-/** Notes the level in the data directory now and whenever it rises, so that an older build does not touch the stores. */
+/**
+ * Records the feature level in the data directory, now and whenever it rises, so that an older build does not open the
+ * stores.
+ */
 function keepFeatureLevel(
   { config, log }: NodeParts,
   node: ClusterNode,
@@ -187,7 +190,7 @@ function raftOf({ config, log, self }: NodeParts, recovered: RecoveredNode): Raf
   })
 }
 
-/** Null: it is off, and its libraries are not even loaded. */
+/** Returns null if tracing is off. Its libraries are then not loaded. */
 async function startTracingOf(
   { config, log, self }: NodeParts,
   version: string,
@@ -211,7 +214,7 @@ async function startTracingOf(
   return tracing
 }
 
-/** Where no boot has a name nothing is remembered. */
+/** Stores the clock's anchor for this boot. Nothing is stored on a system without a boot id. */
 async function clockMemoryIn(directory: string): Promise<ClockMemory> {
   const boot = await bootId()
   return {
@@ -222,7 +225,7 @@ async function clockMemoryIn(directory: string): Promise<ClockMemory> {
   }
 }
 
-/** What the disks of the members held, and which came back on an older one, across starts. */
+/** Persists what each member's disk was known to hold, and which members came back with an older copy of their disk. */
 async function openSetBackRecord({ config, log }: NodeParts) {
   const { dataDirectory } = config
   let writing = Promise.resolve()
@@ -247,7 +250,7 @@ async function openSetBackRecord({ config, log }: NodeParts) {
   }
 }
 
-/** The evidence that makes the next start rebuild the state, or wait for a person. */
+/** Stores evidence of the divergence, which makes the next start rebuild the state or wait for an operator. */
 async function withEvidence(
   thrown: Diverged | HistoryOverwritten,
   setBack: readonly string[],
@@ -271,7 +274,7 @@ async function withEvidence(
   }
 }
 
-/** The next start refuses, too. */
+/** Marks the data directory as replaced by a restore, so that the next start is refused too. */
 async function ended(why: Replaced, { dataDirectory }: NodeConfig): Promise<CountersignError> {
   try {
     await endDataDirectory(dataDirectory, why.epoch, why.nodes)

@@ -1,4 +1,4 @@
-/** What is done with the files of a node without starting one. */
+/** Operations that use a node's files without starting the node. */
 import type { NodeConfig } from '../../node/config/index.js'
 import { findSelf, readGenesis } from '../../node/membership/identity.js'
 import {
@@ -12,12 +12,12 @@ import { openStores, type Successor } from '../../storage/index.js'
 import { identityOf } from './parts.js'
 
 export interface SurvivorWish {
-  /** The restore that may have ended this node already. */
+  /** The restore that may already have marked this node as replaced. */
   readonly successor?: Successor | undefined
   readonly withLeaves?: boolean
 }
 
-/** As a person who holds the files of the node of this configuration. */
+/** Requests a leadership transfer as an operator who holds the files of the node with this configuration. */
 export async function composeTransfer(
   config: NodeConfig,
   wish: { readonly to: string | null; readonly deadlineMs: number },
@@ -28,7 +28,7 @@ export async function composeTransfer(
   )
 }
 
-/** Of the stopped node of this configuration. Throws STORE_LOCKED while it runs, STORE_DAMAGED. */
+/** Reads the stores of a stopped node for a restore. Throws STORE_LOCKED if the node is running, and STORE_DAMAGED. */
 export async function composeSurvivor(
   config: NodeConfig,
   { successor, withLeaves = false }: SurvivorWish = {},

@@ -1,4 +1,4 @@
-/** What a node reads before it opens its stores: its configuration, its files, its place in the cluster. */
+/** Everything that a node reads before it opens its stores: genesis, its identity, keys and certificates. */
 import type { Logger } from 'pino'
 import { featureLevelMax, type Genesis } from '../../approval/index.js'
 import { pageUrlOf, type NodeConfig } from '../../node/config/index.js'
@@ -27,9 +27,9 @@ export interface StartOptions {
   readonly config: NodeConfig
   readonly log: Logger
   readonly logLinesLost: () => number
-  /** The node cannot go on; called once. */
+  /** Called once, after a fatal error. */
   readonly failed: (thrown: unknown) => void
-  /** Aborted when the node is to end before it serves. */
+  /** Aborted if the node should stop during startup. */
   readonly stop: AbortSignal
 }
 
@@ -82,7 +82,7 @@ export function identityOf({ clusterId, self }: Pick<NodeParts, 'clusterId' | 's
   return { clusterId, nodeId: self.id, incarnation: self.incarnation }
 }
 
-/** The streams to the other nodes, not started yet. */
+/** Creates the streams to the other nodes without starting them. */
 export function peersOf(parts: NodeParts): Peers {
   const { config, known, self, certificates, log } = parts
   return createPeers({
@@ -99,7 +99,7 @@ export function peersOf(parts: NodeParts): Peers {
   })
 }
 
-/** `room` is what older versions called a component: filters may ask for it. */
+/** `room` is the older name of the `component` field. It is still logged because log filters may use it. */
 export function partLog(log: Logger, component: string, room = component): Logger {
   return log.child({ component, room })
 }
@@ -109,7 +109,10 @@ interface ConnectionsMax {
   readonly status: number
 }
 
-/** Throws FILE_LIMIT: better now than when a store needs a file. */
+/**
+ * Fits the connection limits to the open file limit. Throws FILE_LIMIT at startup, so that a store does not run out of
+ * files later.
+ */
 function connectionsThatFit(log: Logger): ConnectionsMax {
   const filesMax = openFilesMax()
   const wanted = defaultLimits.connectionsMax
@@ -125,5 +128,5 @@ function connectionsThatFit(log: Logger): ConnectionsMax {
   return { client, status: statusOf(client) }
 }
 
-/** Probes, metrics and pages. */
+/** The connections of the status port, which serves probes, scrapers and pages. */
 const statusOf = (client: number): number => Math.max(8, Math.floor(client / 8))

@@ -1,4 +1,4 @@
-/** Where others reach a node: gRPC for clients, HTTP for probes, metrics and the page. */
+/** Starts the node's ports: gRPC for clients, and HTTP for probes, metrics and the page. */
 import { Callers, RateLimit } from '../access/index.js'
 import type { Engine } from './engine.js'
 import { partLog, type NodeParts } from './parts.js'
@@ -38,10 +38,10 @@ export async function startPorts(
   })
   ends.set('api', () => api.stop())
 
-  // Loaded only now: the HTTP server is no small part of the process, and clients do not wait for it.
+  // The HTTP server is slow to load, so it is imported only after the client port is open.
   const { startStatus } = await import('../admin/index.js')
   const { connect } = await import('../../client/index.js')
-  // A person who signs on the page of this node need not know which one leads.
+  // This client forwards messages signed on the page to the leader, so that any node's page can be used.
   const client = connect({
     addresses: [config.advertise.client],
     ca: () => certificates.identity.ca,

@@ -1,4 +1,4 @@
-/** The stores of a node at its start: examined, and repaired from what other nodes hold until they are sound. */
+/** Examines the stores at startup, and repairs any damage with data from the other nodes. */
 import { CountersignError } from '../../base/errors.js'
 import { systemClock } from '../../node/clock.js'
 import { heldEntries } from '../../node/recovery/peer-answers.js'
@@ -20,7 +20,7 @@ import {
 } from '../../storage/index.js'
 import { identityOf, peersOf, type NodeParts } from './parts.js'
 
-/** Throws what no other node can repair. */
+/** Throws on problems that no other node can repair. */
 export async function examineOwnStores(parts: NodeParts): Promise<ExaminedStores> {
   const { config, log, disk } = parts
   requireKnownLevel(await notedFeatureLevel(config.dataDirectory))
@@ -39,7 +39,7 @@ const examine = (parts: NodeParts): Promise<ExaminedStores> =>
     disk: parts.disk,
   })
 
-/** Waits for other nodes as long as it must. Throws CANCELLED when `stop` is aborted before. */
+/** Waits for the other nodes without a time limit. Throws CANCELLED if `stop` is aborted. */
 export async function repairUntilSound(
   parts: NodeParts,
   first: ExaminedStores,

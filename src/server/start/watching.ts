@@ -1,4 +1,4 @@
-/** What a node does besides consensus: it watches signals, notifies, answers incidents, reads its disk again. */
+/** Starts the background work beside consensus: signal collection, notifications, incident response and the scrub. */
 import { durationMs } from '../../approval/index.js'
 import { systemClock } from '../../node/clock.js'
 import { Healer } from '../../node/incidents/healer.js'
@@ -17,7 +17,7 @@ import type { StopOrder } from '../stop-order.js'
 export interface Watching {
   readonly signals: Signals
   readonly notifier: Notifier
-  /** Null: this node has no key for it, and answers no incident. */
+  /** Null if this node has no detector key and therefore does not respond to incidents. */
   readonly responder: Responder | null
 }
 
@@ -89,7 +89,7 @@ async function startDetector(
   return responder
 }
 
-/** Last of a start: it reads everything on the disk once more, and nobody waits for that. */
+/** Starts the scrub, which rereads everything on the disk. It is the last step of startup, and nothing waits for it. */
 export function startScrub(
   { config, log, failed }: NodeParts,
   { logStore, stateStore, auditLog, snapshots: snapshotStore }: OpenedStores,
@@ -113,7 +113,7 @@ export function startScrub(
   })
   ends.set('scrub', () => scrub.stop())
   scrub.start()
-  // Also where only a reader has met the damage, and nothing is being applied.
+  // Stop the node even if only a read found the damage and no entry is being applied.
   stateStore.onDistrusted(failed)
   auditLog.onDamaged(() => {
     scrub.now()
