@@ -186,7 +186,7 @@ const rulesForAll = [
       pathNot: [
         '^src/cli/',
         '^test/',
-        '^cluster/(chaos/nemeses/certificates|kubernetes-api)\\.ts$',
+        '^cluster/(chaos/nemeses/certificates|harness/kubernetes-api)\\.ts$',
       ],
     },
     to: { path: '^src/cli/' },
@@ -224,7 +224,8 @@ const rulesForAll = [
   },
   {
     name: 'up-launches',
-    comment: 'src/cli/cluster/up.ts may import src/provisioning/launcher/launch.ts and nothing else outside src/.',
+    comment:
+      'src/cli/cluster/up.ts may import src/provisioning/launcher/launch.ts and nothing else outside src/.',
     from: { path: '^src/cli/commands/up\\.ts$' },
     to: { path: '^(cluster|test)/', pathNot: '^cluster/launch\\.ts$' },
   },
@@ -257,7 +258,7 @@ const rulesForAll = [
   {
     name: 'dead-file',
     comment: 'No entry reaches this file. Use it or delete it.',
-    from: { path: '^(src/cli/main|cluster/[^/]+)\\.ts$' },
+    from: { path: '^(src/cli/main|cluster/(start|health|.*/main|harness/.*))\\.ts$' },
     to: {
       path: '^src/.*\\.ts$',
       pathNot: ['\\.d\\.ts$', '^src/cli/main\\.ts$', ...bundled, ...packaged],

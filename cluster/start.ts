@@ -2,7 +2,7 @@
 import path from 'node:path'
 import { readClusterFile } from '../src/provisioning/launcher/cluster-file.js'
 import { runCluster } from '../src/provisioning/launcher/launch.js'
-import { runProgram } from './program.js'
+import { runProgram } from './harness/program.js'
 
 const program = path.resolve(import.meta.dirname, '../src/cli/main.js')
 

@@ -1,6 +1,6 @@
 /** What an attacker did and who noticed: reported while it happens, and kept for the verdict. */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Narrator } from '../narrator.js'
+import type { Narrator } from '../harness/narrator.js'
 import { refusalOf, type Notice } from './notices.js'
 
 export interface Noticed extends Notice {

@@ -11,7 +11,7 @@ import {
   verifierKey,
   type NoteKeyType,
 } from '../../src/signing/index.js'
-import type { Stage } from '../stage.js'
+import type { ProcessCluster } from '../harness/process-cluster.js'
 import { HeldReceipt } from './held-receipt.js'
 import type { Notice } from './notices.js'
 
@@ -22,15 +22,15 @@ interface FoundingNode {
 }
 
 export class Auditor {
-  readonly #stage: Stage
+  readonly #stage: ProcessCluster
   readonly #folder: string
 
-  private constructor(stage: Stage, folder: string) {
+  private constructor(stage: ProcessCluster, folder: string) {
     this.#stage = stage
     this.#folder = folder
   }
 
-  static async found(stage: Stage, folder: string, origin: string): Promise<Auditor> {
+  static async found(stage: ProcessCluster, folder: string, origin: string): Promise<Auditor> {
     const auditor = new Auditor(stage, folder)
     const { nodes } = JSON.parse(await readFile(auditor.genesis, 'utf8')) as {
       readonly nodes: readonly FoundingNode[]

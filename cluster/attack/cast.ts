@@ -19,7 +19,7 @@ import {
   type JsonObject,
   type Signer,
 } from '../../src/signing/index.js'
-import type { Stage } from '../stage.js'
+import type { ProcessCluster } from '../harness/process-cluster.js'
 
 /** By path. */
 export type Values = Readonly<Record<string, Json>>
@@ -34,9 +34,9 @@ export interface Saying {
 }
 
 export class Cast {
-  readonly #stage: Stage
+  readonly #stage: ProcessCluster
 
-  constructor(stage: Stage) {
+  constructor(stage: ProcessCluster) {
     this.#stage = stage
   }
 

@@ -1,9 +1,9 @@
 /** What is set up before the nodes start: a witness, and their configuration. */
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { loopbackHosts } from '../loopback.js'
-import { runProgram } from '../program.js'
-import { startWitness, type WitnessProcess } from '../witness-process.js'
+import { loopbackHosts } from '../harness/loopback.js'
+import { runProgram } from '../harness/program.js'
+import { startWitness, type WitnessProcess } from '../harness/witness-process.js'
 
 /** So few that a short run has snapshots. */
 const raftSettings = { snapshotEntries: 30, keptEntries: 60 }

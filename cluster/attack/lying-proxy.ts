@@ -5,7 +5,7 @@ import type { AddressInfo, Socket } from 'node:net'
 import path from 'node:path'
 import tls from 'node:tls'
 import { splitAddress } from '../../src/base/address.js'
-import type { Stage } from '../stage.js'
+import type { ProcessCluster } from '../harness/process-cluster.js'
 
 export interface LyingProxy {
   readonly address: string
@@ -13,7 +13,11 @@ export interface LyingProxy {
 }
 
 /** For the first node. `truth` and `lie` have the same length, so that frames and messages keep theirs. */
-export async function lieInFrontOf(stage: Stage, truth: string, lie: string): Promise<LyingProxy> {
+export async function lieInFrontOf(
+  stage: ProcessCluster,
+  truth: string,
+  lie: string,
+): Promise<LyingProxy> {
   const { nodes, ca } = stage.cluster.file
   const [first] = nodes
   if (first === undefined) throw new Error('There is no node.')

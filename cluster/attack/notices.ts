@@ -1,6 +1,6 @@
 /** What observers say, read from where each of them says it. */
 import { CountersignError } from '../../src/base/errors.js'
-import type { Outcome } from '../stage.js'
+import type { Outcome } from '../harness/process-cluster.js'
 
 /** What an observer says. */
 export interface Notice {

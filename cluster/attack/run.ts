@@ -1,7 +1,7 @@
 /** Attacks one after the other, and the verdict on each. */
 import { mkdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import type { Narrator } from '../narrator.js'
+import type { Narrator } from '../harness/narrator.js'
 import { NotStaged, type Attack } from './attack.js'
 import { AttackRecord, type Deed } from './attack-record.js'
 import type { Target } from './target.js'

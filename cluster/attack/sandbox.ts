@@ -6,8 +6,8 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { toBase64, type Signer } from '../../src/signing/index.js'
 import { generateSigner, readKeyFile, writeKeyFile } from '../../src/signing/key-file.js'
-import { startServer, type ServerProcess } from '../server-process.js'
-import { Stage } from '../stage.js'
+import { startServer, type ServerProcess } from '../harness/server-process.js'
+import { ProcessCluster } from '../harness/process-cluster.js'
 import { Auditor } from './auditor.js'
 import { Cast } from './cast.js'
 import { environmentWith, type Flaw } from './flaws.js'
@@ -61,12 +61,12 @@ const rules = [
 ]
 
 export class Sandbox {
-  readonly stage: Stage
+  readonly stage: ProcessCluster
   readonly cast: Cast
   readonly auditor: Auditor
   readonly #servers: ServerProcess[] = []
 
-  private constructor(stage: Stage, auditor: Auditor) {
+  private constructor(stage: ProcessCluster, auditor: Auditor) {
     this.stage = stage
     this.auditor = auditor
     this.cast = new Cast(stage)
@@ -75,7 +75,7 @@ export class Sandbox {
   static async open(options: SandboxOptions = {}): Promise<Sandbox> {
     const { nodes = 1, flaws = [], featureLevel, prepare } = options
     const signers = new Map([...operators, 'agent'].map((id) => [id, generateSigner()]))
-    const stage = await Stage.open({
+    const stage = await ProcessCluster.open({
       nodes,
       environment: environmentWith(flaws),
       founding: async (folder) => {

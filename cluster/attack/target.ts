@@ -2,10 +2,10 @@
 import { cp, mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { readCurrent, type SignedMessage } from '../../src/client/index.js'
-import type { Narrator } from '../narrator.js'
-import { People, type PersonName } from '../people.js'
-import { Stage } from '../stage.js'
-import type { WitnessProcess } from '../witness-process.js'
+import type { Narrator } from '../harness/narrator.js'
+import { People, type PersonName } from '../harness/people.js'
+import { ProcessCluster } from '../harness/process-cluster.js'
+import type { WitnessProcess } from '../harness/witness-process.js'
 import { Auditor } from './auditor.js'
 import { readEntries } from './forged-log.js'
 import { configureNodes, foundWitness } from './founding.js'
@@ -26,7 +26,7 @@ export interface DiskImage {
 const plainSandbox: SandboxOptions = {}
 
 export class Target {
-  readonly stage: Stage
+  readonly stage: ProcessCluster
   readonly people: People
   readonly witness: WitnessProcess
   readonly auditor: Auditor
@@ -48,7 +48,7 @@ export class Target {
       await configureNodes(directory, witness)
     }
     try {
-      const stage = await Stage.open({ prepare })
+      const stage = await ProcessCluster.open({ prepare })
       if (witness === undefined) throw new Error('There is no witness.')
       const { name, clusterId } = stage.cluster.file
       const people = await People.read(stage.directory, clusterId)

@@ -1,5 +1,5 @@
 /** What a node may hold: log entries by its settings, memory by what it held at the beginning. */
-import { raftSettings, type Arena } from './arena.js'
+import { raftSettings, type ChaosCluster } from './chaos-cluster.js'
 import type { Check } from './check.js'
 import { residentMiB, type NodeView } from './node-views.js'
 
@@ -14,7 +14,7 @@ const heldEntriesMax = 3 * snapshotEntries + keptEntries
 const growthMaxMiB = 200
 
 /** Resident memory by node id in MiB; empty where it cannot be told. */
-export async function memoryOf(arena: Arena): Promise<ReadonlyMap<string, number>> {
+export async function memoryOf(arena: ChaosCluster): Promise<ReadonlyMap<string, number>> {
   const known = new Map<string, number>()
   for (const { id, pid } of arena.nodes) {
     const mebibytes = await residentMiB(pid)
@@ -36,7 +36,7 @@ export function logBound(views: readonly NodeView[]): Check {
 }
 
 export async function memoryBound(
-  arena: Arena,
+  arena: ChaosCluster,
   before: ReadonlyMap<string, number>,
 ): Promise<Check> {
   const now = await memoryOf(arena)

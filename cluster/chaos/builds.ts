@@ -3,8 +3,8 @@ import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { cp, mkdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { programPath } from '../program.js'
-import type { Plan } from './arena.js'
+import { programPath } from '../harness/program.js'
+import type { Plan } from './chaos-cluster.js'
 
 const root = path.resolve(path.dirname(programPath), '..', '..', '..')
 

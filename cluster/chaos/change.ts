@@ -4,9 +4,9 @@
  * exactly one of the two may win.
  */
 import type { CountersignClient, SubmitResult } from '../../src/client/index.js'
-import { changePrefix } from '../linearizability/index.js'
+import { changePrefix } from './linearizability/index.js'
 import { codeOf, isOpen } from './outcome.js'
-import type { People, PersonName } from '../people.js'
+import type { People, PersonName } from '../harness/people.js'
 import type { Recorder } from './recorder.js'
 import type { SeededRandom } from './seeded-random.js'
 

@@ -5,9 +5,9 @@ import {
   resolveUnknown,
   type HistoryVerdict,
   type Operation,
-} from '../linearizability/index.js'
+} from './linearizability/index.js'
 import { alarmCheck } from './alarms.js'
-import { electionTimeoutMs, type Arena } from './arena.js'
+import { electionTimeoutMs, type ChaosCluster } from './chaos-cluster.js'
 import type { Check } from './check.js'
 import { logBound, memoryBound } from './bounds.js'
 import { converge, type NodeView } from './node-views.js'
@@ -22,7 +22,7 @@ export interface PhaseChecks {
 }
 
 export interface Evidence {
-  readonly arena: Arena
+  readonly arena: ChaosCluster
   /** Name of the nemesis. */
   readonly nemesis: string
   readonly recorder: Recorder
@@ -89,7 +89,7 @@ interface NodeHistory {
 
 /** What each node itself knows of the paths of the phase. */
 async function readHistories(
-  arena: Arena,
+  arena: ChaosCluster,
   paths: readonly string[],
 ): Promise<readonly NodeHistory[]> {
   const { nodes, ca } = arena.cluster.file

@@ -6,7 +6,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect, type CountersignClient } from '../../src/client/index.js'
-import type { Arena } from './arena.js'
+import type { ChaosCluster } from './chaos-cluster.js'
 import { makeChange, readPath, type ChangeContext } from './change.js'
 import type { Keys } from './keys.js'
 import type { Recorder } from './recorder.js'
@@ -21,7 +21,7 @@ const freshMax = 3
 type Role = string | undefined
 
 export interface DirectClientsOptions {
-  readonly arena: Arena
+  readonly arena: ChaosCluster
   readonly people: ChangeContext['people']
   readonly keys: Keys
   readonly recorder: Recorder

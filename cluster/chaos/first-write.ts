@@ -2,8 +2,8 @@
 import { readFile } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from '../../src/client/index.js'
-import type { People } from '../people.js'
-import type { Arena } from './arena.js'
+import type { People } from '../harness/people.js'
+import type { ChaosCluster } from './chaos-cluster.js'
 import type { Check } from './check.js'
 import { codeOf } from './outcome.js'
 
@@ -35,7 +35,7 @@ export function judgeFirstWrite({ tookMs, electionMs, starvedMs }: Healing): Che
 }
 
 /** To be called when the faults have just ended. */
-export async function firstWriteCheck(arena: Arena, people: People): Promise<Check> {
+export async function firstWriteCheck(arena: ChaosCluster, people: People): Promise<Check> {
   const beganMs = performance.now()
   const pids = [process.pid, ...arena.nodes.flatMap(({ pid }) => pid ?? [])]
   const before = await waitedMs(pids)
@@ -47,7 +47,7 @@ export async function firstWriteCheck(arena: Arena, people: People): Promise<Che
   return judgeFirstWrite({ tookMs, electionMs, starvedMs })
 }
 
-async function write(arena: Arena, people: People, deadline: number): Promise<void> {
+async function write(arena: ChaosCluster, people: People, deadline: number): Promise<void> {
   const { nodes, ca } = arena.cluster.file
   const { message } = people.propose('alice', { path: '/prod/healed', value: 1, modRevision: 0 })
   // A new client: the others may still wait for a connection that a fault has cut.
@@ -73,7 +73,7 @@ async function waitedMs(pids: readonly number[]): Promise<number> {
 }
 
 /** The election timeout, by the nodes that answer. */
-async function electionMsOf(arena: Arena): Promise<number> {
+async function electionMsOf(arena: ChaosCluster): Promise<number> {
   const each = arena.cluster.file.nodes.map(async ({ status }) => {
     const answer = await fetch(`http://${status}/status`, { signal: AbortSignal.timeout(5000) })
     const { raft } = (await answer.json()) as {

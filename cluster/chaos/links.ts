@@ -3,7 +3,7 @@
  * through link i>j; what i says to j travels there, and what j answers on the same connection comes
  * back through it.
  */
-import { FaultProxy, type DirectionFault, type LinkFault } from '../fault-proxy.js'
+import { FaultProxy, type DirectionFault, type LinkFault } from '../harness/fault-proxy.js'
 import type { Places } from './places.js'
 
 export interface Place {

@@ -1,12 +1,12 @@
 /** A nemesis makes one kind of fault, again and again, while clients work. */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Arena, Plan } from './arena.js'
+import type { ChaosCluster, Plan } from './chaos-cluster.js'
 import type { SeededRandom } from './seeded-random.js'
 
 export { pause } from '../../src/base/backoff.js'
 
 export interface Strike {
-  readonly arena: Arena
+  readonly arena: ChaosCluster
   readonly random: SeededRandom
   /** How many strikes of this run came before. */
   readonly number: number
@@ -38,7 +38,7 @@ export interface Nemesis {
   /** Command line that founds the cluster; absent: that of this build. */
   readonly foundedBy?: (settings: Settings) => string | undefined
   /** When the nodes serve, before the load begins. */
-  readonly fill?: (arena: Arena) => Promise<void>
+  readonly fill?: (arena: ChaosCluster) => Promise<void>
   /** Its point is made only by so many strikes: the run lasts until then. Absent: one. */
   readonly strikesMin?: number
   /** One fault and, if it ends before the run does, its end. */

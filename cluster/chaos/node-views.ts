@@ -1,7 +1,7 @@
 /** How the nodes see themselves, and whether they have come together. */
 import { readFile } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Arena } from './arena.js'
+import type { ChaosCluster } from './chaos-cluster.js'
 
 export interface NodeView {
   readonly id: string
@@ -50,7 +50,7 @@ export interface Convergence {
 }
 
 /** Polls until all nodes have applied the same last index. Equal indexes must mean equal digests. */
-export async function converge(arena: Arena, withinMs: number): Promise<Convergence> {
+export async function converge(arena: ChaosCluster, withinMs: number): Promise<Convergence> {
   const startedMs = performance.now()
   const digests = new Map<number, string>()
   for (;;) {

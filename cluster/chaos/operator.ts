@@ -1,11 +1,11 @@
 /** What an operator does with the command line, while clients work. */
-import { runProgram } from '../program.js'
-import type { Arena } from './arena.js'
+import { runProgram } from '../harness/program.js'
+import type { ChaosCluster } from './chaos-cluster.js'
 import type { Strike } from './nemesis.js'
 
 /** The fields of its result; throws what it said when it fails. */
 export async function countersign(
-  arena: Arena,
+  arena: ChaosCluster,
   ...words: readonly string[]
 ): Promise<Readonly<Record<string, unknown>>> {
   const parameters = [...words, '--dir', arena.directory, '--json', '--yes', '--timeout', '30s']

@@ -1,6 +1,6 @@
 /** One nemesis against one cluster under load, and what must hold when it has ended. */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Arena } from './arena.js'
+import type { ChaosCluster } from './chaos-cluster.js'
 import { memoryOf } from './bounds.js'
 import { readPath } from './change.js'
 import type { Check } from './check.js'
@@ -10,7 +10,7 @@ import { firstWriteCheck } from './first-write.js'
 import { Keys } from './keys.js'
 import type { Nemesis, Settings } from './nemesis.js'
 import { codeOf } from './outcome.js'
-import { People } from '../people.js'
+import { People } from '../harness/people.js'
 import { Recorder } from './recorder.js'
 import type { SeededRandom } from './seeded-random.js'
 import { Watcher } from './watcher.js'
@@ -18,7 +18,7 @@ import { Workload } from './workload.js'
 import { connect } from '../../src/client/index.js'
 
 export interface PhaseOptions {
-  readonly arena: Arena
+  readonly arena: ChaosCluster
   readonly nemesis: Nemesis
   readonly settings: Settings
   readonly seconds: number
@@ -139,7 +139,7 @@ async function strikeAgain(options: PhaseOptions): Promise<number> {
 /** The end of every register, as clients see it: part of the history. */
 async function readAll(
   context: {
-    readonly arena: Arena
+    readonly arena: ChaosCluster
     readonly people: People
     readonly recorder: Recorder
     readonly random: SeededRandom

@@ -2,7 +2,7 @@
  * Where the nodes of a run and the proxies between them listen. Each has a loopback address of its own,
  * unless all share 127.0.0.1 and count their ports up: the only one that some systems answer on.
  */
-import { loopbackHosts } from '../loopback.js'
+import { loopbackHosts } from '../harness/loopback.js'
 
 const shared = '127.0.0.1'
 

@@ -1,5 +1,5 @@
 /** The history of a phase, and what the nodes must still know of it at the end. */
-import type { Json, Operation } from '../linearizability/index.js'
+import type { Json, Operation } from './linearizability/index.js'
 import type { Journal } from './journal.js'
 
 /** An acknowledged activation: it must stand in the history of every node. */

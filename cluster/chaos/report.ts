@@ -1,7 +1,7 @@
 /** The plain text of a run, and what it leaves for whoever looks into a failure. */
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { formatHistory, picture, shortestBadPrefix } from '../linearizability/index.js'
+import { formatHistory, picture, shortestBadPrefix } from './linearizability/index.js'
 import type { Wanted } from './arguments.js'
 import type { RunResult, Verdict } from './run.js'
 

@@ -1,5 +1,5 @@
 /** One nemesis from an empty folder to its verdict, on a cluster of its own. */
-import { Arena } from './arena.js'
+import { ChaosCluster } from './chaos-cluster.js'
 import type { Wanted } from './arguments.js'
 import { Journal } from './journal.js'
 import type { Nemesis } from './nemesis.js'
@@ -42,7 +42,7 @@ export async function runNemesis(
   }
   try {
     const settings = (await nemesis.settle?.(wanted.settings)) ?? wanted.settings
-    const arena = await Arena.open({
+    const arena = await ChaosCluster.open({
       nodes: wanted.nodes,
       basePort: wanted.basePort,
       journal,

@@ -1,6 +1,6 @@
 /** A service that follows a prefix through all faults, and remembers what it was sent. */
 import { connect } from '../../src/client/index.js'
-import type { Arena } from './arena.js'
+import type { ChaosCluster } from './chaos-cluster.js'
 
 /** One activation, as the watcher got it. */
 export interface Activation {
@@ -23,7 +23,7 @@ export class Watcher {
   #isStanding = false
   readonly #waiting = new Set<() => void>()
 
-  constructor(arena: Arena, prefix: string) {
+  constructor(arena: ChaosCluster, prefix: string) {
     this.#following = this.#follow(arena, prefix)
   }
 
@@ -51,7 +51,7 @@ export class Watcher {
     await this.#following
   }
 
-  async #follow(arena: Arena, prefix: string): Promise<void> {
+  async #follow(arena: ChaosCluster, prefix: string): Promise<void> {
     const { nodes, ca } = arena.cluster.file
     const client = connect({ addresses: nodes.map((node) => node.client), ca })
     try {

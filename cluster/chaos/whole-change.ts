@@ -1,14 +1,18 @@
 /** One change from its proposal over two approvals to its activation, to see that people still get on. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from '../../src/client/index.js'
-import { People } from '../people.js'
-import type { Arena } from './arena.js'
+import { People } from '../harness/people.js'
+import type { ChaosCluster } from './chaos-cluster.js'
 import { codeOf } from './outcome.js'
 
 const pauseMs = 200
 
 /** Tries until one takes effect. Throws what the cluster said to the last one when none does in time. */
-export async function wholeChange(arena: Arena, withinMs: number, when: string): Promise<void> {
+export async function wholeChange(
+  arena: ChaosCluster,
+  withinMs: number,
+  when: string,
+): Promise<void> {
   const { nodes, ca, clusterId } = arena.cluster.file
   const people = await People.read(arena.directory, clusterId)
   const client = connect({ addresses: nodes.map((node) => node.client), ca, deadlineMs: 5000 })

@@ -1,11 +1,11 @@
 /** Clients that are always busy: changes, linearizable reads of paths and of changes. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from '../../src/client/index.js'
-import type { Arena } from './arena.js'
+import type { ChaosCluster } from './chaos-cluster.js'
 import { makeChange, readChange, readPath, type ChangeContext } from './change.js'
 import { clientsMax, type Keys } from './keys.js'
 import { codeOf } from './outcome.js'
-import type { People } from '../people.js'
+import type { People } from '../harness/people.js'
 import type { Recorder } from './recorder.js'
 import type { SeededRandom } from './seeded-random.js'
 
@@ -15,7 +15,7 @@ const recentMax = 32
 const freshMax = 3
 
 export interface WorkloadOptions {
-  readonly arena: Arena
+  readonly arena: ChaosCluster
   readonly people: People
   readonly keys: Keys
   readonly recorder: Recorder

@@ -5,8 +5,8 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
-import { loopbackHosts } from '../../cluster/loopback.js'
-import { programPath, runProgram } from '../../cluster/program.js'
+import { loopbackHosts } from '../../cluster/harness/loopback.js'
+import { programPath, runProgram } from '../../cluster/harness/program.js'
 
 interface Loaded {
   readonly output: string

@@ -7,8 +7,8 @@ import { attacks } from '../../cluster/attack/attacks/index.js'
 import { exitCodeOf, jsonOf, summaryOf } from '../../cluster/attack/report.js'
 import { runAttacks } from '../../cluster/attack/run.js'
 import type { Target } from '../../cluster/attack/target.js'
-import { Narrator } from '../../cluster/narrator.js'
-import { programPath } from '../../cluster/program.js'
+import { Narrator } from '../../cluster/harness/narrator.js'
+import { programPath } from '../../cluster/harness/program.js'
 
 const says = { code: 'BAD_SIGNATURE', says: 'no', evidence: 'line of a log' }
 

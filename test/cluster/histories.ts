@@ -1,5 +1,5 @@
 /** Histories for tests of the checker: recorded from an imaginary register that is linearizable. */
-import type { Json, Operation } from '../../cluster/linearizability/index.js'
+import type { Json, Operation } from '../../cluster/chaos/linearizability/index.js'
 import type { SeededRandom } from '../simulation/random.js'
 
 export interface HistoryShape {

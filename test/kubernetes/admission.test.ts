@@ -10,15 +10,15 @@ import {
   registerWebhook,
   runWebhook,
   webhookImage,
-} from '../../cluster/admission-webhook.js'
-import { KubernetesApi, type ApiAnswer } from '../../cluster/kubernetes-api.js'
-import { Stage } from '../../cluster/stage.js'
+} from '../../cluster/harness/admission-webhook.js'
+import { KubernetesApi, type ApiAnswer } from '../../cluster/harness/kubernetes-api.js'
+import { ProcessCluster } from '../../cluster/harness/process-cluster.js'
 import { listOf } from '../../src/base/unknown-json.js'
 import { approvalsOf, imageOf, pathOf, pod, podSpec } from '../daemons/admission/objects.js'
 
 const api = await KubernetesApi.start()
 t.teardown(() => api.stop())
-const stage = await Stage.open()
+const stage = await ProcessCluster.open()
 t.teardown(() => stage.close())
 const certificates = await api.issue('webhook')
 let webhook = await runWebhook(api, stage.directory, certificates)

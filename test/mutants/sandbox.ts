@@ -22,7 +22,7 @@ import { mutate, type Mutant } from './mutant.js'
 /** What the scenarios and the simulator need. */
 const folders = [
   'src',
-  'cluster/linearizability',
+  'cluster/chaos/linearizability',
   'test/scenarios',
   'test/simulation',
   'test/mutants',

@@ -2,9 +2,9 @@
 import { spawn } from 'node:child_process'
 import path from 'node:path'
 import t from 'tap'
-import { programPath } from '../../cluster/program.js'
+import { distPath } from '../../cluster/harness/program.js'
 
-const program = path.resolve(path.dirname(programPath), '..', '..', 'cluster', 'attack.js')
+const program = path.join(distPath, 'cluster/attack/main.js')
 
 async function attack(...parameters: readonly string[]) {
   const child = spawn(process.execPath, [program, ...parameters], { stdio: 'pipe' })

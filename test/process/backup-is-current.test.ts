@@ -2,8 +2,8 @@
 import { cp, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
-import { runProgram } from '../../cluster/program.js'
-import { Stage } from '../../cluster/stage.js'
+import { runProgram } from '../../cluster/harness/program.js'
+import { ProcessCluster } from '../../cluster/harness/process-cluster.js'
 import { openConfig } from '../../src/client/config/index.js'
 import { openSnapshotStore, systemDisk } from '../../src/storage/index.js'
 
@@ -16,7 +16,7 @@ async function verified(backup: string): Promise<unknown> {
 }
 
 await t.test('it has all that a majority has, or it fails', async (t) => {
-  const stage = await Stage.open()
+  const stage = await ProcessCluster.open()
   t.teardown(() => stage.close())
   const backup = path.join(t.testdir(), 'backup')
   const [first, second, third] = stage.cluster.file.nodes
@@ -81,7 +81,7 @@ await t.test('it has all that a majority has, or it fails', async (t) => {
 
 await t.test('after old leaves were removed, services start and backups begin', async (t) => {
   const environment = { COUNTERSIGN_RAFT_SNAPSHOT_ENTRIES: '40' }
-  const stage = await Stage.open({ nodes: 1, environment })
+  const stage = await ProcessCluster.open({ nodes: 1, environment })
   t.teardown(() => stage.close())
   const folder = t.testdir()
   const [early, late] = [path.join(folder, 'early'), path.join(folder, 'late')]

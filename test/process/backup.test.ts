@@ -4,15 +4,15 @@ import { appendFile, readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
-import { programPath, runProgram } from '../../cluster/program.js'
-import { Stage } from '../../cluster/stage.js'
+import { programPath, runProgram } from '../../cluster/harness/program.js'
+import { ProcessCluster } from '../../cluster/harness/process-cluster.js'
 
 const rounds = 5
 
 await t.test(
   'a backup goes on where it was killed, and is judged without the cluster',
   async (t) => {
-    const stage = await Stage.open()
+    const stage = await ProcessCluster.open()
     t.teardown(() => stage.close())
     const backup = path.join(t.testdir(), 'backup')
     for (let round = 0; round < rounds; round++) {

@@ -6,7 +6,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
-import { Stage, type Outcome } from '../../cluster/stage.js'
+import { ProcessCluster, type Outcome } from '../../cluster/harness/process-cluster.js'
 import { connect, readClusterDirectory } from '../../src/client/index.js'
 import { openConfig } from '../../src/client/config/index.js'
 import { authorityOf } from '../../src/provisioning/authority.js'
@@ -21,7 +21,7 @@ function resultOf(outcome: Outcome): Readonly<Record<string, unknown>> {
 const setting = '/prod/payments/timeout_ms'
 
 await t.test('the CA is replaced, and nobody notices', async (t) => {
-  const stage = await Stage.open()
+  const stage = await ProcessCluster.open()
   t.teardown(() => stage.close())
   const { directory } = stage
   const before = await readClusterDirectory(directory)
@@ -85,7 +85,7 @@ await t.test('the CA is replaced, and nobody notices', async (t) => {
 })
 
 await t.test('a node whose certificate has ended is mended while it runs', async (t) => {
-  const stage = await Stage.open()
+  const stage = await ProcessCluster.open()
   t.teardown(() => stage.close())
   const { directory } = stage
   const cluster = await readClusterDirectory(directory)

@@ -3,10 +3,10 @@ import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { programPath } from '../../cluster/program.js'
+import { distPath } from '../../cluster/harness/program.js'
 import { onlyThorough } from '../thorough.js'
 
-const program = path.resolve(path.dirname(programPath), '..', '..', 'cluster', 'chaos.js')
+const program = path.join(distPath, 'cluster/chaos/main.js')
 
 interface Ran {
   readonly code: number | null

@@ -3,7 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import t from 'tap'
-import { Stage } from '../../cluster/stage.js'
+import { ProcessCluster } from '../../cluster/harness/process-cluster.js'
 
 t.setTimeout(180_000)
 
@@ -17,7 +17,7 @@ const shiftedClock = (file: string): string => `
 `
 
 await t.test('a wrong clock of the leader is no hindrance, and is spoken of', async (t) => {
-  const stage = await Stage.open()
+  const stage = await ProcessCluster.open()
   t.teardown(() => stage.close())
   const clockFile = path.join(stage.directory, 'ahead')
   const set = (ms: number) => writeFile(clockFile, String(ms))

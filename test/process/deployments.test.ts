@@ -5,16 +5,16 @@ import { copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
 import { parse } from 'yaml'
-import { PipelineJob } from '../../cluster/pipeline-job.js'
-import { programPath } from '../../cluster/program.js'
-import { Stage } from '../../cluster/stage.js'
+import { PipelineJob } from '../../cluster/harness/pipeline-job.js'
+import { programPath } from '../../cluster/harness/program.js'
+import { ProcessCluster } from '../../cluster/harness/process-cluster.js'
 import { run } from '../cli/terminal.js'
 import { readRepositoryFile } from '../house/repository.js'
 
 t.setTimeout(240_000)
 
 const cwd = t.testdir({ 'app.tar': 'first build', 'other.tar': 'second build' })
-const stage = await Stage.open()
+const stage = await ProcessCluster.open()
 const jobs: PipelineJob[] = []
 t.teardown(async () => {
   await Promise.all(jobs.map((job) => job.cancel()))

@@ -3,8 +3,8 @@ import { spawnSync } from 'node:child_process'
 import { cp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
-import { programPath, runProgram } from '../../cluster/program.js'
-import { Stage } from '../../cluster/stage.js'
+import { programPath, runProgram } from '../../cluster/harness/program.js'
+import { ProcessCluster } from '../../cluster/harness/process-cluster.js'
 import { featureLevelMax, featureLevelPath } from '../../src/approval/index.js'
 import { repositoryRoot } from '../house/repository.js'
 
@@ -22,7 +22,7 @@ async function olderBuildIn(folder: string): Promise<string> {
 
 await t.test('after the level was raised, an older build does not start', async (t) => {
   const founding = ['--example', '--feature-level', String(featureLevelMax - 1)]
-  const stage = await Stage.open({ nodes: 1, founding: () => Promise.resolve(founding) })
+  const stage = await ProcessCluster.open({ nodes: 1, founding: () => Promise.resolve(founding) })
   t.teardown(() => stage.close())
   const answer = await fetch(`http://${stage.cluster.file.nodes[0]?.status ?? ''}/status`)
   const { node } = (await answer.json()) as { readonly node: { readonly commit: string } }

@@ -1,13 +1,13 @@
 /** An edge as a process: the cluster dies, the edge dies, and what it has shown is still there. */
 import path from 'node:path'
 import t from 'tap'
-import { startServer, type ServerProcess } from '../../cluster/server-process.js'
-import { Stage } from '../../cluster/stage.js'
+import { startServer, type ServerProcess } from '../../cluster/harness/server-process.js'
+import { ProcessCluster } from '../../cluster/harness/process-cluster.js'
 import type { EdgeStatus } from '../../src/daemons/edge/index.js'
 
 type Edge = ServerProcess & { readonly url: string }
 
-const stage = await Stage.open()
+const stage = await ProcessCluster.open()
 t.teardown(() => stage.close())
 const data = path.join(t.testdir(), 'edge')
 async function start(): Promise<Edge> {

@@ -1,11 +1,11 @@
 /** Two real clusters: what takes effect in one is brought to the other, which needs neither its word nor its life. */
 import path from 'node:path'
 import t from 'tap'
-import { runProgram } from '../../cluster/program.js'
-import { Stage, type Outcome } from '../../cluster/stage.js'
+import { runProgram } from '../../cluster/harness/program.js'
+import { ProcessCluster, type Outcome } from '../../cluster/harness/process-cluster.js'
 import type { Json } from '../../src/signing/index.js'
 
-const [eu, us] = await Promise.all([Stage.open(), Stage.open()])
+const [eu, us] = await Promise.all([ProcessCluster.open(), ProcessCluster.open()])
 t.teardown(() => Promise.all([eu.close(), us.close()]))
 
 /** One look of a courier in `us`; each line that it says. */

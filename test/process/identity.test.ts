@@ -3,16 +3,20 @@ import { spawn } from 'node:child_process'
 import { cp, rm } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
-import { loopbackHosts } from '../../cluster/loopback.js'
-import { programPath } from '../../cluster/program.js'
-import { Stage } from '../../cluster/stage.js'
+import { loopbackHosts } from '../../cluster/harness/loopback.js'
+import { programPath } from '../../cluster/harness/program.js'
+import { ProcessCluster } from '../../cluster/harness/process-cluster.js'
 import { surviving } from '../../src/server/index.js'
 import { readPeerDisks } from '../../src/storage/index.js'
 
-const folderOf = (stage: Stage, id: string): string => path.dirname(stage.cluster.node(id).config)
+const folderOf = (stage: ProcessCluster, id: string): string =>
+  path.dirname(stage.cluster.node(id).config)
 
 /** The disks of these nodes as they are now; resolves to what puts them back, once the nodes are stopped. */
-async function imagesOf(stage: Stage, ids: readonly string[]): Promise<() => Promise<void>> {
+async function imagesOf(
+  stage: ProcessCluster,
+  ids: readonly string[],
+): Promise<() => Promise<void>> {
   const places = ids.map((id) => ({
     data: path.join(folderOf(stage, id), 'data'),
     image: path.join(stage.directory, 'images', id),
@@ -28,21 +32,21 @@ async function imagesOf(stage: Stage, ids: readonly string[]): Promise<() => Pro
   }
 }
 
-async function startAll(stage: Stage, ids: readonly string[]): Promise<void> {
+async function startAll(stage: ProcessCluster, ids: readonly string[]): Promise<void> {
   for (const id of ids) stage.cluster.node(id).start()
   await Promise.all(ids.map((id) => stage.cluster.node(id).ready()))
 }
 
-const killAll = (stage: Stage, ids: readonly string[]) =>
+const killAll = (stage: ProcessCluster, ids: readonly string[]) =>
   Promise.all(ids.map((id) => stage.cluster.node(id).kill()))
 
-async function metricsOf(stage: Stage, id: string): Promise<string> {
+async function metricsOf(stage: ProcessCluster, id: string): Promise<string> {
   const status = stage.cluster.file.nodes.find((node) => node.id === id)?.status ?? ''
   return (await fetch(`http://${status}/metrics`)).text()
 }
 
 await t.test('two of three nodes on older disks lose nothing that the third has', async (t) => {
-  const stage = await Stage.open()
+  const stage = await ProcessCluster.open()
   t.teardown(() => stage.close())
   const back = ['node-2', 'node-3']
   const putBack = await imagesOf(stage, back)
@@ -68,7 +72,7 @@ await t.test('two of three nodes on older disks lose nothing that the third has'
 })
 
 await t.test('the last copy of what a majority has lost is kept for a person', async (t) => {
-  const stage = await Stage.open()
+  const stage = await ProcessCluster.open()
   t.teardown(() => stage.close())
   const back = ['node-2', 'node-3']
   const putBack = await imagesOf(stage, back)
@@ -114,7 +118,7 @@ await t.test('the last copy of what a majority has lost is kept for a person', a
 })
 
 await t.test('a copied node stops, and the original does not notice more than that', async (t) => {
-  const stage = await Stage.open()
+  const stage = await ProcessCluster.open()
   t.teardown(() => stage.close())
   const original = stage.cluster.node('node-1')
   const copy = path.join(stage.directory, 'copy')

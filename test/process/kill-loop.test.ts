@@ -6,8 +6,8 @@ import { setTimeout as delay } from 'node:timers/promises'
 import path from 'node:path'
 import t from 'tap'
 import { launch, type RunningCluster } from '../../src/provisioning/launcher/launch.js'
-import { loopbackHosts } from '../../cluster/loopback.js'
-import { runProgram } from '../../cluster/program.js'
+import { loopbackHosts } from '../../cluster/harness/loopback.js'
+import { runProgram } from '../../cluster/harness/program.js'
 import {
   composeDecision,
   composePropose,

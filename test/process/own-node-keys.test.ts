@@ -4,12 +4,12 @@ import { once } from 'node:events'
 import { cp, rename } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
-import { loopbackHosts } from '../../cluster/loopback.js'
-import { programPath, runProgram } from '../../cluster/program.js'
-import { Stage } from '../../cluster/stage.js'
+import { loopbackHosts } from '../../cluster/harness/loopback.js'
+import { programPath, runProgram } from '../../cluster/harness/program.js'
+import { ProcessCluster } from '../../cluster/harness/process-cluster.js'
 
 const machines = t.testdir()
-const stage = await Stage.open()
+const stage = await ProcessCluster.open()
 t.teardown(() => stage.close())
 
 async function machine(id: string) {

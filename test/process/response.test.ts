@@ -7,7 +7,7 @@ import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import path from 'node:path'
 import t from 'tap'
-import { Stage } from '../../cluster/stage.js'
+import { ProcessCluster } from '../../cluster/harness/process-cluster.js'
 import type { Json } from '../../src/signing/index.js'
 
 t.setTimeout(90_000)
@@ -41,7 +41,7 @@ t.teardown(() => {
   for (const server of servers) server.close()
 })
 
-const stage = await Stage.open({
+const stage = await ProcessCluster.open({
   prepare: async (directory) => {
     for (const [n, server] of servers.entries()) {
       const file = path.join(directory, 'nodes', `node-${n + 1}`, 'node.json')

@@ -5,9 +5,9 @@ import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { launch } from '../../src/provisioning/launcher/launch.js'
-import { loopbackHosts } from '../../cluster/loopback.js'
-import { programPath, runProgram } from '../../cluster/program.js'
-import { Stage, type Outcome } from '../../cluster/stage.js'
+import { loopbackHosts } from '../../cluster/harness/loopback.js'
+import { programPath, runProgram } from '../../cluster/harness/program.js'
+import { ProcessCluster, type Outcome } from '../../cluster/harness/process-cluster.js'
 import {
   readRestoreFile,
   unsigned,
@@ -17,7 +17,7 @@ import { connect } from '../../src/client/index.js'
 import { onlyThorough } from '../thorough.js'
 
 /** A second cluster on the material of the first one. */
-async function restored(t: Test, stage: Stage, source: readonly string[]) {
+async function restored(t: Test, stage: ProcessCluster, source: readonly string[]) {
   const { directory } = stage
   const say = (...words: readonly string[]) => stage.countersign(...words)
   const hosts = loopbackHosts(3)
@@ -56,7 +56,7 @@ async function restored(t: Test, stage: Stage, source: readonly string[]) {
 const resultOf = (outcome: Outcome) => (outcome.ok ? outcome.result : outcome.error)
 
 await t.test('from a backup: everything up to it, and nothing of the time after', async (t) => {
-  const stage = await Stage.open()
+  const stage = await ProcessCluster.open()
   t.teardown(() => stage.close())
   const backup = path.join(t.testdir(), 'backup')
   const kept = await stage.carry('Kept', { '/prod/kept': 'x'.repeat(20_000), '/prod/both': 1 })
@@ -128,7 +128,7 @@ await t.test('from a backup: everything up to it, and nothing of the time after'
 })
 
 await t.test('from the one node that survives: all that it had', onlyThorough, async (t) => {
-  const stage = await Stage.open()
+  const stage = await ProcessCluster.open()
   t.teardown(() => stage.close())
   await stage.carry('Before', { '/prod/a': 1 })
   await stage.settled()

@@ -8,8 +8,8 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
-import { loopbackHosts } from '../../cluster/loopback.js'
-import { programPath, runProgram } from '../../cluster/program.js'
+import { loopbackHosts } from '../../cluster/harness/loopback.js'
+import { programPath, runProgram } from '../../cluster/harness/program.js'
 import { readRepositoryFile } from '../house/repository.js'
 
 const unit = readRepositoryFile('cluster/systemd/countersign@.service')

@@ -3,13 +3,13 @@ import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
-import { Stage } from '../../cluster/stage.js'
+import { ProcessCluster } from '../../cluster/harness/process-cluster.js'
 import { collector } from '../node/tracing/collector.js'
 
 await t.test('it has one trace, and one id in every log', async (t) => {
   const on = await collector(t)
   const ids = ['node-1', 'node-2', 'node-3']
-  const stage = await Stage.open({
+  const stage = await ProcessCluster.open({
     prepare: async (directory) => {
       for (const id of ids) {
         const file = path.join(directory, 'nodes', id, 'node.json')

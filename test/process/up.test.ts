@@ -3,8 +3,8 @@ import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { programPath, runProgram } from '../../cluster/program.js'
-import { loopbackHosts } from '../../cluster/loopback.js'
+import { programPath, runProgram } from '../../cluster/harness/program.js'
+import { loopbackHosts } from '../../cluster/harness/loopback.js'
 
 const directory = path.join(t.testdir(), 'cluster')
 const hosts = loopbackHosts(3)

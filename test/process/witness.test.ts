@@ -6,8 +6,8 @@
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
-import { runProgram } from '../../cluster/program.js'
-import { startWitness } from '../../cluster/witness-process.js'
+import { runProgram } from '../../cluster/harness/program.js'
+import { startWitness } from '../../cluster/harness/witness-process.js'
 import { cosignatureVerifier, parseCheckpoint } from '../../src/audit/index.js'
 import { originHash } from '../../src/daemons/witness/server.js'
 import {

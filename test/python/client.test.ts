@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { runProgram } from '../../cluster/program.js'
+import { runProgram } from '../../cluster/harness/program.js'
 import { signerFromSeed } from '../../src/signing/key-file.js'
 import { sealKey } from '../../src/signing/sealed-key.js'
 import {

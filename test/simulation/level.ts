@@ -4,7 +4,7 @@
  * `cluster` runs the whole node (loop, machine, stores' contract, clients): fewer seeds, more of the
  * program.
  */
-import type { Operation } from '../../cluster/linearizability/index.js'
+import type { Operation } from '../../cluster/chaos/linearizability/index.js'
 import { clusterOptionsFromSeed } from './cluster/options.js'
 import { simulateCluster } from './cluster/simulate-cluster.js'
 import { optionsFromSeed } from './options.js'

@@ -3,7 +3,7 @@
  * must be the same. A run that fails the same way twice is the same, and has failed all the same.
  */
 import { writeFileSync } from 'node:fs'
-import { formatHistory, type Operation } from '../../cluster/linearizability/index.js'
+import { formatHistory, type Operation } from '../../cluster/chaos/linearizability/index.js'
 import { levels, type LevelName, type Options } from './level.js'
 
 export interface OneSeed {

@@ -13,7 +13,7 @@ export interface Ended {
 }
 
 export interface ChildOptions {
-  /** Below `dist/`, e.g. `cluster/chaos.js`. */
+  /** Below `dist/`, e.g. `cluster/chaos/main.js`. */
   readonly program: string
   readonly parameters: readonly string[]
   readonly limitSeconds: number

@@ -81,7 +81,7 @@ function chaos({ minutes, seed, otherBuild }: SoakOptions): Part[] {
   const seconds = Math.max(3, Math.round(minutes))
   return nemesisNames.map((name) => ({
     name: `chaos ${name}`,
-    program: 'cluster/chaos.js',
+    program: 'cluster/chaos/main.js',
     parameters: [
       ...['--nemesis', name, '--seconds', String(seconds), '--seed', String(seed), '--json'],
       ...(otherBuild === undefined ? [] : ['--other-build', otherBuild]),

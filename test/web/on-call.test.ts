@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { Stage } from '../../cluster/stage.js'
+import { ProcessCluster } from '../../cluster/harness/process-cluster.js'
 import { readReport } from '../../src/risk/index.js'
 import { downloaded, faultsOf, picture, visit } from './browser.js'
 import { openKey } from './signing-scene.js'
@@ -24,7 +24,7 @@ const prometheus = createServer((_request, response) => {
 await new Promise<void>((resolve) => prometheus.listen(0, '127.0.0.1', resolve))
 t.teardown(() => prometheus.close())
 
-const stage = await Stage.open({
+const stage = await ProcessCluster.open({
   prepare: async (directory) => {
     const url = `http://127.0.0.1:${(prometheus.address() as AddressInfo).port}`
     for (const node of ['node-1', 'node-2', 'node-3']) {

@@ -5,7 +5,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import t, { type Test } from 'tap'
-import { freePort } from '../../cluster/incident/metrics.js'
+import { freePort } from '../../cluster/demos/incident/metrics.js'
 import { plain, signing } from './signing-scene.js'
 
 t.setTimeout(180_000)

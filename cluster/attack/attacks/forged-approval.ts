@@ -1,4 +1,4 @@
-import { forgeApproval } from '../../forgery.js'
+import { forgeApproval } from '../../harness/forgery.js'
 import type { Attack } from '../attack.js'
 import { refusalOf } from '../notices.js'
 

@@ -1,4 +1,4 @@
-import { runProgram } from '../../program.js'
+import { runProgram } from '../../harness/program.js'
 import type { Attack } from '../attack.js'
 import { lieInFrontOf } from '../lying-proxy.js'
 import { WatchedEdge } from '../watched-edge.js'

@@ -1,4 +1,4 @@
-import { altered } from '../../forgery.js'
+import { altered } from '../../harness/forgery.js'
 import type { Attack } from '../attack.js'
 import { refusalOf } from '../notices.js'
 

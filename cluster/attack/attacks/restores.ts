@@ -8,8 +8,8 @@ import {
   type JsonObject,
 } from '../../../src/signing/index.js'
 import { launch } from '../../../src/provisioning/launcher/launch.js'
-import { loopbackHosts } from '../../loopback.js'
-import { countersignIn } from '../../stage.js'
+import { loopbackHosts } from '../../harness/loopback.js'
+import { countersignIn } from '../../harness/process-cluster.js'
 import type { AttackRecord } from '../attack-record.js'
 import type { Attack } from '../attack.js'
 import { noticeOf } from '../notices.js'

@@ -8,7 +8,7 @@ import {
   readAuthority,
   type Authority,
 } from '../../../src/provisioning/authority.js'
-import { nodeFolder } from '../arena.js'
+import { nodeFolder } from '../chaos-cluster.js'
 import { mustCome, pause, type Nemesis } from '../nemesis.js'
 import { wholeChange } from '../whole-change.js'
 

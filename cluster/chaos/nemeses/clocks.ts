@@ -4,7 +4,7 @@ import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { connect } from '../../../src/client/index.js'
-import type { Arena, Plan } from '../arena.js'
+import type { ChaosCluster, Plan } from '../chaos-cluster.js'
 import { pause, type Nemesis } from '../nemesis.js'
 import type { SeededRandom } from '../seeded-random.js'
 import { wholeChange } from '../whole-change.js'
@@ -26,7 +26,7 @@ async function setClock(directory: string, id: string, shiftMs: number): Promise
 }
 
 /** What a node says of its own clock; waits for as long as a busy machine may need. */
-async function showsTime(arena: Arena, id: string, timeMs: number): Promise<boolean> {
+async function showsTime(arena: ChaosCluster, id: string, timeMs: number): Promise<boolean> {
   const { nodes, ca } = arena.cluster.file
   const address = nodes.find((node) => node.id === id)?.client ?? ''
   const client = connect({ addresses: [address], ca })

@@ -2,7 +2,7 @@
 import { cp, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { NodeProcess } from '../../../src/provisioning/launcher/node-process.js'
-import { configure, nodeFolder, type Arena } from '../arena.js'
+import { configure, nodeFolder, type ChaosCluster } from '../chaos-cluster.js'
 import { mustCome, pause, type Nemesis } from '../nemesis.js'
 import { viewOf } from '../node-views.js'
 import { wholeChange } from '../whole-change.js'
@@ -13,10 +13,10 @@ const noticedWithinMs = 20_000
 /** So many entries the node forgets at least. */
 const forgottenMin = 10
 
-const statusOf = (arena: Arena, id: string): string =>
+const statusOf = (arena: ChaosCluster, id: string): string =>
   arena.cluster.file.nodes.find((node) => node.id === id)?.status ?? ''
 
-async function lastIndexOf(arena: Arena, id: string): Promise<number> {
+async function lastIndexOf(arena: ChaosCluster, id: string): Promise<number> {
   return (await viewOf(id, statusOf(arena, id)))?.lastIndex ?? 0
 }
 

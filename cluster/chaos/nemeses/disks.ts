@@ -2,7 +2,7 @@
 import { cp, mkdir, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { errorTable } from '../../../src/base/errors.js'
-import { nodeFolder } from '../arena.js'
+import { nodeFolder } from '../chaos-cluster.js'
 import { pause, type Nemesis } from '../nemesis.js'
 import { fill, mountSmallDisk } from './small-disk.js'
 

@@ -1,5 +1,5 @@
 /** Faults of the links between nodes. */
-import { electionTimeoutMs } from '../arena.js'
+import { electionTimeoutMs } from '../chaos-cluster.js'
 import { minority, pause, type Nemesis, type Strike } from '../nemesis.js'
 
 /** Long enough for an election on the other side, and for its leader to commit. */

@@ -1,5 +1,5 @@
 /** The power goes: what a node wrote and did not sync is lost, which a kill alone does not show. */
-import { configure } from '../arena.js'
+import { configure } from '../chaos-cluster.js'
 import { unsyncedBuild } from '../builds.js'
 import { pause, type Nemesis } from '../nemesis.js'
 

@@ -1,5 +1,5 @@
 /** Faults of processes: killed, all killed, frozen, restarted in turn. */
-import { electionTimeoutMs } from '../arena.js'
+import { electionTimeoutMs } from '../chaos-cluster.js'
 import { minority, pause, type Nemesis } from '../nemesis.js'
 
 export const kill: Nemesis = {

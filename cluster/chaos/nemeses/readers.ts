@@ -3,9 +3,9 @@ import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { connect, type CountersignClient } from '../../../src/client/index.js'
 import type { Json } from '../../../src/signing/index.js'
-import { People } from '../../people.js'
-import { TurnFile } from '../../turn-file.js'
-import type { Arena } from '../arena.js'
+import { People } from '../../harness/people.js'
+import { TurnFile } from '../../harness/turn-file.js'
+import type { ChaosCluster } from '../chaos-cluster.js'
 import type { Nemesis } from '../nemesis.js'
 import { codeOf } from '../outcome.js'
 import { termOf } from '../node-views.js'
@@ -97,7 +97,7 @@ async function approve(client: CountersignClient, people: People, changeId: stri
 
 /** Each kind of reader, for small values and for large ones. */
 async function read(
-  arena: Arena,
+  arena: ChaosCluster,
   node: { readonly client: string; readonly status: string },
   number: number,
 ): Promise<void> {

@@ -1,7 +1,7 @@
 /** A small disk of its own for one folder, and how it is filled. */
 import { spawnSync } from 'node:child_process'
 import { open } from 'node:fs/promises'
-import type { Plan } from '../arena.js'
+import type { Plan } from '../chaos-cluster.js'
 
 const mebibyte = 1024 * 1024
 

@@ -1,6 +1,6 @@
 /** Faults that leave the leader alive and make it a bad one: it has to see that by itself. */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Arena } from '../arena.js'
+import type { ChaosCluster } from '../chaos-cluster.js'
 import type { Nemesis, Strike } from '../nemesis.js'
 
 /** Each change of leader doubles the time until the next handover. */
@@ -35,12 +35,16 @@ export const unfitLeader: Nemesis = {
 }
 
 /** Beyond the time of the run nobody waits, but for the first of each kind. */
-async function hasLeft(arena: Arena, before: string, { number, signal }: Strike): Promise<boolean> {
+async function hasLeft(
+  arena: ChaosCluster,
+  before: string,
+  { number, signal }: Strike,
+): Promise<boolean> {
   const leader = await arena.cluster.leader()
   return (leader !== undefined && leader !== before) || (number >= 2 && signal.aborted)
 }
 
-async function slowDown(arena: Arena, id: string): Promise<void> {
+async function slowDown(arena: ChaosCluster, id: string): Promise<void> {
   for (const other of arena.ids) {
     if (other === id) continue
     await arena.links.direct(id, other, { delayMs: lateMs })

@@ -3,9 +3,9 @@
  * directly over TLS, and through a real kube-apiserver. The same API server without the webhook shows what it adds.
  */
 import https from 'node:https'
-import { registerWebhook, runWebhook } from '../../../cluster/admission-webhook.js'
-import { KubernetesApi } from '../../../cluster/kubernetes-api.js'
-import { Stage } from '../../../cluster/stage.js'
+import { registerWebhook, runWebhook } from '../../../cluster/harness/admission-webhook.js'
+import { KubernetesApi } from '../../../cluster/harness/kubernetes-api.js'
+import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
 import { approvalsOf, imageOf, pod, post, reviewBody } from '../../daemons/admission/objects.js'
 import { progress, type BenchFlags } from '../command-line.js'
 import { cores, cpuSeconds, percentile, residentMiB } from '../cost.js'
@@ -34,7 +34,7 @@ export async function runAdmission(flags: BenchFlags): Promise<number> {
   try {
     const api = await KubernetesApi.start()
     undo.push(() => api.stop())
-    const stage = await Stage.open()
+    const stage = await ProcessCluster.open()
     undo.push(() => stage.close())
     const revision = await approve(stage, size.approvals)
     const webhook = await runWebhook(api, stage.directory, await api.issue('webhook'))
@@ -67,7 +67,7 @@ export async function runAdmission(flags: BenchFlags): Promise<number> {
 }
 
 /** Returns the revision of the last change. */
-async function approve(stage: Stage, count: number): Promise<number> {
+async function approve(stage: ProcessCluster, count: number): Promise<number> {
   for (let first = 0; first < count; first += approvalsOfChange) {
     progress(`${first} of ${count} approvals`)
     const numbers = Array.from({ length: approvalsOfChange }, (_, n) => firstImage + first + n)

@@ -1,7 +1,7 @@
 /** What nodes do with nobody asking, and what operators make them do. The last row stops the cluster. */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
-import { runProgram } from '../../../cluster/program.js'
+import { runProgram } from '../../../cluster/harness/program.js'
 import { runBeside } from './large-cluster.js'
 import { fresh, until, type Row, type Scene } from './scene.js'
 

@@ -10,7 +10,7 @@ import { sizes } from './large-state.js'
 import { readPeople } from './people.js'
 import { notMeasured, rows } from './rows.js'
 import { Scene, type Row } from './scene.js'
-import type { Longest } from '../../../cluster/turn-file.js'
+import type { Longest } from '../../../cluster/harness/turn-file.js'
 
 const goalMs = 50
 const watchersOfClient = 100

@@ -17,7 +17,7 @@ const { snapshots: snapshotStore, ...stores } = await openStores({
 const { machine } = await recoverNode({ genesis, clusterId, ...stores, snapshotStore })
 // The start is not what is measured.
 await new Promise((resolve) => setTimeout(resolve, 10))
-await import('../../../cluster/turn-probe.js')
+await import('../../../cluster/harness/turn-probe.js')
 await new Promise<void>((resolve, reject) => {
   const info = (...said: unknown[]): void => {
     if (said.includes('audit log verified')) resolve()

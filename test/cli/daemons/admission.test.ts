@@ -2,8 +2,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { readManifests } from '../../../cluster/admission-webhook.js'
-import { loopbackHosts } from '../../../cluster/loopback.js'
+import { readManifests } from '../../../cluster/harness/admission-webhook.js'
+import { loopbackHosts } from '../../../cluster/harness/loopback.js'
 import { readRepositoryFile } from '../../house/repository.js'
 import { run, type Ran } from '../terminal.js'
 

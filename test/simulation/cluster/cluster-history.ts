@@ -4,7 +4,7 @@
  * or the same. It is also recorded in the form that the linearizability checker takes, and so are
  * proposals and decisions, as moves of the state of their change.
  */
-import { changePrefix, type Operation } from '../../../cluster/linearizability/index.js'
+import { changePrefix, type Operation } from '../../../cluster/chaos/linearizability/index.js'
 import { OracleViolation } from '../oracles.js'
 
 /** Place and value of one activated write of a path. */

@@ -7,7 +7,7 @@ import {
   changePrefix,
   checkHistory,
   type Operation,
-} from '../../../cluster/linearizability/index.js'
+} from '../../../cluster/chaos/linearizability/index.js'
 import { isThorough, onlyThorough } from '../../thorough.js'
 import { work } from '../job.js'
 import { shrink } from '../shrink.js'

@@ -4,7 +4,7 @@
  * Rejects with what an oracle found, with the seed and every option in front.
  */
 import { featureLevelMax } from '../../../src/approval/index.js'
-import { checkHistory, type Operation } from '../../../cluster/linearizability/index.js'
+import { checkHistory, type Operation } from '../../../cluster/chaos/linearizability/index.js'
 import type { NodeStatus, PeerHello } from '../../../src/node/ports/index.js'
 import { membersOf, type NodeId } from '../../../src/raft/index.js'
 import { chooseFrozen } from '../core-of-the-healed.js'

@@ -12,10 +12,10 @@ import {
   sign,
   type CountersignClient,
   type SignedMessage,
-} from '../src/client/index.js'
-import type { Json, Signer } from '../src/signing/index.js'
-import { readKeyFile } from '../src/signing/key-file.js'
-import { launch, type RunningCluster } from '../src/provisioning/launcher/launch.js'
+} from '../../src/client/index.js'
+import type { Json, Signer } from '../../src/signing/index.js'
+import { readKeyFile } from '../../src/signing/key-file.js'
+import { launch, type RunningCluster } from '../../src/provisioning/launcher/launch.js'
 import { loopbackHosts } from './loopback.js'
 import { runProgram } from './program.js'
 
@@ -31,7 +31,7 @@ export type Outcome =
       }
     }
 
-export interface StageOptions {
+export interface ProcessClusterOptions {
   /** Told each command line, as a person would type it. */
   readonly typed?: (command: string) => void
   /** Default: 3. */
@@ -56,13 +56,13 @@ export interface NodeView {
 const settleWithinMs = 20_000
 const pollMs = 50
 
-export class Stage {
+export class ProcessCluster {
   readonly directory: string
   readonly cluster: RunningCluster
   readonly client: CountersignClient
   readonly #typed: (command: string) => void
 
-  private constructor(directory: string, cluster: RunningCluster, options: StageOptions) {
+  private constructor(directory: string, cluster: RunningCluster, options: ProcessClusterOptions) {
     this.directory = directory
     this.cluster = cluster
     this.#typed = options.typed ?? (() => undefined)
@@ -74,7 +74,7 @@ export class Stage {
   }
 
   /** Makes the example cluster of `countersign init` and starts its nodes. */
-  static async open(options: StageOptions = {}): Promise<Stage> {
+  static async open(options: ProcessClusterOptions = {}): Promise<ProcessCluster> {
     const folder = await mkdtemp(path.join(os.tmpdir(), 'countersign-stage-'))
     const directory = path.join(folder, 'cluster')
     const { nodes = 3, environment = {} } = options
@@ -83,7 +83,7 @@ export class Stage {
     const made = await runProgram(['init', ...founding, '--dir', directory, ...places])
     if (made.code !== 0) throw new Error(`countersign init failed:\n${made.stderr}${made.stdout}`)
     await options.prepare?.(directory)
-    return new Stage(directory, await launch({ directory, environment }), options)
+    return new ProcessCluster(directory, await launch({ directory, environment }), options)
   }
 
   async close(): Promise<void> {

@@ -5,11 +5,11 @@
 import { mkdtemp } from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
-import { parseWanted, usage, UsageError, type Wanted } from './attack/arguments.js'
-import { exitCodeOf, jsonOf, summaryOf } from './attack/report.js'
-import { runAttacks } from './attack/run.js'
-import { Target } from './attack/target.js'
-import { Narrator } from './narrator.js'
+import { parseWanted, usage, UsageError, type Wanted } from './arguments.js'
+import { exitCodeOf, jsonOf, summaryOf } from './report.js'
+import { runAttacks } from './run.js'
+import { Target } from './target.js'
+import { Narrator } from '../harness/narrator.js'
 
 /** Of `HISTORY_CONTRADICTED`. */
 const wordWidth = 20

@@ -2,10 +2,10 @@
 import { spawn, type ChildProcess } from 'node:child_process'
 import path from 'node:path'
 import { createInterface } from 'node:readline'
-import { programPath } from '../program.js'
+import { distPath } from '../../harness/program.js'
 import type { ServiceOptions } from './service.js'
 
-const program = path.join(path.dirname(programPath), '../../cluster/incident/service.js')
+const program = path.join(distPath, 'cluster/demos/incident/service.js')
 
 export class Application {
   readonly #directory: string

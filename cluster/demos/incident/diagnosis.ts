@@ -1,5 +1,5 @@
 /** What the application and each node saw, for a run of the demo that did not go as expected. */
-import type { Stage } from '../stage.js'
+import type { ProcessCluster } from '../../harness/process-cluster.js'
 import type { Application } from './application.js'
 import type { MetricsSource } from './metrics.js'
 
@@ -8,7 +8,7 @@ const logLines = 6
 const sourceLines = 2
 
 export async function diagnose(
-  stage: Stage,
+  stage: ProcessCluster,
   application: Application,
   sources: readonly MetricsSource[],
 ): Promise<readonly string[]> {
@@ -36,7 +36,7 @@ function requestsOf({ failures, goodInARow }: Application): readonly string[] {
   return [`requests: ${failures.length} failed, the last ${goodInARow} succeeded`, ...reasons]
 }
 
-async function signalsAt({ client }: Stage, address: string): Promise<readonly string[]> {
+async function signalsAt({ client }: ProcessCluster, address: string): Promise<readonly string[]> {
   try {
     const { signals } = await client.signals(address)
     return signals.flatMap(({ name, sources }) =>

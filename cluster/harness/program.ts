@@ -1,13 +1,13 @@
-/** Where the built command line is, seen from dist/cluster/ as well as from cluster/ (tests). */
+/** Runs the built command line as a child process. */
 import { spawn } from 'node:child_process'
 import path from 'node:path'
-import { fileURLToPath } from 'node:url'
 
-const here = path.dirname(fileURLToPath(import.meta.url))
-const dist =
-  path.basename(path.dirname(here)) === 'dist' ? path.dirname(here) : path.join(here, '../dist')
+// This file runs from dist/cluster/harness/, or from cluster/harness/ under `npx tap`.
+const above = path.resolve(import.meta.dirname, '..', '..')
 
-export const programPath = path.join(dist, 'src', 'cli', 'main.js')
+/** The folder of the build. */
+export const distPath = path.basename(above) === 'dist' ? above : path.join(above, 'dist')
+export const programPath = path.join(distPath, 'src', 'cli', 'main.js')
 
 export interface Finished {
   readonly code: number | null

@@ -1,5 +1,5 @@
 /**
- * `node dist/cluster/linearizability/main.js FILE [--picture FOLDER]`: checks a history of JSON
+ * `node dist/cluster/chaos/linearizability/main.js FILE [--picture FOLDER]`: checks a history of JSON
  * lines. Exit code 0 linearizable, 1 not, 2 unknown (the search gave up), 3 bad input.
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'

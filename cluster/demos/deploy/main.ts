@@ -5,12 +5,12 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
-import { startWebhook } from './admission-webhook.js'
-import { admissionPolicy, namespace, playScenes, type Play } from './deploy/scenes.js'
-import { findOpenSsh, startSshAgent } from './deploy/ssh-agent.js'
-import { findProgram, KubernetesApi } from './kubernetes-api.js'
-import { Narrator } from './narrator.js'
-import { Stage } from './stage.js'
+import { startWebhook } from '../../harness/admission-webhook.js'
+import { admissionPolicy, namespace, playScenes, type Play } from './steps.js'
+import { findOpenSsh, startSshAgent } from './ssh-agent.js'
+import { findProgram, KubernetesApi } from '../../harness/kubernetes-api.js'
+import { Narrator } from '../../harness/narrator.js'
+import { ProcessCluster } from '../../harness/process-cluster.js'
 
 // Whole digests would fill the screen.
 const narrator = new Narrator(
@@ -55,7 +55,7 @@ async function setUp(): Promise<Play> {
   const typed = (command: string): void => {
     narrator.typed(command.replaceAll(`${folder}${path.sep}`, ''))
   }
-  const stage = started(await Stage.open({ typed }), (it) => it.close())
+  const stage = started(await ProcessCluster.open({ typed }), (it) => it.close())
   narrator.report(`${await stage.leader()} leads`)
   const api = started(await KubernetesApi.start(), (it) => it.stop())
   narrator.report(`kube-apiserver is at ${api.url}; it has no kubelet, so pods are only stored`)

@@ -14,14 +14,14 @@ import os from 'node:os'
 import path from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setTimeout as delay } from 'node:timers/promises'
-import { CountersignError } from '../src/base/errors.js'
-import { membersOf, textOf } from '../src/base/unknown-json.js'
+import { CountersignError } from '../../src/base/errors.js'
+import { membersOf, textOf } from '../../src/base/unknown-json.js'
 import {
   authorityPem,
   issueNodeCertificate,
   makeAuthority,
   type Authority,
-} from '../src/provisioning/authority.js'
+} from '../../src/provisioning/authority.js'
 
 const host = '127.0.0.1'
 const readyWithinMs = 120_000

@@ -2,23 +2,16 @@
  * `npm run demo`: the whole story on a throw-away cluster of three real nodes. Exit code 0 only
  * when everything came out as it had to.
  */
-import { Narrator } from './narrator.js'
-import {
-  forgery,
-  fourthPerson,
-  leaderDies,
-  movedBase,
-  quorum,
-  sameEverywhere,
-} from './demo/scenes.js'
-import { Stage } from './stage.js'
-import { WatchingService } from './demo/watching-service.js'
+import { Narrator } from '../../harness/narrator.js'
+import { forgery, fourthPerson, leaderDies, movedBase, quorum, sameEverywhere } from './steps.js'
+import { ProcessCluster } from '../../harness/process-cluster.js'
+import { WatchingService } from './watching-service.js'
 
 const narrator = new Narrator((line) => {
   console.log(line)
 }, process.stdout.isTTY)
 
-async function play(stage: Stage): Promise<void> {
+async function play(stage: ProcessCluster): Promise<void> {
   narrator.report(`${await stage.leader()} leads`)
   for (const { id, client } of stage.cluster.file.nodes) {
     narrator.report(`${id} is process ${stage.cluster.node(id).pid ?? '?'}, clients at ${client}`)
@@ -35,7 +28,7 @@ async function play(stage: Stage): Promise<void> {
 
 narrator.scene('three nodes found a cluster; none is special')
 try {
-  const stage = await Stage.open({
+  const stage = await ProcessCluster.open({
     typed: (command) => {
       narrator.typed(command)
     },

@@ -5,7 +5,7 @@
  */
 import { openSync, readSync, writeSync } from 'node:fs'
 import { isMainThread } from 'node:worker_threads'
-import { afterEachTurn } from '../src/base/turns.js'
+import { afterEachTurn } from '../../src/base/turns.js'
 
 const noteworthyMs = 2
 

@@ -1,5 +1,5 @@
 /** A service that lives on verified configuration: it watches a prefix and keeps what it was told. */
-import type { CountersignClient } from '../../src/client/index.js'
+import type { CountersignClient } from '../../../src/client/index.js'
 
 export class WatchingService {
   readonly #values = new Map<string, unknown>()

@@ -2,16 +2,16 @@
 import { createHash } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import path from 'node:path'
-import type { WebhookProcess } from '../admission-webhook.js'
-import type { KubernetesApi } from '../kubernetes-api.js'
-import type { Narrator } from '../narrator.js'
-import { PipelineJob } from '../pipeline-job.js'
-import type { Outcome, Stage } from '../stage.js'
+import type { WebhookProcess } from '../../harness/admission-webhook.js'
+import type { KubernetesApi } from '../../harness/kubernetes-api.js'
+import type { Narrator } from '../../harness/narrator.js'
+import { PipelineJob } from '../../harness/pipeline-job.js'
+import type { Outcome, ProcessCluster } from '../../harness/process-cluster.js'
 import type { SshAgent } from './ssh-agent.js'
 
 export interface Play {
   readonly narrator: Narrator
-  readonly stage: Stage
+  readonly stage: ProcessCluster
   readonly api: KubernetesApi
   readonly webhook: WebhookProcess
   readonly agent: SshAgent

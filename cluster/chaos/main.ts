@@ -5,18 +5,11 @@
 import { writeFile } from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
-import { parseWanted, usage, UsageError, type Wanted } from './chaos/arguments.js'
-import { nemeses } from './chaos/nemeses/index.js'
-import {
-  exitCodeOf,
-  jsonOf,
-  leaveEvidence,
-  summaryOf,
-  textOf,
-  writeHistory,
-} from './chaos/report.js'
-import { runNemesis, type RunResult } from './chaos/run.js'
-import { timeline } from './chaos/timeline.js'
+import { parseWanted, usage, UsageError, type Wanted } from './arguments.js'
+import { nemeses } from './nemeses/index.js'
+import { exitCodeOf, jsonOf, leaveEvidence, summaryOf, textOf, writeHistory } from './report.js'
+import { runNemesis, type RunResult } from './run.js'
+import { timeline } from './timeline.js'
 
 async function run(wanted: Wanted): Promise<number> {
   const print = (line: string) => {

@@ -4,7 +4,7 @@ import os from 'node:os'
 import path from 'node:path'
 import { launch, type RunningCluster } from '../../src/provisioning/launcher/launch.js'
 import type { NodeProcess, OtherBuild } from '../../src/provisioning/launcher/node-process.js'
-import { runProgram } from '../program.js'
+import { runProgram } from '../harness/program.js'
 import type { Journal } from './journal.js'
 import { Links, type Place } from './links.js'
 import { nodeOption, Places } from './places.js'
@@ -46,7 +46,7 @@ export const electionTimeoutMs = 1000
 
 export const nodeFolder = (directory: string, id: string) => path.join(directory, 'nodes', id)
 
-export class Arena {
+export class ChaosCluster {
   readonly directory: string
   readonly journal: Journal
   readonly cluster: RunningCluster
@@ -80,7 +80,7 @@ export class Arena {
     for (const node of cluster.nodes) this.#watchOver(node)
   }
 
-  static async open(options: ArenaOptions): Promise<Arena> {
+  static async open(options: ArenaOptions): Promise<ChaosCluster> {
     const folder = await mkdtemp(path.join(os.tmpdir(), 'countersign-chaos-'))
     const directory = path.join(folder, 'cluster')
     const places = new Places(options.basePort)
@@ -104,7 +104,7 @@ export class Arena {
       await options.prepare(plan)
       const { environment, program } = plan
       const cluster = await launch({ directory, environment, ...(program && { program }) })
-      return new Arena(plan, cluster, { links, places }, options)
+      return new ChaosCluster(plan, cluster, { links, places }, options)
     } catch (error) {
       await cleanUp(plan)
       throw error

@@ -4,15 +4,15 @@
  * the client library. Each leaves the cluster with all three nodes running.
  */
 import path from 'node:path'
-import { composePropose, readCurrent, sign } from '../../src/client/index.js'
-import { forgeApproval } from '../forgery.js'
-import type { Narrator } from '../narrator.js'
-import { sameDigest, type Outcome, type Stage } from '../stage.js'
+import { composePropose, readCurrent, sign } from '../../../src/client/index.js'
+import { forgeApproval } from '../../harness/forgery.js'
+import type { Narrator } from '../../harness/narrator.js'
+import { sameDigest, type Outcome, type ProcessCluster } from '../../harness/process-cluster.js'
 import type { WatchingService } from './watching-service.js'
 
 export interface Play {
   readonly narrator: Narrator
-  readonly stage: Stage
+  readonly stage: ProcessCluster
   readonly service: WatchingService
 }
 
@@ -40,10 +40,10 @@ function expectWord({ narrator }: Play, outcome: Outcome, word: string, what: st
   narrator.expect(got === word, got, outcome.ok ? what : `${what}: ${outcome.error.message}`)
 }
 
-const propose = (stage: Stage, person: string, setting: string, reason: string) =>
+const propose = (stage: ProcessCluster, person: string, setting: string, reason: string) =>
   stage.countersign('propose', '--as', person, '--set', setting, '--reason', reason)
 
-const approve = (stage: Stage, person: string, changeId: string) =>
+const approve = (stage: ProcessCluster, person: string, changeId: string) =>
   stage.countersign('approve', changeId, '--as', person)
 
 export async function quorum(play: Play): Promise<void> {

@@ -8,10 +8,10 @@ import { readFile, writeFile } from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
-import { CountersignError } from '../src/base/errors.js'
-import type { Json } from '../src/signing/index.js'
-import { Application } from './incident/application.js'
-import { diagnose } from './incident/diagnosis.js'
+import { CountersignError } from '../../../src/base/errors.js'
+import type { Json } from '../../../src/signing/index.js'
+import { Application } from './application.js'
+import { diagnose } from './diagnosis.js'
 import {
   errorsOf,
   freePort,
@@ -20,11 +20,11 @@ import {
   startStandIn,
   type Address,
   type MetricsSource,
-} from './incident/metrics.js'
-import { loopbackHosts } from './loopback.js'
-import { Narrator } from './narrator.js'
-import { runProgram } from './program.js'
-import { Stage, type Outcome } from './stage.js'
+} from './metrics.js'
+import { loopbackHosts } from '../../harness/loopback.js'
+import { Narrator } from '../../harness/narrator.js'
+import { runProgram } from '../../harness/program.js'
+import { ProcessCluster, type Outcome } from '../../harness/process-cluster.js'
 
 const usualPage = path.join(os.tmpdir(), 'countersign-incident.html')
 const { values: options } = parseArgs({
@@ -91,7 +91,7 @@ const idOf = (outcome: Outcome): string => {
   return String(outcome.result['changeId'])
 }
 
-async function goLive(stage: Stage, { title, setting }: typeof bad): Promise<string> {
+async function goLive(stage: ProcessCluster, { title, setting }: typeof bad): Promise<string> {
   const changeId = idOf(
     await stage.countersign('propose', '--as', 'alice', '--set', setting, '--title', title),
   )
@@ -105,7 +105,11 @@ async function goLive(stage: Stage, { title, setting }: typeof bad): Promise<str
 const patienceMs = 120_000
 
 /** A node that has no answer just now, as during an election, is asked again. */
-async function waitFor(stage: Stage, what: string, holds: () => Promise<boolean>): Promise<void> {
+async function waitFor(
+  stage: ProcessCluster,
+  what: string,
+  holds: () => Promise<boolean>,
+): Promise<void> {
   const ask = (): Promise<boolean> =>
     holds().catch((error: unknown) => {
       if (!(error instanceof CountersignError)) throw error
@@ -116,7 +120,7 @@ async function waitFor(stage: Stage, what: string, holds: () => Promise<boolean>
 }
 
 interface Setting {
-  readonly stage: Stage
+  readonly stage: ProcessCluster
   readonly application: Application
   /** Where each node looks for its metrics. */
   readonly addresses: readonly Address[]
@@ -194,8 +198,8 @@ async function play({ stage, application, addresses, sources }: Setting): Promis
   narrator.expect(text.code === 0 && page.code === 0, 'REPORT', path.resolve(options.html))
 }
 
-async function openStage(addresses: readonly Address[]): Promise<Stage> {
-  return Stage.open({
+async function openStage(addresses: readonly Address[]): Promise<ProcessCluster> {
+  return ProcessCluster.open({
     typed: (command) => {
       narrator.typed(command)
     },

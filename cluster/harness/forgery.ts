@@ -1,12 +1,12 @@
 /** What an attacker makes of the approvals of others. */
-import { composeDecision, type SignedMessage } from '../src/client/index.js'
-import { encodeCanonical, pae, type JsonObject, type Signer } from '../src/signing/index.js'
-import { generateSigner } from '../src/signing/key-file.js'
-import type { Stage } from './stage.js'
+import { composeDecision, type SignedMessage } from '../../src/client/index.js'
+import { encodeCanonical, pae, type JsonObject, type Signer } from '../../src/signing/index.js'
+import { generateSigner } from '../../src/signing/key-file.js'
+import type { ProcessCluster } from './process-cluster.js'
 
 /** Signed with a key of the attacker's own, in the name of a person. */
 export async function forgeApproval(
-  stage: Stage,
+  stage: ProcessCluster,
   person: string,
   changeId: string,
 ): Promise<SignedMessage> {
