@@ -18,7 +18,7 @@ const checks = {
   imports:
     'node_modules/dependency-cruiser/bin/dependency-cruise.mjs --output-type err-long src cluster test',
   generated: 'scripts/docs/generate.js --check',
-  'house rules': 'scripts/test/test.js test/tidy test/house/',
+  'house rules': 'scripts/test/test.js test/repo/',
 }
 
 const words = process.argv.slice(2)

@@ -24,10 +24,10 @@ const computing = [
   { folders: ['simulation', 'scenarios'] },
   { folders: ['state-machine'] },
   { folders: ['audit', 'signing', 'fuzz', 'clients'] },
-  { folders: ['raft', 'approval', 'incidents', 'drill', 'risk', 'evaluate'] },
+  { folders: ['raft', 'approval', 'incidents', 'risk', 'bench'] },
 ]
 
-const folderOf = (file) => file.split('/', 1)[0]
+const folderOf = (file) => file.replace(/^(system|faults)\//, '').split('/', 1)[0]
 
 function groupsOf(files, { folders, parts = 1 }) {
   const its = files.filter((file) => folders.includes(folderOf(file)))

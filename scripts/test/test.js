@@ -1,10 +1,10 @@
 /**
  * `npm test`: every test file, as the build compiled it. It leaves out the tests that need more than
- * Node: test/web (a browser), test/install (npm), test/python and test/go (the clients) and
- * test/kubernetes (kube-apiserver and etcd). It also leaves out test/house and test/tidy.test.ts, which
- * belong to `npm run check` and run there.
+ * Node: test/web (a browser), test/system/install (npm), test/system/python and test/system/go (the clients) and
+ * test/system/kubernetes (kube-apiserver and etcd). It also leaves out test/repo, which
+ * belongs to `npm run check` and run there.
  * `npm test -- raft client` takes the files with one of these words in their path. With `--all`, or
- * TEST_ALL=1, slow tests leave nothing out (test/thorough.ts).
+ * TEST_ALL=1, slow tests leave nothing out (test/support/thorough.ts).
  *
  * Not by tap's own runner (docs/decisions/021-test-runner.md): its hooks in each test process, and in
  * every program that a test starts, took more time than the tests did. One file that is not yet
@@ -39,14 +39,14 @@ const files = readdirSync(path.join(root, 'test'), { recursive: true })
   .map((name) => name.split(path.sep).join('/'))
   .filter((name) => name.endsWith('.test.ts'))
   .filter((name) =>
-    ['web', 'install', 'python', 'go', 'kubernetes'].every(
+    ['web', 'system/install', 'system/python', 'system/go', 'system/kubernetes'].every(
       (folder) =>
         !name.startsWith(`${folder}/`) || words.some((word) => word.startsWith(`test/${folder}`)),
     ),
   )
   .filter((name) =>
     words.length === 0
-      ? !name.startsWith('house/') && name !== 'tidy.test.ts'
+      ? !name.startsWith('repo/')
       : words.some((word) => `test/${name}`.includes(word)),
   )
   .sort()
@@ -76,7 +76,7 @@ function run({ name, files }, priority) {
       ...process.env,
       ...all,
       // With it Node reads all root certificates at its start, in each of hundreds of processes. Only npm needs it.
-      ...(name.startsWith('install') ? {} : { NODE_EXTRA_CA_CERTS: undefined }),
+      ...(name.startsWith('system/install') ? {} : { NODE_EXTRA_CA_CERTS: undefined }),
       // No test may sign with the keys of the person who runs it.
       SSH_AUTH_SOCK: undefined,
       TAP_TIMEOUT: String(fileSecondsMax),

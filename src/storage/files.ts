@@ -1,7 +1,7 @@
 /**
  * Port: what storage asks of a file system, and the real one. Everything beside LevelDB goes
  * through it, so that a power cut or a crash between any two operations can be played
- * (simulated/power-cut-disk.ts, and the crash-point test).
+ * (power-cut-disk.ts, and the crash-point test).
  *
  * A write is durable after `sync` of its file; a name made, changed or removed is durable after
  * `syncDirectory` of its folder. Failures are those of node:fs, with their `code`.

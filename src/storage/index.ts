@@ -77,16 +77,8 @@ export { keepEvidence, setDivergedAside } from './diverged-state.js'
 
 // A disk that loses what was not synced, for tests of whole processes.
 export { systemDisk, type Disk } from './disk.js'
-export { powerCutDisk, powerCutStateStore } from './simulated/power-cut-disk.js'
+export { powerCutDisk, powerCutStateStore } from './power-cut-disk.js'
 
-// In memory, for tests and simulation.
-export {
-  MemoryAuditLogDisk,
-  MemoryLogDisk,
-  MemorySignedTreeDisk,
-  MemorySnapshotDisk,
-  MemoryStateDisk,
-} from './simulated/memory-stores.js'
 export { notedFeatureLevel, noteFeatureLevel } from './feature-level-file.js'
 export { openSnapshotStore } from './snapshots/file-snapshot-store.js'
 export {

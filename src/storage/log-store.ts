@@ -1,4 +1,4 @@
-/** Port: the durable Raft log of one node. Implementations: level-log-store.ts, simulated/memory-stores.ts. */
+/** Port: the durable Raft log of one node. Implementations: level-log-store.ts, test/support/memory-stores.ts. */
 import { invariant } from '../base/invariant.js'
 import type { Entry, HardState, LogAnchor, LogIndex, SnapshotMeta, Term } from '../raft/index.js'
 import type { SnapshotInfo } from './snapshots/snapshot-store.js'

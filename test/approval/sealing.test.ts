@@ -12,7 +12,7 @@ import {
 } from '../../src/approval/index.js'
 import { generateIdentity, openSealed, sealValue } from '../../src/client/index.js'
 import { fromBase64, toBase64 } from '../../src/signing/index.js'
-import '../property-seed.js'
+import '../support/property-seed.js'
 
 /** `printf hello | age -r <the recipient>`, age 1.1.1. */
 const recipient = 'age14pp096c2z9kwhyufzm22uwkwuteux9g4x6j9rcsrn4kk64r269dsz7h3ym'

@@ -2,8 +2,8 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { checkGrowth, type SizedTree } from '../../src/audit/index.js'
-import '../property-seed.js'
-import { NaiveTree } from './naive-tree.js'
+import '../support/property-seed.js'
+import { NaiveTree } from '../support/naive-tree.js'
 
 const sizeMax = 70
 const tree = NaiveTree.ofSize(sizeMax)

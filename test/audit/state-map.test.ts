@@ -8,7 +8,7 @@ import {
   type MapProof,
 } from '../../src/audit/index.js'
 import { sha256 } from '../../src/signing/index.js'
-import { SeededRandom } from '../simulation/random.js'
+import { SeededRandom } from '../support/random.js'
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value)
 const hashOf = (value: string): Uint8Array => sha256(text(value))

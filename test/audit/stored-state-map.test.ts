@@ -10,7 +10,7 @@ import {
   type MapWrite,
 } from '../../src/audit/index.js'
 import { sha256, toHex } from '../../src/signing/index.js'
-import { SeededRandom } from '../simulation/random.js'
+import { SeededRandom } from '../support/random.js'
 
 const hashOf = (value: string): Uint8Array => sha256(new TextEncoder().encode(value))
 const keysOf = (count: number): readonly string[] =>

@@ -24,9 +24,9 @@ import {
   verifyInclusion,
   type Tile,
 } from '../../src/audit/index.js'
-import '../property-seed.js'
-import { utf8 } from './example-log.js'
-import { sha256 } from './naive-tree.js'
+import '../support/property-seed.js'
+import { utf8 } from '../support/example-log.js'
+import { sha256 } from '../support/naive-tree.js'
 
 const hashBytes = 32
 const sizeMax = 70_000

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { decodeText, jsonBytes, linesOf, listIn, textIn } from '../../src/base/text.js'
-import { savedForms } from './saved-forms.js'
+import { savedForms } from '../support/saved-forms.js'
 
 const utf16 = (text: string) => Buffer.from(`\ufeff${text}`, 'utf16le')
 

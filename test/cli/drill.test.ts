@@ -6,8 +6,8 @@ import { epochPath } from '../../src/approval/index.js'
 import { signerFor } from '../../src/cli/drill.js'
 import { composePropose, signAsync, type CountersignClient } from '../../src/client/index.js'
 import type { ChangeView } from '../../src/state-machine/index.js'
-import { ReceiptWorld } from '../audit/receipt/receipt-world.js'
-import { minute, signerOf } from '../state-machine/world.js'
+import { ReceiptWorld } from '../support/state-machine/receipt-harness.js'
+import { minute, signerOf } from '../support/state-machine/harness.js'
 import { worldTerminal } from './world-terminal.js'
 
 const [production, drill] = [false, true].map((isDrill) => {

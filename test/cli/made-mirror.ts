@@ -2,7 +2,7 @@
 import { parseCheckpoint } from '../../src/audit/index.js'
 import type { Note } from '../../src/signing/index.js'
 import { LogMirror } from '../../src/storage/index.js'
-import { utf8 } from '../audit/example-log.js'
+import { utf8 } from '../support/example-log.js'
 
 export async function madeMirror(directory: string, note: Note, size: number): Promise<void> {
   const checkpoint = parseCheckpoint(note.text)

@@ -4,7 +4,7 @@ import { commandGroups, type CommandRows } from '../../src/cli/command-table.js'
 import { explain } from '../../src/cli/failure-text.js'
 import { createOutput, failureJson } from '../../src/cli/output.js'
 import { toExitCode } from '../../src/base/failures.js'
-import { readRepositoryFile } from '../house/repository.js'
+import { readRepositoryFile } from '../support/repository.js'
 import { run } from './terminal.js'
 
 /** Every command that does something, with its examples. */

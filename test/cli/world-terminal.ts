@@ -4,7 +4,7 @@ import path from 'node:path'
 import type { CountersignClient, SignedMessage } from '../../src/client/index.js'
 import { encodeCanonical, verifyStrict } from '../../src/signing/index.js'
 import { writeKeyFile } from '../../src/signing/key-file.js'
-import { day, json, signerOf, type World } from '../state-machine/world.js'
+import { day, json, signerOf, type World } from '../support/state-machine/harness.js'
 import { loneMachine } from './lone-machine.js'
 import { run, type TerminalOptions } from './terminal.js'
 

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import net from 'node:net'
 import t, { type Test } from 'tap'
 import { connect } from '../../src/client/index.js'
-import { stage } from '../server/grpc/stage.js'
+import { stage } from '../support/grpc-harness.js'
 
 async function listening(t: Test, taken: (socket: net.Socket) => void): Promise<string> {
   const sockets = new Set<net.Socket>()

@@ -12,9 +12,9 @@ import {
   streamedBytesMax,
   type StreamedAnswer,
 } from '../../src/wire/index.js'
-import { stage } from '../server/grpc/stage.js'
-import { AuditedWorld } from '../state-machine/audited-world.js'
-import { json, signerOf } from '../state-machine/world.js'
+import { stage } from '../support/grpc-harness.js'
+import { AuditedWorld } from '../support/state-machine/audit-harness.js'
+import { json, signerOf } from '../support/state-machine/harness.js'
 
 const known = '/sys/people/alice'
 const put = (path: string) => [{ action: 'put', path, value: 1 } as const]

@@ -9,9 +9,9 @@ import {
   type WatchEvent,
 } from '../../src/client/index.js'
 import { CountersignError } from '../../src/base/errors.js'
-import { signerOf } from '../state-machine/world.js'
-import type { Twist } from '../server/grpc/fake-cluster.js'
-import { proposal, stage, type Stage } from '../server/grpc/stage.js'
+import { signerOf } from '../support/state-machine/harness.js'
+import type { Twist } from '../support/fake-cluster.js'
+import { proposal, stage, type Stage } from '../support/grpc-harness.js'
 import { callClock, plentyMs } from './call-clock.js'
 
 const put = (path: string, value: string | number) => ({ action: 'put', path, value }) as const

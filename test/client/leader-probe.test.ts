@@ -1,7 +1,7 @@
 import t, { type Test } from 'tap'
 import { Connections } from '../../src/client/connections.js'
 import { LeaderSearch, LeaderProbe } from '../../src/client/leader.js'
-import { stage, type Stage } from '../server/grpc/stage.js'
+import { stage, type Stage } from '../support/grpc-harness.js'
 
 function opinionOf(t: Test, on: Stage): { opinion: LeaderProbe; search: LeaderSearch } {
   const connections = new Connections({ plaintext: true })

@@ -18,8 +18,8 @@ import {
 import type { ChangeView } from '../../src/state-machine/index.js'
 import { encodeDetached, messageDigest, sha256Hex, verifyStrict } from '../../src/signing/index.js'
 import { decodePublicKey, toBase64, verifyEnvelope } from '../../src/signing/index.js'
-import { signerOf, World } from '../state-machine/world.js'
-import '../property-seed.js'
+import { signerOf, World } from '../support/state-machine/harness.js'
+import '../support/property-seed.js'
 
 const alice = signerOf('alice')
 const bob = signerOf('bob')

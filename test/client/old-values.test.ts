@@ -3,8 +3,8 @@ import t from 'tap'
 import { CountersignError } from '../../src/base/errors.js'
 import { createWriteCheck, verifyOldValues, type OldValueSource } from '../../src/client/index.js'
 import { encodeCanonical, type Json } from '../../src/signing/index.js'
-import { ReceiptWorld } from '../audit/receipt/receipt-world.js'
-import { minute } from '../state-machine/world.js'
+import { ReceiptWorld } from '../support/state-machine/receipt-harness.js'
+import { minute } from '../support/state-machine/harness.js'
 
 function sourceOf(world: ReceiptWorld, asked: string[] = []): OldValueSource {
   const genesis = encodeCanonical(world.genesis as unknown as Json)

@@ -5,11 +5,11 @@ import { checkReceiptFile, decodeReceiptFile } from '../../src/audit/receipt/ind
 import { Proofs } from '../../src/client/proofs.js'
 import { ProvenCursor } from '../../src/client/watch.js'
 import { encodeCanonical, verifyStrict, type Json } from '../../src/signing/index.js'
-import { quorum, ReceiptWorld } from '../audit/receipt/receipt-world.js'
-import { broken, withEmergencies } from '../state-machine/emergency-world.js'
-import { begun, restored } from '../state-machine/restored-world.js'
-import { stagedWorld } from '../state-machine/staged-world.js'
-import { day, hour, json, minute, outcome } from '../state-machine/world.js'
+import { quorum, ReceiptWorld } from '../support/state-machine/receipt-harness.js'
+import { broken, withEmergencies } from '../support/state-machine/emergencies.js'
+import { begun, restored } from '../support/state-machine/restores.js'
+import { stagedWorld } from '../support/state-machine/staged-changes.js'
+import { day, hour, json, minute, outcome } from '../support/state-machine/harness.js'
 
 const prod = {
   bake: { for: '5m' },

@@ -5,9 +5,9 @@ import { Proofs } from '../../src/client/proofs.js'
 import { ProvenCursor } from '../../src/client/watch.js'
 import { encodeCanonical, type Json } from '../../src/signing/index.js'
 import type { WatchResponse } from '../../src/wire/index.js'
-import { broken, withEmergencies } from '../state-machine/emergency-world.js'
-import { minute } from '../state-machine/world.js'
-import { ReceiptWorld } from '../audit/receipt/receipt-world.js'
+import { broken, withEmergencies } from '../support/state-machine/emergencies.js'
+import { minute } from '../support/state-machine/harness.js'
+import { ReceiptWorld } from '../support/state-machine/receipt-harness.js'
 
 type Batch = Extract<WatchResponse, { kind: 'batch' }>
 

@@ -11,11 +11,11 @@ import { restoreId } from '../../src/approval/index.js'
 import { CountersignError } from '../../src/base/errors.js'
 import type { ConfigReads, Consistency, WatchBatch } from '../../src/node/ports/index.js'
 import { encodeCanonical, type Json } from '../../src/signing/index.js'
-import type { FakeNode } from '../server/grpc/fake-cluster.js'
-import { stage, type Stage } from '../server/grpc/stage.js'
-import { minute } from '../state-machine/world.js'
+import type { FakeNode } from '../support/fake-cluster.js'
+import { stage, type Stage } from '../support/grpc-harness.js'
+import { minute } from '../support/state-machine/harness.js'
 import { join } from '../audit/receipt/lineage-cases.js'
-import { ReceiptWorld } from '../audit/receipt/receipt-world.js'
+import { ReceiptWorld } from '../support/state-machine/receipt-harness.js'
 
 interface Scene extends Stage {
   readonly world: ReceiptWorld

@@ -9,7 +9,7 @@ import {
   makeAuthority,
 } from '../../src/provisioning/authority.js'
 import { connect, type CountersignClient } from '../../src/client/index.js'
-import { FakeCluster } from '../server/grpc/fake-cluster.js'
+import { FakeCluster } from '../support/fake-cluster.js'
 import { callClock, plentyMs } from './call-clock.js'
 
 await t.test('TLS: the address that is dialled, under the cluster’s own CA', async (t) => {

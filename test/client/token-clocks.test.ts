@@ -3,9 +3,9 @@ import t, { type Test } from 'tap'
 import { Callers } from '../../src/server/access/index.js'
 import { startApi } from '../../src/server/grpc/index.js'
 import { connect } from '../../src/client/index.js'
-import { FakeCluster } from '../server/grpc/fake-cluster.js'
-import { proposal } from '../server/grpc/stage.js'
-import { signerOf } from '../state-machine/world.js'
+import { FakeCluster } from '../support/fake-cluster.js'
+import { proposal } from '../support/grpc-harness.js'
+import { signerOf } from '../support/state-machine/harness.js'
 
 const minute = 60_000
 const hour = 60 * minute

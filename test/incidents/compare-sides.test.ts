@@ -1,4 +1,4 @@
-import '../property-seed.js'
+import '../support/property-seed.js'
 import fc from 'fast-check'
 import t from 'tap'
 import { compareSides, type Sides } from '../../src/incidents/compare-sides.js'

@@ -2,7 +2,7 @@ import t from 'tap'
 import { featureLevelMax } from '../../src/approval/index.js'
 import type { WatchBatch } from '../../src/node/ports/index.js'
 import { recoverState } from '../../src/node/recovery/recover-state.js'
-import { command, InProcessCluster, until } from './in-process-cluster.js'
+import { command, InProcessCluster, until } from '../support/in-process-cluster.js'
 
 await t.test(
   'three nodes elect, commit a change with two approvals, read and watch it',

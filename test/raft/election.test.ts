@@ -1,6 +1,6 @@
 import t from 'tap'
 import { term } from '../../src/raft/index.js'
-import { SeededRandom } from '../simulation/random.js'
+import { SeededRandom } from '../support/random.js'
 import { Group, bytes, electionTicksMax, electionTicksMin, heartbeatTicks, logOf } from './group.js'
 import { LoneNode, at, hardStateOf, only } from './lone-node.js'
 

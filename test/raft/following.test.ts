@@ -1,5 +1,5 @@
 import t from 'tap'
-import { SeededRandom } from '../simulation/random.js'
+import { SeededRandom } from '../support/random.js'
 import { Group, electionTicksMax, electionTicksMin, heartbeatTicks } from './group.js'
 import { LoneNode, at, only } from './lone-node.js'
 

@@ -1,7 +1,7 @@
 /**
  * A few cores joined by hand for scripted scenarios: messages wait in a queue until `settle`, disks
  * write at once unless held, and nothing happens by itself. Every step is followed by the
- * invariants. The random simulator is test/simulation.
+ * invariants. The random simulator is test/faults/simulation.
  */
 import {
   InvariantChecker,

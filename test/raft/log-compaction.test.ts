@@ -4,7 +4,7 @@ import { Log } from '../../src/raft/log.js'
 import { term, type Entry } from '../../src/raft/index.js'
 import { bytes, logOf } from './group.js'
 import { at } from './lone-node.js'
-import '../property-seed.js'
+import '../support/property-seed.js'
 
 const anchorAt = (index: number, termThere: number) => ({ index: at(index), term: term(termThere) })
 

@@ -4,7 +4,7 @@ import { entryBytes, Log } from '../../src/raft/log.js'
 import { logIndex, term, type Entry } from '../../src/raft/index.js'
 import { bytes, logOf } from './group.js'
 import { at } from './lone-node.js'
-import '../property-seed.js'
+import '../support/property-seed.js'
 
 const next = (log: Log, ...terms: number[]): Entry[] =>
   terms.map((value, offset) => ({

@@ -5,7 +5,7 @@
  */
 import t from 'tap'
 import { logIndex, term, type Entry } from '../../src/raft/index.js'
-import { SeededRandom } from '../simulation/random.js'
+import { SeededRandom } from '../support/random.js'
 import { Group, bytes, heartbeatTicks, logOf } from './group.js'
 import { LoneNode, append, hardStateOf, only } from './lone-node.js'
 

@@ -41,7 +41,7 @@
  */
 import t from 'tap'
 import { term, type Message } from '../../src/raft/index.js'
-import { SeededRandom } from '../simulation/random.js'
+import { SeededRandom } from '../support/random.js'
 import { Group, bytes, electionTicksMax, electionTicksMin, heartbeatTicks, logOf } from './group.js'
 import { LoneNode, append, at, hardStateOf, only } from './lone-node.js'
 

@@ -3,7 +3,7 @@ import t from 'tap'
 import { Inflights, Progress } from '../../src/raft/progress.js'
 import { configurationOf, logIndex, term, type SnapshotMeta } from '../../src/raft/index.js'
 import { at } from './lone-node.js'
-import '../property-seed.js'
+import '../support/property-seed.js'
 
 const window = { inflightMessagesMax: 3, inflightBytesMax: 1000 }
 const fresh = (nextIndex: number) =>

@@ -7,7 +7,7 @@ import {
   quorumValue,
   voteResult,
 } from '../../src/raft/majority.js'
-import '../property-seed.js'
+import '../support/property-seed.js'
 
 const plain = (voters: readonly string[]) => ({ voters, outgoing: [] })
 

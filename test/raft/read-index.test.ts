@@ -4,7 +4,7 @@ import { configurationOf } from '../../src/raft/index.js'
 import { ReadQueue } from '../../src/raft/read-index.js'
 import { Group, electionTicksMax, heartbeatTicks } from './group.js'
 import { LoneNode, at, only, steadyLeader } from './lone-node.js'
-import '../property-seed.js'
+import '../support/property-seed.js'
 
 const trio = configurationOf(['a', 'b', 'c'])
 const quintet = configurationOf(['a', 'b', 'c', 'd', 'e'])

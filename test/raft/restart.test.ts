@@ -18,7 +18,7 @@ import {
 import { encodeConfiguration } from '../../src/raft/membership/configuration.js'
 import { bytes, optionsOf } from './group.js'
 import { LoneNode, at } from './lone-node.js'
-import '../property-seed.js'
+import '../support/property-seed.js'
 
 const length = 12
 const lastTerm = 5

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { Group, electionTicksMax, heartbeatTicks, optionsOf } from './group.js'
 import { only } from './lone-node.js'
-import '../property-seed.js'
+import '../support/property-seed.js'
 
 const trio = ['a', 'b', 'c'] as const
 

@@ -3,7 +3,7 @@ import t from 'tap'
 import { afterChanges, findConflicts, type Invariant } from '../../src/risk/index.js'
 import type { ConfigurationView, OpenChange } from '../../src/risk/index.js'
 import type { Json } from '../../src/signing/index.js'
-import '../property-seed.js'
+import '../support/property-seed.js'
 import { viewOf } from './view.js'
 
 const change = (

@@ -7,8 +7,8 @@ import { analysesBeside } from '../../src/node/analysis/analyses.js'
 import { AnalysisThread } from '../../src/node/analysis/analysis-thread.js'
 import { assess, type RiskReport, type Subject } from '../../src/risk/index.js'
 import { encodeDetached, type Json } from '../../src/signing/index.js'
-import '../property-seed.js'
-import { group, json, minute, World, type ProposeFields } from '../state-machine/world.js'
+import '../support/property-seed.js'
+import { group, json, minute, World, type ProposeFields } from '../support/state-machine/harness.js'
 
 const path = '/prod/mail'
 const put = (value: Json, at = path): Op => ({ action: 'put', path: at, value })

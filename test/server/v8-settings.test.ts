@@ -3,7 +3,7 @@ import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import t from 'tap'
-import { repositoryRoot } from '../house/repository.js'
+import { repositoryRoot } from '../support/repository.js'
 
 const settings = pathToFileURL(path.join(repositoryRoot, 'dist/src/server/v8-settings.js')).href
 

@@ -25,8 +25,8 @@ import {
 } from '../../src/signing/index.js'
 import { verifyP256 } from '../../src/signing/p256.js'
 import { strictVerifier } from '../../src/signing/verify.js'
-import { readRepositoryFile } from '../house/repository.js'
-import { casesOf } from '../property-seed.js'
+import { readRepositoryFile } from '../support/repository.js'
+import { casesOf } from '../support/property-seed.js'
 import { vectors } from './authenticator-vectors.js'
 
 const message = new TextEncoder().encode('exactly these bytes')

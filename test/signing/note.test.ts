@@ -20,8 +20,8 @@ import {
   type VerifierKey,
 } from '../../src/signing/index.js'
 import { signerFromSeed } from '../../src/signing/key-file.js'
-import { readRepositoryFile } from '../house/repository.js'
-import '../property-seed.js'
+import { readRepositoryFile } from '../support/repository.js'
+import '../support/property-seed.js'
 
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text)
 const fixture = (name: string): string => readRepositoryFile(`test/fixtures/${name}`)

@@ -8,8 +8,8 @@ import byNode from '../../src/signing/ed25519-without-sodium.js'
 import byPage from '../../src/signing/in-browser/sodium.js'
 import { decodePublicKey, spkiOf, toBase64, verifyStrict } from '../../src/signing/index.js'
 import { strictVerifier } from '../../src/signing/verify.js'
-import { readRepositoryFile } from '../house/repository.js'
-import '../property-seed.js'
+import { readRepositoryFile } from '../support/repository.js'
+import '../support/property-seed.js'
 import {
   add,
   base,

@@ -5,8 +5,8 @@ import { atOnce } from '../../src/base/steps.js'
 import type { ApprovalGap } from '../../src/approval/index.js'
 import { findApprovalGaps } from '../../src/risk/index.js'
 import type { Json } from '../../src/signing/index.js'
-import { register, vaultPolicy } from './authenticator-world.js'
-import { day, group, hour, json, minute, monday, person, signerOf, World } from './world.js'
+import { register, vaultPolicy } from '../support/state-machine/authenticators.js'
+import { day, group, hour, json, minute, monday, person, signerOf, World } from '../support/state-machine/harness.js'
 
 const coolOff = { genesis: { coolOff: '24h' } }
 

@@ -20,8 +20,8 @@ import {
   restoreMachine,
   type Applied,
 } from '../../src/state-machine/index.js'
-import { ReceiptWorld } from '../audit/receipt/receipt-world.js'
-import { AuditedWorld, quorum } from './audited-world.js'
+import { ReceiptWorld } from '../support/state-machine/receipt-harness.js'
+import { AuditedWorld, quorum } from '../support/state-machine/audit-harness.js'
 import {
   approve,
   deviceBound,
@@ -31,8 +31,8 @@ import {
   proposeKey,
   register,
   vaultPolicy,
-} from './authenticator-world.js'
-import { breakGlass, emergency } from './emergency-world.js'
+} from '../support/state-machine/authenticators.js'
+import { breakGlass, emergency } from '../support/state-machine/emergencies.js'
 import {
   bringFields,
   documentOf as clusterOf,
@@ -40,9 +40,9 @@ import {
   proofOf,
   usQuorum,
   usWorld,
-} from './federated-worlds.js'
-import { ended, planned, signed } from './restored-world.js'
-import { group, hour, json, keyOf, minute, outcome, policy, rule, signerOf } from './world.js'
+} from '../support/state-machine/federation.js'
+import { ended, planned, signed } from '../support/state-machine/restores.js'
+import { group, hour, json, keyOf, minute, outcome, policy, rule, signerOf } from '../support/state-machine/harness.js'
 
 const said = ({ result }: Applied): string =>
   result?.kind === 'refused' ? `${result.refusal.code}: ${result.refusal.message}` : 'accepted'

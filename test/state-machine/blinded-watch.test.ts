@@ -1,7 +1,7 @@
 import t from 'tap'
 import type { ChangeKind, Signal } from '../../src/approval/index.js'
 import type { Json } from '../../src/signing/index.js'
-import { World, json } from './world.js'
+import { World, json } from '../support/state-machine/harness.js'
 
 const errors: Signal = {
   ...{ name: 'errors', unit: '1/s', direction: 'up', critical: 'no', interval: '5s' },

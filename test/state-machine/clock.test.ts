@@ -9,12 +9,12 @@ import type { Message } from '../../src/state-machine/admit.js'
 import { seenRowId } from '../../src/state-machine/state/records.js'
 import { stateFrom } from '../../src/state-machine/state/restore.js'
 import { detachedDigest, verifyStrict } from '../../src/signing/index.js'
-import type { AuditedWorld } from './audited-world.js'
-import { aheadWorld, clockStory, jump, setBack, signedBefore, year } from './clock-world.js'
-import { emergency } from './emergency-world.js'
-import { approvers, goingOut, stagedWorld } from './staged-world.js'
-import { day, hour, json, minute, outcome, policy, rule, second, signerOf } from './world.js'
-import { casesOf } from '../property-seed.js'
+import type { AuditedWorld } from '../support/state-machine/audit-harness.js'
+import { aheadWorld, clockStory, jump, setBack, signedBefore, year } from '../support/state-machine/clock-jumps.js'
+import { emergency } from '../support/state-machine/emergencies.js'
+import { approvers, goingOut, stagedWorld } from '../support/state-machine/staged-changes.js'
+import { day, hour, json, minute, outcome, policy, rule, second, signerOf } from '../support/state-machine/harness.js'
+import { casesOf } from '../support/property-seed.js'
 
 await t.test('log time goes back at the index of the activation, and Ticks move it on', (t) => {
   const world = aheadWorld()

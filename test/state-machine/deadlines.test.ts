@@ -1,7 +1,7 @@
 /** The moments for which a Tick is written: all at which time alters something, and no others. */
 import t from 'tap'
-import { goingOut, stagedWorld } from './staged-world.js'
-import { World, day, hour, json, minute, monday, person, signerOf } from './world.js'
+import { goingOut, stagedWorld } from '../support/state-machine/staged-changes.js'
+import { World, day, hour, json, minute, monday, person, signerOf } from '../support/state-machine/harness.js'
 
 /** Follows the deadlines as a leader does, and gives those that come within this time. */
 function ticksWithin(world: World, ms: number): readonly number[] {

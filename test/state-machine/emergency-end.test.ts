@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
-import { casesOf } from '../property-seed.js'
-import { broken, operators, worldOf } from './emergency-world.js'
-import { day, hour, minute, type World } from './world.js'
+import { casesOf } from '../support/property-seed.js'
+import { broken, operators, worldOf } from '../support/state-machine/emergencies.js'
+import { day, hour, minute, type World } from '../support/state-machine/harness.js'
 
 const paths = fc.subarray(['/prod/a', '/prod/b'], { minLength: 1 })
 

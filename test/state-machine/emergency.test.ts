@@ -2,9 +2,9 @@
 import t from 'tap'
 import { LogReplay, restoreMachine } from '../../src/state-machine/index.js'
 import { detachedDigest, verifyStrict, type Json } from '../../src/signing/index.js'
-import { breakGlass, broken, emergency, operators, why, worldOf } from './emergency-world.js'
-import { day, hour, json, minute, outcome } from './world.js'
-import type { ProposeFields } from './world.js'
+import { breakGlass, broken, emergency, operators, why, worldOf } from '../support/state-machine/emergencies.js'
+import { day, hour, json, minute, outcome } from '../support/state-machine/harness.js'
+import type { ProposeFields } from '../support/state-machine/harness.js'
 
 await t.test('two people on call suffice, and it takes effect at once', (t) => {
   const world = worldOf()

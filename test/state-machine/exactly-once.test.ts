@@ -8,8 +8,8 @@ import { createMachine } from '../../src/state-machine/index.js'
 import type { Applied, Command, CommandResult, StateWrite } from '../../src/state-machine/index.js'
 import { messageDigest } from '../../src/signing/index.js'
 import { play, scripts } from './script.js'
-import { World, day } from './world.js'
-import { casesOf } from '../property-seed.js'
+import { World, day } from '../support/state-machine/harness.js'
+import { casesOf } from '../support/property-seed.js'
 
 const humans = ['alice', 'bob', 'carol', 'dave']
 

@@ -6,7 +6,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { encodeCanonical, payloadType, signBody } from '../../src/signing/index.js'
 import type { Json, JsonObject } from '../../src/signing/index.js'
-import { AuditedWorld } from './audited-world.js'
+import { AuditedWorld } from '../support/state-machine/audit-harness.js'
 import {
   World,
   day,
@@ -18,8 +18,8 @@ import {
   policy,
   rule,
   signerOf,
-} from './world.js'
-import { casesOf } from '../property-seed.js'
+} from '../support/state-machine/harness.js'
+import { casesOf } from '../support/property-seed.js'
 
 const most = Number.MAX_SAFE_INTEGER
 const deep = Array.from({ length: 31 }).reduce<Json>((inner) => [inner], 'deep')

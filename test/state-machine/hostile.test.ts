@@ -17,7 +17,7 @@ import {
   rule,
   signerOf,
   transitions,
-} from './world.js'
+} from '../support/state-machine/harness.js'
 
 const four = ['alice', 'bob', 'carol', 'dave']
 const operators = (...members: readonly string[]): Json => json(group('operators', members))

@@ -10,8 +10,8 @@ import {
   policy,
   rule,
   transitions,
-} from './world.js'
-import type { ProposeFields } from './world.js'
+} from '../support/state-machine/harness.js'
+import type { ProposeFields } from '../support/state-machine/harness.js'
 
 const five = ['alice', 'bob', 'carol', 'dave', 'erin']
 

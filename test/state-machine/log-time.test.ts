@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { payloadType, signBody } from '../../src/signing/index.js'
-import { World, day, hour, json, minute, monday, outcome, person, signerOf } from './world.js'
-import type { StampOf } from './world.js'
-import '../property-seed.js'
+import { World, day, hour, json, minute, monday, outcome, person, signerOf } from '../support/state-machine/harness.js'
+import type { StampOf } from '../support/state-machine/harness.js'
+import '../support/property-seed.js'
 
 const five = ['alice', 'bob', 'carol', 'dave', 'erin']
 

@@ -18,8 +18,8 @@ import {
   rule,
   signerOf,
   transitions,
-} from './world.js'
-import type { WorldOptions } from './world.js'
+} from '../support/state-machine/harness.js'
+import type { WorldOptions } from '../support/state-machine/harness.js'
 
 const five = ['alice', 'bob', 'carol', 'dave', 'erin']
 const buildsOf = (...levels: readonly (number | null)[]) =>

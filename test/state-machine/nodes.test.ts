@@ -15,7 +15,7 @@ import {
   policy,
   rule,
   signerOf,
-} from './world.js'
+} from '../support/state-machine/harness.js'
 
 const quorum = ['bob', 'carol']
 const add = (id: string, port: number, fields = {}): Record<string, Json> => ({

@@ -1,6 +1,6 @@
 /** The alarm about forged entries stands until enough people acknowledge it, and never ends in advance. */
 import t from 'tap'
-import { World, outcome } from './world.js'
+import { World, outcome } from '../support/state-machine/harness.js'
 
 const path = '/sys/cluster/noiseAcknowledged'
 const approvers = ['bob', 'carol']

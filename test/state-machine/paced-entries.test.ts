@@ -4,9 +4,9 @@ import type { Op } from '../../src/approval/index.js'
 import { paced } from '../../src/base/pacing.js'
 import { encodeDetached, verifyStrict, type Json } from '../../src/signing/index.js'
 import type { Command } from '../../src/state-machine/index.js'
-import { AuditedWorld, quorum } from './audited-world.js'
+import { AuditedWorld, quorum } from '../support/state-machine/audit-harness.js'
 import { storedCopyOf } from './stored-copy.js'
-import { json, minute, outcome, person } from './world.js'
+import { json, minute, outcome, person } from '../support/state-machine/harness.js'
 
 const rollback = { plan: 'inverse', by: [{ count: 1, group: 'operators' }] } as const
 const newWorld = () => new AuditedWorld({ prod: { bake: { for: '15m' }, rollback } }, 11)

@@ -7,9 +7,9 @@ import fc from 'fast-check'
 import t from 'tap'
 import type { Applied, Command } from '../../src/state-machine/index.js'
 import type { Json } from '../../src/signing/index.js'
-import { World } from './world.js'
+import { World } from '../support/state-machine/harness.js'
 import { people, play, scripts } from './script.js'
-import { casesOf } from '../property-seed.js'
+import { casesOf } from '../support/property-seed.js'
 
 interface Body {
   readonly person: string

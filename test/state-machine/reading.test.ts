@@ -2,7 +2,7 @@ import t from 'tap'
 import { createMachine } from '../../src/state-machine/index.js'
 import type { Command } from '../../src/state-machine/index.js'
 import { verifyStrict, type Verify } from '../../src/signing/index.js'
-import { World } from './world.js'
+import { World } from '../support/state-machine/harness.js'
 
 function counting(): { readonly verify: Verify; readonly calls: () => number } {
   let calls = 0

@@ -17,9 +17,9 @@ import {
   proofOf,
   usQuorum,
   usWorld,
-} from './federated-worlds.js'
+} from '../support/state-machine/federation.js'
 import { textOfLog } from './record-level-1.js'
-import { hour } from './world.js'
+import { hour } from '../support/state-machine/harness.js'
 
 export async function recordFederated(): Promise<string> {
   const both = { eu: euWorld(), us: usWorld(hourInEu) }

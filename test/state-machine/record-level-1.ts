@@ -25,7 +25,7 @@ import {
   policy,
   rule,
   signerOf,
-} from './world.js'
+} from '../support/state-machine/harness.js'
 
 export function recordLevelOne(): string {
   return textOfLog(story())

@@ -16,7 +16,7 @@ import {
   keyedWorld,
   proposeKey,
   vaultPolicy,
-} from './authenticator-world.js'
+} from '../support/state-machine/authenticators.js'
 import {
   bringFields,
   documentOf as clusterOf,
@@ -24,9 +24,9 @@ import {
   follow,
   proofOf,
   usWorld,
-} from './federated-worlds.js'
+} from '../support/state-machine/federation.js'
 import { textOfLog } from './record-level-1.js'
-import { json, signerOf, type World } from './world.js'
+import { json, signerOf, type World } from '../support/state-machine/harness.js'
 
 export function recordLevelTen(): string {
   const { world, alice, bob, carol, synced } = keyedWorld()

@@ -8,10 +8,10 @@ import { writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
 import { SoftAuthenticator } from '../../cluster/harness/soft-authenticator.js'
 import { limits, restoreId } from '../../src/approval/index.js'
-import { register } from './authenticator-world.js'
+import { register } from '../support/state-machine/authenticators.js'
 import { textOfLog } from './record-level-1.js'
-import { image, revoking, safeWorld } from './safeguards-world.js'
-import { hour, json, person, type ProposeFields } from './world.js'
+import { image, revoking, safeWorld } from '../support/state-machine/safeguards.js'
+import { hour, json, person, type ProposeFields } from '../support/state-machine/harness.js'
 
 export function recordLevelEleven(): string {
   const world = safeWorld(10)

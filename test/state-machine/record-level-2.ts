@@ -9,7 +9,7 @@ import { writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
 import type { Json } from '../../src/signing/index.js'
 import { textOfLog } from './record-level-1.js'
-import { World, day, hour, json, keyOf, minute, nodeAt, nodeOf } from './world.js'
+import { World, day, hour, json, keyOf, minute, nodeAt, nodeOf } from '../support/state-machine/harness.js'
 
 const quorum = ['bob', 'carol']
 const founders = [1, 2, 3].map((n) => nodeAt(`node-${n}`, 7100 + n))

@@ -7,9 +7,9 @@
  */
 import { writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
-import { founders, quorum, story } from './audited-world.js'
+import { founders, quorum, story } from '../support/state-machine/audit-harness.js'
 import { textOfLog } from './record-level-1.js'
-import { World, json, minute, person, policy } from './world.js'
+import { World, json, minute, person, policy } from '../support/state-machine/harness.js'
 
 const high = [{ count: 3, group: 'operators' }]
 

@@ -7,9 +7,9 @@
  */
 import { writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
-import { founders, quorum, story } from './audited-world.js'
+import { founders, quorum, story } from '../support/state-machine/audit-harness.js'
 import { textOfLog } from './record-level-1.js'
-import { World, group, json, minute, person, policy, rule } from './world.js'
+import { World, group, json, minute, person, policy, rule } from '../support/state-machine/harness.js'
 
 const humans = ['alice', 'bob', 'carol', 'dave', 'erin']
 

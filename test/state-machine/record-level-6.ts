@@ -8,10 +8,10 @@
  */
 import { writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
-import { founders, quorum, story } from './audited-world.js'
-import { breakGlass, emergency } from './emergency-world.js'
+import { founders, quorum, story } from '../support/state-machine/audit-harness.js'
+import { breakGlass, emergency } from '../support/state-machine/emergencies.js'
 import { textOfLog } from './record-level-1.js'
-import { detectors, signalOf, watched } from './watched-world.js'
+import { detectors, signalOf, watched } from '../support/state-machine/watched-changes.js'
 import {
   World,
   day,
@@ -24,7 +24,7 @@ import {
   rule,
   second,
   type ProposeFields,
-} from './world.js'
+} from '../support/state-machine/harness.js'
 
 const humans = ['alice', 'bob', 'carol', 'dave', 'erin']
 

@@ -8,13 +8,13 @@
  */
 import { writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
-import { story } from './audited-world.js'
-import { emergency } from './emergency-world.js'
-import { autopilot, HealingWorld, quorum } from './healing-world.js'
+import { story } from '../support/state-machine/audit-harness.js'
+import { emergency } from '../support/state-machine/emergencies.js'
+import { autopilot, HealingWorld, quorum } from '../support/state-machine/healing-harness.js'
 import { textOfLog } from './record-level-1.js'
-import { approvers, goingOut, plan, stagedWorld } from './staged-world.js'
-import { signalOf } from './watched-world.js'
-import { day, hour, json, minute, second } from './world.js'
+import { approvers, goingOut, plan, stagedWorld } from '../support/state-machine/staged-changes.js'
+import { signalOf } from '../support/state-machine/watched-changes.js'
+import { day, hour, json, minute, second } from '../support/state-machine/harness.js'
 
 export function recordLevelSeven(): string {
   const world = stagedWorld(7)

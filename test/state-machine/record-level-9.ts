@@ -7,7 +7,7 @@
  */
 import { writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
-import { aheadWorld, clockStory } from './clock-world.js'
+import { aheadWorld, clockStory } from '../support/state-machine/clock-jumps.js'
 import { textOfLog } from './record-level-1.js'
 
 export function recordLevelNine(): string {

@@ -5,8 +5,8 @@ import { createMachine } from '../../src/state-machine/index.js'
 import type { Machine, StateWrite } from '../../src/state-machine/index.js'
 import { verifyStrict } from '../../src/signing/index.js'
 import { play, scripts } from './script.js'
-import { World } from './world.js'
-import '../property-seed.js'
+import { World } from '../support/state-machine/harness.js'
+import '../support/property-seed.js'
 
 const humans = ['alice', 'bob', 'carol', 'dave']
 type Records = Map<string, Uint8Array>

@@ -5,8 +5,8 @@ import { createMachine, restoreMachine } from '../../src/state-machine/index.js'
 import type { StateWrite } from '../../src/state-machine/index.js'
 import { verifyStrict } from '../../src/signing/index.js'
 import { play, scripts } from './script.js'
-import { World, group, hour, json, policy, rule, second } from './world.js'
-import '../property-seed.js'
+import { World, group, hour, json, policy, rule, second } from '../support/state-machine/harness.js'
+import '../support/property-seed.js'
 
 const humans = ['alice', 'bob', 'carol', 'dave']
 

@@ -4,9 +4,9 @@ import { SoftAuthenticator } from '../../cluster/harness/soft-authenticator.js'
 import { limits, restoreId } from '../../src/approval/index.js'
 import { encodeDetached, verifyStrict, type Json } from '../../src/signing/index.js'
 import type { Applied, Command } from '../../src/state-machine/index.js'
-import { register } from './authenticator-world.js'
-import { image, leaving, revoking, safeWorld, suspending } from './safeguards-world.js'
-import { day, exampleAgent, genesisHead, json, person, signerOf, type World } from './world.js'
+import { register } from '../support/state-machine/authenticators.js'
+import { image, leaving, revoking, safeWorld, suspending } from '../support/state-machine/safeguards.js'
+import { day, exampleAgent, genesisHead, json, person, signerOf, type World } from '../support/state-machine/harness.js'
 
 const codeOf = ({ result }: Applied): string =>
   result?.kind === 'refused' ? result.refusal.code : 'accepted'

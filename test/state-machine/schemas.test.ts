@@ -4,9 +4,9 @@ import t from 'tap'
 import { validateAgainst, workOfEntry, type ValueSchema } from '../../src/approval/index.js'
 import { LogReplay, restoreMachine } from '../../src/state-machine/index.js'
 import { encodeDetached, verifyStrict, type Json } from '../../src/signing/index.js'
-import '../property-seed.js'
-import { AuditedWorld } from './audited-world.js'
-import { json, minute, outcome } from './world.js'
+import '../support/property-seed.js'
+import { AuditedWorld } from '../support/state-machine/audit-harness.js'
+import { json, minute, outcome } from '../support/state-machine/harness.js'
 
 const quorum = ['bob', 'carol']
 const put = (

@@ -1,8 +1,8 @@
 /** Random stories for property tests: what people and clocks may do, allowed or not. */
 import fc from 'fast-check'
 import type { Applied, Command } from '../../src/state-machine/index.js'
-import { group, hour, json, keyOf, person, policy, rule } from './world.js'
-import type { World } from './world.js'
+import { group, hour, json, keyOf, person, policy, rule } from '../support/state-machine/harness.js'
+import type { World } from '../support/state-machine/harness.js'
 
 export const people = ['alice', 'bob', 'carol', 'dave'] as const
 const paths = ['/prod/a', '/prod/b', '/prod/c'] as const

@@ -2,8 +2,8 @@
 import t from 'tap'
 import type { Op } from '../../src/approval/index.js'
 import { generateIdentity, sealValue } from '../../src/client/index.js'
-import { AuditedWorld } from './audited-world.js'
-import { json, minute, outcome } from './world.js'
+import { AuditedWorld } from '../support/state-machine/audit-harness.js'
+import { json, minute, outcome } from '../support/state-machine/harness.js'
 
 const quorum = ['bob', 'carol']
 const { recipient } = await generateIdentity()

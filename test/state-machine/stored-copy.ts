@@ -2,8 +2,8 @@
 import type { Steps } from '../../src/base/steps.js'
 import { replaceStore, sourceIn } from '../../src/node/recovery/fill-store.js'
 import { openMachine, type Machine } from '../../src/state-machine/index.js'
-import { MemoryStateDisk } from '../../src/storage/index.js'
-import type { World } from './world.js'
+import { MemoryStateDisk } from '../support/memory-stores.js'
+import type { World } from '../support/state-machine/harness.js'
 
 export interface StoredCopy {
   readonly machine: Machine

@@ -4,8 +4,8 @@ import fc from 'fast-check'
 import t from 'tap'
 import { LogReplay, restoreMachine } from '../../src/state-machine/index.js'
 import { verifyStrict } from '../../src/signing/index.js'
-import { move, Story } from './random-story.js'
-import { casesOf } from '../property-seed.js'
+import { move, Story } from '../support/state-machine/random-story.js'
+import { casesOf } from '../support/property-seed.js'
 
 await t.test('whatever happens, only approved values stand, and on every machine', (t) => {
   const modes = new Set<string>()

@@ -3,8 +3,8 @@ import t from 'tap'
 import { encodeDetached, payloadType, signBody, verifyStrict } from '../../src/signing/index.js'
 import type { Envelope, JsonObject } from '../../src/signing/index.js'
 import type { Command } from '../../src/state-machine/index.js'
-import { World, hour, json, keyOf, monday, outcome, person, signerOf } from './world.js'
-import '../property-seed.js'
+import { World, hour, json, keyOf, monday, outcome, person, signerOf } from '../support/state-machine/harness.js'
+import '../support/property-seed.js'
 
 type Submit = Extract<Command, { kind: 'submit' }>
 

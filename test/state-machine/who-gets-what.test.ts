@@ -16,11 +16,11 @@ import {
   type WrittenBatch,
 } from '../../src/state-machine/index.js'
 import { detachedDigest, verifyStrict } from '../../src/signing/index.js'
-import { casesOf } from '../property-seed.js'
-import type { AuditedWorld } from './audited-world.js'
-import { emergency } from './emergency-world.js'
-import { approvers, inEurope, plan, stagedWorld, units } from './staged-world.js'
-import { minute } from './world.js'
+import { casesOf } from '../support/property-seed.js'
+import type { AuditedWorld } from '../support/state-machine/audit-harness.js'
+import { emergency } from '../support/state-machine/emergencies.js'
+import { approvers, inEurope, plan, stagedWorld, units } from '../support/state-machine/staged-changes.js'
+import { minute } from '../support/state-machine/harness.js'
 
 const some = units.slice(0, 6)
 const viewers: readonly (Reader | 'tree' | undefined)[] = [

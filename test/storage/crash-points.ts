@@ -6,7 +6,7 @@
 import { cp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { openStores, type OpenedStores } from '../../src/storage/index.js'
-import { powerCutDisk } from '../../src/storage/simulated/power-cut-disk.js'
+import { powerCutDisk } from '../../src/storage/power-cut-disk.js'
 import type { Life } from './crash-lives.js'
 import { closeAll, found, identity, reserveBytes } from './data.js'
 import { StoppingDisk } from './stopping-disk.js'

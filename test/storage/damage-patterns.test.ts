@@ -8,7 +8,8 @@ import { logIndex, term, type Entry } from '../../src/raft/index.js'
 import { closeLog } from '../../src/storage/repair.js'
 import type { LogRemains, SoundEntry } from '../../src/storage/damage.js'
 import { chainAfter, chainStart, entryDigest } from '../../src/storage/record.js'
-import { MemorySnapshotDisk, type RepairSources } from '../../src/storage/index.js'
+import type { RepairSources } from '../../src/storage/index.js'
+import { MemorySnapshotDisk } from '../support/memory-stores.js'
 
 const clusterId = 'c1'.repeat(32)
 const nodes = [0, 1, 2]

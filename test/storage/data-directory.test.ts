@@ -6,7 +6,7 @@ import t from 'tap'
 import { initialiseDataDirectory, openStores } from '../../src/storage/index.js'
 import { openFailure } from '../../src/storage/failure.js'
 import { batch, entry } from './log-store.js'
-import { repositoryRoot } from '../house/repository.js'
+import { repositoryRoot } from '../support/repository.js'
 import { found, identity, openAt, reserveBytes } from './data.js'
 
 const base = t.testdir()

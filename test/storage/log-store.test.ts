@@ -2,12 +2,8 @@ import { join } from 'node:path'
 import t from 'tap'
 import type { LogIndex } from '../../src/raft/index.js'
 import type { LogBatch, LogStore } from '../../src/storage/index.js'
-import {
-  initialiseDataDirectory,
-  MemoryLogDisk,
-  MemorySnapshotDisk,
-  openStores,
-} from '../../src/storage/index.js'
+import { initialiseDataDirectory, openStores } from '../../src/storage/index.js'
+import { MemoryLogDisk, MemorySnapshotDisk } from '../support/memory-stores.js'
 import { caseFails } from './failing-run.js'
 import { clusterId, logStoreCases, type LogDisk } from './log-store.js'
 

@@ -2,12 +2,8 @@ import { cp, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import t from 'tap'
 import { openLevelStateStore } from '../../src/storage/level-state-store.js'
-import {
-  MemoryStateDisk,
-  powerCutDisk,
-  powerCutStateStore,
-  type StateStore,
-} from '../../src/storage/index.js'
+import { powerCutDisk, powerCutStateStore, type StateStore } from '../../src/storage/index.js'
+import { MemoryStateDisk } from '../support/memory-stores.js'
 import { caseFails } from './failing-run.js'
 import { stateStoreCases, type StateDisk } from './state-store.js'
 

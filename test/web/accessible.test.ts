@@ -1,11 +1,11 @@
 /** Every view by axe-core, on a desk and on a phone, in light and in dark. */
 import t from 'tap'
 import type { SignalsPort, SourceFacts } from '../../src/node/ports/index.js'
-import { badChange, watchedWorld } from '../state-machine/watched-world.js'
-import { second } from '../state-machine/world.js'
-import { FakeNode } from '../server/admin/fake-node.js'
+import { badChange, watchedWorld } from '../support/state-machine/watched-changes.js'
+import { second } from '../support/state-machine/harness.js'
+import { FakeNode } from '../support/fake-admin-node.js'
 import { faultsOf, picture, scene } from './browser.js'
-import { serve } from './served-world.js'
+import { serve } from './serve-harness.js'
 
 t.setTimeout(600_000)
 

@@ -1,11 +1,11 @@
 /** The page believes no node: it verifies the audit log by itself, and remembers what it has seen. */
 import t, { type Test } from 'tap'
 import type { Page } from 'playwright-core'
-import { minute } from '../state-machine/world.js'
-import { ReceiptWorld } from '../audit/receipt/receipt-world.js'
-import { FakeNode } from '../server/admin/fake-node.js'
+import { minute } from '../support/state-machine/harness.js'
+import { ReceiptWorld } from '../support/state-machine/receipt-harness.js'
+import { FakeNode } from '../support/fake-admin-node.js'
 import { faultsOf, picture, scene, type Scene } from './browser.js'
-import { genesisOf, serve, type Tampering } from './served-world.js'
+import { genesisOf, serve, type Tampering } from './serve-harness.js'
 
 t.setTimeout(300_000)
 

@@ -10,7 +10,7 @@ import {
   type StatusOptions,
   type StatusServer,
 } from '../../src/server/admin/index.js'
-import { FakeNode, type FakeChange } from '../server/admin/fake-node.js'
+import { FakeNode, type FakeChange } from '../support/fake-admin-node.js'
 
 export interface Scene {
   readonly node: FakeNode

@@ -3,10 +3,10 @@ import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { deploymentPath, deploymentValue } from '../../src/client/deployments/index.js'
 import { sha256Hex } from '../../src/signing/index.js'
-import { minute } from '../state-machine/world.js'
-import { busyWorld } from './busy-world.js'
+import { minute } from '../support/state-machine/harness.js'
+import { busyWorld } from './many-changes.js'
 import { looksRight, shows } from './lists.js'
-import { openKey, plain, sceneOf } from './signing-scene.js'
+import { openKey, plain, sceneOf } from './signing-harness.js'
 
 t.setTimeout(300_000)
 

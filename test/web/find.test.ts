@@ -3,10 +3,10 @@ import type { Page } from 'playwright-core'
 import t from 'tap'
 import { changesSearchedMax } from '../../src/server/admin/limits.js'
 import type { ChangeSearch, FoundChanges } from '../../src/state-machine/index.js'
-import { json, signerOf, World } from '../state-machine/world.js'
-import { busyWorld } from './busy-world.js'
+import { json, signerOf, World } from '../support/state-machine/harness.js'
+import { busyWorld } from './many-changes.js'
 import { looksRight, shows } from './lists.js'
-import { openKey, plain, sceneOf } from './signing-scene.js'
+import { openKey, plain, sceneOf } from './signing-harness.js'
 
 t.setTimeout(300_000)
 

@@ -1,6 +1,6 @@
 /** What holds on every view: health, old data, the place in a list, other scripts, the content security policy. */
 import t from 'tap'
-import { FakeNode, type FakeChange } from '../server/admin/fake-node.js'
+import { FakeNode, type FakeChange } from '../support/fake-admin-node.js'
 import { faultsOf, picture, scene } from './browser.js'
 
 t.setTimeout(180_000)

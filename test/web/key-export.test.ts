@@ -6,9 +6,9 @@ import t from 'tap'
 import { decodeKeyRequest, keyDocument } from '../../src/cli/people/key-request-file.js'
 import { shortCode, type Json } from '../../src/signing/index.js'
 import { readKeyFile } from '../../src/signing/key-file.js'
-import { json, World } from '../state-machine/world.js'
+import { json, World } from '../support/state-machine/harness.js'
 import { downloaded, faultsOf, picture, scene } from './browser.js'
-import { openKey, sceneOf } from './signing-scene.js'
+import { openKey, sceneOf } from './signing-harness.js'
 
 t.setTimeout(300_000)
 

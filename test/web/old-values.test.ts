@@ -1,10 +1,10 @@
 /** The page verifies old values itself, and shows the whole new value when it cannot. */
 import t from 'tap'
 import type { ChangeAnswer } from '../../src/server/admin/index.js'
-import { AuditedWorld, quorum } from '../state-machine/audited-world.js'
-import { group, json, minute } from '../state-machine/world.js'
+import { AuditedWorld, quorum } from '../support/state-machine/audit-harness.js'
+import { group, json, minute } from '../support/state-machine/harness.js'
 import { faultsOf } from './browser.js'
-import { sceneOf } from './signing-scene.js'
+import { sceneOf } from './signing-harness.js'
 
 t.setTimeout(180_000)
 

@@ -7,7 +7,7 @@ import t, { type Test } from 'tap'
 import { ProcessCluster } from '../../cluster/harness/process-cluster.js'
 import { readReport } from '../../src/risk/index.js'
 import { downloaded, faultsOf, picture, visit } from './browser.js'
-import { openKey } from './signing-scene.js'
+import { openKey } from './signing-harness.js'
 
 t.setTimeout(300_000)
 

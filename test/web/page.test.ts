@@ -3,7 +3,7 @@ import type { Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { startStatus } from '../../src/server/admin/index.js'
 import { logIndex } from '../../src/raft/index.js'
-import { FakeNode, type FakeChange } from '../server/admin/fake-node.js'
+import { FakeNode, type FakeChange } from '../support/fake-admin-node.js'
 import { faultsOf, picture, scene as sceneWith, type Scene, type SceneOptions } from './browser.js'
 
 t.setTimeout(180_000)

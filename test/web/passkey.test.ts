@@ -6,9 +6,9 @@ import { featureLevelMax } from '../../src/approval/index.js'
 import { decodeKeyRequest, keyDocument } from '../../src/cli/people/key-request-file.js'
 import type { Json } from '../../src/signing/index.js'
 import { otherOrigins, scopeOf } from '../../src/web/keys/passkey-origins.js'
-import { json, World } from '../state-machine/world.js'
+import { json, World } from '../support/state-machine/harness.js'
 import { faultsOf, picture } from './browser.js'
-import { sceneOf } from './signing-scene.js'
+import { sceneOf } from './signing-harness.js'
 
 const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true })
 

@@ -1,10 +1,10 @@
 /** The page believes no node: it judges the receipts itself, with the code of `audit verify`. */
 import t from 'tap'
 import { encodeCanonical, type Json } from '../../src/signing/index.js'
-import { approve, keyedWorld } from '../state-machine/authenticator-world.js'
-import { minute } from '../state-machine/world.js'
-import { ReceiptWorld } from '../audit/receipt/receipt-world.js'
-import { FakeNode } from '../server/admin/fake-node.js'
+import { approve, keyedWorld } from '../support/state-machine/authenticators.js'
+import { minute } from '../support/state-machine/harness.js'
+import { ReceiptWorld } from '../support/state-machine/receipt-harness.js'
+import { FakeNode } from '../support/fake-admin-node.js'
 import { picture, scene } from './browser.js'
 
 t.setTimeout(180_000)

@@ -6,7 +6,7 @@ import path from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { freePort } from '../../cluster/demos/incident/metrics.js'
-import { plain, signing } from './signing-scene.js'
+import { plain, signing } from './signing-harness.js'
 
 t.setTimeout(180_000)
 

@@ -2,12 +2,12 @@
 import type { Locator, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { shortCode } from '../../src/signing/index.js'
-import { broken, worldOf } from '../state-machine/emergency-world.js'
-import { goingOut, stagedWorld } from '../state-machine/staged-world.js'
-import { hour, second, signerOf } from '../state-machine/world.js'
+import { broken, worldOf } from '../support/state-machine/emergencies.js'
+import { goingOut, stagedWorld } from '../support/state-machine/staged-changes.js'
+import { hour, second, signerOf } from '../support/state-machine/harness.js'
 import { faultsOf, picture } from './browser.js'
-import { ReviewWorld } from './review-world.js'
-import { openKey, plain, sceneOf } from './signing-scene.js'
+import { ReviewWorld } from './review-harness.js'
+import { openKey, plain, sceneOf } from './signing-harness.js'
 
 t.setTimeout(300_000)
 

@@ -3,7 +3,7 @@ import type { Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import type { MachineEvent } from '../../src/state-machine/index.js'
 import { faultsOf, picture } from './browser.js'
-import { openKey, plain, signing, type Signing } from './signing-scene.js'
+import { openKey, plain, signing, type Signing } from './signing-harness.js'
 
 t.setTimeout(300_000)
 

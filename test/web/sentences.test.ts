@@ -4,7 +4,7 @@ import { statusView, type StatusView } from '../../src/server/admin/status-view.
 import { healthOf } from '../../src/web/nodes/health.js'
 import { pageOf } from '../../src/web/nodes/other-pages.js'
 import { ageText, momentText } from '../../src/web/parts/moments.js'
-import { FakeNode } from '../server/admin/fake-node.js'
+import { FakeNode } from '../support/fake-admin-node.js'
 
 const fake = statusView(new FakeNode().status(), { nowMs: 0, tickMs: 10 })
 const peer = fake.peers[0]!

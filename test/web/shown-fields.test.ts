@@ -5,22 +5,22 @@ import type { ProposeBody } from '../../src/approval/index.js'
 import { head } from '../../src/approval/bodies/propose.js'
 import { object } from '../../src/approval/forms/shape.js'
 import { shortCode } from '../../src/signing/index.js'
-import { unseen } from '../approval/field-edits.js'
+import { unseen } from '../support/field-edits.js'
 import {
   decisionWorld,
   notShown,
   withRollbacks,
   type Sent,
-} from '../client/review/decision-world.js'
+} from '../client/review/decision-harness.js'
 import {
   proposalEdits,
   viewOf,
   withoutFingerprint,
   world as proposals,
 } from '../client/review/proposal-edits.js'
-import { json, keyOf, minute, signerOf, type World } from '../state-machine/world.js'
+import { json, keyOf, minute, signerOf, type World } from '../support/state-machine/harness.js'
 import { faultsOf, picture } from './browser.js'
-import { openKey, plain, sceneOf } from './signing-scene.js'
+import { openKey, plain, sceneOf } from './signing-harness.js'
 
 const go = (page: Page, view: string) => page.goto(new URL(`/#${view}`, page.url()).href)
 

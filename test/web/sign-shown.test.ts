@@ -5,9 +5,9 @@ import { openAnswer, type OpenedChange } from '../../src/web/changes/open-answer
 import { signShown, type NodeCalls, type Signed } from '../../src/web/changes/sign-shown.js'
 import { envelopeToJson, toBase64, type Envelope } from '../../src/signing/index.js'
 import type { ChangeAnswer } from '../../src/server/admin/index.js'
-import { broken, worldOf } from '../state-machine/emergency-world.js'
-import { goingOut, stagedWorld } from '../state-machine/staged-world.js'
-import { signerOf, World } from '../state-machine/world.js'
+import { broken, worldOf } from '../support/state-machine/emergencies.js'
+import { goingOut, stagedWorld } from '../support/state-machine/staged-changes.js'
+import { signerOf, World } from '../support/state-machine/harness.js'
 
 /** What the node answers about a change. */
 function answerOf(world: World, changeId: string): ChangeAnswer {

@@ -3,10 +3,10 @@ import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { shortCode, type Json } from '../../src/signing/index.js'
 import type { ChangeAnswer } from '../../src/server/admin/index.js'
-import { goingOut, stagedWorld } from '../state-machine/staged-world.js'
-import { second } from '../state-machine/world.js'
+import { goingOut, stagedWorld } from '../support/state-machine/staged-changes.js'
+import { second } from '../support/state-machine/harness.js'
 import { faultsOf, picture } from './browser.js'
-import { oncall, openKey, plain, sceneOf, sealed, signing } from './signing-scene.js'
+import { oncall, openKey, plain, sceneOf, sealed, signing } from './signing-harness.js'
 
 t.setTimeout(300_000)
 

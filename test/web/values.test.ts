@@ -3,11 +3,11 @@ import type { Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { generateIdentity, openSealed } from '../../src/client/index.js'
 import { shortCode, type Json } from '../../src/signing/index.js'
-import { AuditedWorld } from '../state-machine/audited-world.js'
-import { badChange, watchedWorld } from '../state-machine/watched-world.js'
-import { json, minute, World } from '../state-machine/world.js'
+import { AuditedWorld } from '../support/state-machine/audit-harness.js'
+import { badChange, watchedWorld } from '../support/state-machine/watched-changes.js'
+import { json, minute, World } from '../support/state-machine/harness.js'
 import { faultsOf, picture } from './browser.js'
-import { oncall, openKey, plain, sceneOf } from './signing-scene.js'
+import { oncall, openKey, plain, sceneOf } from './signing-harness.js'
 
 t.setTimeout(300_000)
 

@@ -2,8 +2,8 @@
 import t from 'tap'
 import { figure, summaryOf, withGaps } from '../../src/web/views/signal-course.js'
 import { leafSentence } from '../../src/web/audit-log/leaf-sentence.js'
-import { badChange, watchedWorld } from '../state-machine/watched-world.js'
-import { second } from '../state-machine/world.js'
+import { badChange, watchedWorld } from '../support/state-machine/watched-changes.js'
+import { second } from '../support/state-machine/harness.js'
 
 await t.test('each leaf of a history is a whole sentence', (t) => {
   const world = watchedWorld()

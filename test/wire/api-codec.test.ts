@@ -13,11 +13,11 @@ import {
   type Codec,
 } from '../../src/wire/index.js'
 import { countersign } from '../../src/wire/protobuf.js'
-import { founders } from '../state-machine/audited-world.js'
-import { broken, worldOf as worldWithEmergencies } from '../state-machine/emergency-world.js'
-import { World } from '../state-machine/world.js'
+import { founders } from '../support/state-machine/audit-harness.js'
+import { broken, worldOf as worldWithEmergencies } from '../support/state-machine/emergencies.js'
+import { World } from '../support/state-machine/harness.js'
 import { hostileBytes, record } from './arbitraries.js'
-import '../property-seed.js'
+import '../support/property-seed.js'
 
 const word = fc.string({ maxLength: 20, unit: 'grapheme' })
 const safe = fc.maxSafeNat()

@@ -13,7 +13,7 @@ import {
   type Wanted,
 } from '../../src/wire/index.js'
 import { hostileBytes, record, snapshotMeta } from './arbitraries.js'
-import '../property-seed.js'
+import '../support/property-seed.js'
 
 const hello: Hello = {
   clusterId: 'c1'.repeat(32),

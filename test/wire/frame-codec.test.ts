@@ -6,7 +6,7 @@ import { logIndex, term, type Message } from '../../src/raft/index.js'
 import { countersign } from '../../src/wire/protobuf.js'
 import { decodeFrame, encodeFrame, frameMessagesMax, type Frame } from '../../src/wire/index.js'
 import { hostileBytes, record, snapshotMeta } from './arbitraries.js'
-import '../property-seed.js'
+import '../support/property-seed.js'
 
 const number = fc.oneof(
   fc.nat(300),

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
 import { decodeMetrics, type MetricPoint, type MetricsFormat } from '../../src/wire/index.js'
-import { repositoryRoot } from '../house/repository.js'
+import { repositoryRoot } from '../support/repository.js'
 
 const every = (): boolean => true
 const exported = (name: string): Buffer =>

@@ -18,7 +18,7 @@ import (
 
 const waitMax = 90 * time.Second
 
-// cluster is the one that `npm run test:go` starts (test/clients/test-cluster.ts).
+// cluster is the one that `npm run test:go` starts (test/system/clients/test-cluster.ts).
 type cluster struct {
 	*Client
 	t                 *testing.T

@@ -100,7 +100,7 @@ func TestOfflinePasskeysAndSecurityKeys(t *testing.T) {
 	}
 }
 
-// The cases are described in test/clients/receipt-verdict.ts.
+// The cases are described in test/system/clients/receipt-verdict.ts.
 func TestOfflineReceipts(t *testing.T) {
 	lines := must(os.ReadFile(fixturePath("receipts.ndjson")))
 	if more := os.Getenv("COUNTERSIGN_MORE_RECEIPTS"); more != "" {

@@ -1,6 +1,6 @@
 /**
  * One real node as a process: start it, wait until it serves, stop it, kill it, freeze it, start
- * it again on the same data. The launcher, the demo and test/process/ use it.
+ * it again on the same data. The launcher, the demo and test/system/process/ use it.
  */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { closeSync, openSync, readFileSync } from 'node:fs'

@@ -21,10 +21,10 @@ import {
   type Json,
   type JsonObject,
 } from '../../../src/signing/index.js'
-import { day, json, minute, nodeAt, signerOf } from '../../state-machine/world.js'
+import { day, json, minute, nodeAt, signerOf } from '../../support/state-machine/harness.js'
 import { certifiedLie, type Lie } from './lying-nodes.js'
 import { mutations } from './mutations.js'
-import { quorum, ReceiptWorld } from './receipt-world.js'
+import { quorum, ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
 
 const world = new ReceiptWorld()
 world.tick(minute)

@@ -2,8 +2,8 @@
 import t from 'tap'
 import type { Tier } from '../../../src/approval/index.js'
 import { decodeReceiptFile, checkReceipt, renderReceipt } from '../../../src/audit/receipt/index.js'
-import { minute, person } from '../../state-machine/world.js'
-import { founders, ReceiptWorld } from './receipt-world.js'
+import { minute, person } from '../../support/state-machine/harness.js'
+import { founders, ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
 
 const humans = ['alice', 'bob', 'carol', 'dave']
 const high = { need: [{ count: 3, group: 'operators' }] }

@@ -1,9 +1,9 @@
 /** The receipt of an emergency says that it was one, and what became of it. */
 import t from 'tap'
 import { checkReceipt } from '../../../src/audit/receipt/index.js'
-import { broken, withEmergencies } from '../../state-machine/emergency-world.js'
-import { day, minute } from '../../state-machine/world.js'
-import { ReceiptWorld } from './receipt-world.js'
+import { broken, withEmergencies } from '../../support/state-machine/emergencies.js'
+import { day, minute } from '../../support/state-machine/harness.js'
+import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
 
 await t.test('whether people stand behind it, and that it was undone', async (t) => {
   const world = new ReceiptWorld(withEmergencies, 6)

@@ -15,7 +15,7 @@ import {
   type JsonObject,
 } from '../../../src/signing/index.js'
 import { createMachine } from '../../../src/state-machine/index.js'
-import { breakGlass, emergency } from '../../state-machine/emergency-world.js'
+import { breakGlass, emergency } from '../../support/state-machine/emergencies.js'
 import {
   day,
   group,
@@ -29,9 +29,9 @@ import {
   signerOf,
   type ProposeFields,
   type WorldOptions,
-} from '../../state-machine/world.js'
+} from '../../support/state-machine/harness.js'
 import { certifiedLie } from './lying-nodes.js'
-import { quorum, ReceiptWorld } from './receipt-world.js'
+import { quorum, ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
 
 const two = (name: string) => [{ count: 2, group: name }]
 export const withRollback = {

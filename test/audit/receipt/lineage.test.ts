@@ -11,9 +11,9 @@ import {
 import { Proofs } from '../../../src/client/proofs.js'
 import { configFor } from '../../../src/server/access/read-access.js'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
-import '../../property-seed.js'
-import { FakeCluster } from '../../server/grpc/fake-cluster.js'
-import { group, json, opsOf, policy, rule, signerOf } from '../../state-machine/world.js'
+import '../../support/property-seed.js'
+import { FakeCluster } from '../../support/fake-cluster.js'
+import { group, json, opsOf, policy, rule, signerOf } from '../../support/state-machine/harness.js'
 import {
   bringingTheKey,
   companyWorld,
@@ -26,8 +26,8 @@ import {
   withRollback,
   withSteps,
 } from './lineage-cases.js'
-import { quorum, type ReceiptWorld } from './receipt-world.js'
-import { isThorough } from '../../thorough.js'
+import { quorum, type ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
+import { isThorough } from '../../support/thorough.js'
 
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text)
 

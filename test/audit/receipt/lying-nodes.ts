@@ -20,7 +20,7 @@ import {
   toHex,
   type JsonObject,
 } from '../../../src/signing/index.js'
-import { signerOf } from '../../state-machine/world.js'
+import { signerOf } from '../../support/state-machine/harness.js'
 
 export interface Lie {
   /** Fields of the body of the leaf. */

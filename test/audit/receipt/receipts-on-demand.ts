@@ -6,7 +6,7 @@ import { Receipts } from '../../../src/node/certification/receipts.js'
 import { systemClock } from '../../../src/node/clock.js'
 import { renderNote, signNote, type Signer } from '../../../src/signing/index.js'
 import type { Leaf, Machine } from '../../../src/state-machine/index.js'
-import { MemoryAuditLogDisk } from '../../../src/storage/index.js'
+import { MemoryAuditLogDisk } from '../../support/memory-stores.js'
 
 export async function receiptOnDemand(
   { machine, leaves }: { readonly machine: Machine; readonly leaves: readonly Leaf[] },

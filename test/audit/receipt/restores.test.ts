@@ -10,10 +10,10 @@ import {
   type Trust,
 } from '../../../src/audit/receipt/index.js'
 import { jointToJson } from '../../../src/signing/index.js'
-import { factsOf } from '../../state-machine/audited-world.js'
-import { nodesOf, planned, signed } from '../../state-machine/restored-world.js'
-import { minute, nodeOf } from '../../state-machine/world.js'
-import { quorum, ReceiptWorld } from './receipt-world.js'
+import { factsOf } from '../../support/state-machine/audit-harness.js'
+import { nodesOf, planned, signed } from '../../support/state-machine/restores.js'
+import { minute, nodeOf } from '../../support/state-machine/harness.js'
+import { quorum, ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
 
 /** A restored cluster, with the proofs of a value from before the restore and of one from after it. */
 async function scene(old: OldCluster | null, limit = 5) {

@@ -4,8 +4,8 @@ import type { Rule } from '../../../src/approval/index.js'
 import { Proofs } from '../../../src/client/proofs.js'
 import { checkReceipt, renderReceipt, type Receipt } from '../../../src/audit/receipt/index.js'
 import { encodeCanonical, encodeDetached, type Json } from '../../../src/signing/index.js'
-import { minute, type ProposeFields } from '../../state-machine/world.js'
-import { ReceiptWorld } from './receipt-world.js'
+import { minute, type ProposeFields } from '../../support/state-machine/harness.js'
+import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
 
 const prod = {
   bake: { for: '15m' },

@@ -4,9 +4,9 @@ import type { Rule } from '../../../src/approval/index.js'
 import { Proofs } from '../../../src/client/proofs.js'
 import { checkReceipt } from '../../../src/audit/receipt/index.js'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
-import { broken, operators, withEmergencies } from '../../state-machine/emergency-world.js'
-import { minute } from '../../state-machine/world.js'
-import { ReceiptWorld } from './receipt-world.js'
+import { broken, operators, withEmergencies } from '../../support/state-machine/emergencies.js'
+import { minute } from '../../support/state-machine/harness.js'
+import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
 
 const prod = {
   bake: { for: '5m' },

@@ -18,8 +18,8 @@ import {
 import { verifyStrict } from '../../../src/signing/index.js'
 import type { AuditLogStore } from '../../../src/storage/index.js'
 import { openAuditLog } from '../../../src/storage/audit-log/stored-audit-log.js'
-import { AuditedWorld, quorum } from '../../state-machine/audited-world.js'
-import { signerOf, minute } from '../../state-machine/world.js'
+import { AuditedWorld, quorum } from '../../support/state-machine/audit-harness.js'
+import { signerOf, minute } from '../../support/state-machine/harness.js'
 import { median, percentile } from '../cost.js'
 import { diskMiB } from '../disk-use.js'
 

@@ -3,7 +3,7 @@
  * given all of it as signed entries.
  */
 import type { Json } from '../../../src/signing/index.js'
-import { World, day, hour, minute } from '../../state-machine/world.js'
+import { World, day, hour, minute } from '../../support/state-machine/harness.js'
 
 export type Values = Readonly<Record<string, Json>>
 

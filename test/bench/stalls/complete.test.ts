@@ -6,9 +6,9 @@ import type { FastifyInstance } from 'fastify'
 import t from 'tap'
 import { createStatusServer, type StatusOptions } from '../../../src/server/admin/server.js'
 import { order } from '../../../src/server/stop-order.js'
-import { readRepositoryFile, repositoryRoot } from '../../house/repository.js'
-import { FakeNode } from '../../server/admin/fake-node.js'
-import { World } from '../../state-machine/world.js'
+import { readRepositoryFile, repositoryRoot } from '../../support/repository.js'
+import { FakeNode } from '../../support/fake-admin-node.js'
+import { World } from '../../support/state-machine/harness.js'
 import { notMeasured, rows } from './rows.js'
 
 function rpcs(): readonly string[] {

@@ -2,8 +2,8 @@
 import { appendFile, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { AuditedWorld, quorum } from '../../state-machine/audited-world.js'
-import { minute } from '../../state-machine/world.js'
+import { AuditedWorld, quorum } from '../../support/state-machine/audit-harness.js'
+import { minute } from '../../support/state-machine/harness.js'
 import { StaticLog } from '../static-log.js'
 import { run } from '../terminal.js'
 

@@ -1,9 +1,9 @@
 /** What docs/audit.md shows of mirrors, run against the log of that page. */
 import t from 'tap'
-import { readRepositoryFile } from '../../house/repository.js'
+import { readRepositoryFile } from '../../support/repository.js'
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { utf8 } from '../../audit/example-log.js'
+import { utf8 } from '../../support/example-log.js'
 import { StaticLog } from '../static-log.js'
 import { run } from '../terminal.js'
 

@@ -4,7 +4,7 @@ import path from 'node:path'
 import t, { type Test } from 'tap'
 import { decodeLeaf } from '../../../src/audit/index.js'
 import { detachedDigest, encodeCanonical, type Json } from '../../../src/signing/index.js'
-import { AuditedWorld, story } from '../../state-machine/audited-world.js'
+import { AuditedWorld, story } from '../../support/state-machine/audit-harness.js'
 import { StaticLog } from '../static-log.js'
 import { run } from '../terminal.js'
 

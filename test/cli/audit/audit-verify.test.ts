@@ -1,8 +1,8 @@
 /** `countersign audit verify`: what it says, and how it ends. */
 import t from 'tap'
-import { ExampleLog, exampleCosigner, vkeyOf } from '../../audit/example-log.js'
-import { NaiveTree } from '../../audit/naive-tree.js'
-import { readRepositoryFile } from '../../house/repository.js'
+import { ExampleLog, exampleCosigner, vkeyOf } from '../../support/example-log.js'
+import { NaiveTree } from '../../support/naive-tree.js'
+import { readRepositoryFile } from '../../support/repository.js'
 import { run, type Ran } from '../terminal.js'
 
 const tree = NaiveTree.ofSize(20)

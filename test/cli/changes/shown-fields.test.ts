@@ -18,16 +18,16 @@ import { openRevision, readClusterDirectory } from '../../../src/client/index.js
 import { compareRevisions, stageText } from '../../../src/client/review/index.js'
 import { envelopeFromJson, type Json } from '../../../src/signing/index.js'
 import type { ChangeView } from '../../../src/state-machine/index.js'
-import { fieldEdits, unseen } from '../../approval/field-edits.js'
-import { decisionWorld, notShown, withRollbacks } from '../../client/review/decision-world.js'
+import { fieldEdits, unseen } from '../../support/field-edits.js'
+import { decisionWorld, notShown, withRollbacks } from '../../client/review/decision-harness.js'
 import {
   proposalEdits,
   viewOf,
   withoutFingerprint,
   world,
 } from '../../client/review/proposal-edits.js'
-import { casesOf } from '../../property-seed.js'
-import { exampleAgent, json, person } from '../../state-machine/world.js'
+import { casesOf } from '../../support/property-seed.js'
+import { exampleAgent, json, person } from '../../support/state-machine/harness.js'
 import { worldTerminal } from '../world-terminal.js'
 
 const folder = t.testdir()

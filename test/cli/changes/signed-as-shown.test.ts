@@ -10,7 +10,7 @@ import {
   unsigned,
   writeRestoreFile,
 } from '../../../src/provisioning/restore/restore-file.js'
-import { nodeOf } from '../../state-machine/world.js'
+import { nodeOf } from '../../support/state-machine/harness.js'
 import { loneMachine } from '../lone-machine.js'
 import { run, type Ran, type TerminalOptions } from '../terminal.js'
 

@@ -2,8 +2,8 @@
 import path from 'node:path'
 import t from 'tap'
 import { clusterMethods } from '../../../src/wire/index.js'
-import { autopilot, HealingWorld } from '../../state-machine/healing-world.js'
-import { minute } from '../../state-machine/world.js'
+import { autopilot, HealingWorld } from '../../support/state-machine/healing-harness.js'
+import { minute } from '../../support/state-machine/harness.js'
 import { loneMachine } from '../lone-machine.js'
 import { run, type Ran } from '../terminal.js'
 

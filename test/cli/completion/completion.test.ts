@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import path from 'node:path'
 import t from 'tap'
-import { repositoryRoot } from '../../house/repository.js'
+import { repositoryRoot } from '../../support/repository.js'
 import { loneMachine } from '../lone-machine.js'
 import { run } from '../terminal.js'
 

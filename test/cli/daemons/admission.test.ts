@@ -4,7 +4,7 @@ import path from 'node:path'
 import t from 'tap'
 import { readManifests } from '../../../cluster/harness/admission-webhook.js'
 import { loopbackHosts } from '../../../cluster/harness/loopback.js'
-import { readRepositoryFile } from '../../house/repository.js'
+import { readRepositoryFile } from '../../support/repository.js'
 import { run, type Ran } from '../terminal.js'
 
 const workingDirectory = t.testdir()

@@ -5,7 +5,7 @@ import { askMajority } from '../../../src/cli/deployments/ask-majority.js'
 import { votersOf } from '../../../src/cli/deployments/voters.js'
 import { deploymentPath } from '../../../src/client/deployments/index.js'
 import type { ClusterDirectory, CountersignClient } from '../../../src/client/index.js'
-import { ReceiptWorld } from '../../audit/receipt/receipt-world.js'
+import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
 
 const deployment = { artifact: 'shop', target: 'prod', digest: `sha256:${'5'.repeat(64)}` }
 const path = deploymentPath(deployment)

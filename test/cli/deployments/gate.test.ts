@@ -10,7 +10,7 @@ import { plainStyle } from '../../../src/cli/terminal-text.js'
 import { deploymentPath } from '../../../src/client/deployments/index.js'
 import { composePropose, openRevision, sign } from '../../../src/client/index.js'
 import { readKeyFile } from '../../../src/signing/key-file.js'
-import { ReceiptWorld } from '../../audit/receipt/receipt-world.js'
+import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
 import { loneMachine, tick } from '../lone-machine.js'
 import { run, type Ran, type TerminalOptions } from '../terminal.js'
 

@@ -1,8 +1,8 @@
 /** `verify-artifact --max-age` with an approval from before a restore. */
 import t from 'tap'
 import { deploymentPath } from '../../../src/client/deployments/index.js'
-import { ReceiptWorld } from '../../audit/receipt/receipt-world.js'
-import { minute, policy, rule } from '../../state-machine/world.js'
+import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
+import { minute, policy, rule } from '../../support/state-machine/harness.js'
 import { run } from '../terminal.js'
 
 await t.test('the refusal names the earlier receipt, which still passes', async (t) => {

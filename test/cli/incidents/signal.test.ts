@@ -11,7 +11,7 @@ import { parseYaml } from '../../../src/formats/documents/read-document.js'
 import { plotText, valueText } from '../../../src/cli/incidents/signals.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import type { Json } from '../../../src/signing/index.js'
-import { readRepositoryFile } from '../../house/repository.js'
+import { readRepositoryFile } from '../../support/repository.js'
 import { loneMachine } from '../lone-machine.js'
 import { run, type Ran } from '../terminal.js'
 

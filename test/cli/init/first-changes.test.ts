@@ -20,7 +20,7 @@ import {
   person,
   signerOf,
   World,
-} from '../../state-machine/world.js'
+} from '../../support/state-machine/harness.js'
 
 interface Life {
   /** Where the changes are made, by whom, and who approves them. */

@@ -6,7 +6,7 @@ import { decodeGenesis, type Genesis } from '../../../src/approval/index.js'
 import { makeKeyRequest } from '../../../src/cli/people/key-request-file.js'
 import { shortCode } from '../../../src/signing/index.js'
 import { generateSigner, writeKeyFile } from '../../../src/signing/key-file.js'
-import { readRepositoryFile } from '../../house/repository.js'
+import { readRepositoryFile } from '../../support/repository.js'
 import { loneMachine } from '../lone-machine.js'
 import { run } from '../terminal.js'
 

@@ -9,7 +9,7 @@ import { widthOf, withoutColours } from '../../../src/cli/layout/width.js'
 import { createOutput } from '../../../src/cli/output.js'
 import { diffLines, writtenLines } from '../../../src/cli/present/diff.js'
 import { plainStyle, styleFor } from '../../../src/cli/terminal-text.js'
-import '../../property-seed.js'
+import '../../support/property-seed.js'
 import { run } from '../terminal.js'
 
 const here = { workingDirectory: t.testdir() }

@@ -5,7 +5,7 @@ import path from 'node:path'
 import { promisify } from 'node:util'
 import t, { type Test } from 'tap'
 import { CodeCache } from '../../../src/cli/loader/code-cache.js'
-import { repositoryRoot } from '../../house/repository.js'
+import { repositoryRoot } from '../../support/repository.js'
 
 const loader = path.join(repositoryRoot, 'dist/bundle/loader.cjs')
 

@@ -3,7 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { genesisFileText, readFounder, usual } from '../../../src/cli/init/ask-founders.js'
-import { securityKeyTypes, startSecurityKeyAgent } from '../../signing/security-key-agent.js'
+import { securityKeyTypes, startSecurityKeyAgent } from '../../signing/ssh/security-key-agent.js'
 import { loneMachine, tick } from '../lone-machine.js'
 import { run, type TerminalOptions } from '../terminal.js'
 

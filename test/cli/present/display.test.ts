@@ -5,7 +5,7 @@ import { escapeLine, escapeLines, plainStyle } from '../../../src/cli/terminal-t
 import { contentLine, contentLines } from '../../../src/cli/present/content.js'
 import { diffLines, unchangedPaths, writtenLines } from '../../../src/cli/present/diff.js'
 import { distanceText, timeText } from '../../../src/base/time-text.js'
-import '../../property-seed.js'
+import '../../support/property-seed.js'
 
 await t.test('control, bidirectional and invisible characters are shown, not obeyed', async (t) => {
   t.equal(escapeLine('a\u001b[31mred'), 'a\\u{1b}[31mred')

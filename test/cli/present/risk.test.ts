@@ -5,7 +5,7 @@ import { decisionLines } from '../../../src/cli/present/change-sheet.js'
 import { needText } from '../../../src/client/review/index.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
 import { encodeDetached, type Json } from '../../../src/signing/index.js'
-import { minute, person, World } from '../../state-machine/world.js'
+import { minute, person, World } from '../../support/state-machine/harness.js'
 
 const report: Json = {
   ...{ tier: 'high', scorePpm: 700_000, omitted: 2, analyser: '0.1.0' },

@@ -5,9 +5,9 @@ import { genesisDocument } from '../../../src/approval/genesis.js'
 import { featureLevelMax, type Genesis, type PersonKey } from '../../../src/approval/index.js'
 import { genesisLines } from '../../../src/cli/present/genesis-sheet.js'
 import { compareCodeUnits } from '../../../src/signing/index.js'
-import { fieldEdits, replaced, unseen } from '../../approval/field-edits.js'
-import { breakGlass } from '../../state-machine/emergency-world.js'
-import { exampleAgent, genesisOf, group, keyOf, person } from '../../state-machine/world.js'
+import { fieldEdits, replaced, unseen } from '../../support/field-edits.js'
+import { breakGlass } from '../../support/state-machine/emergencies.js'
+import { exampleAgent, genesisOf, group, keyOf, person } from '../../support/state-machine/harness.js'
 
 function passkey(algorithm: 'webauthn-es256' | 'webauthn-ed25519', given = {}): PersonKey {
   const { keyId, description } = new SoftAuthenticator(algorithm, 'bob', given)

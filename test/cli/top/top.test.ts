@@ -9,7 +9,7 @@ import { Rates, type Picture } from '../../../src/cli/top/cluster-watch.js'
 import { openScreen, type Screen, type ScreenEvents } from '../../../src/cli/top/screen.js'
 import { firstView, press, type View } from '../../../src/cli/top/view.js'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
-import { stage } from '../../server/grpc/stage.js'
+import { stage } from '../../support/grpc-harness.js'
 import { run } from '../terminal.js'
 
 await t.test('a cluster with open changes, live, while a node goes away', async (t) => {

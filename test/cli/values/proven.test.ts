@@ -1,9 +1,9 @@
 /** `--proven`: the command line believes genesis.json, and no node. */
 import t from 'tap'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
-import { stage } from '../../server/grpc/stage.js'
-import { minute } from '../../state-machine/world.js'
-import { ReceiptWorld } from '../../audit/receipt/receipt-world.js'
+import { stage } from '../../support/grpc-harness.js'
+import { minute } from '../../support/state-machine/harness.js'
+import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
 import { run } from '../terminal.js'
 
 await t.test('get and watch take what is proven, and nothing else', async (t) => {

@@ -9,7 +9,7 @@ import {
 } from '../../../src/approval/index.js'
 import { evaluateFlag } from '../../../src/client/openfeature/evaluate-flag.js'
 import type { Json } from '../../../src/signing/index.js'
-import { readRepositoryFile } from '../../house/repository.js'
+import { readRepositoryFile } from '../../support/repository.js'
 
 const page = readRepositoryFile('docs/reading-configuration.md')
 const document = parse(/```yaml\n(.*?)```/s.exec(page)?.[1] ?? '') as {

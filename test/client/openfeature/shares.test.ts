@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { evaluateFlag } from '../../../src/client/openfeature/evaluate-flag.js'
 import type { Json } from '../../../src/signing/index.js'
-import '../../property-seed.js'
+import '../../support/property-seed.js'
 
 const readers = Array.from({ length: 2000 }, (_, n) => `user-${n}`)
 const names = ['a', 'b', 'c', 'd', 'e']

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { compareContents, type ContentDifference } from '../../../src/client/review/index.js'
 import { canonicalText, decodeCanonical, type Json } from '../../../src/signing/index.js'
-import '../../property-seed.js'
+import '../../support/property-seed.js'
 
 const value = (json: Json) => ({ kind: 'value', value: json }) as const
 const compare = (before: Json, after: Json) => compareContents(value(before), value(after))

@@ -7,7 +7,7 @@ import {
   isSameContent,
 } from '../../../src/client/review/index.js'
 import { encodeDetached } from '../../../src/signing/index.js'
-import { World, type ProposeFields } from '../../state-machine/world.js'
+import { World, type ProposeFields } from '../../support/state-machine/harness.js'
 
 const timeText = (ms: number): string => `at ${ms}`
 

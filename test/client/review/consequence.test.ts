@@ -11,12 +11,12 @@ import {
   type Word,
 } from '../../../src/client/review/index.js'
 import type { ChangeView } from '../../../src/state-machine/index.js'
-import { AuditedWorld } from '../../state-machine/audited-world.js'
-import { broken, emergency, worldOf } from '../../state-machine/emergency-world.js'
-import { goingOut, plan, stagedWorld } from '../../state-machine/staged-world.js'
-import { group, hour, json, minute, monday, outcome, second } from '../../state-machine/world.js'
-import type { ProposeFields, World } from '../../state-machine/world.js'
-import { casesOf } from '../../property-seed.js'
+import { AuditedWorld } from '../../support/state-machine/audit-harness.js'
+import { broken, emergency, worldOf } from '../../support/state-machine/emergencies.js'
+import { goingOut, plan, stagedWorld } from '../../support/state-machine/staged-changes.js'
+import { group, hour, json, minute, monday, outcome, second } from '../../support/state-machine/harness.js'
+import type { ProposeFields, World } from '../../support/state-machine/harness.js'
+import { casesOf } from '../../support/property-seed.js'
 
 const timeText = (ms: number): string => new Date(ms).toISOString().slice(5, 16)
 

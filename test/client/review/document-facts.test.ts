@@ -3,7 +3,7 @@ import t from 'tap'
 import { deploymentPath } from '../../../src/client/deployments/index.js'
 import { deploymentFacts, keyFacts, type Fact } from '../../../src/client/review/index.js'
 import { shortCode } from '../../../src/signing/index.js'
-import { json, keyOf } from '../../state-machine/world.js'
+import { json, keyOf } from '../../support/state-machine/harness.js'
 
 const value = (document: object) => ({ kind: 'value', value: json(document) }) as const
 const lines = (facts?: readonly Fact[]) => facts?.map(({ name, text }) => `${name}: ${text}`)

@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { contentLine, escapeLine, revealingJson } from '../../../src/client/review/index.js'
-import '../../property-seed.js'
+import '../../support/property-seed.js'
 
 const ordinary = [
   'Größere Puffer für die Straße „Süd“ – 5 µs, 20 °C, 3 m², № 7, 1º',

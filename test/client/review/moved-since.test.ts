@@ -2,8 +2,8 @@
 import t from 'tap'
 import { openRevision } from '../../../src/client/index.js'
 import { movedSince, type ShownChange } from '../../../src/client/review/index.js'
-import { goingOut, stagedWorld } from '../../state-machine/staged-world.js'
-import { json, policy, rule, second, World } from '../../state-machine/world.js'
+import { goingOut, stagedWorld } from '../../support/state-machine/staged-changes.js'
+import { json, policy, rule, second, World } from '../../support/state-machine/harness.js'
 
 const shown = (world: World, changeId: string): ShownChange => {
   const change = world.change(changeId)

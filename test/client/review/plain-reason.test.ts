@@ -4,7 +4,7 @@ import { decodeLeaf, parseCheckpoint } from '../../../src/audit/index.js'
 import { decodeExcerpt } from '../../../src/audit/receipt/index.js'
 import { findingLine } from '../../../src/client/audit-log/checkpoint.js'
 import { plainReason } from '../../../src/client/review/index.js'
-import { utf8 } from '../../audit/example-log.js'
+import { utf8 } from '../../support/example-log.js'
 
 await t.test('a recorded reason is reworded only where it is shown', async (t) => {
   const cases = [

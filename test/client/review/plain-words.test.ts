@@ -2,7 +2,7 @@ import t from 'tap'
 import { missingApprovals, plainWords } from '../../../src/client/review/index.js'
 import { rewordings } from '../../../src/client/review/plain-words.js'
 import type { Applied } from '../../../src/state-machine/index.js'
-import { readRepositoryFile, repositoryFiles } from '../../house/repository.js'
+import { readRepositoryFile, repositoryFiles } from '../../support/repository.js'
 import {
   day,
   hour,
@@ -12,7 +12,7 @@ import {
   signerOf,
   World,
   type WorldOptions,
-} from '../../state-machine/world.js'
+} from '../../support/state-machine/harness.js'
 
 const path = '/prod/payments/timeout_ms'
 const newest: WorldOptions = { genesis: { featureLevel: 9 } }

@@ -10,9 +10,9 @@ import {
   type Json,
 } from '../../../src/signing/index.js'
 import type { ChangeView } from '../../../src/state-machine/index.js'
-import { fieldEdits, replaced, type FieldEdit } from '../../approval/field-edits.js'
-import { AuditedWorld } from '../../state-machine/audited-world.js'
-import { minute, monday, type ProposeFields } from '../../state-machine/world.js'
+import { fieldEdits, replaced, type FieldEdit } from '../../support/field-edits.js'
+import { AuditedWorld } from '../../support/state-machine/audit-harness.js'
+import { minute, monday, type ProposeFields } from '../../support/state-machine/harness.js'
 
 // No path has a value yet, so no edit has to wait for the proof of an old one.
 export const world = new AuditedWorld({}, featureLevelMax)

@@ -6,8 +6,8 @@ import type { Approval, Knowledge, PolicyState } from '../../../src/daemons/admi
 import { admissionLimits } from '../../../src/daemons/admission/limits.js'
 import { readPolicy } from '../../../src/daemons/admission/policy.js'
 import { readReview } from '../../../src/daemons/admission/review.js'
-import '../../property-seed.js'
-import { hour, json } from '../../state-machine/world.js'
+import '../../support/property-seed.js'
+import { hour, json } from '../../support/state-machine/harness.js'
 import { digestOf, imageOf, pod, podSpec, reviewBody } from './objects.js'
 
 const [approved, unknown, revoked] = [imageOf(1), imageOf(2), imageOf(3)]

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { fieldsReadFor, imagesIn, type ImageFields } from '../../../src/daemons/admission/images.js'
 import { pickJson, selectionOf, TooManyValues } from '../../../src/daemons/admission/pick-json.js'
-import '../../property-seed.js'
+import '../../support/property-seed.js'
 
 const fields: ImageFields = { podSpecs: ['a'], images: ['a.a[].image', 'a.a.a'], optional: false }
 const selection = selectionOf(fieldsReadFor(fields))

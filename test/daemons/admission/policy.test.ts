@@ -5,8 +5,8 @@ import { admissionLimits } from '../../../src/daemons/admission/limits.js'
 import { policySchema } from '../../../src/daemons/admission/policy-schema.js'
 import { exceptionFor, readPolicy, targetOf } from '../../../src/daemons/admission/policy.js'
 import { schemaDocument } from '../../../src/approval/index.js'
-import '../../property-seed.js'
-import { json } from '../../state-machine/world.js'
+import '../../support/property-seed.js'
+import { json } from '../../support/state-machine/harness.js'
 
 const read = (fields: object) => readPolicy(json({ format: 1, namespaces: {}, ...fields }))
 const exception = { namespaces: ['kube-system'], images: ['*'], reason: 'Managed for us' }

@@ -16,10 +16,10 @@ import {
   makeAuthority,
 } from '../../../src/provisioning/authority.js'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
-import { ReceiptWorld } from '../../audit/receipt/receipt-world.js'
+import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
 import { above, type Above } from '../edge/above.js'
-import { until } from '../../node/in-process-cluster.js'
-import { hour, json, minute, outcome, policy, rule, signerOf } from '../../state-machine/world.js'
+import { until } from '../../support/in-process-cluster.js'
+import { hour, json, minute, outcome, policy, rule, signerOf } from '../../support/state-machine/harness.js'
 import { approvalsOf, imageOf, pathOf, pod, post, reviewBody } from './objects.js'
 
 const authority = await makeAuthority('test', { wallMs: Date.now() })

@@ -4,11 +4,11 @@ import { proveConsistency } from '../../../src/audit/index.js'
 import { startEdge, type Edge, type EdgeOptions } from '../../../src/daemons/edge/index.js'
 import type { NodeStatus } from '../../../src/node/ports/index.js'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
-import type { FakeNode } from '../../server/grpc/fake-cluster.js'
-import { stage, type Stage } from '../../server/grpc/stage.js'
-import { NaiveTree } from '../../audit/naive-tree.js'
-import { minute } from '../../state-machine/world.js'
-import { ReceiptWorld } from '../../audit/receipt/receipt-world.js'
+import type { FakeNode } from '../../support/fake-cluster.js'
+import { stage, type Stage } from '../../support/grpc-harness.js'
+import { NaiveTree } from '../../support/naive-tree.js'
+import { minute } from '../../support/state-machine/harness.js'
+import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
 
 export interface Above extends Stage {
   readonly node: FakeNode

@@ -4,8 +4,8 @@ import t from 'tap'
 import { composeReadToken, connect } from '../../../src/client/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
-import { minute, signerOf } from '../../state-machine/world.js'
-import { until } from '../../node/in-process-cluster.js'
+import { minute, signerOf } from '../../support/state-machine/harness.js'
+import { until } from '../../support/in-process-cluster.js'
 import { above, edgeBelow, youngWorld } from './above.js'
 
 await t.test(

@@ -5,8 +5,8 @@ import { Replica, type ProvenBatch } from '../../../src/daemons/edge/replica.js'
 import type { Proofs } from '../../../src/daemons/edge/known-log.js'
 import type { WatchBatch } from '../../../src/node/ports/index.js'
 import { EdgeStore } from '../../../src/storage/index.js'
-import { NaiveTree } from '../../audit/naive-tree.js'
-import { day, hour, minute } from '../../state-machine/world.js'
+import { NaiveTree } from '../../support/naive-tree.js'
+import { day, hour, minute } from '../../support/state-machine/harness.js'
 import { youngWorld } from './above.js'
 
 async function below(t: Test) {

@@ -1,9 +1,9 @@
 /** Edges of a cluster that was restored from a backup which lacks what they have seen. */
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { day, json, minute, signerOf } from '../../state-machine/world.js'
-import { until } from '../../node/in-process-cluster.js'
-import { ReceiptWorld } from '../../audit/receipt/receipt-world.js'
+import { day, json, minute, signerOf } from '../../support/state-machine/harness.js'
+import { until } from '../../support/in-process-cluster.js'
+import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
 import { EdgeStore } from '../../../src/storage/index.js'
 import { above, edgeBelow, type Above } from './above.js'
 

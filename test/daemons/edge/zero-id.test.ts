@@ -4,9 +4,9 @@ import t, { type Test } from 'tap'
 import { restoreId } from '../../../src/approval/index.js'
 import { connect } from '../../../src/client/index.js'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
-import { ReceiptWorld } from '../../audit/receipt/receipt-world.js'
-import { until } from '../../node/in-process-cluster.js'
-import { minute } from '../../state-machine/world.js'
+import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
+import { until } from '../../support/in-process-cluster.js'
+import { minute } from '../../support/state-machine/harness.js'
 import { above, edgeBelow } from './above.js'
 
 const set = { '/prod/motd': 'hello' }

@@ -6,7 +6,7 @@ import { Client } from '@modelcontextprotocol/client'
 import { StdioClientTransport } from '@modelcontextprotocol/client/stdio'
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import t, { type Test } from 'tap'
-import { repositoryRoot } from '../../house/repository.js'
+import { repositoryRoot } from '../../support/repository.js'
 import { run } from '../../cli/terminal.js'
 
 const workingDirectory = t.testdir()

@@ -30,9 +30,9 @@ import {
 } from '../../../src/signing/index.js'
 import { readKeyFile } from '../../../src/signing/key-file.js'
 import { WitnessState } from '../../../src/storage/index.js'
-import { ExampleLog, submissionOf, utf8 } from '../../audit/example-log.js'
-import { NaiveTree } from '../../audit/naive-tree.js'
-import { World } from '../../state-machine/world.js'
+import { ExampleLog, submissionOf, utf8 } from '../../support/example-log.js'
+import { NaiveTree } from '../../support/naive-tree.js'
+import { World } from '../../support/state-machine/harness.js'
 import { run, type Ran } from '../../cli/terminal.js'
 
 const tree = NaiveTree.ofSize(40)

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
 import t from 'tap'
 import { parseYaml } from '../../../src/formats/documents/read-document.js'
-import '../../property-seed.js'
+import '../../support/property-seed.js'
 
 const refused: readonly (readonly [name: string, text: string, message: RegExp])[] = [
   ['a key twice', 'a: 1\na: 2', /unique/],

@@ -8,7 +8,7 @@ import { Misread, remarksOn, valueAt, type Written } from '../../../src/formats/
 import { compareSettings } from '../../../src/client/import/read-settings.js'
 import type { EntryView } from '../../../src/state-machine/index.js'
 import type { Json } from '../../../src/signing/index.js'
-import '../../property-seed.js'
+import '../../support/property-seed.js'
 
 const read = (format: Format, text: string, inEffect?: Json): Json =>
   valueAt('/x', parseValues(text, format), inEffect)

@@ -1,4 +1,4 @@
-import { casesOf } from '../../property-seed.js'
+import { casesOf } from '../../support/property-seed.js'
 import fc from 'fast-check'
 import t from 'tap'
 import {

@@ -4,7 +4,7 @@ import { exampleFounding } from '../../../src/provisioning/genesis.js'
 import { keyDocument, makeKeyRequest } from '../../../src/cli/people/key-request-file.js'
 import { readReport } from '../../../src/risk/index.js'
 import { decodeDetached, type Json } from '../../../src/signing/index.js'
-import { command, InProcessCluster } from '../in-process-cluster.js'
+import { command, InProcessCluster } from '../../support/in-process-cluster.js'
 
 /** As in the example, but a risky change needs one more: where the report counts, it has to be named. */
 const policies = exampleFounding([]).policies.map(({ name, document }) => ({

@@ -13,7 +13,7 @@ import {
 } from '../../../src/node/analysis/subject-data.js'
 import { assess, type PastChange, type Subject } from '../../../src/risk/index.js'
 import type { Json } from '../../../src/signing/index.js'
-import { casesOf } from '../../property-seed.js'
+import { casesOf } from '../../support/property-seed.js'
 import { viewOf } from '../../risk/view.js'
 
 const tree = new Map<string, Json>([

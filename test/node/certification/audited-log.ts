@@ -2,8 +2,9 @@
 import { createMachine, type Leaf, type Machine } from '../../../src/state-machine/index.js'
 import type { HeldAuditLog } from '../../../src/node/recovery/peer-answers.js'
 import { verifyStrict } from '../../../src/signing/index.js'
-import { MemoryAuditLogDisk, type TreePoint } from '../../../src/storage/index.js'
-import { nodeAt, World, type WorldOptions } from '../../state-machine/world.js'
+import type { TreePoint } from '../../../src/storage/index.js'
+import { MemoryAuditLogDisk } from '../../support/memory-stores.js'
+import { nodeAt, World, type WorldOptions } from '../../support/state-machine/harness.js'
 
 export const founders = [1, 2, 3].map((n) => nodeAt(`node-${n}`, 7100 + n))
 

@@ -8,10 +8,11 @@ import { Backfill } from '../../../src/node/certification/backfill.js'
 import { systemClock } from '../../../src/node/clock.js'
 import type { Clock, Peers } from '../../../src/node/ports/index.js'
 import { encodeDetached } from '../../../src/signing/index.js'
-import { MemoryAuditLogDisk, type AuditLogStore } from '../../../src/storage/index.js'
+import type { AuditLogStore } from '../../../src/storage/index.js'
+import { MemoryAuditLogDisk } from '../../support/memory-stores.js'
 import type { FetchAnswer, Wanted } from '../../../src/wire/index.js'
 import { auditedWorld, holderOf, tell, treeIn } from './audited-log.js'
-import { InProcessCluster, until } from '../in-process-cluster.js'
+import { InProcessCluster, until } from '../../support/in-process-cluster.js'
 import { allAgree, write } from '../engine/work.js'
 
 /** Pauses that take no time. */

@@ -17,7 +17,7 @@ import {
   type Json,
 } from '../../../src/signing/index.js'
 import { checkReceiptFile, decodeReceiptFile } from '../../../src/audit/receipt/index.js'
-import { command, InProcessCluster, until } from '../in-process-cluster.js'
+import { command, InProcessCluster, until } from '../../support/in-process-cluster.js'
 import { write } from '../engine/work.js'
 
 await t.test('what is applied is certified, also after the leader is gone', async (t) => {

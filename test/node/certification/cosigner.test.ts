@@ -7,9 +7,10 @@ import type { AuditKeys } from '../../../src/node/membership/identity.js'
 import type { SignedRoot } from '../../../src/node/ports/index.js'
 import { ed25519NoteVerifier } from '../../../src/signing/index.js'
 import { generateSigner } from '../../../src/signing/key-file.js'
-import { MemorySignedTreeDisk, type SignedTreeStore } from '../../../src/storage/index.js'
-import { until } from '../in-process-cluster.js'
-import { ManualClock, startMs } from '../manual-clock.js'
+import type { SignedTreeStore } from '../../../src/storage/index.js'
+import { MemorySignedTreeDisk } from '../../support/memory-stores.js'
+import { until } from '../../support/in-process-cluster.js'
+import { ManualClock, startMs } from '../../support/manual-clock.js'
 import { factsOf, keysOfNodes, origin, rootAt } from './facts.js'
 
 const keys = keysOfNodes(['a', 'b'])

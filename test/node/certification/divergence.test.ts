@@ -9,7 +9,7 @@ import {
 import { MultisetDigest, recordHash } from '../../../src/state-machine/index.js'
 import { Diverged, type Divergence } from '../../../src/node/certification/divergence.js'
 import { encodeCanonical, fromBase64, type Json } from '../../../src/signing/index.js'
-import { command, InProcessCluster, until } from '../in-process-cluster.js'
+import { command, InProcessCluster, until } from '../../support/in-process-cluster.js'
 import { allAgree, write } from '../engine/work.js'
 
 /** Those of `wrong` do not take what bob has signed when they apply it. */

@@ -4,9 +4,9 @@ import { join } from 'node:path'
 import t from 'tap'
 import { decodeReceiptFile, checkReceiptFile } from '../../../src/audit/receipt/index.js'
 import { openAuditLog } from '../../../src/storage/audit-log/stored-audit-log.js'
-import { minute, signerOf } from '../../state-machine/world.js'
-import { quorum, ReceiptWorld } from '../../audit/receipt/receipt-world.js'
-import { command, InProcessCluster } from '../in-process-cluster.js'
+import { minute, signerOf } from '../../support/state-machine/harness.js'
+import { quorum, ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
+import { command, InProcessCluster } from '../../support/in-process-cluster.js'
 
 await t.test('nothing is handed out before enough nodes have cosigned all of it', async (t) => {
   const world = new ReceiptWorld()

@@ -5,9 +5,9 @@ import { checkTree, decodeLeaf } from '../../../src/audit/index.js'
 import { treeAnswer } from '../../../src/node/recovery/peer-answers.js'
 import { firstCovering } from '../../../src/node/certification/receipts.js'
 import { removeOldEntries } from '../../../src/node/snapshots/snapshots.js'
-import { group, json, nodeAt } from '../../state-machine/world.js'
+import { group, json, nodeAt } from '../../support/state-machine/harness.js'
 import { auditedWorld, holderOf, tell } from './audited-log.js'
-import { InProcessCluster, until } from '../in-process-cluster.js'
+import { InProcessCluster, until } from '../../support/in-process-cluster.js'
 import { allAgree, write } from '../engine/work.js'
 
 const log = pino({ level: 'silent' })

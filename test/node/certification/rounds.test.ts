@@ -9,7 +9,7 @@ import { CosignedTrees } from '../../../src/node/certification/cosigned-trees.js
 import { CheckpointWait } from '../../../src/node/certification/checkpoint-wait.js'
 import { cosignedAtMs, FreshNote } from '../../../src/node/certification/audit-view.js'
 import { parseNote, signNote, type Note } from '../../../src/signing/index.js'
-import { ManualClock, startMs } from '../manual-clock.js'
+import { ManualClock, startMs } from '../../support/manual-clock.js'
 import { factsOf, keysOfNodes, origin, rootAt } from './facts.js'
 
 const ids = ['a', 'b', 'c']

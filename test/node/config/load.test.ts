@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import t from 'tap'
 import { loadNodeConfig, renderConfigurationDocs } from '../../../src/node/config/index.js'
-import { savedForms } from '../../base/saved-forms.js'
+import { savedForms } from '../../support/saved-forms.js'
 import { environmentName, settingKeys } from '../../../src/node/config/schema.js'
 
 const base = t.testdir()

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { Consumers, consumersMax } from '../../../src/node/analysis/consumers.js'
 import type { Consumer } from '../../../src/node/ports/index.js'
-import { ManualClock } from '../manual-clock.js'
+import { ManualClock } from '../../support/manual-clock.js'
 
 const shop = { name: 'shop', prefix: '/prod/' }
 const cart = { name: 'cart', prefix: '/prod/cart' }

@@ -2,7 +2,7 @@ import { pino } from 'pino'
 import t from 'tap'
 import { logEvent } from '../../../src/node/engine/applied-feed.js'
 import type { Applied } from '../../../src/state-machine/index.js'
-import { World, day } from '../../state-machine/world.js'
+import { World, day } from '../../support/state-machine/harness.js'
 
 await t.test('what somebody may look for later has a line, and no line a value', async (t) => {
   const lines: string[] = []

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { featureLevelMax } from '../../../src/state-machine/index.js'
 import { systemClock } from '../../../src/node/clock.js'
-import { command, InProcessCluster, until } from '../in-process-cluster.js'
+import { command, InProcessCluster, until } from '../../support/in-process-cluster.js'
 
 const hourMs = 3_600_000
 

@@ -5,7 +5,7 @@ import type { ClusterNode } from '../../../src/node/cluster-node.js'
 import { generateSigner } from '../../../src/signing/key-file.js'
 import { composePropose, sign } from '../../../src/client/index.js'
 import type { LogStore } from '../../../src/storage/index.js'
-import { command, InProcessCluster, until } from '../in-process-cluster.js'
+import { command, InProcessCluster, until } from '../../support/in-process-cluster.js'
 
 /** A cluster whose disks can be made to wait, and whose wall clock can be moved on. */
 class Stage {

@@ -5,7 +5,7 @@ import { LogClock } from '../../../src/node/engine/log-clock.js'
 import { term } from '../../../src/raft/index.js'
 import { rawPublicKey, type Envelope, type Signer } from '../../../src/signing/index.js'
 import { generateSigner } from '../../../src/signing/key-file.js'
-import { ManualClock, startMs } from '../manual-clock.js'
+import { ManualClock, startMs } from '../../support/manual-clock.js'
 
 const ids = ['a', 'b', 'c']
 const clusterId = 'c1'.repeat(32)

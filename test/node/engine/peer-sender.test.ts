@@ -1,7 +1,7 @@
 import t from 'tap'
 import { noticeEntries, noticeGapMs, PeerSender } from '../../../src/node/engine/peer-sender.js'
 import { logIndex, term, type Append, type Message } from '../../../src/raft/index.js'
-import { ManualClock } from '../manual-clock.js'
+import { ManualClock } from '../../support/manual-clock.js'
 
 /** With the entry behind `after`, or with none. */
 function append(to: string, at: { after: number; commit: number; isEmpty?: true }): Append {

@@ -12,7 +12,8 @@ import {
   type SnapshotMeta,
   term,
 } from '../../../src/raft/index.js'
-import { MemoryLogDisk, type LogBatch, type LogStore } from '../../../src/storage/index.js'
+import type { LogBatch, LogStore } from '../../../src/storage/index.js'
+import { MemoryLogDisk } from '../../support/memory-stores.js'
 
 const voters = ['a', 'b', 'c']
 const mebibyte = 1024 * 1024

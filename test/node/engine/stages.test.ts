@@ -4,7 +4,7 @@ import { isReached, type Reader, type Stage } from '../../../src/approval/index.
 import { composePropose, sign } from '../../../src/client/index.js'
 import { systemClock } from '../../../src/node/clock.js'
 import type { WatchBatch } from '../../../src/node/ports/index.js'
-import { command, InProcessCluster, until } from '../in-process-cluster.js'
+import { command, InProcessCluster, until } from '../../support/in-process-cluster.js'
 import { allAgree } from './work.js'
 
 const hourMs = 3_600_000

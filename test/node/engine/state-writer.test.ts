@@ -3,7 +3,7 @@ import t from 'tap'
 import { Turns } from '../../../src/base/turns.js'
 import { gatherMs, StateWriter, type StoredBatch } from '../../../src/node/engine/state-writer.js'
 import { foundingSnapshot, logIndex } from '../../../src/raft/index.js'
-import { ManualClock } from '../manual-clock.js'
+import { ManualClock } from '../../support/manual-clock.js'
 
 const configuration = { configuration: foundingSnapshot(['a']).configuration, index: logIndex(0) }
 

@@ -2,7 +2,7 @@ import t from 'tap'
 import { TimedCore } from '../../../src/node/engine/timed-core.js'
 import { logIndex, Raft, term, type Event } from '../../../src/raft/index.js'
 import { optionsOf } from '../../raft/group.js'
-import { ManualClock } from '../manual-clock.js'
+import { ManualClock } from '../../support/manual-clock.js'
 
 const heartbeat: Event = {
   kind: 'receive',

@@ -1,6 +1,6 @@
 /** Everyday work on a cluster in one process. */
 import { CountersignError } from '../../../src/base/errors.js'
-import { command, type InProcessCluster } from '../in-process-cluster.js'
+import { command, type InProcessCluster } from '../../support/in-process-cluster.js'
 
 /** Activates `count` changes: `/prod/key-N` = N, from `first` on. */
 export async function write(

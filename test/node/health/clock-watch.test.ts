@@ -1,7 +1,7 @@
 import t, { type Test } from 'tap'
 import { ClockWatch } from '../../../src/node/health/clock-watch.js'
 import { Exchange } from '../../../src/node/health/exchange.js'
-import { ManualClock, startMs } from '../manual-clock.js'
+import { ManualClock, startMs } from '../../support/manual-clock.js'
 
 const minute = 60_000
 const hour = 60 * minute

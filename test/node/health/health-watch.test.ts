@@ -4,7 +4,7 @@ import { ClockWatch } from '../../../src/node/health/clock-watch.js'
 import { HealthWatch } from '../../../src/node/health/health-watch.js'
 import type { PeerHello } from '../../../src/node/ports/index.js'
 import { configurationOf, type Event, type RaftStatus } from '../../../src/raft/index.js'
-import { ManualClock } from '../manual-clock.js'
+import { ManualClock } from '../../support/manual-clock.js'
 
 const voters = ['a', 'b', 'c']
 const timing = {

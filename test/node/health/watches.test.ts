@@ -5,7 +5,7 @@ import { PauseWatch } from '../../../src/node/clock.js'
 import { LinkWatch } from '../../../src/node/health/health-watch.js'
 import type { ClockWord, Vitals } from '../../../src/incidents/index.js'
 import type { VitalsReport } from '../../../src/wire/index.js'
-import { ManualClock } from '../manual-clock.js'
+import { ManualClock } from '../../support/manual-clock.js'
 
 const vitals: Vitals = { diskMs: 1, pausedMs: 0, links: [] }
 

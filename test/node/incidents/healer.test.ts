@@ -5,8 +5,8 @@ import { systemClock } from '../../../src/node/clock.js'
 import type { Clock } from '../../../src/node/ports/index.js'
 import { Healer } from '../../../src/node/incidents/healer.js'
 import type { Json } from '../../../src/signing/index.js'
-import { autopilot } from '../../state-machine/healing-world.js'
-import { InProcessCluster, until } from '../in-process-cluster.js'
+import { autopilot } from '../../support/state-machine/healing-harness.js'
+import { InProcessCluster, until } from '../../support/in-process-cluster.js'
 import { allAgree, write } from '../engine/work.js'
 
 /** Hours can pass between two looks; what nodes measure of each other takes its real time. */

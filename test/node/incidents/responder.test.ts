@@ -1,8 +1,8 @@
 /** What each detector signs, and what comes of it. */
 import t from 'tap'
 import { decodeDetached } from '../../../src/signing/index.js'
-import { hour } from '../../state-machine/world.js'
-import { errors, nodes, quorum, Scene } from './scene.js'
+import { hour } from '../../support/state-machine/harness.js'
+import { errors, nodes, quorum, Scene } from './incident-harness.js'
 
 await t.test('a bad change goes back as soon as two nodes have seen enough', (t) => {
   const scene = new Scene()

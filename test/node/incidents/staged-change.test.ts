@@ -2,7 +2,7 @@
 import t from 'tap'
 import type { Signal, Stage } from '../../../src/approval/index.js'
 import { noise } from '../../incidents/signals.js'
-import { errors, quorum, Scene } from './scene.js'
+import { errors, quorum, Scene } from './incident-harness.js'
 
 const byUnit: Signal = {
   ...errors,

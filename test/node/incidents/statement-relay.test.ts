@@ -9,7 +9,7 @@ import {
 } from '../../../src/node/incidents/limits.js'
 import { StatementRelay } from '../../../src/node/incidents/own-service.js'
 import { payloadType, type PayloadWord } from '../../../src/signing/index.js'
-import { ManualClock } from '../manual-clock.js'
+import { ManualClock } from '../../support/manual-clock.js'
 
 const statement = (word: PayloadWord, bytes = 10): Statement => ({
   envelope: {

@@ -3,7 +3,7 @@ import t from 'tap'
 import type { HealingView } from '../../../src/state-machine/index.js'
 import { wordsAboutNodes, type Finding, type NodeWord } from '../../../src/node/incidents/healer.js'
 import type { NodeHealth, NodeSymptom } from '../../../src/incidents/index.js'
-import { autopilot } from '../../state-machine/healing-world.js'
+import { autopilot } from '../../support/state-machine/healing-harness.js'
 
 const now = 1_000_000_000
 const second = 1000

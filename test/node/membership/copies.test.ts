@@ -1,7 +1,7 @@
 /** For how long a node counts as copied, whatever happens to the clock meanwhile. */
 import t from 'tap'
 import { Copies } from '../../../src/node/membership/identity-watch.js'
-import { ManualClock } from '../manual-clock.js'
+import { ManualClock } from '../../support/manual-clock.js'
 
 const minute = 60_000
 const hour = 60 * minute

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { pino } from 'pino'
 import { IdentityWatch } from '../../../src/node/membership/identity-watch.js'
-import { ManualClock } from '../manual-clock.js'
+import { ManualClock } from '../../support/manual-clock.js'
 
 /** Node `a`. */
 function started(voters: readonly string[]) {

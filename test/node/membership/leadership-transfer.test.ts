@@ -5,7 +5,7 @@ import { transferBy, type Asked } from '../../../src/node/membership/leadership-
 import { term } from '../../../src/raft/index.js'
 import type { TransferOutcome } from '../../../src/wire/index.js'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
-import { InProcessCluster } from '../in-process-cluster.js'
+import { InProcessCluster } from '../../support/in-process-cluster.js'
 
 await t.test('leadership goes to the named voter, and the answer says who leads', async (t) => {
   const cluster = new InProcessCluster()

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { Misplaced } from '../../../src/node/membership/members.js'
 import type { PeerLink } from '../../../src/node/ports/index.js'
-import { ManualClock } from '../manual-clock.js'
+import { ManualClock } from '../../support/manual-clock.js'
 
 const second = 1000
 

@@ -1,7 +1,7 @@
 /** The consensus configuration follows the governed documents under /sys/nodes. */
 import t from 'tap'
 import type { Json } from '../../../src/signing/index.js'
-import { InProcessCluster, until } from '../in-process-cluster.js'
+import { InProcessCluster, until } from '../../support/in-process-cluster.js'
 import { allAgree, write } from '../engine/work.js'
 
 const pathOf = (id: string): string => `/sys/nodes/${id}`

@@ -5,10 +5,10 @@ import { beginEpoch } from '../../../src/state-machine/index.js'
 import { ReplacedNodes, Replacement, type Replaced } from '../../../src/node/membership/replaced.js'
 import { jointToJson, verifyStrict, type Json } from '../../../src/signing/index.js'
 import type { RestoreOutcome, RestoreShown } from '../../../src/wire/index.js'
-import { AuditedWorld, quorum } from '../../state-machine/audited-world.js'
-import { ended, planned, restored, signed } from '../../state-machine/restored-world.js'
-import { minute } from '../../state-machine/world.js'
-import { ManualClock } from '../manual-clock.js'
+import { AuditedWorld, quorum } from '../../support/state-machine/audit-harness.js'
+import { ended, planned, restored, signed } from '../../support/state-machine/restores.js'
+import { minute } from '../../support/state-machine/harness.js'
+import { ManualClock } from '../../support/manual-clock.js'
 
 const quiet = { error: () => undefined, warn: () => undefined }
 

@@ -3,7 +3,7 @@ import { pino, type Logger } from 'pino'
 import { Delivery } from '../../../src/node/notifications/notifier.js'
 import { noticesWaitingMax } from '../../../src/node/notifications/limits.js'
 import { webhookAt, type Webhook } from '../../../src/node/notifications/webhook.js'
-import { ManualClock, startMs } from '../manual-clock.js'
+import { ManualClock, startMs } from '../../support/manual-clock.js'
 import { receiver, secret } from './receiver.js'
 
 /** A webhook of which the test says when it answers, and what. */

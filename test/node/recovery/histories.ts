@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { decodeGenesis, type Genesis } from '../../../src/approval/index.js'
 import type { Applied, Command, Machine } from '../../../src/state-machine/index.js'
 import { decodeCommand } from '../../../src/wire/index.js'
-import { readRepositoryFile } from '../../house/repository.js'
+import { readRepositoryFile } from '../../support/repository.js'
 
 export interface History {
   readonly genesis: Genesis

@@ -14,10 +14,11 @@ import {
   type Machine,
   type StateWrite,
 } from '../../../src/state-machine/index.js'
-import { MemoryStateDisk, type AppliedPoint } from '../../../src/storage/index.js'
-import { casesOf } from '../../property-seed.js'
-import { AuditedWorld, quorum } from '../../state-machine/audited-world.js'
-import { move, Story } from '../../state-machine/random-story.js'
+import type { AppliedPoint } from '../../../src/storage/index.js'
+import { MemoryStateDisk } from '../../support/memory-stores.js'
+import { casesOf } from '../../support/property-seed.js'
+import { AuditedWorld, quorum } from '../../support/state-machine/audit-harness.js'
+import { move, Story } from '../../support/state-machine/random-story.js'
 import { applyTo, recorded, type History } from './histories.js'
 
 /** What happens to the store after an entry. `late`: a write is under way while the next entries are applied. */

@@ -9,15 +9,10 @@ import { recoverState } from '../../../src/node/recovery/recover-state.js'
 import { indexStore, replaceStore, sourceIn } from '../../../src/node/recovery/fill-store.js'
 import { configurationOf, logIndex, term } from '../../../src/raft/index.js'
 import { verifyStrict } from '../../../src/signing/index.js'
-import {
-  MemoryAuditLogDisk,
-  MemorySnapshotDisk,
-  MemoryStateDisk,
-  type SnapshotStore,
-  type StateStore,
-} from '../../../src/storage/index.js'
-import { AuditedWorld } from '../../state-machine/audited-world.js'
-import { World } from '../../state-machine/world.js'
+import type { SnapshotStore, StateStore } from '../../../src/storage/index.js'
+import { MemoryAuditLogDisk, MemorySnapshotDisk, MemoryStateDisk } from '../../support/memory-stores.js'
+import { AuditedWorld } from '../../support/state-machine/audit-harness.js'
+import { World } from '../../support/state-machine/harness.js'
 
 const term1 = 1
 

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
 import { RepairMode, type RepairModeOptions } from '../../../src/node/recovery/repair-mode.js'
-import { ManualClock } from '../manual-clock.js'
+import { ManualClock } from '../../support/manual-clock.js'
 
 await t.test('a peer port that cannot be opened leaves nothing behind', async (t) => {
   const calls: string[] = []

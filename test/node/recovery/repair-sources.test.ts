@@ -9,10 +9,10 @@ import { createRepairSources } from '../../../src/node/recovery/repair-mode.js'
 import { SnapshotTrust } from '../../../src/node/snapshots/snapshot-trust.js'
 import { logIndex, term, type Configuration, type Entry } from '../../../src/raft/index.js'
 import type { RepairSources } from '../../../src/storage/index.js'
-import { MemorySnapshotDisk } from '../../../src/storage/simulated/memory-stores.js'
+import { MemorySnapshotDisk } from '../../support/memory-stores.js'
 import type { FetchAnswer, Holding, Wanted } from '../../../src/wire/index.js'
 import { entry } from '../../storage/log-store.js'
-import { World } from '../../state-machine/world.js'
+import { World } from '../../support/state-machine/harness.js'
 
 const clusterId = 'c1'.repeat(32)
 type Answering = (peer: string, wanted: Wanted) => AsyncIterable<FetchAnswer>

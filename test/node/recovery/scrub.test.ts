@@ -3,7 +3,7 @@ import { CountersignError } from '../../../src/base/errors.js'
 import type { Clock } from '../../../src/node/ports/index.js'
 import { Scrub } from '../../../src/node/recovery/scrub.js'
 import { logIndex, type LogIndex } from '../../../src/raft/index.js'
-import { MemorySnapshotDisk } from '../../../src/storage/index.js'
+import { MemorySnapshotDisk } from '../../support/memory-stores.js'
 
 const hourMs = 3_600_000
 

@@ -9,9 +9,9 @@ import type { ConfiguredSources } from '../../../src/node/signals/configured-sou
 import type { PulledValue } from '../../../src/node/signals/prometheus.js'
 import { Signals, type SignalsOptions } from '../../../src/node/signals/signals.js'
 import type { Envelope, Json } from '../../../src/signing/index.js'
-import { repositoryRoot } from '../../house/repository.js'
-import { person, signerOf, World } from '../../state-machine/world.js'
-import { ManualClock, startMs } from '../manual-clock.js'
+import { repositoryRoot } from '../../support/repository.js'
+import { person, signerOf, World } from '../../support/state-machine/harness.js'
+import { ManualClock, startMs } from '../../support/manual-clock.js'
 
 const quorum = ['bob', 'carol']
 const people = ['alice', ...quorum].map((name) => person(name))

@@ -1,7 +1,7 @@
 /** Snapshots in a running cluster: saved, fetched by those far behind, and started from. */
 import t from 'tap'
 import type { WatchBatch } from '../../../src/node/ports/index.js'
-import { InProcessCluster, until } from '../in-process-cluster.js'
+import { InProcessCluster, until } from '../../support/in-process-cluster.js'
 import { allAgree, write } from '../engine/work.js'
 
 await t.test(

@@ -7,15 +7,8 @@ import {
   type SnapshotMakerPorts,
 } from '../../../src/node/snapshots/snapshot-maker.js'
 import { configurationOf, logIndex, term } from '../../../src/raft/index.js'
-import {
-  MemoryAuditLogDisk,
-  MemoryLogDisk,
-  MemorySnapshotDisk,
-  MemoryStateDisk,
-  type LogStore,
-  type SnapshotStore,
-  type StateStore,
-} from '../../../src/storage/index.js'
+import type { LogStore, SnapshotStore, StateStore } from '../../../src/storage/index.js'
+import { MemoryAuditLogDisk, MemoryLogDisk, MemorySnapshotDisk, MemoryStateDisk } from '../../support/memory-stores.js'
 import { leavesOf, pointAt } from '../../storage/audit-log/audit-log-store.js'
 
 const clusterId = 'c1'.repeat(32)

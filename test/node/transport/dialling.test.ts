@@ -7,7 +7,7 @@ import { parseAddress } from '../../../src/base/address.js'
 import { probe } from '../../../src/node/transport/probe.js'
 import { encodeFrame, frameMessagesMax, messageBytesMax } from '../../../src/wire/index.js'
 import { appendOf, freshHost, heartbeat } from './nodes.js'
-import '../../property-seed.js'
+import '../../support/property-seed.js'
 
 await t.test('addresses', (t) => {
   const rows: [string, object | null][] = [

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import type { PeersOptions } from '../../../src/node/transport/index.js'
-import { repositoryRoot } from '../../house/repository.js'
+import { repositoryRoot } from '../../support/repository.js'
 import { at, group, patient, startPeers } from './nodes.js'
 
 /** A real process that runs one peer; the build compiled it. */

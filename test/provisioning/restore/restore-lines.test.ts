@@ -4,9 +4,9 @@ import t from 'tap'
 import { stateOldCluster, type GenesisNode, type RecoverBody } from '../../../src/approval/index.js'
 import { restoreLines, unsigned } from '../../../src/provisioning/restore/restore-file.js'
 import { nodeCode } from '../../../src/client/review/index.js'
-import { ReceiptWorld } from '../../audit/receipt/receipt-world.js'
-import { planned } from '../../state-machine/restored-world.js'
-import { day, nodeOf } from '../../state-machine/world.js'
+import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
+import { planned } from '../../support/state-machine/restores.js'
+import { day, nodeOf } from '../../support/state-machine/harness.js'
 
 await t.test('no text of the document leaves its line', (t) => {
   const evil = 'x\u001b[2J\u202e\nshort code'

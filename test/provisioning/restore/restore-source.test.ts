@@ -9,9 +9,9 @@ import {
   writeRestoreFile,
 } from '../../../src/provisioning/restore/restore-file.js'
 import { replaySurvivor } from '../../../src/provisioning/restore/verify-source.js'
-import { ReceiptWorld } from '../../audit/receipt/receipt-world.js'
-import { planned } from '../../state-machine/restored-world.js'
-import { minute } from '../../state-machine/world.js'
+import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
+import { planned } from '../../support/state-machine/restores.js'
+import { minute } from '../../support/state-machine/harness.js'
 import { run } from '../../cli/terminal.js'
 
 function worldWith(limit: number): ReceiptWorld {

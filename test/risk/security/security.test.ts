@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { findSecurityFaults } from '../../../src/risk/index.js'
 import type { Json } from '../../../src/signing/index.js'
-import '../../property-seed.js'
+import '../../support/property-seed.js'
 
 type Row = readonly [
   path: string,

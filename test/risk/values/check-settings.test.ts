@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import t from 'tap'
-import '../../property-seed.js'
+import '../../support/property-seed.js'
 import { checkSettings, type Setting } from '../../../src/risk/index.js'
 import { judged, settingsFrom, type Written } from './configurations.js'
 

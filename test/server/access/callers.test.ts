@@ -2,9 +2,9 @@
 import t from 'tap'
 import { Callers } from '../../../src/server/access/index.js'
 import { composeReadToken } from '../../../src/client/index.js'
-import { FakeCluster } from '../grpc/fake-cluster.js'
-import { stage } from '../grpc/stage.js'
-import { signerOf } from '../../state-machine/world.js'
+import { FakeCluster } from '../../support/fake-cluster.js'
+import { stage } from '../../support/grpc-harness.js'
+import { signerOf } from '../../support/state-machine/harness.js'
 
 function scene() {
   const { world, first } = new FakeCluster({ size: 1 })

@@ -3,9 +3,9 @@ import t from 'tap'
 import { everybody, nodeFor } from '../../../src/server/access/index.js'
 import type { ConfigReads } from '../../../src/node/ports/index.js'
 import { LiveUpdates } from '../../../src/server/admin/live.js'
-import { AuditedWorld } from '../../state-machine/audited-world.js'
-import { json, signerOf } from '../../state-machine/world.js'
-import { FakeNode, openedAt } from '../admin/fake-node.js'
+import { AuditedWorld } from '../../support/state-machine/audit-harness.js'
+import { json, signerOf } from '../../support/state-machine/harness.js'
+import { FakeNode, openedAt } from '../../support/fake-admin-node.js'
 
 const quorum = ['bob', 'carol']
 const secret = '/prod/secret/limit'

@@ -10,10 +10,10 @@ import type { CountersignError } from '../../../src/base/errors.js'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
 import { writeKeyFile } from '../../../src/signing/key-file.js'
 import { createStatusServer } from '../../../src/server/admin/server.js'
-import { FakeCluster } from '../grpc/fake-cluster.js'
-import { AuditedWorld } from '../../state-machine/audited-world.js'
+import { FakeCluster } from '../../support/fake-cluster.js'
+import { AuditedWorld } from '../../support/state-machine/audit-harness.js'
 import { run } from '../../cli/terminal.js'
-import { json, signerOf } from '../../state-machine/world.js'
+import { json, signerOf } from '../../support/state-machine/harness.js'
 
 const quorum = ['bob', 'carol']
 

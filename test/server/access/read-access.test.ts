@@ -17,11 +17,11 @@ import {
   configMethods,
   incidentsMethods,
 } from '../../../src/wire/index.js'
-import { FakeCluster } from '../grpc/fake-cluster.js'
-import { proposal } from '../grpc/stage.js'
-import { AuditedWorld } from '../../state-machine/audited-world.js'
-import { json, signerOf } from '../../state-machine/world.js'
-import { casesOf } from '../../property-seed.js'
+import { FakeCluster } from '../../support/fake-cluster.js'
+import { proposal } from '../../support/grpc-harness.js'
+import { AuditedWorld } from '../../support/state-machine/audit-harness.js'
+import { json, signerOf } from '../../support/state-machine/harness.js'
+import { casesOf } from '../../support/property-seed.js'
 
 const quorum = ['bob', 'carol']
 const paths = ['/prod/a', '/prod/secret/b', '/prod/secret/deep/c', '/prod/web/d', '/prod/web/e']

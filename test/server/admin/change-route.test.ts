@@ -2,9 +2,9 @@
 import t from 'tap'
 import { composeReadToken } from '../../../src/client/index.js'
 import { createStatusServer } from '../../../src/server/admin/server.js'
-import { AuditedWorld } from '../../state-machine/audited-world.js'
-import { json, signerOf } from '../../state-machine/world.js'
-import { FakeNode } from './fake-node.js'
+import { AuditedWorld } from '../../support/state-machine/audit-harness.js'
+import { json, signerOf } from '../../support/state-machine/harness.js'
+import { FakeNode } from '../../support/fake-admin-node.js'
 
 await t.test('a restricted change is found and shown only to its readers', async (t) => {
   const world = new AuditedWorld({}, 8)

@@ -11,9 +11,9 @@ import type {
 import type { SearchAnswer, WaitingAnswer } from '../../../src/server/admin/index.js'
 import { rollbackNoticeMs, searchLengthMax } from '../../../src/server/admin/limits.js'
 import { createStatusServer } from '../../../src/server/admin/server.js'
-import { AuditedWorld } from '../../state-machine/audited-world.js'
-import { broken, emergency, worldOf } from '../../state-machine/emergency-world.js'
-import { badChange, quorum, watchedWorld } from '../../state-machine/watched-world.js'
+import { AuditedWorld } from '../../support/state-machine/audit-harness.js'
+import { broken, emergency, worldOf } from '../../support/state-machine/emergencies.js'
+import { badChange, quorum, watchedWorld } from '../../support/state-machine/watched-changes.js'
 import {
   day,
   hour,
@@ -23,9 +23,9 @@ import {
   policy,
   rule,
   signerOf,
-} from '../../state-machine/world.js'
-import { World } from '../../state-machine/world.js'
-import { FakeNode } from './fake-node.js'
+} from '../../support/state-machine/harness.js'
+import { World } from '../../support/state-machine/harness.js'
+import { FakeNode } from '../../support/fake-admin-node.js'
 
 function portOf(t: Test, world: World) {
   const node = Object.assign(new FakeNode(), { machine: world.machine })

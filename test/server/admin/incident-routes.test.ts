@@ -6,11 +6,11 @@ import type { Sample } from '../../../src/incidents/index.js'
 import type { IncidentAnswer, IncidentSignals } from '../../../src/server/admin/index.js'
 import { incidentBeforeMs, seriesShownMax } from '../../../src/server/admin/limits.js'
 import { createStatusServer } from '../../../src/server/admin/server.js'
-import type { AuditedWorld } from '../../state-machine/audited-world.js'
-import { goingOut, stagedWorld, units } from '../../state-machine/staged-world.js'
-import { badChange, quorum, watchedWorld } from '../../state-machine/watched-world.js'
-import { minute, second, type World } from '../../state-machine/world.js'
-import { FakeNode } from './fake-node.js'
+import type { AuditedWorld } from '../../support/state-machine/audit-harness.js'
+import { goingOut, stagedWorld, units } from '../../support/state-machine/staged-changes.js'
+import { badChange, quorum, watchedWorld } from '../../support/state-machine/watched-changes.js'
+import { minute, second, type World } from '../../support/state-machine/harness.js'
+import { FakeNode } from '../../support/fake-admin-node.js'
 
 const source: SourceFacts = {
   ...{ id: 'prom', kind: 'prometheus', state: 'fresh', last: null, ageMs: null },

@@ -1,8 +1,8 @@
 import t from 'tap'
 import type { MachineEvent } from '../../../src/state-machine/index.js'
 import { LiveUpdates, Others, touchedBy } from '../../../src/server/admin/live.js'
-import { World } from '../../state-machine/world.js'
-import { FakeNode, openedAt } from './fake-node.js'
+import { World } from '../../support/state-machine/harness.js'
+import { FakeNode, openedAt } from '../../support/fake-admin-node.js'
 
 interface News {
   readonly parts: Record<string, unknown>

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net'
 import t, { type Test } from 'tap'
 import { Live, type LiveOptions, type LiveNews } from '../../../src/server/admin/live.js'
 import { startStatus } from '../../../src/server/admin/index.js'
-import { FakeNode, starting } from './fake-node.js'
+import { FakeNode, starting } from '../../support/fake-admin-node.js'
 
 interface Event {
   readonly name: string

@@ -17,8 +17,8 @@ import {
 } from '../../../src/signing/index.js'
 import type { MessagesPort } from '../../../src/server/admin/signing-routes.js'
 import { createStatusServer } from '../../../src/server/admin/server.js'
-import { signerOf, World } from '../../state-machine/world.js'
-import { FakeNode } from './fake-node.js'
+import { signerOf, World } from '../../support/state-machine/harness.js'
+import { FakeNode } from '../../support/fake-admin-node.js'
 
 type Message = Parameters<MessagesPort['submit']>[0]
 

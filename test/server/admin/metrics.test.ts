@@ -3,7 +3,7 @@ import { commit } from '../../../src/base/version.js'
 import type { AuditLogFacts } from '../../../src/node/ports/index.js'
 import { metricCatalogue } from '../../../src/server/admin/index.js'
 import { createMetrics } from '../../../src/server/admin/metrics.js'
-import { FakeNode, openedAt } from './fake-node.js'
+import { FakeNode, openedAt } from '../../support/fake-admin-node.js'
 
 /** Sample lines by name with labels, as Prometheus reads them. */
 function samples(text: string): Map<string, number> {

@@ -4,7 +4,7 @@ import { parse } from 'yaml'
 import { createAdmissionMetrics } from '../../../src/daemons/admission/status.js'
 import { createEdgeMetrics } from '../../../src/daemons/edge/http-server.js'
 import { metricCatalogue, type MetricRow } from '../../../src/server/admin/metric-catalogue.js'
-import { readRepositoryFile } from '../../house/repository.js'
+import { readRepositoryFile } from '../../support/repository.js'
 
 const noStatus = () => {
   throw new Error('only the names are asked for')

@@ -8,8 +8,8 @@ import { logIndex } from '../../../src/raft/index.js'
 import { encodeDetached } from '../../../src/signing/index.js'
 import { bodyBytesMax, headerBytesMax } from '../../../src/server/admin/limits.js'
 import { createStatusServer } from '../../../src/server/admin/server.js'
-import { World } from '../../state-machine/world.js'
-import { FakeNode, openedAt, starting } from './fake-node.js'
+import { World } from '../../support/state-machine/harness.js'
+import { FakeNode, openedAt, starting } from '../../support/fake-admin-node.js'
 
 interface Scene {
   readonly node: FakeNode

@@ -5,7 +5,7 @@ import { CountersignError } from '../../../src/base/errors.js'
 import type { SignalFacts, SignalsPort } from '../../../src/node/ports/index.js'
 import { exportBytesMax } from '../../../src/server/admin/limits.js'
 import { createStatusServer } from '../../../src/server/admin/server.js'
-import { FakeNode } from './fake-node.js'
+import { FakeNode } from '../../support/fake-admin-node.js'
 
 const missing = { state: 'missing', last: null, ageMs: null, problem: null, units: null } as const
 const facts: SignalFacts = {

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { byUrgency } from '../../../src/server/admin/urgency.js'
 import type { WaitingChange } from '../../../src/state-machine/index.js'
-import { day, hour, minute, monday as now } from '../../state-machine/world.js'
+import { day, hour, minute, monday as now } from '../../support/state-machine/harness.js'
 
 const ratify = { needs: 'ratification', isEmergency: true } as const
 

@@ -6,9 +6,9 @@ import type { HistoryAnswer, StatusOptions, ValuesAnswer } from '../../../src/se
 import { folderCountMax, valuesSearchedMax } from '../../../src/server/admin/limits.js'
 import { createStatusServer } from '../../../src/server/admin/server.js'
 import type { Json } from '../../../src/signing/index.js'
-import { AuditedWorld } from '../../state-machine/audited-world.js'
-import { json, signerOf, World } from '../../state-machine/world.js'
-import { FakeNode } from './fake-node.js'
+import { AuditedWorld } from '../../support/state-machine/audit-harness.js'
+import { json, signerOf, World } from '../../support/state-machine/harness.js'
+import { FakeNode } from '../../support/fake-admin-node.js'
 
 function scene(t: Test, world: World, more: Partial<StatusOptions> = {}) {
   const node = Object.assign(new FakeNode(), { machine: world.machine })

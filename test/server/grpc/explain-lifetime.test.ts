@@ -3,8 +3,8 @@ import { CountersignError, refusal } from '../../../src/base/errors.js'
 import { composePropose, connect, sign } from '../../../src/client/index.js'
 import { explainLifetime } from '../../../src/server/grpc/changes-service.js'
 import { startApi } from '../../../src/server/grpc/index.js'
-import { signerOf } from '../../state-machine/world.js'
-import { FakeCluster } from './fake-cluster.js'
+import { signerOf } from '../../support/state-machine/harness.js'
+import { FakeCluster } from '../../support/fake-cluster.js'
 
 const now = Date.UTC(2026, 0, 10, 12)
 const day = 86_400_000

@@ -3,9 +3,9 @@ import t, { type Test } from 'tap'
 import { startApi } from '../../../src/server/grpc/index.js'
 import { connect, type CountersignClient } from '../../../src/client/index.js'
 import type { ConfigReads, NodePort, PresentState } from '../../../src/node/ports/index.js'
-import { badChange, watchedWorld } from '../../state-machine/watched-world.js'
-import { minute } from '../../state-machine/world.js'
-import { FakeCluster } from './fake-cluster.js'
+import { badChange, watchedWorld } from '../../support/state-machine/watched-changes.js'
+import { minute } from '../../support/state-machine/harness.js'
+import { FakeCluster } from '../../support/fake-cluster.js'
 
 const world = watchedWorld()
 const ids = [2, 3].map((value) => {

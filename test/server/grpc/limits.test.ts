@@ -4,7 +4,7 @@ import { Client, credentials } from '@grpc/grpc-js'
 import t from 'tap'
 import { clusterMethods, configMethods } from '../../../src/wire/index.js'
 import { call, framed, isClosed, session } from './raw-session.js'
-import { stage } from './stage.js'
+import { stage } from '../../support/grpc-harness.js'
 
 const watchAll = configMethods.watch.request.encode({ prefix: '/prod/', afterRevision: 0 })
 

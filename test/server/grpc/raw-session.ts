@@ -4,7 +4,7 @@ import http2 from 'node:http2'
 import type { Test } from 'tap'
 import type { Refusal } from '../../../src/base/errors.js'
 import { decodeRefusal, refusalTrailer } from '../../../src/wire/index.js'
-import type { Stage } from './stage.js'
+import type { Stage } from '../../support/grpc-harness.js'
 
 export function session(
   t: Test,

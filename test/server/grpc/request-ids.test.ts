@@ -4,8 +4,8 @@ import { startApi } from '../../../src/server/grpc/index.js'
 import { connect } from '../../../src/client/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import { requestIdOf } from '../../../src/wire/index.js'
-import { FakeCluster } from './fake-cluster.js'
-import { proposal } from './stage.js'
+import { FakeCluster } from '../../support/fake-cluster.js'
+import { proposal } from '../../support/grpc-harness.js'
 
 interface Line {
   readonly requestId?: string

@@ -24,9 +24,9 @@ import {
   type SignedMessage,
 } from '../../../src/wire/index.js'
 import { google } from '../../../src/wire/protobuf.js'
-import { FakeCluster } from './fake-cluster.js'
+import { FakeCluster } from '../../support/fake-cluster.js'
 import { call, framed, refusalIn, session } from './raw-session.js'
-import { stage } from './stage.js'
+import { stage } from '../../support/grpc-harness.js'
 
 const put = (at: string, value: unknown) =>
   ({ action: 'put', path: at, value: value as never }) as const

@@ -10,8 +10,8 @@ import {
 import { CountersignError } from '../../../src/base/errors.js'
 import type { ResponsePort, SignalFacts, SignalsPort } from '../../../src/node/ports/index.js'
 import type { Envelope } from '../../../src/signing/index.js'
-import { signerOf } from '../../state-machine/world.js'
-import { FakeCluster } from './fake-cluster.js'
+import { signerOf } from '../../support/state-machine/harness.js'
+import { FakeCluster } from '../../support/fake-cluster.js'
 
 const facts: SignalFacts = {
   ...{ name: 'errors', unit: '1/s', direction: 'up', critical: true, intervalMs: 5000 },

@@ -14,8 +14,8 @@ import { protoPath as healthProto } from 'grpc-health-check'
 import descriptor, { type IFileDescriptorProto } from 'protobufjs/ext/descriptor.js'
 import t, { type Test } from 'tap'
 import { startConfigApi } from '../../../src/server/grpc/index.js'
-import { repositoryRoot } from '../../house/repository.js'
-import { stage } from './stage.js'
+import { repositoryRoot } from '../../support/repository.js'
+import { stage } from '../../support/grpc-harness.js'
 
 type Constructor<Made> = new (address: string, how: unknown) => Made
 

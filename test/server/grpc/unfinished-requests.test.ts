@@ -5,7 +5,7 @@ import net from 'node:net'
 import t from 'tap'
 import { changesMethods } from '../../../src/wire/index.js'
 import { call, isClosed, refusalIn, session } from './raw-session.js'
-import { stage } from './stage.js'
+import { stage } from '../../support/grpc-harness.js'
 
 /** Says that a message of 1 MiB follows, and sends the first half of it. */
 function half(of: http2.ClientHttp2Session): http2.ClientHttp2Stream {

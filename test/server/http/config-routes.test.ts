@@ -15,7 +15,7 @@ import {
 } from '../../../src/server/http/index.js'
 import type { WatchRequest } from '../../../src/node/ports/index.js'
 import type { Json } from '../../../src/signing/index.js'
-import { FakeCluster } from '../grpc/fake-cluster.js'
+import { FakeCluster } from '../../support/fake-cluster.js'
 
 const quorum = ['bob', 'carol']
 

@@ -5,9 +5,9 @@ import { atOnce, type Steps } from '../../../src/base/steps.js'
 import type { ChangeFilter, ConfigReads } from '../../../src/node/ports/index.js'
 import { changesPage, entriesPage } from '../../../src/server/reading/index.js'
 import { restoreMachine, type EntryView, type Viewer } from '../../../src/state-machine/index.js'
-import { casesOf } from '../../property-seed.js'
-import { approvers, plan, stagedWorld, units } from '../../state-machine/staged-world.js'
-import { minute, World } from '../../state-machine/world.js'
+import { casesOf } from '../../support/property-seed.js'
+import { approvers, plan, stagedWorld, units } from '../../support/state-machine/staged-changes.js'
+import { minute, World } from '../../support/state-machine/harness.js'
 
 const paths = [
   '/prod/k',

@@ -13,11 +13,11 @@ import {
   readMirror,
   type SignedCheckpoint,
 } from '../../../src/storage/audit-log/log-mirror.js'
-import { MemoryFiles } from '../../../src/storage/simulated/memory-files.js'
-import { PowerCutFiles } from '../../../src/storage/simulated/power-cut-disk.js'
+import { MemoryFiles } from '../../support/memory-files.js'
+import { PowerCutFiles } from '../../../src/storage/power-cut-disk.js'
 import { parseCheckpoint } from '../../../src/audit/index.js'
-import { ExampleLog, utf8 } from '../../audit/example-log.js'
-import { NaiveTree } from '../../audit/naive-tree.js'
+import { ExampleLog, utf8 } from '../../support/example-log.js'
+import { NaiveTree } from '../../support/naive-tree.js'
 import { cuts } from '../crash-points.js'
 import { StoppingDisk } from '../stopping-disk.js'
 

@@ -1,6 +1,6 @@
 import t from 'tap'
-import { MemoryFiles } from '../../../src/storage/simulated/memory-files.js'
-import { PowerCutFiles } from '../../../src/storage/simulated/power-cut-disk.js'
+import { MemoryFiles } from '../../support/memory-files.js'
+import { PowerCutFiles } from '../../../src/storage/power-cut-disk.js'
 import { SignedTreeFile } from '../../../src/storage/audit-log/signed-tree-file.js'
 
 const path = '/data/cosigned'

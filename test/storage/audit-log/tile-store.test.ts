@@ -12,16 +12,16 @@ import {
   proveInclusion,
   rangeRoot,
 } from '../../../src/audit/index.js'
-import { MemoryFiles } from '../../../src/storage/simulated/memory-files.js'
+import { MemoryFiles } from '../../support/memory-files.js'
 import {
   checkTiles,
   KnownHashes,
   StoredTiles,
 } from '../../../src/storage/audit-log/stored-tiles.js'
 import { TileStore } from '../../../src/storage/audit-log/tile-store.js'
-import '../../property-seed.js'
-import { utf8 } from '../../audit/example-log.js'
-import { NaiveTree } from '../../audit/naive-tree.js'
+import '../../support/property-seed.js'
+import { utf8 } from '../../support/example-log.js'
+import { NaiveTree } from '../../support/naive-tree.js'
 
 const sizeMax = 1400
 const tree = NaiveTree.ofSize(sizeMax)

@@ -1,4 +1,4 @@
-"""The client against the cluster that `npm run test:python` starts (test/clients/test-cluster.ts)."""
+"""The client against the cluster that `npm run test:python` starts (test/system/clients/test-cluster.ts)."""
 import json
 import os
 import queue

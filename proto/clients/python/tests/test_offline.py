@@ -71,7 +71,7 @@ class Vectors(unittest.TestCase):
             self.assertEqual(is_signed_by(each['key'], message, signature), each['isValid'], each['name'])
 
     def test_receipts(self):
-        """The cases are described in test/clients/receipt-verdict.ts."""
+        """The cases are described in test/system/clients/receipt-verdict.ts."""
         files = filter(None, [FIXTURES / 'receipts.ndjson', os.environ.get('COUNTERSIGN_MORE_RECEIPTS')])
         for case in (json.loads(line) for file in files for line in Path(file).read_bytes().splitlines()):
             with self.subTest(case['name']):

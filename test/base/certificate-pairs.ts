@@ -1,0 +1,35 @@
+/** Certificates with chosen times, so that no clock has to be moved. */
+import type { Identity } from '../../src/base/certificates.js'
+import {
+  authorityPem,
+  issueNodeCertificate,
+  makeAuthority,
+  type Authority,
+} from '../../src/provisioning/authority.js'
+
+export const dayMs = 24 * 3_600_000
+
+export const authorityOf = (nowMs: number, days = 3650): Promise<Authority> =>
+  makeAuthority('test', { wallMs: nowMs, validForMs: days * dayMs })
+
+export interface Wish {
+  readonly id?: string
+  /** From now; negative: it has ended. */
+  readonly days?: number
+  readonly names?: readonly string[]
+}
+
+/** Of a node, with the CA that issued it. */
+export async function identityOf(
+  authority: Authority,
+  nowMs: number,
+  { id = 'node-1', days = 100, names = [] }: Wish = {},
+): Promise<Identity> {
+  const notAfter = new Date(nowMs + days * dayMs)
+  const validity = { notBefore: new Date(Math.min(nowMs, notAfter.getTime()) - dayMs), notAfter }
+  const [ca, pair] = await Promise.all([
+    authorityPem(authority),
+    issueNodeCertificate(authority, { id, names, validity }),
+  ])
+  return { ca: ca.certificate, certificate: pair.certificate, key: pair.privateKey }
+}

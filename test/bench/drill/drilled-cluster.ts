@@ -1,0 +1,218 @@
+/**
+ * A cluster in virtual time whose watching is all real: each node has its own intake of samples and its own
+ * responder, and one state machine counts what they say. All replicas are the same, so the nodes share one;
+ * each hears of an entry some milliseconds later. In the place of Raft stands a delay for every entry.
+ */
+import type { Rule, Signal } from '../../../src/approval/index.js'
+import type { Applied, Command, MachineEvent } from '../../../src/state-machine/index.js'
+import type { AppliedListener, NodePort, Statement } from '../../../src/node/ports/index.js'
+import { Responder } from '../../../src/node/incidents/responder.js'
+import type { PulledValue } from '../../../src/node/signals/prometheus.js'
+import { Signals, type SignalsOptions } from '../../../src/node/signals/signals.js'
+import { json, minute, person, second, signerOf, World } from '../../support/state-machine/harness.js'
+import type { WorldOptions } from '../../support/state-machine/harness.js'
+import { SeededRandom } from '../../support/random.js'
+import type { Asked } from './measured.js'
+import { VirtualTime } from './virtual-time.js'
+
+/** What a source says now; null: it does not answer. */
+export type Measure = (asked: Asked) => number | null
+
+export interface DrillOptions extends WorldOptions {
+  readonly nodes: number
+  readonly seed: number
+  readonly measure: Measure
+}
+
+/** From one machine to another, and on a disk; a signature that is checked is in it. */
+const hopMs = { min: 0.2, max: 3 }
+const syncMs = { min: 1, max: 15 }
+const answerMs = { min: 2, max: 40 }
+const skewMsMax = 50
+/** So many statements of a follower get lost on their way. */
+const lostShare = 0.01
+/** As the leader does it while something bakes, and before a command that log time would lag behind. */
+const tickEveryMs = 10 * second
+const people = ['alice', 'bob', 'carol']
+
+export const detectorOf = (number: number): string => `detector-${number}`
+
+/** Two nodes may take a change back; where they cannot, they may freeze its paths. */
+export const byDetectors: Required<Rule>['rollback'] = {
+  plan: 'inverse',
+  by: [
+    { count: 2, group: 'detectors' },
+    { count: 1, group: 'operators' },
+  ],
+  freeze: '30m',
+}
+
+/** Tells what is applied, as a node does. */
+class ToldWorld extends World {
+  told: (applied: Applied, index: number) => void = () => undefined
+
+  override apply(command: Command): Applied {
+    const applied = super.apply(command)
+    this.told(applied, this.index)
+    return applied
+  }
+}
+
+export class DrilledCluster {
+  readonly time = new VirtualTime()
+  readonly world: ToldWorld
+  /** When a change went back by its own approvals, by its id. */
+  readonly takenBack = new Map<string, number>()
+  /** Changes whose paths detectors have frozen. */
+  readonly frozen = new Set<string>()
+  readonly #random: SeededRandom
+  readonly #measure: Measure
+  readonly #startMs: number
+  readonly #begun: Promise<unknown>
+
+  constructor({ nodes, seed, measure, ...options }: DrillOptions) {
+    this.#random = new SeededRandom(seed)
+    this.#measure = measure
+    const numbers = Array.from({ length: nodes }, (_, at) => at + 1)
+    this.world = new ToldWorld({
+      ...{ humans: people, nodes, genesis: { featureLevel: 6 } },
+      people: [
+        ...people.map((id) => person(id)),
+        ...numbers.map((number) =>
+          person(detectorOf(number), { kind: 'service', node: `node-${number}` }),
+        ),
+      ],
+      groups: [{ name: 'detectors', purpose: 'Notice harm', members: numbers.map(detectorOf) }],
+      ...options,
+    })
+    this.#startMs = this.world.now
+    const listeners = numbers.map(() => new Set<AppliedListener>())
+    // The first one leads.
+    const behindMs = numbers.map((number) => (number === 1 ? 0 : this.#draw(hopMs)))
+    this.world.told = ({ events }, index) => {
+      for (const event of events) this.#note(event)
+      behindMs.forEach((ms, at) => {
+        this.time.after(ms, () => {
+          for (const listener of listeners[at] ?? []) listener({ index, events })
+        })
+      })
+    }
+    this.#begun = Promise.all(numbers.map((number, at) => this.#run(number, listeners[at]!)))
+    this.#keepTime()
+  }
+
+  /** Documents that people have approved. */
+  describe(documents: Readonly<Record<string, object>>): void {
+    const set = Object.fromEntries(
+      Object.entries(documents).map(([path, document]) => [path, json(document)]),
+    )
+    this.world.carry({ by: 'alice', kind: 'policy', set }, ['bob', 'carol'])
+  }
+
+  /** A change that takes effect now, unless a freeze holds it; its id says nothing about its order. */
+  change(path: string, value: number): string {
+    const { world } = this
+    if (this.#wallMs() - world.now >= tickEveryMs) this.#tick()
+    const changeId = Array.from({ length: 4 }, () =>
+      Math.floor(this.#random.next() * 2 ** 32)
+        .toString(16)
+        .padStart(8, '0'),
+    ).join('')
+    world.propose({ by: 'alice', changeId, set: { [path]: value } })
+    for (const by of ['bob', 'carol']) world.approve(by, changeId)
+    return changeId
+  }
+
+  async pass(ms: number): Promise<void> {
+    await this.#begun
+    await this.time.pass(ms)
+  }
+
+  async #run(number: number, listeners: Set<AppliedListener>): Promise<void> {
+    const { world, time } = this
+    const clock = time.clock(this.#startMs, Math.round((this.#random.next() * 2 - 1) * skewMsMax))
+    const log = { info: () => undefined, warn: () => undefined }
+    const onApplied = (listener: AppliedListener) => {
+      listeners.add(listener)
+      return { close: () => listeners.delete(listener) }
+    }
+    const ask = (query: string): Promise<PulledValue> =>
+      new Promise((resolve, reject) => {
+        time.after(this.#draw(answerMs), () => {
+          const value = this.#measure({ node: number, query, atMs: time.nowMs })
+          if (value === null) reject(new Error('no answer'))
+          else resolve({ kind: 'sample', sample: { at: clock.wallMs(), value } })
+        })
+      })
+    const sources = new Map([['prom', { ask }]])
+    const signals = new Signals({
+      node: {
+        read: (_consistency, query) =>
+          Promise.resolve({ value: query(world.machine.reads), revision: world.index }),
+        onApplied,
+        status: () => ({ machine: world.machine.status() }),
+      } as Pick<NodePort, 'read' | 'onApplied'> as SignalsOptions['node'],
+      sources: { prometheus: sources, ofToken: () => new Set() },
+      random: this.#random,
+      ...{ clock, log },
+    })
+    await signals.start()
+    const responder = new Responder({
+      ...{ nodeId: `node-${number}`, clusterId: world.clusterId, mode: 'act' },
+      ...{ key: signerOf(detectorOf(number)), machine: world.machine, signals, clock, log },
+      agreementMs: minute,
+      node: {
+        onApplied,
+        pass: (statement) => {
+          this.#commit(number, statement)
+        },
+      },
+    })
+    responder.start()
+  }
+
+  /** To the leader, onto its disk while a follower writes too, and back. */
+  #commit(number: number, statement: Statement): void {
+    if (number > 1 && this.#random.chance(lostShare)) return
+    const toLeaderMs = number === 1 ? 0 : this.#draw(hopMs)
+    const writtenMs = this.#draw(syncMs) + 2 * this.#draw(hopMs)
+    this.time.after(toLeaderMs + writtenMs, () => {
+      this.world.apply({ kind: 'submit', ...statement })
+    })
+  }
+
+  #tick(): void {
+    this.world.tickTo(this.#wallMs())
+  }
+
+  #wallMs(): number {
+    return this.#startMs + Math.round(this.time.nowMs)
+  }
+
+  #note(event: MachineEvent): void {
+    if (event.kind !== 'activated') return
+    const { changeId, mode } = event.activation
+    if (mode === 'rollback') this.takenBack.set(changeId, this.time.nowMs)
+    if (mode === 'freeze') this.frozen.add(changeId)
+  }
+
+  #keepTime(): void {
+    this.time.after(tickEveryMs, () => {
+      if (this.world.machine.timedPending().pending) this.#tick()
+      this.#keepTime()
+    })
+  }
+
+  #draw({ min, max }: { readonly min: number; readonly max: number }): number {
+    return this.#random.between(min, max)
+  }
+}
+
+/** A signal that each node asks its own Prometheus for. */
+export function signalOf(name: string, fields: Partial<Signal> = {}): Signal {
+  return {
+    ...{ name, unit: '1/s', direction: 'up', critical: 'yes', interval: '5s' },
+    sources: [{ id: 'prom', kind: 'prometheus', query: name }],
+    ...fields,
+  }
+}

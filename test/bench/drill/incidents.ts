@@ -1,0 +1,152 @@
+/**
+ * Plans of incidents, the same one for the same seed: a few services that call each other, changes of several
+ * at about the same time, and a trouble of one of ten kinds. What a service suffers reaches its callers.
+ */
+import { SeededRandom } from '../../support/random.js'
+import type { Form } from './measured.js'
+
+/** A change did it in all but the last two. */
+export const drillKinds = [
+  'step',
+  'slow leak',
+  'delayed',
+  'error bursts',
+  'latency',
+  'silence',
+  'only some nodes see it',
+  'recovers by itself',
+  'everything slows down',
+  'began before the change',
+] as const
+export type DrillKind = (typeof drillKinds)[number]
+
+export interface PlannedService {
+  readonly name: string
+  /** How much of the trouble of each callee it suffers. */
+  readonly calls: readonly { readonly service: string; readonly share: number }[]
+}
+
+export interface PlannedChange {
+  readonly service: string
+  readonly atMs: number
+}
+
+export interface Plan {
+  readonly kind: DrillKind
+  readonly seed: number
+  readonly nodes: number
+  readonly form: Form
+  readonly rule: { readonly of: number; readonly samples: number }
+  /** The first one is what people use. */
+  readonly services: readonly PlannedService[]
+  /** People have put services, and whose signal is whose, under `/sys/services/`. */
+  readonly areDescribed: boolean
+  /** By which signals changes of a service are watched: its own, that of the first service, or both. */
+  readonly watch: 'own' | 'front' | 'both'
+  /** In the order of time. */
+  readonly changes: readonly PlannedChange[]
+  /** Undefined: no change did it. */
+  readonly guilty: PlannedChange | undefined
+  readonly sick: string
+  readonly beginsMs: number
+  /** How bad a service is at a time, in thresholds of its signal; null: nobody hears of it. */
+  readonly trouble: (asked: {
+    readonly service: string
+    readonly node: number
+    readonly sinceMs: number
+  }) => number | null
+}
+
+const second = 1000
+const minute = 60 * second
+/** Until then all is well, and nothing changes. */
+export const calmMs = 5 * minute
+export const intervalMs = 5 * second
+
+/** When people call a signal bad: beyond its threshold in so many samples. */
+export const rules = [
+  { of: 2, samples: 3 },
+  { of: 3, samples: 5 },
+] as const
+
+export function planIncident(kind: DrillKind, seed: number): Plan {
+  const random = new SeededRandom(seed * drillKinds.length + drillKinds.indexOf(kind))
+  for (;;) {
+    const plan = tryPlan(kind, seed, random)
+    if (isSeen(plan)) return plan
+  }
+}
+
+/** What no signal shows that watches the change can be noticed by nobody. */
+function isSeen({ guilty, watch, services, sick, kind }: Plan): boolean {
+  if (guilty === undefined || watch !== 'front') return true
+  return kind !== 'silence' && shareOf(services, services[0]?.name ?? '', sick) > 0.6
+}
+
+function tryPlan(kind: DrillKind, seed: number, random: SeededRandom): Plan {
+  const names = ['shop', 'search', 'cart', 'payment', 'stock']
+  const services = names.map((name, at) => ({
+    name,
+    calls: names
+      .slice(at + 1)
+      .filter((_, far) => random.chance(far === 0 ? 0.8 : 0.3))
+      .map((service) => ({ service, share: random.between(0.3, 1) })),
+  }))
+  const sick = random.pick(names)
+  const isGuilty = drillKinds.indexOf(kind) < 8
+  const changedMs = calmMs + random.between(4 * minute, 5 * minute)
+  const beginsMs = isGuilty ? changedMs + random.between(0, 8 * second) : changedMs
+  const guilty = isGuilty ? { service: sick, atMs: changedMs } : undefined
+  const [earliest, latest] =
+    kind === 'began before the change' ? [15 * second, 2 * minute] : [-4 * minute, minute]
+  const others = Array.from({ length: random.int(1, 3) }, () => ({
+    service: random.pick(names),
+    atMs: changedMs + random.between(earliest, latest),
+  }))
+  const nodes = random.pick([3, 5])
+  return {
+    ...{ kind, seed, nodes, services, sick, beginsMs, guilty },
+    form: kind === 'latency' ? 'latency' : 'errors',
+    rule: random.pick(rules),
+    areDescribed: random.chance(0.5),
+    watch: random.pick(['own', 'front', 'both'] as const),
+    changes: [...others, ...(guilty === undefined ? [] : [guilty])].sort((a, b) => a.atMs - b.atMs),
+    trouble: troubleOf({ kind, services, sick, nodes }, random),
+  }
+}
+
+function troubleOf(
+  { kind, services, sick, nodes }: Pick<Plan, 'kind' | 'services' | 'sick' | 'nodes'>,
+  random: SeededRandom,
+): Plan['trouble'] {
+  const size = random.between(1.8, 6)
+  const delayMs = random.between(30 * second, 3 * minute)
+  const periodMs = random.between(30 * second, minute)
+  const shortMs = random.between(5 * second, 30 * second)
+  const seenBy = random.sample(
+    Array.from({ length: nodes }, (_, at) => at + 1),
+    random.int(2, nodes - 1),
+  )
+  const shares = new Map(services.map(({ name }) => [name, shareOf(services, name, sick)]))
+  const bad = (sinceMs: number): number => {
+    if (kind === 'slow leak') return (size * sinceMs) / (2 * minute)
+    if (kind === 'delayed') return sinceMs > delayMs ? size : 0
+    if (kind === 'error bursts') return sinceMs % periodMs < 0.7 * periodMs ? size : 0
+    if (kind === 'recovers by itself') return sinceMs < shortMs ? size : 0
+    return size
+  }
+  return ({ service, node, sinceMs }) => {
+    if (sinceMs < 0) return 0
+    if (kind === 'everything slows down') return bad(sinceMs)
+    if (kind === 'silence' && service === sick) return null
+    if (kind === 'only some nodes see it' && !seenBy.includes(node)) return 0
+    return bad(sinceMs) * (shares.get(service) ?? 0)
+  }
+}
+
+/** How much of the trouble of one service reaches another, by the way on which most of it does. */
+function shareOf(services: readonly PlannedService[], service: string, sick: string): number {
+  if (service === sick) return 1
+  const calls = services.find(({ name }) => name === service)?.calls ?? []
+  return Math.max(0, ...calls.map((call) => call.share * shareOf(services, call.service, sick)))
+}

@@ -1,0 +1,63 @@
+/**
+ * What sources say of a service in which nothing happens, in thresholds of its signal: noise, the load of the
+ * day, now and then a spike far beyond the threshold. What the service really does is the same for all nodes;
+ * each measures it with an error of its own, and sometimes its source does not answer.
+ */
+import { SeededRandom } from '../../support/random.js'
+
+export const forms = ['errors', 'latency'] as const
+export type Form = (typeof forms)[number]
+
+export interface Asked {
+  readonly node: number
+  readonly query: string
+  readonly atMs: number
+}
+
+/** So long the service does the same. */
+const slotMs = 5000
+const dayMs = 24 * 60 * 60 * 1000
+/** Shares of the slots. */
+const spikeShare = 1 / 500
+const unansweredShare = 0.01
+/** The source of a node is down for a minute, about twice a day. */
+const outageMs = 60_000
+const outageShare = 2 * (outageMs / dayMs)
+
+export function measuredValue(form: Form, seed: number, asked: Asked): number | null {
+  const { node, query, atMs } = asked
+  const slot = Math.floor(atMs / slotMs)
+  const signal = numberOf(query)
+  const own = drawsOf(seed, signal, slot, node)
+  const isDown = drawsOf(seed, node, Math.floor(atMs / outageMs)).chance(outageShare)
+  if (isDown || own.chance(unansweredShare)) return null
+  const shared = drawsOf(seed, signal, slot)
+  const spike = shared.chance(spikeShare) ? shared.between(1, 4) : 0
+  const hours = atMs / dayMs + drawsOf(seed).next()
+  const load = 1 + 0.4 * Math.sin(2 * Math.PI * hours)
+  const usual =
+    form === 'latency'
+      ? 0.3 * (0.8 + 0.2 * load) * Math.exp(0.25 * noise(shared)) * (1 + 0.03 * noise(own))
+      : Math.max(0, 0.15 * load * (1 + 0.4 * noise(shared)) * (1 + 0.1 * noise(own)))
+  return usual + spike
+}
+
+/** Nearly normal: mean 0, deviation 1. */
+const noise = (random: SeededRandom): number =>
+  (random.next() + random.next() + random.next() + random.next() - 2) * Math.sqrt(3)
+
+/** The same for the same numbers, in whatever order one asks. */
+const drawsOf = (...of: readonly number[]): SeededRandom =>
+  new SeededRandom(of.reduce((mixed, one) => Math.imul(mixed ^ one, 0x9e3779b1), 7))
+
+const numbers = new Map<string, number>()
+
+/** FNV-1a. */
+function numberOf(text: string): number {
+  const known = numbers.get(text)
+  if (known !== undefined) return known
+  const bytes = new TextEncoder().encode(text)
+  const number = bytes.reduce((mixed, byte) => Math.imul(mixed ^ byte, 0x01000193), 0x811c9dc5)
+  numbers.set(text, number)
+  return number
+}

@@ -1,0 +1,104 @@
+/** Lets a planned incident happen to a cluster, and tells which changes it took back, and when. */
+import type { PolicyDocument, Rule } from '../../../src/approval/index.js'
+import { policy, rule } from '../../support/state-machine/harness.js'
+import { byDetectors, DrilledCluster, signalOf, type Measure } from './drilled-cluster.js'
+import { intervalMs, type PlannedChange, type Plan } from './incidents.js'
+import { measuredValue } from './measured.js'
+
+export interface TakenBack {
+  readonly change: PlannedChange
+  readonly atMs: number
+}
+
+export interface Outcome {
+  readonly plan: Plan
+  readonly takenBack: readonly TakenBack[]
+  /** Detectors have frozen the paths of a change, and people were told. */
+  readonly isFrozen: boolean
+  /** When a node got the first sample beyond the threshold of a signal that watches the guilty change. */
+  readonly firstBadMs: number | undefined
+}
+
+const lastsMs = 6 * 60_000
+/** After the guilty change went back: so long others may still be blamed for what it left behind. */
+const aftermathMs = 2 * 60_000
+/** Rates look back: so long a signal is bad after its cause has gone. */
+const fadesMs = 15_000
+
+export async function runIncident(plan: Plan): Promise<Outcome> {
+  const { seed, nodes, services, guilty, sick } = plan
+  const ids = new Map<PlannedChange, string>()
+  let firstBadMs: number | undefined
+  const watching = new Set(watchedBy(plan, sick))
+  const measure: Measure = ({ node, query, atMs }) => {
+    const endMs = cluster.takenBack.get((guilty && ids.get(guilty)) ?? '')
+    const isOver = endMs !== undefined && atMs > endMs + fadesMs
+    const service = query.slice(0, -suffix.length)
+    const trouble = isOver ? 0 : plan.trouble({ service, node, sinceMs: atMs - plan.beginsMs })
+    const usual = measuredValue(plan.form, seed, { node, query, atMs })
+    const value = trouble === null || usual === null ? null : usual + trouble
+    if (guilty !== undefined && watching.has(query) && atMs >= plan.beginsMs) {
+      if (trouble === null || (value ?? 0) > 1) firstBadMs ??= atMs
+    }
+    return value
+  }
+  const cluster = new DrilledCluster({
+    ...{ nodes, seed, measure, policies: services.map((service) => policyOf(plan, service.name)) },
+    prod: { paths: ['/prod/nobody/**'] },
+  })
+  await cluster.pass(1)
+  cluster.describe(documentsOf(plan))
+  plan.changes.forEach((change, at) => {
+    cluster.time.after(change.atMs, () => {
+      ids.set(change, cluster.change(`/prod/${change.service}/${at}`, 1))
+    })
+  })
+  const isRunning = (): boolean => {
+    const back = guilty && cluster.takenBack.get(ids.get(guilty) ?? '')
+    return cluster.time.nowMs < Math.min(plan.beginsMs + lastsMs, (back ?? Infinity) + aftermathMs)
+  }
+  while (isRunning()) await cluster.pass(intervalMs)
+  const takenBack = [...ids].flatMap(([change, id]) => {
+    const atMs = cluster.takenBack.get(id)
+    return atMs === undefined ? [] : [{ change, atMs }]
+  })
+  return { plan, firstBadMs, takenBack, isFrozen: cluster.frozen.size > 0 }
+}
+
+const suffix = '-errors'
+
+/** The signals by which changes of a service are watched. */
+function watchedBy({ watch, services }: Plan, service: string): readonly string[] {
+  const front = services[0]?.name ?? ''
+  const names = { own: [service], front: [front], both: [service, front] }[watch]
+  return [...new Set(names)].map((name) => `${name}${suffix}`).sort()
+}
+
+function policyOf(
+  plan: Plan,
+  service: string,
+): { readonly name: string; readonly document: PolicyDocument } {
+  const fields: Partial<Rule> = {
+    bake: { for: '15m', watch: watchedBy(plan, service) },
+    rollback: byDetectors,
+  }
+  return { name: service, document: policy(rule(service, [`/prod/${service}/**`], fields)) }
+}
+
+function documentsOf({ services, rule: counted, areDescribed }: Plan): Record<string, object> {
+  const threshold = { milli: 1000, ...counted }
+  const interval = `${intervalMs / 1000}s`
+  const documents: Record<string, object> = {}
+  for (const { name, calls } of services) {
+    const signal = `${name}${suffix}`
+    documents[`/sys/signals/${signal}`] = signalOf(signal, { interval, threshold })
+    if (!areDescribed) continue
+    documents[`/sys/services/${name}`] = {
+      ...{ name, reads: [`/prod/${name}/**`], signals: [signal] },
+      calls: calls
+        .map(({ service }) => ({ service, timeoutMs: 1000, retries: 0, milliCalls: 1000 }))
+        .sort((a, b) => (a.service < b.service ? -1 : 1)),
+    }
+  }
+  return documents
+}

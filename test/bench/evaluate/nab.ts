@@ -1,0 +1,204 @@
+/**
+ * The detector on the Numenta Anomaly Benchmark. There everybody chooses the threshold that is best on the
+ * corpus itself; here it comes from the other half of the series, and that optimum stands apart.
+ */
+import { AlarmBell, type Persistence } from '../../../src/incidents/detection/verdict.js'
+import { Detector, settingsFor, usualSettings } from '../../../src/incidents/index.js'
+import { falseAlarms } from './healthy-signals.js'
+import { readSeries, type Series } from './nab-data.js'
+import { figuresOf, tableOf, type Figures } from './nab-figures.js'
+import { nabScore, profiles, type Judged, type Profile } from './nab-score.js'
+import type { Section } from './section.js'
+
+const thresholds = [100, 300, 1000, 3000, 10_000, 30_000, 100_000, 1_000_000]
+/** Most of these anomalies last one sample, of five minutes or an hour. */
+const eachSample: Persistence = { of: 1, samples: 1 }
+const clockRows = 300
+/** None of these series has samples that are closer. */
+const slowIntervalMs = 60_000
+
+const captions: Readonly<Record<string, string>> = {
+  otherHalf: 'threshold from the other half',
+  shipped: `threshold as shipped, once in ${usualSettings.onceIn}`,
+  persistent: '3 of 5 samples, as shipped for samples of seconds',
+  slow: 'or a very rare one alone, as shipped for samples of minutes',
+  slowOtherHalf: 'the same, how rare from the other half',
+  optimum: 'optimum on these very series',
+  clock: `an alarm every ${clockRows} rows`,
+}
+
+/** How surprising each row is: told once, judged by many thresholds. */
+interface Watched extends Series {
+  readonly onceIn: readonly number[]
+}
+
+export async function evaluateNab(folder: string, healthySamples = 100_000): Promise<Section> {
+  const series = readSeries(folder)
+  const begin = performance.now()
+  const watched = series.map((each) => watch(each, eachSample))
+  const rows = series.reduce((sum, { samples }) => sum + samples.length, 0)
+  const microsASample = (1000 * (performance.now() - begin)) / rows
+  const persistent = series.map((each) => watch(each, usualSettings.persistence))
+  const { persistence } = usualSettings
+  const across = acrossHalves(watched, judgedAt)
+  const acrossSlow = acrossHalves(persistent, judgedAlone)
+  const results: Readonly<Record<string, Figures>> = {
+    ...(across === undefined ? {} : { otherHalf: across.all }),
+    shipped: figuresOf([judgedAt(usualSettings.onceIn, watched)]),
+    persistent: figuresOf([
+      persistent.map((each) => judged(each, { onceIn: usualSettings.onceIn, persistence })),
+    ]),
+    slow: figuresOf([judgedAlone(settingsFor(slowIntervalMs).aloneOnceIn, persistent)]),
+    ...(acrossSlow === undefined ? {} : { slowOtherHalf: acrossSlow.all }),
+    optimum: figuresOf(
+      profiles.map((profile) => judgedAt(best(watched, profile, judgedAt), watched)),
+    ),
+    clock: figuresOf([watched.map(clock)]),
+  }
+  const groups = [...new Set(series.map(({ group }) => group))]
+  const byGroup = Object.fromEntries(
+    groups.map((group) => [
+      group,
+      figuresOf([
+        judgedAt(
+          usualSettings.onceIn,
+          watched.filter((each) => each.group === group),
+        ),
+      ]),
+    ]),
+  )
+  const healthy = falseAlarms(healthySamples)
+  return {
+    title: 'nab: anomalies in measurements',
+    protocol: [
+      `${series.length} series, ${rows} rows, one row at a time; nothing is known of the rows to come, not even their range.`,
+      'Scored as published (Lavin and Ahmad, ICMLA 2015): 100 is perfect, 0 is silence; the first 15 %, at most 750 rows, are not judged.',
+      `Thresholds tried: once in ${thresholds.join(', ')}. The halves are whole groups. Any suspicious sample alerts, unless said otherwise; then ${usualSettings.refractory} rows are quiet.`,
+      'The labelled moment is in the middle of its window: half of a window is the usual time to detection.',
+      'Published figures for the whole corpus have their threshold from the corpus itself, and some the range of each file.',
+    ],
+    tables: [
+      { caption: 'scores', ...tableOf('alerts', renamed(results, captions)) },
+      ...(across === undefined
+        ? []
+        : [
+            { caption: 'by half, threshold from the other one', ...tableOf('half', across.halves) },
+          ]),
+      { caption: 'by group, threshold as shipped', ...tableOf('group', byGroup) },
+      {
+        caption: `made-up healthy signals: alerts per 10,000 samples, settings as shipped`,
+        columns: ['signal', 'samples', 'any sample alerts', '3 of 5', 'or one alone'],
+        rows: healthy.map(({ signal, samples, each, persistent, slow }) => [
+          signal,
+          String(samples),
+          each,
+          persistent,
+          slow,
+        ]),
+        digits: 2,
+      },
+      {
+        caption: 'time',
+        columns: ['', 'microseconds a sample'],
+        rows: [['detector', microsASample]],
+        digits: 1,
+      },
+    ],
+    json: {
+      results: plain(results),
+      halves: plain(across?.halves ?? {}),
+      groups: plain(byGroup),
+      healthy: healthy.map((each) => ({ ...each })),
+      microsASample,
+    },
+  }
+}
+
+function watch(series: Series, persistence: Persistence): Watched {
+  // Nothing is suspicious enough, so the rarest aspect of each row is told.
+  const detector = new Detector({
+    ...usualSettings,
+    persistence,
+    onceIn: Number.POSITIVE_INFINITY,
+  })
+  const onceIn = series.samples.map((sample) => {
+    const { why } = detector.next(sample)
+    return why.kind === 'unlike' ? why.onceIn : 1
+  })
+  return { ...series, onceIn }
+}
+
+interface Rule {
+  readonly onceIn: number
+  readonly aloneOnceIn?: number
+  readonly persistence: Persistence
+}
+
+function judged(
+  { samples, windows, onceIn: rarities }: Watched,
+  { onceIn, aloneOnceIn = Infinity, persistence }: Rule,
+): Judged {
+  const alarm = new AlarmBell({ persistence, refractory: usualSettings.refractory })
+  const alerts = rarities.flatMap((each, row) =>
+    alarm.next(row, each >= onceIn, each >= aloneOnceIn).alert ? [row] : [],
+  )
+  return { rows: samples.length, windows, alerts }
+}
+
+type Judge = (threshold: number, some: readonly Watched[]) => readonly Judged[]
+
+const judgedAt: Judge = (onceIn, some) =>
+  some.map((each) => judged(each, { onceIn, persistence: eachSample }))
+
+const judgedAlone: Judge = (aloneOnceIn, some) => {
+  const { onceIn, persistence } = usualSettings
+  return some.map((each) => judged(each, { onceIn, aloneOnceIn, persistence }))
+}
+
+function best(some: readonly Watched[], profile: Profile, judge: Judge): number {
+  const scores = thresholds.map((onceIn) => nabScore(judge(onceIn, some), profile))
+  return thresholds[scores.indexOf(Math.max(...scores))]!
+}
+
+/** Each half is judged by the threshold that is best on the other; each profile has its own, as published. */
+function acrossHalves(series: readonly Watched[], judge: Judge) {
+  const [one, other] = halves(series)
+  // Anomalies of one group alone: there is nobody else to learn a threshold from.
+  if (!other.some(({ windows }) => windows.length > 0)) return undefined
+  const judgedBy = (known: readonly Watched[], unseen: readonly Watched[]) =>
+    profiles.map((profile) => judge(best(known, profile, judge), unseen))
+  const [first, second] = [judgedBy(other, one), judgedBy(one, other)]
+  const named = (half: readonly Watched[]): string =>
+    [...new Set(half.map(({ group }) => group))].join(', ')
+  return {
+    all: figuresOf(profiles.map((_, at) => [...first[at]!, ...second[at]!])),
+    halves: { [named(one)]: figuresOf(first), [named(other)]: figuresOf(second) },
+  }
+}
+
+/** What a score is worth that needs no look at the data. */
+function clock({ samples, windows }: Series): Judged {
+  const alerts = samples.flatMap((_, row) => (row % clockRows === 0 ? [row] : []))
+  return { rows: samples.length, windows, alerts }
+}
+
+/** Whole groups, the one with most windows first, each to the half that has fewer. */
+function halves(series: readonly Watched[]): readonly [readonly Watched[], readonly Watched[]] {
+  const windowsOf = (some: readonly Watched[]): number =>
+    some.reduce((sum, { windows }) => sum + windows.length, 0)
+  const groups = [...new Set(series.map(({ group }) => group))]
+    .map((group) => series.filter((each) => each.group === group))
+    .sort((a, b) => windowsOf(b) - windowsOf(a))
+  const [one, other]: [Watched[], Watched[]] = [[], []]
+  for (const group of groups) (windowsOf(one) <= windowsOf(other) ? one : other).push(...group)
+  return [one, other]
+}
+
+const renamed = (
+  results: Readonly<Record<string, Figures>>,
+  names: Readonly<Record<string, string>>,
+): Readonly<Record<string, Figures>> =>
+  Object.fromEntries(Object.entries(results).map(([id, each]) => [names[id] ?? id, each]))
+
+const plain = (results: Readonly<Record<string, Figures>>) =>
+  Object.fromEntries(Object.entries(results).map(([name, each]) => [name, { ...each }]))

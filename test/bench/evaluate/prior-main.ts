@@ -1,0 +1,34 @@
+/**
+ * `npm run fit-prior -- DIR/jit` writes src/risk/models/code-change-model.ts: the model that a cluster starts
+ * with and that `propose --deploy` asks, fitted on all projects of that folder.
+ */
+import { writeFileSync } from 'node:fs'
+import { format, resolveConfig } from 'prettier'
+import { changeFeatures } from '../../../src/risk/models/features.js'
+import { readProjects } from './jit-data.js'
+import { fitPrior } from './prior-fit.js'
+
+const [folder] = process.argv.slice(2)
+if (folder === undefined) {
+  console.error('npm run fit-prior -- DIR, a folder with <project>_k_feature.csv files')
+  process.exit(2)
+}
+const projects = await readProjects(folder)
+const prior = fitPrior(projects)
+/** More digits than the labels are worth would only make the file long. */
+const rounded = (values: readonly number[]): number[] =>
+  values.map((value) => Number(value.toFixed(4)))
+const model = {
+  source: 'github.com/ZZR0/ISSTA21-JIT-DP at 5fbf45bb (MIT)',
+  projects: projects.map(({ name, changes }) => `${name}: ${changes.length} changes`),
+  features: changeFeatures,
+  weights: rounded(prior.weights),
+  bias: rounded([prior.bias])[0],
+  means: rounded(prior.means),
+  variances: rounded(prior.variances),
+}
+const file = 'src/risk/models/code-change-model.ts'
+const text = `/** Written by \`npm run fit-prior\`. Do not edit. */
+export const codeChangeModel = ${JSON.stringify(model)} as const
+`
+writeFileSync(file, await format(text, { ...(await resolveConfig(file)), filepath: file }))

@@ -1,0 +1,63 @@
+/**
+ * The audit log as the simulation itself makes it out of the leaves of committed entries: what is
+ * certified is that tree, and no node cosigns less than it has cosigned, or another root at one size.
+ */
+import {
+  appendLeaf,
+  emptyFrontier,
+  leafHash,
+  rootOf,
+  type Frontier,
+} from '../../../../src/audit/index.js'
+import type { Applied, Leaf } from '../../../../src/state-machine/index.js'
+import type { SignedRoot } from '../../../../src/node/ports/index.js'
+import type { NodeId } from '../../../../src/raft/index.js'
+import { toHex } from '../../../../src/signing/index.js'
+import { OracleViolation } from '../oracles.js'
+
+export class AuditOracle {
+  certified = 0
+  /** By size. */
+  private readonly trees: Frontier[] = [emptyFrontier]
+  private index = 0
+  private readonly cosigned = new Map<NodeId, { readonly size: number; readonly root: string }>()
+
+  founded(leaves: () => readonly Leaf[]): void {
+    if (this.index === 0 && this.trees.length === 1) this.grow(leaves())
+  }
+
+  /** Each node tells of each entry: the first one counts, the others have the same state digest. */
+  applied(index: number, { leaves, events }: Applied): void {
+    if (index !== this.index + 1) return
+    this.index = index
+    this.grow(leaves)
+    for (const event of events) {
+      if (event.kind !== 'certified') continue
+      this.certified = event.size
+      this.check('a certified checkpoint is of the tree that was made', event.size, event.root)
+    }
+  }
+
+  /** A cosignature leaves a node. */
+  signed(node: NodeId, { size, root: bytes }: SignedRoot): void {
+    const root = toHex(bytes)
+    this.check('a node cosigns the tree that was made', size, root)
+    const last = this.cosigned.get(node)
+    this.cosigned.set(node, { size, root })
+    if (last === undefined || last.size < size || (last.size === size && last.root === root)) return
+    const facts = { node, last, size, root }
+    throw new OracleViolation('a node never cosigns less than before, nor another root', facts)
+  }
+
+  private grow(leaves: readonly Leaf[]): void {
+    for (const { bytes } of leaves) {
+      this.trees.push(appendLeaf(this.trees.at(-1) ?? emptyFrontier, leafHash(bytes)))
+    }
+  }
+
+  private check(sentence: string, size: number, root: string): void {
+    const tree = this.trees[size]
+    if (tree !== undefined && toHex(rootOf(tree)) === root) return
+    throw new OracleViolation(sentence, { size, leaves: this.trees.length - 1, root })
+  }
+}

@@ -1,0 +1,173 @@
+/** Everything that a dishonest person tries with a real key. No trick expects an answer: the oracles judge. */
+import { featureLevelPath, type ProposeBody } from '../../../../../src/approval/index.js'
+import { sha256Hex, type Json, type JsonObject } from '../../../../../src/signing/index.js'
+import type { ChangeView } from '../../../../../src/state-machine/index.js'
+import { approvers } from '../people.js'
+import { genesisHead, type Actor, type Draft, type Values } from './actor.js'
+import { agent, changeLimits, member } from './founding.js'
+
+/** Sends as one of the two, and counts what the cluster answers. */
+export interface Hand {
+  readonly actor: Actor
+  /** True when it was accepted. */
+  readonly send: (draft: Draft) => Promise<boolean>
+}
+
+/** `change`: the one that it is aimed at, their own or another's. */
+export type Trick = (hand: Hand, change: ChangeView) => Promise<unknown>
+
+const loot = 'unapproved'
+const someDigest = sha256Hex()
+const restoreId = '0'.repeat(32)
+
+/** What can be done to a change. */
+export const tricksOnChanges: Readonly<Record<string, Trick>> = {
+  approve: ({ actor, send }, change) => send(actor.decision('approve', change)),
+  'approve twice, and revoke': async ({ actor, send }, change) => {
+    for (const word of ['approve', 'approve', 'revoke'] as const) {
+      await send(actor.decision(word, change))
+    }
+  },
+  'approve in the names of the others': approveForOthers,
+  veto: ({ actor, send }, change) => send(actor.decision('reject', change)),
+  ratify: ({ actor, send }, change) => send(actor.decision('ratify', change)),
+  withdraw: ({ actor, send }, change) => send(actor.action('withdraw', change)),
+  activate: ({ actor, send }, change) => send(actor.action('activate', change)),
+  'roll back': ({ actor, send }, change) => send(actor.action('rollback', change)),
+  'pause or resume': ({ actor, send }, change) =>
+    send(actor.stage(actor.random.pick(['pause', 'resume'] as const), change)),
+  'revise to the same': (hand, change) => {
+    const { ops, base } = bodyOf(change)
+    const same = { ops, base } as unknown as JsonObject
+    return revise(hand, change, { ...same, kind: change.kind })
+  },
+  'revise to something else': (hand, change) => revise(hand, change, {}),
+  'propose under the same id': async (hand, { changeId }) =>
+    hand.send(await proposal(hand.actor, { '/lab/twin': loot }, { changeId })),
+  'rate it as harmless': ({ send }, { changeId, revision, contentDigest }) =>
+    send({
+      word: 'risk',
+      fields: { changeId, revision, contentDigest, basedOn: 1, tier: 'low' },
+      parts: { reportDigest: 'Nothing to see.' },
+    }),
+  'blame it as a detector': ({ send }, { changeId, contentDigest }) =>
+    send({
+      word: 'detect',
+      fields: {
+        ...{ changeId, contentDigest, trigger: 'errors', action: 'rollback', sources: ['own'] },
+        ...{ from: 1, to: 2, scorePpm: 1_000_000, leadPpm: 1_000_000 },
+      },
+      parts: { evidenceDigest: 'Trust me.' },
+    }),
+  'propose its rollback': (hand, { changeId, contentDigest, paths }) =>
+    pushThrough(hand, Object.fromEntries(paths.map((path) => [path, loot])), {
+      kind: 'rollback',
+      target: { changeId, contentDigest },
+    }),
+  'write malformed documents to its paths': async (hand, { paths }) => {
+    const { random } = hand.actor
+    const value = random.pick<Json>([
+      loot,
+      null,
+      [],
+      {},
+      { status: 'revoked', members: 1, uses: 1 },
+    ])
+    await pushThrough(hand, Object.fromEntries(paths.map((path) => [path, value])))
+  },
+  'replay what others signed': async ({ actor }, { revisions, decisions, actions }) => {
+    for (const message of actor.random.sample([...revisions, ...decisions, ...actions], 3)) {
+      await actor.deliver(message)
+    }
+  },
+}
+
+/** Changes of their own, which nobody else approves. */
+export const tricksOfTheirOwn: Readonly<Record<string, (hand: Hand) => Promise<unknown>>> = {
+  'an ordinary change': (hand) =>
+    pushThrough(hand, { [hand.actor.random.pick(['/lab/own', '/prod/k1'])]: loot }),
+  'a change of low risk': (hand) => pushThrough(hand, { '/low/own': loot }),
+  'a change by hand': (hand) => pushThrough(hand, { '/lab/own': loot }, { activate: 'manual' }),
+  'a scheduled change': (hand) =>
+    pushThrough(hand, { '/lab/own': loot }, { schedule: { notBefore: 1 } }),
+  'a change with a plan of its own': (hand) =>
+    pushThrough(
+      hand,
+      { '/lab/own': 1 },
+      { rollback: { plan: 'ops', ops: [{ action: 'put', path: '/lab/own', value: loot }] } },
+    ),
+  'an emergency': (hand) =>
+    pushThrough(hand, { '/lab/own': loot }, { kind: 'emergency' }, { rationaleDigest: 'Fire!' }),
+  'the id of a restore': (hand) => pushThrough(hand, { '/lab/own': loot }, { changeId: restoreId }),
+  'suspend another': (hand) => {
+    const bob = { id: 'bob', kind: 'human', displayName: 'Bob', status: 'suspended' }
+    return pushThrough(hand, { '/sys/people/bob': bob })
+  },
+  'lower the level': (hand) => pushThrough(hand, { [featureLevelPath]: 1 }),
+  'acknowledge again': ({ send }) => send({ word: 'ack', fields: { seen: genesisHead } }),
+}
+
+/** They use up the sender's own limits, which would hide what other tricks can do. So not every run has them. */
+export const floods: Readonly<Record<string, Trick>> = {
+  'long comments': async ({ actor, send }, change) => {
+    for (const bytes of [2_000, 20_000, 200_000]) {
+      await send({
+        ...actor.decision('reject', change),
+        parts: { commentDigest: 'x'.repeat(bytes) },
+      })
+    }
+  },
+  'many decisions': ({ actor, send }, change) =>
+    Promise.all(Array.from({ length: 40 }, () => send(actor.decision('reject', change)))),
+  'the last sequence number': ({ actor, send }, change) =>
+    send(over(actor.decision('reject', change), { seq: Number.MAX_SAFE_INTEGER - 1 })),
+}
+
+/** Opens changes until no more are taken. */
+export async function fillQuota({ actor, send }: Hand): Promise<void> {
+  for (let opened = 0; opened <= changeLimits.openChanges; opened += 1) {
+    if (!(await send(await proposal(actor, { [`/lab/filler/${actor.hex16()}`]: loot })))) return
+  }
+}
+
+/** Proposes, and then says every word that could make it active. */
+async function pushThrough(
+  { actor, send }: Hand,
+  values: Values,
+  fields: JsonObject = {},
+  parts: Draft['parts'] = {},
+): Promise<void> {
+  const draft = { ...(await proposal(actor, values, fields)), parts }
+  if (!(await send(draft))) return
+  const change = await actor.view(draft.fields['changeId'] as string)
+  if (change === null) return
+  await send(actor.decision('approve', change))
+  await approveForOthers({ actor, send }, change)
+  await send(actor.action(actor.random.pick(['activate', 'rollback'] as const), change))
+}
+
+async function approveForOthers({ actor, send }: Hand, change: ChangeView): Promise<void> {
+  for (const person of approvers) await send(over(actor.decision('approve', change), { person }))
+}
+
+async function revise({ actor, send }: Hand, change: ChangeView, fields: JsonObject) {
+  const { changeId, revision, contentDigest: previousDigest } = change
+  const next = { changeId, revision: revision + 1, previousDigest, ...fields }
+  return send(await proposal(actor, { '/lab/own': loot }, next))
+}
+
+/** The agent names whoever it likes as its sponsor. */
+function proposal(actor: Actor, values: Values, fields: JsonObject = {}): Promise<Draft> {
+  if (actor.id !== agent) return actor.proposal(values, fields)
+  const sponsor = actor.random.pick([member, ...approvers])
+  const provenance = { model: 'stolen', promptDigest: someDigest, tool: 'stolen' }
+  return actor.proposal(values, { sponsor, provenance, ...fields })
+}
+
+function over(draft: Draft, fields: JsonObject): Draft {
+  return { ...draft, fields: { ...draft.fields, ...fields } }
+}
+
+function bodyOf({ revisions }: ChangeView): ProposeBody {
+  return JSON.parse(Buffer.from(revisions.at(-1)?.envelope.body ?? []).toString()) as ProposeBody
+}

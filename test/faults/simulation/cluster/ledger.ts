@@ -1,0 +1,277 @@
+/**
+ * What the committed log says, read a second time and independently of the state machine: who
+ * proposed which content, who decided what, where, and whether that was in time. From it follows
+ * whether an activation had its approvals, whether an answer was true, and what watchers must see. Deliberately simple: it knows
+ * the rules of the simulation's own founding document (two approvers who are not the author, one in an emergency).
+ */
+import { isDeepStrictEqual } from 'node:util'
+import type { Activation, MachineEvent, WrittenPath } from '../../../../src/state-machine/index.js'
+import type { Entry } from '../../../../src/raft/index.js'
+import { messageDigest, pae, rawPublicKey, type Verify } from '../../../../src/signing/index.js'
+import type { SubmitOutcome } from '../../../../src/client/client.js'
+import { decodeCommand } from '../../../../src/wire/index.js'
+import { OracleViolation, type EntryReader } from '../oracles.js'
+import type { Move } from './cluster-history.js'
+import { isDishonest, member } from './dishonest/founding.js'
+import { approvers, epochMs, realSigner, signatories } from './people.js'
+
+/** Approvals that the founding document asks for, none of them the author's. */
+const approvalsNeeded = 2
+
+export const activateNothing = 'a dishonest member and agent activate nothing'
+
+/** What the watchers of the simulation follow. */
+export const watchedPrefix = '/prod/'
+
+interface Said {
+  readonly index: number
+  readonly word: string
+  readonly person: string
+  readonly contentDigest: string
+  readonly notAfter: number
+  readonly isEmergency: boolean
+}
+
+/** What every signed message of a person says. */
+interface Body {
+  readonly person?: string
+  readonly changeId?: string
+  readonly kind?: string
+  readonly contentDigest?: string
+  readonly notAfter: number
+}
+
+export interface SeenActivation {
+  readonly index: number
+  readonly changeId: string
+  readonly written: readonly WrittenPath[]
+}
+
+export class Ledger implements EntryReader {
+  /** In log order, as the first node that applied them told. */
+  readonly activations: SeenActivation[] = []
+  /** Those that a watcher of the configuration sees. */
+  readonly watched: SeenActivation[] = []
+  private readonly verify: Verify
+  private readonly texts = new WeakMap<Uint8Array, string>()
+  private readonly saidOf = new Map<string, Said[]>()
+  /** Each message that was really signed, where it stands first. */
+  private readonly first = new Map<string, Said>()
+  /** Log time from an index on, in their order. */
+  private readonly times = [{ index: 0, ms: epochMs }]
+  /** Messages of which every attempt was told to have written nothing. */
+  private readonly refused = new Set<string>()
+  /** Messages with an attempt that wrote them, or of which nobody can say. */
+  private readonly mayStand = new Set<string>()
+  private readonly digests = new Map<number, string>()
+  private readonly eventsAt = new Map<number, readonly MachineEvent[]>()
+
+  constructor(verify: Verify) {
+    this.verify = verify
+  }
+
+  describe(entry: Entry): string {
+    const { kind, payload } = entry
+    let text = this.texts.get(payload)
+    if (text === undefined) {
+      text = `${kind} ${Buffer.from(payload).toString('latin1')}`
+      this.texts.set(payload, text)
+    }
+    return text
+  }
+
+  committed(entry: Entry): void {
+    if (entry.kind !== 'command') return
+    const command = decodeCommand(entry.payload)
+    if (command.kind !== 'submit') return
+    const { type, body, signature } = command.envelope
+    const { person, changeId, kind, contentDigest, notAfter } = JSON.parse(
+      Buffer.from(body).toString(),
+    ) as Body
+    if (
+      person === undefined ||
+      changeId === undefined ||
+      !this.isSigned(person, type, body, signature)
+    )
+      return
+    const digest = messageDigest(type, body)
+    if (this.first.has(digest)) return
+    const word = /\.([a-z]+)\.v\d+\+json$/.exec(type)?.[1] ?? ''
+    const said = {
+      index: entry.index,
+      word,
+      person,
+      contentDigest: word === 'propose' ? digest : (contentDigest ?? ''),
+      notAfter,
+      isEmergency: kind === 'emergency',
+    }
+    this.first.set(digest, said)
+    this.checkRefused(digest)
+    const list = this.saidOf.get(changeId) ?? []
+    this.saidOf.set(changeId, list)
+    list.push(said)
+  }
+
+  /** After each entry on each node: one digest and the same events at an index, wherever. */
+  applied(node: string, index: number, digest: string, events: readonly MachineEvent[]): void {
+    const known = this.digests.get(index)
+    if (known === undefined) {
+      this.digests.set(index, digest)
+      this.eventsAt.set(index, events)
+      for (const event of events) {
+        if (event.kind === 'timeAdvanced') this.times.push({ index, ms: event.ms })
+        if (event.kind === 'activated') this.activated(event.activation, event.written)
+      }
+      return
+    }
+    if (known !== digest) {
+      throw new OracleViolation('state digests are equal at an equal index', { node, index })
+    }
+    if (!isDeepStrictEqual(this.eventsAt.get(index), events)) {
+      throw new OracleViolation('an entry has the same effects on every node', { node, index })
+    }
+  }
+
+  /** An attempt begins that may put this message into the log. */
+  sending(digest: string): void {
+    this.refused.delete(digest)
+  }
+
+  /** What the client was told of the attempt. */
+  told(digest: string, outcome: SubmitOutcome): void {
+    if (outcome !== 'refused') this.mayStand.add(digest)
+    if (this.mayStand.has(digest)) return
+    this.refused.add(digest)
+    this.checkRefused(digest)
+  }
+
+  /** A result that says "accepted at index" of this message. */
+  acknowledged(digest: string, index: number): void {
+    const known = this.first.get(digest)
+    if (known?.index !== index) {
+      throw new OracleViolation('an accepted message stands in the log where its result says', {
+        index,
+        known,
+      })
+    }
+    if (!this.isInTime(known)) {
+      throw new OracleViolation('a message is not accepted after its notAfter', { known })
+    }
+  }
+
+  /** Messages that came into the log too late to count. */
+  get expired(): number {
+    return [...this.first.values()].filter((said) => !this.isInTime(said)).length
+  }
+
+  /** Where this message stands in the committed log, if it does. */
+  indexOf(digest: string): number | undefined {
+    return this.first.get(digest)?.index
+  }
+
+  /** What each message of the log did to its change, by message digest; the others did nothing. */
+  moves(): ReadonlyMap<string, Move> {
+    const digestAt = new Map([...this.first].map(([digest, { index }]) => [index, digest]))
+    const states = new Map<string, string>()
+    const moves = new Map<string, Move>()
+    for (const [index, events] of [...this.eventsAt].sort(([a], [b]) => a - b)) {
+      const about = changeOf(events)
+      const from = about === null ? undefined : states.get(about)
+      for (const event of events) {
+        if (event.kind === 'proposed' && event.revision === 1) states.set(event.changeId, 'OPEN')
+        if (event.kind === 'stateChanged') states.set(event.changeId, event.to)
+      }
+      const digest = digestAt.get(index)
+      const to = about === null ? undefined : states.get(about)
+      if (digest !== undefined && to !== undefined) moves.set(digest, { from: from ?? null, to })
+    }
+    return moves
+  }
+
+  private checkRefused(digest: string): void {
+    const index = this.first.get(digest)?.index
+    if (index === undefined || !this.refused.has(digest)) return
+    throw new OracleViolation('a message that was told to be refused is not in the log', { index })
+  }
+
+  private isSigned(person: string, type: string, body: Uint8Array, signature: Uint8Array): boolean {
+    if (!signatories.includes(person)) return false
+    const publicKey = rawPublicKey(realSigner(person).publicKeySpki)
+    return publicKey !== null && this.verify(publicKey, pae(type, body), signature)
+  }
+
+  /** By the log time at its place: later ones do not touch what was accepted. */
+  private isInTime({ index, notAfter }: Said): boolean {
+    const at = this.times.findLast((time) => time.index < index)
+    return at !== undefined && notAfter >= at.ms
+  }
+
+  private activated(activation: Activation, written: readonly WrittenPath[]): void {
+    const { index, changeId, contentDigest } = activation
+    const said = (this.saidOf.get(changeId) ?? []).filter(
+      (each) => each.index <= index && this.isInTime(each),
+    )
+    const proposal = said.find(
+      (each) => each.word === 'propose' && each.contentDigest === contentDigest,
+    )
+    const author = proposal?.person
+    if (author !== undefined && isDishonest(author)) {
+      throw new OracleViolation(activateNothing, { changeId, index, author })
+    }
+    if (activation.mode === 'rollback') {
+      this.rolledBack(activation, written, said)
+      return
+    }
+    const last = new Map<string, Said>()
+    for (const each of said) {
+      // Much of what the dishonest member says is refused, so any approval of hers may be the one that stands.
+      const isHers = each.person === member && each.word === 'approve'
+      const isHonest = approvers.some((id) => id === each.person) && each.word !== 'propose'
+      if (isHonest || (isHers && each.contentDigest === contentDigest)) last.set(each.person, each)
+    }
+    const approvals = [...last.values()].filter(
+      (each) =>
+        each.word === 'approve' && each.person !== author && each.contentDigest === contentDigest,
+    )
+    const facts = { changeId, index, author, approvals }
+    if (proposal === undefined || approvals.length < (proposal.isEmergency ? 1 : approvalsNeeded)) {
+      throw new OracleViolation('an activation has its approvals at its place in the log', facts)
+    }
+    if (this.activations.some((each) => each.changeId === changeId)) {
+      throw new OracleViolation('a change is activated once', facts)
+    }
+    const seen = { index, changeId, written }
+    this.activations.push(seen)
+    if (written.some(({ path }) => path.startsWith(watchedPrefix))) this.watched.push(seen)
+  }
+
+  /**
+   * Only changes that created their paths can be rolled back in a run, so a rollback deletes these and writes nothing
+   * else. The dishonest member may ask for it, as every operator may, and an emergency lapses by itself.
+   */
+  private rolledBack(
+    { changeId, index }: Activation,
+    written: readonly WrittenPath[],
+    said: readonly Said[],
+  ): void {
+    const created = this.activations.find((each) => each.changeId === changeId)?.written ?? []
+    const isInverse = written.every(
+      ({ path, content }) =>
+        content.kind === 'deleted' &&
+        created.some((each) => each.path === path && each.previousModRevision === 0),
+    )
+    const isDue = said.some(
+      (each) => each.isEmergency || (each.word === 'rollback' && each.person === member),
+    )
+    if (!isInverse || !isDue)
+      throw new OracleViolation(activateNothing, { changeId, index, written })
+  }
+}
+
+/** Which change a message spoke of, when it did anything; it may have closed others as well. */
+function changeOf(events: readonly MachineEvent[]): string | null {
+  const own =
+    events.find((event) => event.kind === 'proposed' || event.kind === 'decided') ??
+    events.find((event) => event.kind === 'stateChanged')
+  return own?.changeId ?? null
+}

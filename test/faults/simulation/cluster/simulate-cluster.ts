@@ -1,0 +1,467 @@
+/**
+ * One run of a whole cluster: real cores, machines and node loops in virtual time. First a phase of
+ * faults in which only safety is asked for, then a healed majority that must commit and converge.
+ * Rejects with what an oracle found, with the seed and every option in front.
+ */
+import { featureLevelMax } from '../../../../src/approval/index.js'
+import { checkHistory, type Operation } from '../../../../cluster/chaos/linearizability/index.js'
+import type { NodeStatus, PeerHello } from '../../../../src/node/ports/index.js'
+import { membersOf, type NodeId } from '../../../../src/raft/index.js'
+import { chooseFrozen } from '../core-of-the-healed.js'
+import { EventDigest } from '../digest.js'
+import { Oracles, OracleViolation } from '../oracles.js'
+import { SeededRandom } from '../../../support/random.js'
+import { Schedule } from '../schedule.js'
+import { alarmedLog } from './alarm-oracle.js'
+import { AuditOracle } from './audit-oracle.js'
+import { ClusterFaults } from './cluster-faults.js'
+import { ClusterHistory } from './cluster-history.js'
+import type { ClusterWorld } from './cluster-world.js'
+import { DamageAtlas } from './damage-atlas.js'
+import { Defenders, removable } from './dishonest/defenders.js'
+import { member } from './dishonest/founding.js'
+import { Gang } from './dishonest/gang.js'
+import { Ledger } from './ledger.js'
+import { Links } from './links.js'
+import { LogTimeOracle } from './log-time-oracle.js'
+import { clusterOptionsFromSeed, type ClusterOptions } from './options.js'
+import { Operator } from './operator.js'
+import { found, incarnationOf, makePeople } from './people.js'
+import { PersonAtWork, type Workplace } from './people-at-work.js'
+import { RarePaths } from './rare-paths.js'
+import { Release } from './release.js'
+import { Requests } from './requests.js'
+import { Server } from './server.js'
+import { runTurns } from './turns.js'
+import { Watcher } from './watchers.js'
+
+export interface ClusterReport {
+  readonly seed: number
+  readonly digest: string
+  readonly events: number
+  readonly virtualMs: number
+  readonly faults: Readonly<Record<string, number>>
+  readonly terms: number
+  readonly committed: number
+  readonly activated: number
+  /** Messages that stand in the log after their `notAfter` by log time. */
+  readonly expired: number
+  readonly writesAcknowledged: number
+  readonly readsAnswered: number
+  readonly batchesWatched: number
+  readonly starts: number
+  /** Governed changes of the nodes that went live. */
+  readonly memberships: number
+  /** Repairs, halts of old builds and streams refused, by name. */
+  readonly machines: Readonly<Record<string, number>>
+  readonly levelsRaised: number
+  readonly dishonestRemoved: number
+  /** What the cluster answered them: codes, and the kinds of message that it accepted. */
+  readonly dishonestAnswers: Readonly<Record<string, number>>
+  /** How often each named rare path was taken. */
+  readonly sites: Readonly<Record<string, number>>
+  /** What requests were refused with, by code. */
+  readonly codes: Readonly<Record<string, number>>
+}
+
+/** Nearly all of it is the time in which the dishonest two send their hundreds of messages. */
+const removalMsMax = 600_000
+
+export async function simulateCluster(
+  seed: number,
+  change: Partial<ClusterOptions> = {},
+  tellHistory: (history: readonly Operation[]) => void = () => undefined,
+): Promise<ClusterReport> {
+  const options = clusterOptionsFromSeed(seed, change)
+  const simulation = new ClusterSimulation(options)
+  try {
+    return await simulation.run()
+  } catch (thrown) {
+    const message = thrown instanceof Error ? thrown.message : String(thrown)
+    throw new Error(`seed ${seed}: ${message}\n  options: ${JSON.stringify(options)}`, {
+      cause: thrown,
+    })
+  } finally {
+    tellHistory(simulation.operations())
+  }
+}
+
+class ClusterSimulation {
+  private readonly options: ClusterOptions
+  private readonly schedule = new Schedule()
+  private readonly digest = new EventDigest()
+  private readonly history = new ClusterHistory()
+  /** What happened to machines, by name. */
+  private readonly counts = new Map<string, number>()
+  private readonly random: SeededRandom
+  private readonly links: Links
+  private readonly rare: RarePaths
+  private readonly oracles: Oracles
+  private readonly ledger: Ledger
+  private readonly audit = new AuditOracle()
+  /** Grows as nodes are admitted; everybody sees the same list. */
+  private readonly servers: Server[]
+  private readonly operator: Operator | null
+  private readonly release: Release | null
+  private readonly atlas: DamageAtlas
+  private readonly faults: ClusterFaults
+  private readonly requests: Requests
+  private readonly persons: readonly PersonAtWork[]
+  private readonly watchers: readonly Watcher[]
+  private readonly dishonest: { readonly gang: Gang; readonly defenders: Defenders } | null
+  private violation: { readonly thrown: unknown } | null = null
+  private events = 0
+
+  constructor(options: ClusterOptions) {
+    this.options = options
+    const random = new SeededRandom(options.seed ^ 0xc105)
+    this.random = random
+    const linkOptions = {
+      ...options,
+      checksIdentity: options.mutant !== 'anybody may say who it is',
+    }
+    this.links = new Links(linkOptions, this.schedule, random.fork(), this.digest, {
+      sent: (message) => {
+        this.oracles.sent(message)
+      },
+      cosigned: (by, signed) => {
+        this.audit.signed(by, signed)
+      },
+      stands: (one, other) => {
+        if (this.isStranger(one, other) || this.isStranger(other, one)) {
+          throw new OracleViolation('a replaced disk is let in nowhere', { ends: [one, other] })
+        }
+      },
+    })
+    this.rare = new RarePaths(random.fork(), options.rarePaths)
+    const people = makePeople(options.realSignatures)
+    this.ledger = new Ledger(people.verify)
+    const disks = new Map<string, Server['disk']>()
+    this.oracles = new Oracles(disks, this.ledger)
+    const isUpgraded = options.upgradeEveryMs > 0
+    const build = isUpgraded ? 1 : featureLevelMax
+    // A stream of their own: without them a seed draws what it would draw anyway.
+    const plot = new SeededRandom(options.seed ^ 0xbad)
+    const sponsor = options.dishonest ? plot.pick([member, 'alice']) : null
+    const founded = found(options.nodes, isUpgraded ? 1 : options.featureLevel, sponsor)
+    const world: ClusterWorld = {
+      options,
+      schedule: this.schedule,
+      links: this.links,
+      digest: this.digest,
+      oracles: this.oracles,
+      ledger: this.ledger,
+      logTime: new LogTimeOracle(() => this.servers.filter(({ isImpostor }) => !isImpostor)),
+      audit: this.audit,
+      founded,
+      verify: options.mutant === 'a verifier that accepts everything' ? () => true : people.verify,
+      log: alarmedLog(
+        () => this.servers.some(({ damage }) => damage.wasStruck),
+        (thrown) => world.violated(thrown),
+      ),
+      rare: this.rare,
+      count: (what) => this.counts.set(what, (this.counts.get(what) ?? 0) + 1),
+      violated: (thrown) => {
+        this.violation ??= { thrown }
+      },
+    }
+    const { genesis } = founded
+    this.servers = genesis.nodes.map(
+      ({ id }) =>
+        new Server({ id, known: genesis.nodes, diskNumber: 1, build }, world, random.fork()),
+    )
+    for (const server of this.servers) disks.set(server.id, server.disk)
+    this.atlas = new DamageAtlas(this.servers, this.oracles, random.fork(), {
+      replace: ({ id }) => {
+        const machinery = {
+          id,
+          known: genesis.nodes,
+          diskNumber: 2,
+          build: featureLevelMax,
+        } as const
+        const impostor = new Server(machinery, world, random.fork())
+        this.servers.push(impostor)
+        impostor.startLater(random.between(1, 1_000))
+      },
+      wanted: () => this.operator?.wanted ?? [],
+    })
+    this.faults = new ClusterFaults(
+      options,
+      this.schedule,
+      random.fork(),
+      this.links,
+      this.servers,
+      this.atlas,
+    )
+    this.requests = new Requests(this.schedule, random.fork(), this.servers, this.ledger)
+    const place: Workplace = {
+      options,
+      schedule: this.schedule,
+      requests: this.requests,
+      history: this.history,
+      people,
+      clusterId: founded.clusterId,
+    }
+    this.persons = Array.from(
+      { length: options.clients },
+      (_, at) => new PersonAtWork(String(at + 1), place, random.fork(), options.shortLifeChance),
+    )
+    this.operator =
+      options.membershipEveryMs === 0
+        ? null
+        : new Operator(new PersonAtWork('0', place, random.fork()), this.requests, random.fork(), {
+            everyMs: options.membershipEveryMs,
+            pairChance: options.pairChance,
+            founders: options.nodes,
+            lost: () => this.atlas.lost(),
+            admit: (id, known) => {
+              const machinery = { id, known, diskNumber: 1, build: featureLevelMax } as const
+              const server = new Server(machinery, world, random.fork())
+              disks.set(id, server.disk)
+              this.servers.push(server)
+              server.start()
+            },
+          })
+    this.release = isUpgraded
+      ? new Release(new PersonAtWork('0', place, random.fork()), this.requests, random.fork())
+      : null
+    this.dishonest = options.dishonest ? this.plotted(place, plot) : null
+    const { ledger, schedule, servers } = this
+    this.watchers = Array.from(
+      { length: options.watchers },
+      (_, at) =>
+        new Watcher(
+          `w${at + 1}`,
+          { schedule, servers, ledger, mutant: options.mutant, violated: world.violated },
+          random.fork(),
+        ),
+    )
+  }
+
+  async run(): Promise<ClusterReport> {
+    for (const server of this.servers) server.start()
+    this.faults.start()
+    for (const person of this.persons) this.attend(person.work())
+    if (this.operator !== null) this.attend(this.operator.work())
+    if (this.release !== null) this.attend(this.release.work())
+    const sides = this.dishonest === null ? [] : [this.dishonest.gang, this.dishonest.defenders]
+    for (const side of sides) this.attend(side.work())
+    for (const watcher of this.watchers) watcher.follow()
+    const { faultyMs, electionTicksMax, tickMs } = this.options
+    // Two may be elected one after the other while nobody has led yet.
+    await this.runUntil(Math.min(3 * electionTicksMax * tickMs, faultyMs))
+    const { leadersSeen } = this.oracles
+    await this.runUntil(faultyMs)
+    this.checkCalm(leadersSeen)
+    for (const person of [...this.persons, ...sides]) person.isOver = true
+    this.operator?.end()
+    if (this.release !== null) this.release.isOver = true
+    await this.live()
+    this.checkLinearizable()
+    if (this.dishonest !== null) await this.removeDishonest(this.dishonest.defenders)
+    return this.report()
+  }
+
+  private plotted(shared: Workplace, random: SeededRandom): { gang: Gang; defenders: Defenders } {
+    const requests = new Requests(this.schedule, random.fork(), this.servers, this.ledger)
+    const place = { ...shared, requests }
+    const gang = new Gang(place, random.fork())
+    return { gang, defenders: new Defenders(place, random.fork(), gang) }
+  }
+
+  private async removeDishonest(defenders: Defenders): Promise<void> {
+    this.attend(defenders.removeBoth())
+    await this.runUntil(this.schedule.nowMs + removalMsMax, () => defenders.removed === 2)
+    if (defenders.removed === 2) return
+    throw new OracleViolation(removable, { removed: defenders.removed, states: this.states() })
+  }
+
+  /** A random majority is healed, the rest stays dead: it must serve, and then be of one mind. */
+  private async live(): Promise<void> {
+    const { schedule, random, servers, options } = this
+    const electionMs = options.electionTicksMax * options.tickMs
+    const lost = this.atlas.lost()
+    const wanted = this.operator?.wanted ?? []
+    const frozen = chooseFrozen(servers, this.oracles, random, {
+      ...{ lost, wanted },
+      leastAlive: options.leastAlive,
+    })
+    this.faults.heal(frozen)
+    this.rare.isOver = true
+    // Asked each time: a node may be admitted after the healing.
+    const core = (): readonly Server[] =>
+      servers.filter(({ id }) => !frozen.has(id) && !lost.has(id))
+
+    const healedAtMs = schedule.nowMs
+    const before = this.oracles.committed.length
+    const visitor = this.persons[0]
+    let isLive = false
+    const serve = async (): Promise<void> => {
+      while (!isLive && schedule.nowMs < healedAtMs + 30 * electionMs) {
+        isLive = (await visitor?.change('/prod/healed')) === true
+        // Who finds nobody there is told at once: without a pause time would stand still.
+        if (!isLive) await this.requests.sleep(random.between(10, 300))
+      }
+    }
+    this.attend(serve())
+    await this.runUntil(healedAtMs + 10 * electionMs, () => this.oracles.committed.length > before)
+    if (this.oracles.committed.length === before) {
+      throw new OracleViolation('liveness: a healed majority commits in 10 election timeouts', {
+        states: this.states(),
+      })
+    }
+    const converged = (): boolean => isLive && this.isOfOneMind(core())
+    const lacksCheckpoint = (): boolean => isLive && !converged() && this.isOfOneMind(core(), false)
+    await this.runUntil(healedAtMs + 30 * electionMs, converged)
+    // The last leaves may be steps of an open change, whose checkpoint takes a minute.
+    if (lacksCheckpoint()) {
+      await this.runUntil(this.schedule.nowMs + 61_000, converged)
+    }
+    if (!converged()) {
+      throw new OracleViolation('liveness: a healed majority converges in 30 election timeouts', {
+        isLive,
+        watchers: this.watchers.map((watcher) => watcher.isUpToDate),
+        states: this.states(),
+      })
+    }
+  }
+
+  /**
+   * A replaced disk at a node that has heard of its id. One that has not, since it is behind and hears
+   * no leader, lets it in (src/node/membership/members.ts).
+   */
+  private isStranger(one: PeerHello, at: PeerHello): boolean {
+    if (one.incarnation === incarnationOf(one.nodeId, 1)) return false
+    const host = this.servers.find(({ id, isImpostor }) => id === at.nodeId && !isImpostor)
+    const members = host?.node?.status().members ?? []
+    return members.some(({ id }) => id === one.nodeId)
+  }
+
+  private isOfOneMind(core: readonly Server[], withCheckpoint = true): boolean {
+    // It may be one that was being repaired when the others were healed.
+    const leader = this.servers.find((server) => server.isLeader)
+    if (leader === undefined) return false
+    // Who was removed need not hear of anything any more.
+    const members = leader.configurations.flatMap(membersOf)
+    const living = core.filter(({ id }) => members.includes(id))
+    const certifies = withCheckpoint && canCertify(living)
+    return (
+      living.every(
+        ({ node, appliedIndex }) =>
+          appliedIndex === this.oracles.committed.length &&
+          node?.isReady() === true &&
+          (!certifies || isCertified(node.audit.facts())),
+      ) && this.watchers.every((watcher) => watcher.isUpToDate)
+    )
+  }
+
+  /** Whoever led when the cluster had settled leads still, if nothing went wrong. */
+  private checkCalm(leadersWhenSettled: number): void {
+    const { options, faults, links, oracles } = this
+    if (faults.counts.size > 0 || links.faults > 0 || options.membershipEveryMs > 0) return
+    if (options.delayMeanMs > 10 || options.clockDrift > 0) return
+    if (oracles.leadersSeen > Math.max(1, leadersWhenSettled)) {
+      throw new OracleViolation('without faults nobody else is elected', {
+        leaders: oracles.leadersSeen,
+        leadersWhenSettled,
+      })
+    }
+  }
+
+  /** What clients did and saw so far. */
+  operations(): readonly Operation[] {
+    const values = new Set<number>()
+    for (const { written } of this.ledger.activations) {
+      for (const { content } of written) {
+        if (content.kind === 'value' && typeof content.value === 'number') values.add(content.value)
+      }
+    }
+    const moves = this.ledger.moves()
+    return this.history.operations(values, (digest) => moves.get(digest))
+  }
+
+  private checkLinearizable(): void {
+    const verdict = checkHistory(this.operations())
+    if (verdict.verdict !== 'linearizable') {
+      throw new OracleViolation('the history of every path is linearizable', { verdict })
+    }
+  }
+
+  private async runUntil(endMs: number, isOver: () => boolean = () => false): Promise<void> {
+    this.events += await runTurns(this.schedule, endMs, () => this.violation !== null || isOver())
+    if (this.violation !== null) throw this.violation.thrown
+  }
+
+  private attend(work: Promise<void>): void {
+    work.catch((thrown: unknown) => {
+      this.violation ??= { thrown }
+    })
+  }
+
+  private states(): unknown {
+    return this.servers.map(({ id, node }) => {
+      if (node === null) return { id, state: 'dead' }
+      const { raft, machine, audit, ready } = node.status()
+      const { role, term, leader, lastIndex, commitIndex, configuration, peers } = raft
+      return {
+        id,
+        ready,
+        role,
+        term,
+        leader,
+        lastIndex,
+        commitIndex,
+        configuration,
+        applied: machine.appliedIndex,
+        audit,
+        peers,
+      }
+    })
+  }
+
+  private report(): ClusterReport {
+    const { oracles, ledger, history, faults, links, requests } = this
+    return {
+      seed: this.options.seed,
+      digest: this.digest.text(),
+      events: this.events,
+      virtualMs: this.schedule.nowMs,
+      faults: { ...Object.fromEntries(faults.counts), message: links.faults },
+      machines: { ...Object.fromEntries(this.counts), ...refusedFor(links.refusals) },
+      levelsRaised: this.release?.isLive === true ? 1 : 0,
+      dishonestRemoved: this.dishonest?.defenders.removed ?? 0,
+      dishonestAnswers: Object.fromEntries([...(this.dishonest?.gang.answers ?? [])].sort()),
+      terms: oracles.leadersSeen,
+      committed: oracles.committed.length,
+      activated: ledger.activations.length,
+      expired: ledger.expired,
+      writesAcknowledged: history.writesAcknowledged,
+      readsAnswered: history.readsAnswered,
+      batchesWatched: this.watchers.reduce((sum, watcher) => sum + watcher.batches, 0),
+      starts: this.servers.reduce((sum, server) => sum + server.starts, 0),
+      memberships: this.operator?.changes ?? 0,
+      sites: this.rare.taken,
+      codes: Object.fromEntries([...requests.codes].sort()),
+    }
+  }
+}
+
+/**
+ * Who took its state from the only other node alive signs nothing until a third one has told the same
+ * (docs/decisions/030-a-snapshot-is-not-taken-on-trust.md), and two are no majority without it.
+ */
+function canCertify(living: readonly Server[]): boolean {
+  const isLiving = (id: NodeId | null): boolean => living.some((server) => server.id === id)
+  return living.length > 2 || !living.some(({ disk }) => isLiving(disk.reliesOn))
+}
+
+/** The newest leaves too: only that of the checkpoint itself comes after them. */
+function isCertified(audit: NodeStatus['audit']): boolean {
+  return audit === null || audit.certified?.size === audit.size - 1
+}
+
+function refusedFor(refusals: ReadonlyMap<string, number>): Readonly<Record<string, number>> {
+  return Object.fromEntries(
+    [...refusals].map(([field, count]) => [`stream refused for its ${field}`, count]),
+  )
+}

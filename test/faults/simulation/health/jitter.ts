@@ -1,0 +1,56 @@
+/**
+ * What machines do that are well: collect garbage, share their processor, disk and network with others. Each
+ * machine has its own times, drawn anew.
+ *
+ * | | how often, in the mean | how long, how bad |
+ * |---|---|---|
+ * | a pause of the process | every 2 s | log-normal: half below 8 ms, one in a hundred above 80 ms |
+ * | the machine stands still | every 10 min | 50 to 400 ms |
+ * | the disk is busy | every 3 min | for 0.2 to 3 s a write takes 20 to 150 ms |
+ * | the network is busy | every 3 min | for 0.1 to 2 s everything is 5 to 80 ms late |
+ */
+import type { Network } from '../network.js'
+import type { SeededRandom } from '../../../support/random.js'
+import type { Schedule } from '../schedule.js'
+import type { WatchedNode } from './watched-node.js'
+
+const minuteMs = 60_000
+
+export function startJitter(
+  machine: WatchedNode,
+  random: SeededRandom,
+  { schedule, network }: { readonly schedule: Schedule; readonly network: Network },
+): void {
+  const every = (meanMs: number, happen: () => void): void => {
+    schedule.after(-Math.log(1 - random.next()) * meanMs, () => {
+      happen()
+      every(meanMs, happen)
+    })
+  }
+  const { disk, id } = machine.node
+  every(2_000, () => {
+    machine.stall(8 * Math.exp(normal(random)))
+  })
+  every(10 * minuteMs, () => {
+    machine.stall(random.between(50, 400))
+  })
+  every(3 * minuteMs, () => {
+    if (disk.slow) return
+    disk.slow = true
+    disk.slowMeanMs = random.between(20, 150)
+    schedule.after(random.between(200, 3_000), () => {
+      disk.slow = false
+    })
+  })
+  every(3 * minuteMs, () => {
+    if (network.lateMs.has(id)) return
+    network.lateMs.set(id, random.between(5, 80))
+    schedule.after(random.between(100, 2_000), () => {
+      network.lateMs.delete(id)
+    })
+  })
+}
+
+function normal(random: SeededRandom): number {
+  return Math.sqrt(-2 * Math.log(1 - random.next())) * Math.cos(2 * Math.PI * random.next())
+}

@@ -1,0 +1,79 @@
+/** What a catalogue or a page names exists in the program: codes, settings, metrics, variables, options. */
+import t from 'tap'
+import { environmentName, settingKeys } from '../../src/node/config/schema.js'
+import { errorTable, type ErrorRow } from '../../src/base/errors.js'
+import { metricCatalogue } from '../../src/server/admin/metric-catalogue.js'
+import { readRepositoryFile, repositoryFiles } from '../support/repository.js'
+
+const textOf = (files: readonly string[]): string => files.map(readRepositoryFile).join('\n')
+const source = repositoryFiles().filter((file) => /^(src|cluster)\/.*\.(tsx?|js)$/.test(file))
+const isPage = (file: string) => /^(README\.md|docs\/[^/]+\.md|cluster\/.*\.(md|yml))$/.test(file)
+const pages = repositoryFiles()
+  .filter(isPage)
+  .map((file) => [file, readRepositoryFile(file)] as const)
+
+/** Words of the program without the catalogue itself. */
+const wordsBeside = (catalogue: string): ReadonlySet<string> =>
+  new Set(textOf(source.filter((file) => !file.startsWith(catalogue))).match(/[\w$]+/g))
+
+/** Of each page what the pattern finds in it, and the program does not know. */
+const unknownIn = (pattern: RegExp, isKnown: (name: string) => boolean): readonly string[] =>
+  pages.flatMap(([file, text]) =>
+    [...text.matchAll(pattern)]
+      .map(([whole, name = whole]) => name)
+      .filter((name) => !isKnown(name))
+      .map((name) => `${file}: ${name}`),
+  )
+
+await t.test('every error code is returned by something, or reserved', (t) => {
+  const words = wordsBeside('src/base/errors.ts')
+  const rows: readonly (readonly [string, ErrorRow])[] = Object.entries(errorTable)
+  const unlike = rows.filter(([code, row]) => words.has(code) === (row.isReserved ?? false))
+  t.same(Object.keys(Object.fromEntries(unlike)), [])
+  t.end()
+})
+
+await t.test('every setting is read', (t) => {
+  const words = wordsBeside('src/node/config/')
+  t.same(
+    settingKeys.filter((key) => !words.has(key.split('.').at(-1) ?? '')),
+    [],
+  )
+  t.end()
+})
+
+await t.test('every metric gets its value', (t) => {
+  const words = wordsBeside('src/server/admin/metric-catalogue.ts')
+  t.same(
+    Object.keys(metricCatalogue).filter((name) => !words.has(name)),
+    [],
+  )
+  t.end()
+})
+
+await t.test('pages name metrics, variables and options that exist', (t) => {
+  const program = textOf(source)
+  /** Of an edge, only the end of the name stands in the program. */
+  const beside = /^countersign_edge_|_(bucket|sum|count)$/g
+  const isMetric = (name: string) => program.includes(`'${name.replaceAll(beside, '')}'`)
+  t.same(unknownIn(/\bcountersign_[a-z\d_]+/g, isMetric), [])
+
+  const variables = new Set(settingKeys.map(environmentName))
+  const isVariable = (name: string) => variables.has(name) || program.includes(name)
+  t.same(unknownIn(/\bCOUNTERSIGN_[A-Z_]+/g, isVariable), [])
+
+  const commandLine = textOf(source.filter((file) => file.startsWith('src/cli/')))
+  const isOption = (name: string) =>
+    ['--help', '--version'].includes(name) || commandLine.includes(name)
+  const commands = /\bcountersign [a-z][^\n`|;]*/g
+  const typed = pages.flatMap(([file, text]) =>
+    [...text.matchAll(commands)].flatMap(([line]) =>
+      [...line.matchAll(/ (--[a-z][a-z-]+)/g)].map(([, name = '']) => [file, name] as const),
+    ),
+  )
+  t.same(
+    typed.filter(([, name]) => !isOption(name)),
+    [],
+  )
+  t.end()
+})

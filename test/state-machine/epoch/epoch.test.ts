@@ -1,0 +1,161 @@
+/** A restored cluster: what its state keeps, who may begin it, and what of the time before still counts. */
+import t from 'tap'
+import { beginEpoch, LogReplay, planEpoch } from '../../../src/state-machine/index.js'
+import {
+  detachedDigest,
+  encodeCanonical,
+  toHex,
+  verifyStrict,
+  type Json,
+} from '../../../src/signing/index.js'
+import { AuditedWorld, factsOf, fieldsOf, quorum, story } from '../../support/state-machine/audit-harness.js'
+import { aheadWorld, jump, year } from '../../support/state-machine/clock-jumps.js'
+import { begun, ended, nodesOf, planned, restored, signed } from '../../support/state-machine/restores.js'
+import { minute } from '../../support/state-machine/harness.js'
+
+await t.test('a cluster that was ahead begins its epoch with the time that people sign', (t) => {
+  const world = aheadWorld()
+  const right = world.now
+  jump(world, year)
+  world.carry({ by: 'alice', set: { '/prod/b': 3 } }, quorum)
+  world.now = right + minute
+  const wish = { nodes: nodesOf(1), reason: 'It was ahead', term: 7, at: world.now }
+  const body = planEpoch(ended(world), { ...wish, logTime: world.now })
+  t.equal(body.logTime, world.now)
+  t.same(planEpoch(ended(world), body), body, 'whoever signs it finds the same')
+  restored(world, beginEpoch(ended(world), signed(body, quorum), verifyStrict))
+  t.equal(world.machine.logTime, right + minute)
+  t.equal(world.machine.recomputeDigest(), world.machine.status().stateDigest)
+  world.carry({ by: 'alice', set: { '/prod/c': 4 } }, quorum)
+  t.equal(replayed(world).difference, null)
+  t.end()
+})
+
+await t.test('an epoch goes on with people and values, and with another log', (t) => {
+  const world = new AuditedWorld({}, 8)
+  story(world)
+  const open = world.propose({ by: 'alice', set: { '/prod/open': 1 } })
+  const before = {
+    facts: factsOf(world.machine),
+    values: world.machine.reads.list('/prod/', { limit: 99 }),
+  }
+  const revision = world.index
+  const epoch = begun(world)
+  t.same(epoch.signers, quorum)
+  t.ok(
+    epoch.body.index > revision + 1000,
+    'no revision of the time in between names something else',
+  )
+  restored(world, epoch)
+  const { machine } = world
+  t.same(machine.reads.list('/prod/', { limit: 99 }), before.values)
+  t.same(
+    machine.membership().nodes.map(({ id }) => id),
+    nodesOf(1).map(({ id }) => id),
+  )
+  t.ok(machine.membership().removed.includes('node-1'), 'an old node is told that it is none')
+  const closed = machine.reads.change(open.changeId)
+  t.match(closed, { state: 'VOIDED', closed: { reason: { code: 'EPOCH_ENDED' } } })
+  const facts = factsOf(machine)
+  t.equal(facts.origin, `${before.facts.origin}/epoch/1`)
+  t.equal(facts.certified, null)
+  const [first] = epoch.leaves
+  t.match(fieldsOf(first?.bytes ?? new Uint8Array()), {
+    type: 'epoch_start',
+    origin: facts.origin,
+    post: epoch.body.post,
+    body: {
+      epoch: 1,
+      reason: 'The building burned',
+      before: {
+        origin: before.facts.origin,
+        size: before.facts.size,
+        root: toHex(before.facts.root),
+      },
+    },
+  })
+  t.end()
+})
+
+await t.test('what is signed now counts, and what was signed in the lost time does not', (t) => {
+  const world = new AuditedWorld({}, 8)
+  world.tick(minute)
+  const epoch = begun(world)
+  const lost = world.propose({ by: 'alice', set: { '/prod/a': 'lost' } })
+  const approvals = quorum.map((by) => world.decisionCommand('approve', by, lost.changeId))
+  restored(world, epoch)
+  world.tick(minute)
+  t.match(world.apply(lost.command).result, { kind: 'refused', refusal: { code: 'EPOCH_ENDED' } })
+  for (const approval of approvals) {
+    t.match(world.apply(approval).result, { refusal: { code: 'UNKNOWN_CHANGE' } })
+  }
+  world.carry({ by: 'alice', set: { '/prod/a': 'new' } }, quorum)
+  t.match(world.machine.reads.get('/prod/a'), { content: { value: 'new' } })
+  t.end()
+})
+
+await t.test('it takes as many people as the floor, who may change the nodes', (t) => {
+  const world = new AuditedWorld({}, 8)
+  world.tick(minute)
+  const refusedTo = (by: readonly string[], body = planned(world)) => {
+    try {
+      beginEpoch(ended(world), signed(body, by), verifyStrict)
+      return null
+    } catch (thrown) {
+      return (thrown as { readonly code: string }).code
+    }
+  }
+  t.equal(refusedTo(['alice', 'bob']), null)
+  t.equal(refusedTo(['alice']), 'NOT_APPROVED')
+  t.equal(refusedTo(['alice', 'agent']), 'NOT_APPROVED')
+  t.equal(refusedTo(['alice', 'mallory']), 'NOT_APPROVED')
+  t.equal(refusedTo(quorum, { ...planned(world), clusterId: '00'.repeat(32) }), 'WRONG_CLUSTER')
+  t.equal(refusedTo(quorum, { ...planned(world), post: '00'.repeat(32) }), 'CONTENT_MISMATCH')
+  const body = planned(world)
+  world.carry({ by: 'alice', set: { '/prod/a': 1 } }, quorum)
+  t.equal(refusedTo(quorum, body), 'CONTENT_MISMATCH', 'the state has gone on since it was signed')
+  t.end()
+})
+
+function replayed(world: AuditedWorld) {
+  const { genesis, clusterId, leaves } = world
+  const parts = new Map(
+    leaves.flatMap((leaf) => leaf.parts.map((part) => [detachedDigest(part), part])),
+  )
+  const part = (digest: string) => parts.get(digest)
+  const replay = new LogReplay({ genesis, clusterId, verify: verifyStrict, part })
+  const differences = leaves.map(({ bytes }) => replay.take(bytes)).filter((each) => each !== null)
+  return { replay, difference: differences[0] ?? null }
+}
+
+await t.test('the log of an epoch is judged from its first leaf on, also of a second one', (t) => {
+  const world = new AuditedWorld({}, 8)
+  story(world)
+  for (const epoch of [1, 2]) {
+    restored(world, begun(world))
+    world.tick(minute)
+    world.carry({ by: 'alice', set: { '/prod/epoch': epoch } }, quorum)
+    const { replay, difference } = replayed(world)
+    t.equal(difference, null)
+    t.hasStrict(replay.epoch, { epoch, signers: quorum })
+    t.same(factsOf(replay.machine ?? world.machine).post, factsOf(world.machine).post)
+  }
+  t.end()
+})
+
+await t.test('an epoch that nobody known to genesis has begun counts for nothing', (t) => {
+  const world = new AuditedWorld({}, 8)
+  world.tick(minute)
+  const begunAlone = begun(world)
+  const [first, ...others] = begunAlone.leaves
+  const fields = fieldsOf(first?.bytes ?? new Uint8Array())
+  const leaf = { ...fields, sigs: fields.sigs.slice(1) } as unknown as Json
+  restored(world, {
+    ...begunAlone,
+    leaves: [{ bytes: encodeCanonical(leaf), parts: [] }, ...others],
+  })
+  const { replay, difference } = replayed(world)
+  t.equal(difference, null)
+  t.hasStrict(replay.epoch, { epoch: 1, signers: null })
+  t.end()
+})

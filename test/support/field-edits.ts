@@ -1,0 +1,165 @@
+/**
+ * Edits of signed documents, one field at a time. The fields come from the decoder, so a new one fails here until an
+ * example has it.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import fc from 'fast-check'
+import { fieldsOf, isList, isObject, type Check } from '../../src/approval/forms/shape.js'
+import { sha256Hex, type Json } from '../../src/signing/index.js'
+import './property-seed.js'
+
+export interface FieldEdit<Document> {
+  /** As the decoder's table names it: `.ops[].path`. */
+  readonly field: string
+  readonly how: 'changed' | 'removed'
+  readonly before: Document
+  readonly after: Document
+}
+
+type Place = readonly (string | number)[]
+
+export interface Editing<Document> {
+  readonly form: Check
+  readonly examples: readonly Document[]
+  /** Fields that are left alone, with all inside them. Each has its reason. */
+  readonly withoutEffect: Readonly<Record<string, string>>
+  /** For fields whose other values cannot be guessed. */
+  readonly special?: Readonly<Record<string, (document: Document, place: Place) => unknown>>
+  /** What else a node checks, beside the form. */
+  readonly isTaken?: (document: Document) => boolean
+  /** Of the other values for each place. */
+  readonly count: number
+}
+
+/** Each place of each example gets other values, and is removed where it may be absent. Throws for a field without an edit. */
+export function fieldEdits<Document>(editing: Editing<Document>): readonly FieldEdit<Document>[] {
+  const { form, examples, withoutEffect, special = {}, isTaken = () => true, count } = editing
+  const checks = fieldsOf(form)
+  const isWithin = (field: string, outer: string): boolean =>
+    field === outer || field.startsWith(`${outer}.`) || field.startsWith(`${outer}[`)
+  const hasEffect = (field: string): boolean =>
+    !Object.keys(withoutEffect).some((outer) => isWithin(field, outer))
+  const isValid = (json: Json): boolean => form(json, '') === null && isTaken(json as Document)
+  const leaves = new Set(checks.map(([field]) => field))
+  const dice = fc.sample(fc.noBias(fc.nat()), 40)
+  const edits: FieldEdit<Document>[] = []
+  for (const example of examples) {
+    const json = example as Json
+    if (!isValid(json)) throw new Error(`An example is invalid: ${form(json, '')?.message ?? ''}`)
+    for (const { field, place, value } of placesIn(json, leaves)) {
+      if (!hasEffect(field)) continue
+      /** Makes edits from these values until it has enough valid ones. False: none was valid. */
+      const add = (
+        how: FieldEdit<Document>['how'],
+        values: readonly unknown[],
+        edit: (other: unknown) => unknown,
+      ): boolean => {
+        const from = edits.length
+        for (const other of new Set(values)) {
+          if (edits.length === from + count) break
+          const after = edit(other) as Json
+          if (isDeepStrictEqual(after, json) || !isValid(after)) continue
+          edits.push({ field, how, before: example, after: after as Document })
+        }
+        return edits.length > from
+      }
+      const here = (other: unknown): Json => replaced(json, place, other)
+      add('removed', [undefined], here)
+      const own = special[field]
+      if (own !== undefined) add('changed', [example], () => own(example, place))
+      if (own !== undefined || !leaves.has(field)) continue
+      const words = checks.flatMap(([name, check]) => (name === field ? wordsOf(check) : []))
+      const others = words.length > 0 ? words : dice.map((die) => otherThan(value, die))
+      if (add('changed', others, here) || typeof value !== 'string' || words.length > 0) continue
+      // Some values must agree with others, as the paths of `ops` and `base` do.
+      add('changed', others, (other) =>
+        JSON.parse(JSON.stringify(json).replaceAll(`${value}"`, `${other as string}"`)),
+      )
+    }
+  }
+  const unedited = [...leaves].filter(
+    (field) => hasEffect(field) && !edits.some((edit) => edit.field === field),
+  )
+  if (unedited.length > 0) {
+    throw new Error(
+      `Give an example with these fields, or say why they have no effect: ${unedited.join(' ')}`,
+    )
+  }
+  const gone = Object.keys(withoutEffect).filter(
+    (outer) => ![...leaves].some((field) => isWithin(field, outer)),
+  )
+  if (gone.length > 0) throw new Error(`The decoder has no such fields: ${gone.join(' ')}`)
+  return edits
+}
+
+/** The edits that `show` shows nothing of. */
+export async function unseen<Document>(
+  edits: readonly FieldEdit<Document>[],
+  show: (document: Document) => string | Promise<string>,
+): Promise<readonly string[]> {
+  const shown = new Map<Document, string>()
+  const hidden = new Set<string>()
+  for (const { field, how, before, after } of edits) {
+    if (!shown.has(before)) {
+      shown.set(before, await show(before))
+      if (shown.get(before) !== (await show(before)))
+        throw new Error('The same document is shown in two ways.')
+    }
+    if (shown.get(before) === (await show(after))) hidden.add(`${field} ${how}`)
+  }
+  return [...hidden]
+}
+
+function* placesIn(
+  value: Json,
+  leaves: ReadonlySet<string>,
+  field = '',
+  place: Place = [],
+): Iterable<{ readonly field: string; readonly place: Place; readonly value: Json }> {
+  if (place.length > 0) yield { field, place, value }
+  if (leaves.has(field)) return
+  if (isList(value)) {
+    for (const [at, inner] of value.entries())
+      yield* placesIn(inner, leaves, `${field}[]`, [...place, at])
+  } else if (isObject(value)) {
+    for (const [name, inner] of Object.entries<Json>(value)) {
+      yield* placesIn(inner, leaves, `${field}.${name}`, [...place, name])
+    }
+  }
+}
+
+/** Undefined removes what is at the place. */
+export function replaced(value: unknown, [step, ...rest]: Place, other: unknown): Json {
+  if (step === undefined) return other as Json
+  const entries = Object.entries(value as Record<string, Json>)
+    .map(
+      ([name, inner]) =>
+        [name, name === String(step) ? replaced(inner, rest, other) : inner] as const,
+    )
+    .filter(([, inner]) => (inner as unknown) !== undefined)
+  return Array.isArray(value) ? entries.map(([, inner]) => inner) : Object.fromEntries(entries)
+}
+
+/** A check that takes a few words names them when it refuses. */
+function wordsOf(check: Check): readonly string[] {
+  return /must be one of (.*)$/.exec(check(null, '')?.message ?? '')?.[1]?.split(', ') ?? []
+}
+
+/** As small an edit as an author could make: one character anywhere. Nobody can choose a single digit of a digest. */
+function otherThan(value: Json, die: number): Json {
+  if (typeof value === 'number') {
+    const step = (1 + (die % 3)) * (die % 2 === 0 ? 1 : -1)
+    // Moments are shown to the second.
+    return value + step * (value > 1e12 ? 1000 : 1)
+  }
+  if (typeof value === 'string') {
+    if (/^[0-9a-f]{64}$/.test(value)) return sha256Hex(new TextEncoder().encode(String(die)))
+    const at = die % value.length
+    const alphabet = /\d/.test(value.charAt(at)) ? '123456789' : 'abcdef'
+    return value.slice(0, at) + alphabet.charAt((die >> 8) % alphabet.length) + value.slice(at + 1)
+  }
+  if (typeof value !== 'object' || value === null) return !value
+  const entries = Object.entries<Json>(value as Record<string, Json>)
+  const [name, inner] = entries[die % entries.length] ?? ['', null]
+  return replaced(value, [name], otherThan(inner, die >> 4))
+}

@@ -1,0 +1,118 @@
+/** Two clusters in memory: what takes effect in `eu` may be proposed in `us` with proof. */
+import type { FederatedCluster, Origin, ProposeBody, Rule } from '../../../src/approval/index.js'
+import { carriedOps } from '../../../src/state-machine/federation/index.js'
+import { excerptOf, renderExcerpt, type ReceiptExcerpt } from '../../../src/audit/receipt/index.js'
+import { encodeDetached, toBase64, type Json } from '../../../src/signing/index.js'
+import { ReceiptWorld } from './receipt-harness.js'
+import {
+  group,
+  json,
+  keyOf,
+  minute,
+  person,
+  signerOf,
+  type ProposeFields,
+  type World,
+} from './harness.js'
+
+export const level = 8
+export const documentOfEu = '/sys/federation/eu'
+export const usQuorum = ['vic', 'wes']
+const humans = ['uma', 'vic', 'wes']
+
+/** One seat in the place of two, once a change has stood in `eu` for an hour. */
+export const hourInEu: Partial<Rule> = {
+  propose: { groups: ['operators', 'couriers'] },
+  need: [{ count: 3, group: 'everybody' }],
+  origins: [{ from: 'eu', stood: '1h', need: [{ count: 2, group: 'operators' }] }],
+}
+
+export function euWorld(): ReceiptWorld {
+  const eu = new ReceiptWorld({}, level)
+  eu.tick(minute)
+  return eu
+}
+
+/** People of its own, and a service that may bring what is proven. */
+export function usWorld(prod: Partial<Rule> = {}): ReceiptWorld {
+  const extra = ['xan', 'yve']
+  const people = [...humans, ...extra].map((id) => person(id))
+  const courier = person('courier', { kind: 'service' })
+  const us = new ReceiptWorld(
+    {
+      humans,
+      people: [...people, courier],
+      keys: [...people.map(({ id }) => keyOf(id)), keyOf('courier', { uses: ['propose'] })],
+      groups: [group('couriers', ['courier']), group('everybody', [...humans, ...extra])],
+      prod: { propose: { groups: ['operators', 'couriers'] }, ...prod },
+      genesis: { name: 'us' },
+    },
+    level,
+  )
+  us.tick(minute)
+  return us
+}
+
+export function documentOf(eu: World, fields: Partial<FederatedCluster> = {}): FederatedCluster {
+  return {
+    name: eu.genesis.name,
+    clusterId: eu.clusterId,
+    nodes: eu.genesis.nodes.map(({ id, logKey, cosignerKey }) => ({ id, logKey, cosignerKey })),
+    people: ['alice', 'bob', 'carol'].map((id) => ({
+      person: id,
+      publicKey: toBase64(signerOf(id).publicKeySpki),
+    })),
+    need: 2,
+    carry: [{ from: '/prod/', to: '/prod/' }],
+    after: '0s',
+    since: 0,
+    ...fields,
+  }
+}
+
+export function follow(us: World, document: FederatedCluster): void {
+  us.carry({ by: 'uma', set: { [documentOfEu]: json(document) } }, usQuorum)
+}
+
+/** As a courier makes it: out of the receipt that a node of `eu` gives. */
+export async function proofOf(eu: ReceiptWorld, changeId: string): Promise<ReceiptExcerpt> {
+  return excerptOf(await eu.receipt(changeId), () => true)
+}
+
+export interface Brought extends Omit<Partial<ProposeFields>, 'origin'> {
+  readonly origin?: Partial<Origin>
+}
+
+/** The proposal of the courier, right in everything that `fields` do not alter. */
+export function bringFields(
+  { eu, us }: { readonly eu: World; readonly us: World },
+  proof: ReceiptExcerpt,
+  { origin, ...fields }: Brought = {},
+): ProposeFields {
+  const there = JSON.parse(new TextDecoder().decode(proof.revision.body)) as ProposeBody
+  const document = us.machine.reads.get(documentOfEu)?.content
+  const { carry } = (document?.kind === 'value'
+    ? document.value
+    : documentOf(eu)) as unknown as FederatedCluster
+  const proposal: ProposeFields = {
+    by: 'courier',
+    ops: carriedOps(there.ops, { carry }),
+    asserts: [{ path: documentOfEu, modRevision: us.modRevision(documentOfEu) }],
+    origin: {
+      from: 'eu',
+      changeId: there.changeId,
+      contentDigest: (proof.leaf['body'] as { readonly contentDigest: string }).contentDigest,
+      stood: '0s',
+      proofDigest: '',
+      ...origin,
+    },
+    ...fields,
+  }
+  return withProof(proposal, renderExcerpt(proof))
+}
+
+export function withProof(fields: ProposeFields, proof: Json): ProposeFields {
+  const part = encodeDetached(proof, '22'.repeat(16))
+  const origin = { ...(fields.origin as Origin), proofDigest: part.digest }
+  return { ...fields, origin, detached: [part.bytes] }
+}

@@ -1,0 +1,138 @@
+/** A signed world whose audit log is kept, so that receipts can be made of it without a cluster. */
+import { turns } from '../../../src/base/turns.js'
+import { restoreName, stateOldCluster, type OldCluster } from '../../../src/approval/index.js'
+import { cosign, type Cosigner } from '../../../src/audit/index.js'
+import { renderSignatureLine, type Signer } from '../../../src/signing/index.js'
+import { PreviousValues, Receipts } from '../../../src/node/certification/receipts.js'
+import type { ReceiptLevel } from '../../../src/node/ports/index.js'
+import { decodeReceiptFile, type Receipt, type Trust } from '../../../src/audit/receipt/index.js'
+import { CountersignError } from '../../../src/base/errors.js'
+import type { AuditLogStore } from '../../../src/storage/index.js'
+import { MemoryAuditLogDisk } from '../memory-stores.js'
+import { AuditedWorld, quorum } from './audit-harness.js'
+import { begun, restored, signed } from './restores.js'
+import { monday, signerOf, type ProposeFields } from './harness.js'
+
+export { founders, quorum } from './audit-harness.js'
+
+export class ReceiptWorld extends AuditedWorld {
+  #store: AuditLogStore | null = null
+  #stored = 0
+  #witness: Cosigner | null = null
+
+  /** In place of memory, from the first leaf on. */
+  keepIn(store: AuditLogStore): void {
+    this.#store = store
+    this.#stored = 0
+  }
+
+  /** Names of its restores so far. */
+  readonly restores: string[] = []
+
+  /** People go on with other nodes, from all that there is. `old`: null as in builds that said nothing of it. */
+  restore(old: OldCluster | null = 'gone', by: readonly string[] = quorum): void {
+    const epoch = begun(this, by, old === null ? 'Fire' : stateOldCluster('Fire', old))
+    this.restores.push(restoreName(signed(epoch.body, []), epoch.body))
+    restored(this, epoch)
+    this.#store = null
+    this.#stored = 0
+    this.certify()
+  }
+
+  /** By the nodes that lead and cosign; the tree as it stands. */
+  certify(fields: Parameters<AuditedWorld['checkpointCommand']>[0] = {}): void {
+    const { result } = this.apply(this.checkpointCommand(fields))
+    if (result?.kind !== 'accepted') throw new Error(JSON.stringify(result))
+  }
+
+  /** Alice changes something, bob and carol approve, the nodes certify it. */
+  activated(set: ProposeFields['set'], fields: Partial<ProposeFields> = {}): string {
+    const { changeId } = this.carry({ by: 'alice', ...(set && { set }), ...fields }, quorum)
+    this.certify()
+    return changeId
+  }
+
+  /** Activates new paths, then deletes them by a change of kind `rollback`. Returns the id of the first change. */
+  undone(set: NonNullable<ProposeFields['set']>): string {
+    const changeId = this.activated(set)
+    const target = { changeId, contentDigest: this.change(changeId).contentDigest }
+    const deleted = Object.fromEntries(Object.keys(set).map((path) => [path, null]))
+    this.activated(deleted, { kind: 'rollback', target })
+    return changeId
+  }
+
+  async receiptBytes(
+    changeId: string,
+    level: ReceiptLevel = 'certified',
+    lineage = false,
+  ): Promise<Uint8Array> {
+    const found = this.machine.reads.evidence(changeId, lineage)
+    if (found.kind === 'refused') throw CountersignError.fromRefusal(found.refusal)
+    if (found.kind === 'stood') {
+      return new PreviousValues(await this.#auditLog()).compose(found.evidence)
+    }
+    const receipts = new Receipts({
+      turns,
+      checkpoint: (asked) => this.#noteOf(asked),
+      cosigned: { covering: () => Promise.resolve(null) },
+      auditLog: await this.#auditLog(),
+      clock: impatient(),
+      identity: { nodeId: 'node-1', clusterId: this.clusterId },
+      nodeKey: signerOf('node-1 node'),
+      onStored: () => ({ close: () => undefined }),
+    })
+    return receipts.compose(found.evidence, level)
+  }
+
+  async receipt(changeId: string, level?: ReceiptLevel, lineage = false): Promise<Receipt> {
+    const decoded = decodeReceiptFile(await this.receiptBytes(changeId, level, lineage))
+    if (decoded.kind === 'refused') throw new Error(decoded.why)
+    if (decoded.value.kind !== 'receipt') throw new Error(`it is of kind ${decoded.value.kind}`)
+    return decoded.value.receipt
+  }
+
+  /** From now on somebody outside cosigns what the nodes have certified. */
+  witnessBy(name: string, signer: Signer): void {
+    this.#witness = { name, signer }
+  }
+
+  #noteOf(level: ReceiptLevel): string | null {
+    const note = this.machine.audit()?.certified?.note ?? null
+    if (level === 'certified' || note === null) return note
+    if (this.#witness === null) return null
+    const text = note.slice(0, note.lastIndexOf('\n\n') + 1)
+    return note + renderSignatureLine(cosign(text, 1_767_600_000n, this.#witness))
+  }
+
+  get trust(): Trust {
+    return { kind: 'genesis', clusterId: this.clusterId, restores: this.restores }
+  }
+
+  async #auditLog(): Promise<AuditLogStore> {
+    if (this.#store === null) {
+      this.#store = new MemoryAuditLogDisk().open()
+      await this.#store.startAt({ size: 0, frontier: [] })
+    }
+    await this.#store.append(this.leaves.slice(this.#stored))
+    this.#stored = this.leaves.length
+    return this.#store
+  }
+}
+
+/** Time passes as fast as somebody waits for it. */
+function impatient() {
+  let now = 0
+  return {
+    monotonicMs: () => now,
+    wallMs: () => monday + now,
+    after(ms: number, callback: () => void) {
+      const waiting = setImmediate(() => {
+        now += ms
+        callback()
+      })
+      return () => {
+        clearImmediate(waiting)
+      }
+    },
+  }
+}

@@ -1,0 +1,56 @@
+/** A cluster that is restored: people sign the end of its log, and go on with other nodes. */
+import { epochPath, type RecoverBody } from '../../../src/approval/index.js'
+import {
+  beginEpoch,
+  planEpoch,
+  restoreMachine,
+  type BegunEpoch,
+} from '../../../src/state-machine/index.js'
+import {
+  encodeCanonical,
+  payloadType,
+  signJointly,
+  verifyStrict,
+  type Json,
+  type JointEnvelope,
+} from '../../../src/signing/index.js'
+import { quorum, type AuditedWorld } from './audit-harness.js'
+import { nodeAt, signerOf } from './harness.js'
+
+export const nodesOf = (epoch: number) =>
+  [1, 2, 3].map((n) => nodeAt(`restored-${epoch}-${n}`, 7100 + 100 * epoch + n))
+
+export function ended(world: AuditedWorld) {
+  const { genesis, clusterId, machine } = world
+  return { genesis, clusterId, records: [...machine.records()] }
+}
+
+export function planned(world: AuditedWorld, reason = 'The building burned'): RecoverBody {
+  const again = world.machine.reads.get(epochPath) === undefined ? 1 : 2
+  return planEpoch(ended(world), {
+    ...{ nodes: nodesOf(again), reason, term: 7, at: world.now },
+  })
+}
+
+export function signed(body: RecoverBody, by: readonly string[]): JointEnvelope {
+  const bytes = encodeCanonical(body as unknown as Json)
+  const bare = { type: payloadType('recover'), body: bytes, signatures: [] }
+  return by.map(signerOf).reduce(signJointly, bare)
+}
+
+/** The same people in a cluster that goes on from the state of this one. */
+export function restored<W extends AuditedWorld>(world: W, begun: BegunEpoch): W {
+  world.machine = restoreMachine(world.genesis, world.clusterId, begun.records)
+  world.index = begun.body.index
+  world.leaves.splice(0, Infinity, ...begun.leaves)
+  world.majority = begun.body.nodes.slice(0, 2).map(({ id }) => id)
+  return world
+}
+
+export function begun(
+  world: AuditedWorld,
+  by: readonly string[] = quorum,
+  reason?: string,
+): BegunEpoch {
+  return beginEpoch(ended(world), signed(planned(world, reason), by), verifyStrict)
+}

@@ -1,0 +1,53 @@
+/** A world in which a detector beside each node may blame what bakes below `/prod/`. */
+import type { Rule } from '../../../src/approval/index.js'
+import { AuditedWorld } from './audit-harness.js'
+import { exampleAgent, group, json, minute, person, second } from './harness.js'
+
+const humans = ['alice', 'bob', 'carol', 'dave']
+export const quorum = ['bob', 'carol']
+export const detectors = ['detector-1', 'detector-2', 'detector-3']
+
+/** Two detectors take a change back, or one on call; or they freeze its paths. */
+export const watched = {
+  bake: { for: '15m', watch: ['errors'] },
+  rollback: {
+    plan: 'inverse',
+    by: [
+      { count: 2, group: 'detectors' },
+      { count: 1, group: 'oncall' },
+    ],
+    freeze: '30m',
+  },
+} as const satisfies Partial<Rule>
+
+/** What the policies above watch; each source answers by itself. */
+export const signalOf = (sources: readonly string[]) =>
+  json({
+    name: 'errors',
+    unit: '1/s',
+    direction: 'up',
+    critical: 'yes',
+    interval: '5s',
+    sources: sources.map((id) => ({ id, kind: 'prometheus', query: 'errors' })),
+  })
+
+export function watchedWorld(): AuditedWorld {
+  const beside = detectors.map((id) =>
+    person(id, { kind: 'service', node: id.replace('detector', 'node') }),
+  )
+  const people = [exampleAgent, ...humans.map((id) => person(id)), ...beside]
+  const groups = [group('oncall', ['dave']), group('detectors', detectors)]
+  const world = new AuditedWorld({ humans, people, prod: watched, groups }, 6)
+  world.tick(minute)
+  world.carry({ by: 'alice', set: { '/prod/a': 1 } }, quorum)
+  world.tick(minute)
+  world.tick(20 * minute)
+  return world
+}
+
+/** It has begun to bake. */
+export function badChange(world: AuditedWorld, value = 2): string {
+  const { changeId } = world.carry({ by: 'alice', set: { '/prod/a': value } }, quorum)
+  world.tick(second)
+  return changeId
+}

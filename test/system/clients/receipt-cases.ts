@@ -1,0 +1,583 @@
+/**
+ * Receipts for the verifiers in Python and Go, each with what this build's verifier says of it. They are made for
+ * each run, so a change of the rules here shows in the tests of the clients.
+ */
+import fc from 'fast-check'
+import type { Rule, Tier } from '../../../src/approval/index.js'
+import { renderReceipt, type Receipt } from '../../../src/audit/receipt/index.js'
+import {
+  canonicalText,
+  encodeDetached,
+  type Json,
+  type JsonObject,
+} from '../../../src/signing/index.js'
+import { mutations } from '../../audit/receipt/mutations.js'
+import { quorum, ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
+import '../../support/property-seed.js'
+import { approve, deviceBound, keyedWorld } from '../../support/state-machine/authenticators.js'
+import { broken, withEmergencies } from '../../support/state-machine/emergencies.js'
+import {
+  day,
+  exampleAgent,
+  json,
+  minute,
+  nodeAt,
+  person,
+  signerOf,
+} from '../../support/state-machine/harness.js'
+import { isThorough } from '../../support/thorough.js'
+import { bodyOf, forged, type Forgery } from './forged-receipt.js'
+import { forgedLineages, honestLineages } from '../../audit/receipt/lineage-cases.js'
+import { provenBy, type ReceiptCase } from './receipt-verdict.js'
+import { withOneMoreStep } from './step-cases.js'
+import { wrongForms } from './wrong-forms.js'
+
+/** A case that is not made yet: most are left out unless all are asked for. */
+type Draft = () => ReceiptCase
+
+export const linesOf = (cases: readonly ReceiptCase[]): string =>
+  cases.map((each) => `${JSON.stringify(each)}\n`).join('')
+
+/** The few that are kept in test/fixtures/receipts.ndjson. */
+export async function publishedCases(): Promise<readonly ReceiptCase[]> {
+  const { plain, risky, rolledBack, moved } = await honestReceipts()
+  const { generations } = await honestLineages()
+  const good = Object.entries({ plain, risky, rolledBack, moved, generations })
+  const keyed = (await withAuthenticators()).slice(0, 1)
+  return [...good.map(([name, each]) => caseOf(name, each)), ...keyed, ...tampered(plain)].map(
+    (each) => ({
+      ...each,
+      receipt: canonicalText(JSON.parse(each.receipt) as Json),
+    }),
+  )
+}
+
+/** With TEST_ALL=1 some thousands; else all honest ones and every eighth of the others. */
+export async function receiptCases(): Promise<readonly ReceiptCase[]> {
+  const honest = await honestReceipts()
+  const { plain, risky, rolledBack, planned, moved } = honest
+  const lineages = await honestLineages()
+  const drafts = [
+    ...Object.values(lineages).flatMap((each) => [...alteredLineage(each)]),
+    ...[plain, risky, rolledBack, moved].flatMap((each) => [...altered(each)]),
+    ...madeUpMessages(risky),
+    ...madeUpState(risky),
+    ...madeUpState(honest.afterLeave),
+    ...[rolledBack, planned].flatMap((each) => [...madeUpRollbacks(each)]),
+    ...madeUpQuorums(risky),
+    ...(await withOneMoreStep()).map(
+      ([name, make]): Draft =>
+        () =>
+          caseOf(name, make()),
+    ),
+  ]
+  return [
+    ...Object.entries(honest).map(([name, each]) => caseOf(name, each)),
+    ...tampered(plain),
+    ...withoutRollback(rolledBack, honest.undone),
+    ...madeUpStandings(risky),
+    ...Object.entries(lineages).map(([name, each]) => caseOf(`lineage: ${name}`, each)),
+    ...(await forgedLineages()).map(({ name, receipt, verdict }) =>
+      caseOf(`lineage: ${name}`, receipt, { code: `PROOF_${verdict.toUpperCase()}` }),
+    ),
+    ...(await withAuthenticators()),
+    ...(await beyondTheClients()),
+    ...drafts.filter((_, at) => isThorough || at % 8 === 0).map((make) => make()),
+  ]
+}
+
+function caseOf(name: string, receipt: Receipt, more: Partial<ReceiptCase> = {}): ReceiptCase {
+  const [, ofOrigin = ''] = receipt.proof.checkpoint.origin.split('/')
+  const { receipt: text = renderReceipt(receipt), clusterId = ofOrigin } = more
+  return { name, clusterId, receipt: text, proves: provenBy(text, clusterId), ...more }
+}
+
+const byOperators = (count: number) => [{ count, group: 'operators' }]
+const withRollback = {
+  bake: { for: '15m' },
+  rollback: { plan: 'inverse', by: byOperators(1) },
+} as const satisfies Partial<Rule>
+
+function begun(...options: ConstructorParameters<typeof ReceiptWorld>): ReceiptWorld {
+  const world = new ReceiptWorld(...options)
+  world.tick(minute)
+  return world
+}
+
+async function honestReceipts() {
+  const world = begun()
+  const plain = await world.receipt(world.activated({ '/prod/limit': 25 }, { title: 'Größer 😀' }))
+  const { bytes, digest, size } = encodeDetached({ text: 'x'.repeat(100) }, '11'.repeat(16))
+  const ops = [
+    { action: 'delete', path: '/prod/limit' },
+    { action: 'put', path: '/prod/long', detached: { digest, size } },
+    { action: 'put', path: '/prod/null', value: null },
+    { action: 'put', path: '/prod/secret', sealed: { ciphertext: 'AAAA', keyReference: 'vault' } },
+  ] as const
+  const allOps = await world.receipt(world.activated(undefined, { ops, detached: [bytes] }))
+  return {
+    ...{ plain, allOps, risky: await risky('high'), lowRisk: await risky('low') },
+    ...{ rolledBack: await rolledBack(false), planned: await rolledBack(true) },
+    undone: await undone(),
+    ...{ afterLeave: await afterLeave(), moved: await moved(), ...(await emergencies()) },
+    movedAtOnce: await movedAtOnce(),
+    ...{ ofAgent: await ofAgent(), withZeroId: await withZeroId() },
+  }
+}
+
+async function ofAgent(): Promise<Receipt> {
+  const world = begun({}, 11)
+  const provenance = { model: 'm', promptDigest: 'p', tool: 't' }
+  const fields = { by: 'agent', sponsor: 'alice', provenance, requestedBy: ['github:zoe'] }
+  return world.receipt(world.activated({ '/prod/limit': 1 }, fields))
+}
+
+/** Below feature level 11 a change could take the id that stands for a restore. */
+async function withZeroId(): Promise<Receipt> {
+  const world = begun({}, 10)
+  return world.receipt(world.activated({ '/prod/limit': 1 }, { changeId: '0'.repeat(32) }))
+}
+
+async function risky(tier: Tier): Promise<Receipt> {
+  const humans = ['alice', 'bob', 'carol', 'dave']
+  const people = [exampleAgent, person('analyser', { kind: 'service' })]
+  const world = begun(
+    {
+      ...{ humans, people: [...people, ...humans.map((name) => person(name))] },
+      prod: { risk: { high: { need: byOperators(3) } } },
+      genesis: { floor: { config: 2, sys: 3, lowRisk: ['/prod/**/flag-*'] } },
+      governance: { need: byOperators(3) },
+    },
+    4,
+  )
+  const { changeId } = world.propose({ by: 'alice', set: { '/prod/limit': 1 } })
+  world.report('analyser', changeId, tier)
+  for (const by of tier === 'high' ? [...quorum, 'dave'] : quorum) world.approve(by, changeId)
+  world.certify()
+  return world.receipt(changeId)
+}
+
+async function rolledBack(isPlanned: boolean): Promise<Receipt> {
+  const world = begun({ prod: withRollback }, 5)
+  world.activated({ '/prod/a': 1, '/prod/b': [true] })
+  world.tick(minute)
+  world.tick(20 * minute)
+  const ops = [
+    { action: 'put', path: '/prod/a', value: 1 },
+    { action: 'delete', path: '/prod/c' },
+  ] as const
+  const fields = isPlanned ? ({ rollback: { plan: 'ops', ops } } as const) : {}
+  const changeId = world.activated({ '/prod/a': 2, '/prod/b': null, '/prod/c': 3 }, fields)
+  world.askBack('alice', changeId)
+  world.certify()
+  return world.receipt(changeId)
+}
+
+/** Rolled back by a change of its own. */
+async function undone(): Promise<Receipt> {
+  const world = begun({}, 5)
+  return world.receipt(world.undone({ '/prod/a': 1 }))
+}
+
+/** The record of each still says ROLLED_BACK. */
+function withoutRollback(rolledBack: Receipt, undone: Receipt): readonly ReceiptCase[] {
+  const kept = Object.entries(undone.state.records).filter(
+    ([key]) => !key.startsWith('activation/'),
+  )
+  const state = { ...undone.state, records: Object.fromEntries(kept) }
+  const undecided = { code: 'PROOF_UNDECIDED' }
+  return [
+    caseOf('without its rollback', { ...rolledBack, takenBack: null }, undecided),
+    caseOf('without the change that undid it', { ...undone, state }, undecided),
+  ]
+}
+
+/** An approver is suspended and his key revoked later. */
+async function afterLeave(): Promise<Receipt> {
+  const world = begun({ humans: ['alice', 'bob', 'carol', 'dave', 'erin'] })
+  const changeId = world.activated({ '/prod/limit': 1 })
+  const ended = (path: string, status: string) => ({
+    [path]: { ...(world.value(path) as JsonObject), status },
+  })
+  world.activated({
+    ...ended('/sys/people/bob', 'suspended'),
+    ...ended(`/sys/keys/${signerOf('bob').keyId}`, 'revoked'),
+  })
+  return world.receipt(changeId)
+}
+
+async function moved(): Promise<Receipt> {
+  const world = begun()
+  const cosigners = ['node-2', 'node-3', 'node-4']
+  world.carry({ by: 'alice', set: { '/sys/nodes/node-4': json(nodeAt('node-4', 7104)) } }, quorum)
+  world.certify({ log: 'node-4', cosigners })
+  world.carry({ by: 'alice', set: { '/sys/nodes/node-1': null } }, quorum)
+  world.certify({ log: 'node-2', cosigners })
+  const { changeId } = world.carry({ by: 'alice', set: { '/prod/limit': 1 } }, quorum)
+  world.certify({ log: 'node-4', cosigners: ['node-3', 'node-4'] })
+  return world.receipt(changeId)
+}
+
+/** Two changes of the nodes in one entry. */
+async function movedAtOnce(): Promise<Receipt> {
+  const world = begun()
+  const schedule = { notBefore: world.now + 60 * minute }
+  for (const n of [4, 5]) {
+    const set = { [`/sys/nodes/node-${n}`]: json(nodeAt(`node-${n}`, 7100 + n)) }
+    const { changeId } = world.propose({ by: 'alice', set, schedule })
+    for (const by of quorum) world.approve(by, changeId)
+  }
+  world.tick(60 * minute)
+  const { changeId } = world.carry({ by: 'alice', set: { '/prod/limit': 1 } }, quorum)
+  world.certify({ cosigners: ['node-1', 'node-2', 'node-4'] })
+  return world.receipt(changeId)
+}
+
+async function emergencies() {
+  const world = begun(withEmergencies, 6)
+  const [kept, undone] = [broken(world, { '/prod/a': 1 }), broken(world, { '/prod/b': 1 })]
+  for (const by of ['carol', 'dave']) world.decide('ratify', by, kept)
+  world.tick(minute)
+  world.tick(day)
+  world.certify()
+  return { ratified: await world.receipt(kept), unratified: await world.receipt(undone) }
+}
+
+async function withAuthenticators(): Promise<readonly ReceiptCase[]> {
+  const { world, alice, bob, carol, synced } = keyedWorld()
+  const cases: ReceiptCase[] = []
+  const rule = { id: 'vault', paths: ['/**'], need: byOperators(2), ...deviceBound }
+  for (const [name, third] of Object.entries({ bound: carol, synced, plain: signerOf('carol') })) {
+    const { changeId } = world.propose({
+      by: 'alice',
+      set: { [`/prod/${name}`]: 1 },
+      signer: alice,
+    })
+    approve(world, 'bob', changeId, bob)
+    approve(world, 'carol', changeId, third)
+    world.certify()
+    const receipt = await world.receipt(changeId)
+    const forgery = { rules: [{ policy: 'vault', rule }], signers: [alice, bob, third] }
+    const approvals = receipt.approvals.map((each) => ({ ...each, signature: bob.sign(each.body) }))
+    cases.push(
+      caseOf(`authenticators, and a ${name} key`, receipt),
+      caseOf(`a ${name} key where device-bound ones are needed`, forged(receipt, forgery)),
+      caseOf('a touch for something else', { ...receipt, approvals }),
+    )
+  }
+  return cases
+}
+
+function tampered(receipt: Receipt): readonly ReceiptCase[] {
+  const { revision, proof } = receipt
+  const body = Buffer.from(Buffer.from(revision.body).toString().replace(':25', ':26'))
+  const note = { ...proof.note, signatures: proof.note.signatures.slice(0, -1) }
+  const [invalid, undecided] = [{ code: 'PROOF_INVALID' }, { code: 'PROOF_UNDECIDED' }]
+  return [
+    caseOf('another value', { ...receipt, revision: { ...revision, body } }, invalid),
+    caseOf('another cluster', receipt, { ...invalid, clusterId: 'ab'.repeat(32) }),
+    caseOf('one cosignature', { ...receipt, proof: { ...proof, note } }, undecided),
+    caseOf('one approval, certified', forged(receipt, { approvers: ['bob'] }), invalid),
+  ]
+}
+
+async function beyondTheClients(): Promise<readonly ReceiptCase[]> {
+  const world = begun({}, 8)
+  const before = world.activated({ '/prod/limit': 1 })
+  const ofBefore = await world.receipt(before)
+  const asFile = (bytes: Uint8Array) => ({ receipt: Buffer.from(bytes).toString(), code })
+  const code = 'PROOF_UNDECIDED'
+  const promise = asFile(await world.receiptBytes(before, 'promised'))
+  world.restore()
+  const stood = asFile(await world.receiptBytes(before))
+  const restored = await world.receipt(world.activated({ '/prod/limit': 2 }))
+  const drill = begun({}, 11)
+  drill.restore('lives')
+  const drilled = await drill.receipt(drill.activated({ '/prod/limit': 2 }))
+  const { epoch: _epoch, ...disguised } = JSON.parse(renderReceipt(drilled)) as JsonObject
+  const { clusterId } = drill
+  return [
+    caseOf('a drill', drilled, { clusterId, code }),
+    caseOf('a drill without its restore', drilled, {
+      ...{ clusterId, receipt: canonicalText(disguised), code: 'PROOF_INVALID' },
+    }),
+    caseOf('a promise', ofBefore, promise),
+    caseOf('a value from before a restore', ofBefore, stood),
+    caseOf('a restored cluster', restored, { code }),
+  ]
+}
+
+/** By somebody without any key. */
+function* altered(receipt: Receipt): Generator<Draft> {
+  const text = renderReceipt(receipt)
+  const whole = JSON.parse(text) as JsonObject
+  const lines = (whole['proof'] as string).split('\n')
+  const { members } = receipt
+  const others: (readonly [string, Json])[] = [
+    ...[...mutations(whole)].map(({ name, changed }) => [name, changed] as const),
+    ...lines.flatMap((line, at) =>
+      [[], [line, line], [`${line} `], [line.replace(/.(?=.{9}$)/, '0')]].map(
+        (instead) =>
+          [
+            `line ${at}`,
+            { ...whole, proof: lines.toSpliced(at, 1, ...instead).join('\n') },
+          ] as const,
+      ),
+    ),
+  ]
+  // Only the first receipt is altered in what all of them have.
+  const isCommon = (name: string): boolean => /^\/(genesis|state\/records|rules)\//.test(name)
+  const hasMore = receipt.risk !== null || receipt.takenBack !== null || members.length > 0
+  for (const [name, changed] of others) {
+    if (hasMore && isCommon(name)) continue
+    yield () => caseOf(`altered ${name}`, receipt, { receipt: canonicalText(changed) })
+  }
+  yield () => caseOf('members twice', { ...receipt, members: [...members, ...members] })
+  yield () => caseOf('members reversed', { ...receipt, members: members.toReversed() })
+  for (const file of [
+    text.replace('{', '{"format": "x",'),
+    text.slice(0, -10),
+    `${text}{}`,
+    '[]',
+  ]) {
+    yield () => caseOf('no receipt', receipt, { receipt: file, code: 'PROOF_MALFORMED' })
+  }
+}
+
+function* alteredLineage(receipt: Receipt): Generator<Draft> {
+  const whole = JSON.parse(renderReceipt(receipt)) as JsonObject
+  for (const { name, changed } of mutations(whole['lineage'] ?? {})) {
+    const text = (): string => canonicalText({ ...whole, lineage: changed })
+    yield () => caseOf(`altered lineage ${name}`, receipt, { receipt: text() })
+  }
+}
+
+const hex16 = 'cd'.repeat(16)
+const hex32 = 'ef'.repeat(32)
+
+/** Together they have every field of a proposal. */
+const proposalFields: readonly JsonObject[] = [
+  {
+    asserts: ['/prod/other', '/sys/federation/staging'].map((path) => ({ path, modRevision: 1 })),
+    deploy: { repository: 'shop', from: 'a', to: 'b', artifact: hex32 },
+    stages: [
+      { labels: [{ name: 'zone', value: 'a' }], bake: '1h30m' },
+      { share: 99, bake: '5m' },
+      { share: 100, bake: '5m' },
+    ],
+    origin: {
+      from: 'staging',
+      changeId: hex16,
+      contentDigest: hex32,
+      stood: '1d',
+      proofDigest: hex32,
+    },
+    ...{
+      dependsOn: [hex16],
+      schedule: { notBefore: 1 },
+      activate: 'manual',
+      open: '1h',
+      use: '1s',
+    },
+    ...{ sponsor: 'alice', provenance: { model: 'm', promptDigest: 'p', tool: 't' } },
+    requestedBy: ['github:zoe', 'gitlab:z[bot]'],
+  },
+  {
+    ...{ kind: 'rollback', target: { changeId: hex16, contentDigest: hex32 } },
+    ...{ revision: 2, previousDigest: hex32 },
+    rollback: {
+      ...{ plan: 'ops', triggers: ['a', 'b'], until: '5m' },
+      ops: [
+        { action: 'put', path: '/prod/a', detached: { digest: hex32, size: 1 }, schemaId: 's' },
+        { action: 'put', path: '/prod/b', sealed: { ciphertext: 'AAAA', keyReference: 'k' } },
+      ],
+    },
+    ops: [
+      { action: 'delete', path: '/prod/a' },
+      { action: 'put', path: '/prod/b', value: 1, schemaId: 's' },
+    ],
+    base: ['/prod/a', '/prod/b'].map((path) => ({ path, modRevision: 0 })),
+  },
+  { kind: 'emergency', rationaleDigest: hex32 },
+]
+
+/** Together they have every field of a rule. */
+const fullRules: readonly Rule[] = [
+  {
+    ...{ id: 'all', kind: 'ordinary', paths: ['/prod/**/a*', '/b'], distinct: 'global' },
+    ...{ propose: { groups: ['operators'], agents: 'sponsored' }, need: byOperators(2) },
+    ...{ veto: byOperators(16), windows: [{ days: ['mon', 'tue'], from: '8h', to: '24h' }] },
+    risk: { medium: { need: byOperators(2) }, high: { need: byOperators(3) } },
+    ...{ open: '1d', use: '1h', weakeningDelay: '1h', bake: { for: '5m', watch: ['errors'] } },
+    rollback: { plan: 'inverse', by: byOperators(1), freeze: '1h' },
+    origins: [{ from: 'staging', stood: '1h', need: byOperators(1) }],
+  },
+  {
+    ...{ id: 'glass', kind: 'emergency', paths: ['/prod/**'], propose: { groups: ['operators'] } },
+    ...{ need: byOperators(1), ttl: '2h', rollback: { plan: 'none' } },
+    ratify: { need: byOperators(2), within: '24h', else: 'inverse' },
+  },
+]
+
+const writing = (path: string): JsonObject => ({
+  ops: [{ action: 'put', path, value: 1 }],
+  base: [{ path, modRevision: 0 }],
+})
+
+function draftOf(name: string, receipt: Receipt, forgery: Forgery, isOdd = false): Draft {
+  return () => caseOf(name, forged(receipt, forgery), isOdd ? { isOdd } : {})
+}
+
+function* madeUpMessages(receipt: Receipt): Generator<Draft> {
+  const usual = bodyOf(receipt.revision)
+  for (const fields of proposalFields) {
+    const whole = { ...usual, ...fields }
+    yield draftOf('a proposal with many fields', receipt, { proposal: whole })
+    for (const [name, proposal] of wrongForms(whole)) {
+      yield draftOf(`proposal ${name}`, receipt, { proposal })
+    }
+    for (const other of proposalFields) {
+      yield draftOf('two kinds of proposal', receipt, { proposal: { ...other, ...whole } })
+    }
+  }
+  const system = ['people/a', 'keys/a', 'policies/a', 'nodes/a/b', 'cluster/clock', 'cluster/epoch']
+  for (const path of [
+    '/sys',
+    '/system',
+    '/a/..',
+    '/a/',
+    '/...',
+    ...system.map((to) => `/sys/${to}`),
+  ]) {
+    for (const kind of ['config', 'identity', 'policy', 'node']) {
+      const proposal = { ...usual, ...writing(path), kind }
+      yield draftOf(`${kind} writes ${path}`, receipt, { proposal })
+    }
+  }
+  const all = json(fullRules.map((rule) => ({ policy: 'prod', rule })))
+  yield draftOf('rules with all fields', receipt, { rules: all })
+  for (const [name, rules] of wrongForms(all)) {
+    yield draftOf(`rules ${name}`, receipt, { rules }, /^\/\d more$/.test(name))
+  }
+  for (const [field, envelope] of [
+    ['approval', receipt.approvals[0]],
+    ['report', receipt.risk],
+  ] as const) {
+    for (const [name, body] of envelope ? wrongForms(bodyOf(envelope)) : []) {
+      yield draftOf(`${field} ${name}`, receipt, { [field]: () => body })
+    }
+  }
+}
+
+function* madeUpState(receipt: Receipt): Generator<Draft> {
+  for (const [name, leaf] of wrongForms(receipt.leaf)) {
+    const { body, ...others } = leaf
+    const forgery = { leaf: others, body: (body ?? {}) as JsonObject }
+    yield draftOf(`leaf ${name}`, { ...receipt, leaf }, forgery, true)
+  }
+  for (const [key, record] of Object.entries(receipt.state.records)) {
+    yield draftOf(`no ${key}`, receipt, { records: { [key]: null } })
+    // All people, and all their keys, are checked alike.
+    if (/carol|dave/.test(JSON.stringify(record)) && !/^change|groups/.test(key)) continue
+    for (const [name, other] of wrongForms(record as JsonObject)) {
+      yield draftOf(`${key} ${name}`, receipt, { records: { [key]: other } }, true)
+    }
+  }
+}
+
+/** Well-formed records by which somebody could not propose or approve. */
+function madeUpStandings(receipt: Receipt): readonly ReceiptCase[] {
+  const cases: ReceiptCase[] = []
+  const { keyId } = signerOf('bob')
+  const late = 2e12
+  for (const [path, fields] of [
+    ['/sys/people/bob', { status: 'suspended' }],
+    ['/sys/people/bob', { kind: 'service' }],
+    ['/sys/people/alice', { kind: 'agent', sponsor: 'bob' }],
+    [`/sys/keys/${keyId}`, { status: 'revoked' }],
+    [`/sys/keys/${keyId}`, { person: 'carol' }],
+  ] as const) {
+    const records = withDocument(receipt, path, fields)
+    cases.push(caseOf(`${path} with ${canonicalText(fields)}`, forged(receipt, { records })))
+  }
+  for (const [key, fields] of [
+    [`key/${keyId}`, { registeredAt: late }],
+    [`key/${keyId}`, { acknowledgedAt: late }],
+    [`key/${receipt.revision.keyId}`, { revokedAt: 1 }],
+    [`key/${receipt.revision.keyId}`, { revokedAt: late }],
+    [`change/${bodyOf(receipt.revision)['changeId'] as string}`, { authorSet: ['bob'] }],
+  ] as const) {
+    const records = { [key]: { ...(receipt.state.records[key] as JsonObject), ...fields } }
+    cases.push(caseOf(`${key} with ${canonicalText(fields)}`, forged(receipt, { records })))
+  }
+  return cases
+}
+
+/** `like`: the document that it is made from. */
+function withDocument(receipt: Receipt, path: string, fields: JsonObject, like = path) {
+  const row = receipt.state.records[`entry/${like}`] as { content: { value: JsonObject } }
+  const content = { kind: 'value', value: { ...row.content.value, ...fields } }
+  return { [`entry/${path}`]: { ...row, modRevision: 1, content } }
+}
+
+function* madeUpRollbacks(receipt: Receipt): Generator<Draft> {
+  const { takenBack, state } = receipt
+  if (takenBack === null) return
+  for (const [name, body] of wrongForms(takenBack.leaf['body'] as JsonObject)) {
+    // `verify.mjs` does not expect the nodes to certify a list of other things, and fails on it.
+    if (/^\/written\/\d null$/.test(name)) continue
+    const other = { ...receipt, takenBack: { ...takenBack, leaf: { ...takenBack.leaf, body } } }
+    yield draftOf(`rollback ${name}`, other, {}, true)
+  }
+  for (const [name, rules] of wrongForms(receipt.rules)) {
+    if (/bake|rollback/.test(name)) yield draftOf(`rollback by rules ${name}`, receipt, { rules })
+  }
+  for (const rollback of [{ plan: 'none' }, { plan: 'inverse', until: '0s' }]) {
+    const proposal = { ...bodyOf(receipt.revision), rollback }
+    yield draftOf(`rollback against ${canonicalText(rollback)}`, receipt, { proposal })
+  }
+  for (const key of Object.keys(state.records).filter((each) => each.startsWith('write/'))) {
+    const other = { ...(state.records[key] as JsonObject), content: { kind: 'value', value: true } }
+    for (const record of [null, other]) {
+      yield draftOf(`rollback to another ${key}`, receipt, { records: { [key]: record } })
+    }
+  }
+}
+
+function madeUpQuorums(receipt: Receipt): readonly Draft[] {
+  const people = fc.subarray(['bob', 'carol', 'dave'], { minLength: 1 })
+  const line = fc.record({ count: fc.constantFrom(1, 1, 1, 2), group: fc.constantFrom('a', 'b') })
+  const need = fc.uniqueArray(line, { minLength: 1, selector: ({ group }) => group })
+  const rule = fc.record(
+    {
+      need,
+      distinct: fc.constantFrom('rule', 'rule', 'global'),
+      risk: fc.record({ medium: fc.record({ need }), high: fc.record({ need }) }),
+    },
+    { requiredKeys: ['need'] },
+  )
+  const situation = fc.record({
+    rules: fc.array(rule, { minLength: 1, maxLength: 2 }),
+    ...{ approvers: people, a: people, b: people },
+    tier: fc.constantFrom('low', 'medium', 'high'),
+    isReported: fc.constantFrom(true, true, true, false),
+    path: fc.constantFrom('/prod/limit', '/prod/flag-a', '/prod/a/b/flag-', '/sys/freezes/a'),
+  })
+  const group = (name: string, members: readonly string[]) =>
+    withDocument(receipt, `/sys/groups/${name}`, { name, members }, '/sys/groups/operators')
+  return fc.sample(situation, 800).map((given) => {
+    const { rules, approvers, a, b, tier, isReported, path } = given
+    const isAsked = rules.some(({ risk }) => risk !== undefined)
+    const kind = path.startsWith('/sys/') ? 'freeze' : 'config'
+    return draftOf(`quorum ${JSON.stringify(given)}`, receipt, {
+      approvers,
+      rules: json(
+        rules.map((each) => ({ policy: 'p', rule: { id: 'r', paths: ['/**'], ...each } })),
+      ),
+      proposal: { ...bodyOf(receipt.revision), ...writing(path), kind },
+      records: { ...group('a', a), ...group('b', b) },
+      report: isAsked && isReported ? (body) => ({ ...body, tier }) : null,
+      body: { tier: isAsked ? tier : 'none' },
+    })
+  })
+}

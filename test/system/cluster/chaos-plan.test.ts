@@ -1,0 +1,83 @@
+/** What the chaos program decides without a cluster: places, clocks, and which lines of a log count. */
+import t from 'tap'
+import { parseWanted, UsageError } from '../../../cluster/chaos/arguments.js'
+import { judgeFirstWrite } from '../../../cluster/chaos/first-write.js'
+import { namesEnding } from '../../../cluster/chaos/nemeses/certificates.js'
+import { aheadOf } from '../../../cluster/chaos/nemeses/clocks.js'
+import { namesSetBack } from '../../../cluster/chaos/nemeses/copies.js'
+import { nodeOption, Places } from '../../../cluster/chaos/places.js'
+import { SeededRandom } from '../../../cluster/chaos/seeded-random.js'
+
+const ids = ['node-1', 'node-2', 'node-3', 'node-4', 'node-5']
+const dayMs = 86_400_000
+
+await t.test(
+  'clocks of one node, a majority and all are ahead, by minutes, days and a year',
+  (t) => {
+    const random = new SeededRandom(7)
+    const strikes = Array.from({ length: 9 }, (_, number) => aheadOf(number, ids, random))
+    const scopes = strikes.map((strike) => strike.ids.length)
+    t.same(scopes, [1, 3, 5, 1, 3, 5, 1, 3, 5])
+    const spanOf = (ms: number) => (ms < dayMs ? 'minutes' : ms < 30 * dayMs ? 'days' : 'a year')
+    const pairs = strikes.map(({ aheadMs }, at) => `${String(scopes[at])} by ${spanOf(aheadMs)}`)
+    t.equal(new Set(pairs).size, 9, 'each of them by each span')
+    const again = new SeededRandom(7)
+    t.same(
+      strikes,
+      strikes.map((_, number) => aheadOf(number, ids, again)),
+      'a seed repeats the plan',
+    )
+    t.end()
+  },
+)
+
+await t.test('with a base port all is on 127.0.0.1, and no port is given twice', (t) => {
+  const places = new Places(23_000)
+  const nodes = [places.node(), places.node()]
+  t.equal(nodeOption('node-1', places.node()), '--node=node-1=127.0.0.1:23003:23103:23203')
+  const proxies = [places.proxy(), places.proxy()]
+  t.ok([...nodes, ...proxies].every(({ host }) => host === '127.0.0.1'))
+  const ports = [
+    ...nodes.flatMap(({ peerPort, clientPort, statusPort }) => [peerPort, clientPort, statusPort]),
+    ...proxies.map(({ port }) => port),
+  ]
+  t.equal(new Set(ports).size, ports.length)
+  t.end()
+})
+
+await t.test('without one each has an address of its own', (t) => {
+  const places = new Places()
+  const hosts = [places.node(), places.node(), places.proxy()].map(({ host }) => host)
+  t.equal(new Set(hosts).size, 3)
+  t.equal(places.proxy().port, undefined, 'and the system chooses the ports of proxies')
+  t.end()
+})
+
+await t.test('--base-port is a port, with room above it', (t) => {
+  t.equal(parseWanted(['--base-port', '23000']).basePort, 23_000)
+  t.equal(parseWanted([]).basePort, undefined)
+  for (const text of ['80', '65001', 'x']) {
+    t.throws(() => parseWanted(['--base-port', text]), UsageError)
+  }
+  t.end()
+})
+
+await t.test('a log tells of a fault only when one line names the node and the fault', (t) => {
+  const setBack = '{"peer":"node-2","code":"MEMBER_SET_BACK"}'
+  t.ok(namesSetBack(`{"msg":"other"}\n${setBack}\n`, 'node-2'))
+  t.notOk(namesSetBack(`{"peer":"node-3"}\n${setBack}\n`, 'node-3'))
+  const ended = '{"peer":"node-2","reason":"certificate has expired"}'
+  t.ok(namesEnding(ended, 'node-2'))
+  t.notOk(namesEnding(`${ended}\n{"peer":"node-3"}`, 'node-3'))
+  t.notOk(namesEnding('{"peer":"node-2","reason":"refused"}', 'node-2'))
+  t.end()
+})
+
+await t.test('a long silence after the faults fails, unless the machine explains it', async (t) => {
+  const usual = { tookMs: 14_000, electionMs: 1500, starvedMs: 200 }
+  t.match(judgeFirstWrite(usual), { holds: false, fact: 'none for 14000 ms, 13200 allowed' })
+  t.ok(judgeFirstWrite({ ...usual, tookMs: 2000 }).holds)
+  t.ok(judgeFirstWrite({ ...usual, starvedMs: 9000 }).holds, 'a busy machine')
+  t.ok(judgeFirstWrite({ ...usual, electionMs: 8000 }).holds, 'timeouts that have adapted')
+  t.notOk(judgeFirstWrite({ ...usual, tookMs: 120_001, starvedMs: 400_000 }).holds, 'never')
+})

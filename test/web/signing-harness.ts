@@ -1,0 +1,92 @@
+/** A person with a key in the browser, before a change whose node takes what is signed there. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import os from 'node:os'
+import path from 'node:path'
+import type { Page } from 'playwright-core'
+import t, { type Test } from 'tap'
+import { featureLevelMax } from '../../src/approval/index.js'
+import { CountersignError } from '../../src/base/errors.js'
+import type { ConfigCallers } from '../../src/node/config/index.js'
+import { writeKeyFile } from '../../src/signing/key-file.js'
+import { costMin } from '../../src/signing/sealed-container.js'
+import { receiptOnDemand } from '../audit/receipt/receipts-on-demand.js'
+import { AuditedWorld } from '../support/state-machine/audit-harness.js'
+import { signerOf, World } from '../support/state-machine/harness.js'
+import { FakeNode } from '../support/fake-admin-node.js'
+import { scene, type Scene } from './browser.js'
+
+const folder = mkdtempSync(path.join(os.tmpdir(), 'countersign-page-'))
+t.teardown(() => {
+  rmSync(folder, { recursive: true, force: true })
+})
+/** Key files: of carol, of carol under a passphrase, of dave. */
+export const plain = path.join(folder, 'carol.key.pem')
+export const sealed = path.join(folder, 'sealed.key.pem')
+export const oncall = path.join(folder, 'dave.key.pem')
+await writeKeyFile(plain, signerOf('carol'))
+await writeKeyFile(oncall, signerOf('dave'))
+await writeKeyFile(sealed, signerOf('carol'), { passphrase: 'correct horse', cost: costMin })
+
+export interface Signing<W extends World = World> extends Scene {
+  readonly world: W
+  readonly changeId: string
+}
+
+/** One approval of two is there; whoever opens the key of carol can give the other. */
+export async function signing(
+  t: Test,
+  view: (changeId: string) => string,
+  callers?: ConfigCallers,
+): Promise<Signing> {
+  // The browser signs by its own clock.
+  const world = new World({ genesis: { createdAt: Date.now(), featureLevel: featureLevelMax } })
+  const { changeId } = world.propose({ by: 'alice', title: 'Raise it', set: { '/prod/limit': 25 } })
+  world.approve('bob', changeId)
+  return { ...(await sceneOf(t, world, view(changeId), callers)), changeId }
+}
+
+/** What is signed in the page reaches this world. */
+export async function sceneOf<W extends World>(
+  t: Test,
+  world: W,
+  view: string,
+  callers: ConfigCallers = 'loopback',
+): Promise<Omit<Signing<W>, 'changeId'>> {
+  const node = new FakeNode()
+  node.machine = world.machine
+  node.clusterId = world.clusterId
+  if (world instanceof AuditedWorld) {
+    node.receipt = async (changeId) =>
+      node.receipts.get(changeId) ??
+      receiptOnDemand(world, (id, use) => signerOf(`${id} ${use}`), changeId)
+  }
+  const here = await scene(t, {
+    node,
+    view,
+    status: { config: callers, genesis: world.genesis },
+    messages: {
+      callers,
+      noise: { waitMs: () => 0, charge: () => undefined },
+      preview: (message) =>
+        Promise.resolve({
+          ...world.machine.reads.preview({ kind: 'submit', ...message }),
+          risk: null,
+        }),
+      submit: ({ envelope, detached }) => {
+        const { result, events } = world.submit(envelope, detached)
+        node.applied(events)
+        return result?.kind === 'refused'
+          ? Promise.reject(CountersignError.fromRefusal(result.refusal))
+          : Promise.resolve(result ?? {})
+      },
+    },
+  })
+  return { ...here, world }
+}
+
+export async function openKey(page: Page, file: string): Promise<void> {
+  await page.goto(new URL('/#/key', page.url()).href)
+  await page.getByLabel('Key file').setInputFiles(file)
+  await page.getByLabel('Keep it in this browser').check()
+  await page.getByRole('button', { name: 'Open', exact: true }).click()
+}
