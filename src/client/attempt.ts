@@ -1,4 +1,4 @@
-/** One unary call to one node, over bytes: an answer, or what became of it. */
+/** One unary gRPC call to one node, on raw bytes, and the mapping of its failures to our errors. */
 import {
   Metadata,
   status,
@@ -17,11 +17,11 @@ export interface AttemptOptions {
   readonly address: string
   readonly deadlineMs: number
   readonly signal: AbortSignal
-  /** Tells the node what this request is called. */
+  /** The W3C trace context header, which carries the request id. */
   readonly traceparent?: string
-  /** Of the reader in whose name this one call is made. */
+  /** A read token to send with this call alone. */
   readonly readToken?: string
-  /** Is handed the way to give up; returns the end of the wait. */
+  /** Watches the pending call and may abort it through `giveUp`. Returns a function that stops watching. */
   readonly whileSilent?: (giveUp: () => void) => () => void
 }
 
@@ -64,11 +64,11 @@ export function asIs(bytes: Buffer): Buffer {
   return bytes
 }
 
-/** What came back from grpc-js, as our errors: the Refusal of the trailer, or the transport's fate. */
+/** A failed call: a refusal from the node's trailer, or a transport failure. */
 export type Failure =
-  /** The node said so. */
+  /** The node answered with an error. */
   | { readonly kind: 'refused'; readonly error: CountersignError }
-  /** No answer; `wasSent` unless it is certain that the node never saw the request. */
+  /** No answer arrived. `wasSent` is false only if the node certainly never saw the request. */
   | { readonly kind: 'lost'; readonly wasSent: boolean; readonly error: CountersignError }
 
 export function failureOf(error: ServiceError, address: string): Failure {
@@ -90,14 +90,14 @@ export function failureOf(error: ServiceError, address: string): Failure {
       )
     case status.INTERNAL:
     case status.UNKNOWN:
-      // A connection that breaks in the middle of a frame ends as INTERNAL too.
+      // A connection that breaks in the middle of a frame also ends as INTERNAL.
       return lost(address, words, true)
     default:
       return refusedAs('INTERNAL', `${address}: ${words}`, error)
   }
 }
 
-/** A node whose trailer cannot be read is not believed about the rest either. */
+/** Returns the refusal in a call's trailer, or undefined if there is none or it cannot be decoded. */
 export function refusalIn(metadata: Metadata | undefined): CountersignError | undefined {
   const [bytes] = metadata?.get(refusalTrailer) ?? []
   if (!(bytes instanceof Buffer)) return undefined
@@ -135,7 +135,7 @@ export function lost(address: string, words: string, wasSent: boolean): Failure 
   return { kind: 'lost', wasSent, error }
 }
 
-/** Of grpc-js' words the part that tells a person something. */
+/** Shortens an error message of grpc-js to the part that helps a user. */
 function reasonIn(words: string): string {
   if (words.includes('ECONNREFUSED')) return 'nothing listens there'
   if (/ENOTFOUND|EAI_AGAIN|Name resolution failed/.test(words))
@@ -153,7 +153,7 @@ function refusedAs(
   return { kind: 'refused', error: new CountersignError(code, message, { cause }) }
 }
 
-/** What Node and OpenSSL say, and what is wrong; the first that fits. */
+/** TLS error messages of Node.js and OpenSSL, each with its explanation. The first match wins. */
 const reasons: readonly (readonly [RegExp, string])[] = [
   [/wrong version number/, 'it does not speak TLS'],
   [/altnames|ALTNAME/, 'its certificate does not name this address'],
@@ -164,26 +164,24 @@ const reasons: readonly (readonly [RegExp, string])[] = [
   ],
 ]
 
-/** The node is the right one; nobody has renewed its certificate, or the CA. */
 function hasEnded(words: string): boolean {
   return /certificate has expired|CERT_HAS_EXPIRED/.test(words)
 }
 
 /**
- * Why the handshake showed that the node is not one of this cluster, in words for people. Null when the words tell
- * of something else, which may pass.
+ * Explains why the TLS handshake rules out a node of this cluster. Returns null for other, possibly transient, errors.
  */
 function misfitIn(words: string): string | null {
   return reasons.find(([pattern]) => pattern.test(words))?.[1] ?? null
 }
 
 /**
- * One listener a signal, whoever waits for it: adding one to an AbortSignal, or removing it, takes a time
- * that grows with those that it has, and all pending calls of a client wait for the same signal.
+ * Callbacks by signal, so that each signal has one listener. Adding or removing a listener takes time linear in their
+ * number, and all pending calls of a client share a signal.
  */
 const waiting = new WeakMap<AbortSignal, Set<() => void>>()
 
-/** Returns the end of the wait. */
+/** Calls `aborted` when the signal aborts. Returns a function that unsubscribes. */
 export function onAbort(signal: AbortSignal, aborted: () => void): () => void {
   const callbacks = waiting.get(signal) ?? listenTo(signal)
   callbacks.add(aborted)

@@ -1,7 +1,7 @@
 /**
- * The unary calls of one connection. A call of its own costs both sides several times as much as a message on a
- * stream, so those of a busy caller share one (`Calls.Stream`), and those of one turn share a message. An attempt has
- * the same outcomes either way. Until the node has confirmed the stream, and where it has none, each call goes by itself.
+ * Sends the unary calls of one connection. A separate gRPC call costs both sides several times as much as a message on
+ * a stream, so the calls of a busy client share a stream (`Calls.Stream`), batched per event-loop turn. The outcomes
+ * are the same either way. Calls are sent separately until the node confirms the stream, or if it does not support one.
  */
 import type { Client, ClientDuplexStream, ServiceError } from '@grpc/grpc-js'
 import { toBuffer } from '../base/bytes.js'
@@ -16,15 +16,15 @@ import {
 } from '../wire/index.js'
 import { asIs, attempt, lost, onAbort, type AttemptOptions, type Outcome } from './attempt.js'
 
-/** So many calls, none further than `quietMs` from the one before, make a caller busy. */
+/** A stream is opened after this many calls in a row, each at most `quietMs` after the previous one. */
 export const busyCalls = 8
-/** A stream that is not used for so long is closed: it keeps the process of the caller alive. */
+/** A stream is closed after this much idle time, because it keeps the caller's process alive. */
 const quietMs = 100
-/** A stream has the token and the connection of its beginning, and both come to an end. */
+/** A stream is replaced at this age: it keeps the token and connection that it started with, and both expire. */
 const ageMsMax = 30_000
-/** No stream is asked of a node that would not give one, or has declined a call. */
+/** Time without a stream after the node has refused one or has declined a call on it. */
 const restMs = 5_000
-/** Unanswered calls; the node takes as many on one stream. */
+/** The most unanswered calls on one stream. The node has the same limit. */
 const window = 256
 
 const method = callsMethods.stream
@@ -44,7 +44,7 @@ export class Caller {
   async attempt(path: string, bytes: Buffer, options: AttemptOptions): Promise<Outcome> {
     const sinceMs = performance.now()
     const fits = isStreamed(path) && bytes.length <= streamedBytesMax
-    // All calls of a stream have the same reader.
+    // A call with its own read token cannot use the stream, whose calls all have the same reader.
     const stream = fits && options.readToken === undefined ? this.#streamAt(sinceMs) : null
     if (stream === null) return attempt(this.#client, path, bytes, options)
     const outcome = await stream.carry(path, bytes, options)
@@ -55,13 +55,13 @@ export class Caller {
     return attempt(this.#client, path, bytes, { ...options, deadlineMs })
   }
 
-  /** What is under way still gets its answer. */
+  /** Closes the stream once its pending calls are answered. */
   close(): void {
     this.#isClosed = true
     this.#stream?.retire()
   }
 
-  /** Null: this call goes by itself. */
+  /** Returns the stream for the next call, or null if the call must be sent separately. */
   #streamAt(nowMs: number): CallStream | null {
     this.#callsInRow = nowMs - this.#lastCallMs <= quietMs ? this.#callsInRow + 1 : 1
     this.#lastCallMs = nowMs
@@ -92,12 +92,12 @@ class CallStream {
   readonly #call: ClientDuplexStream<Buffer, Buffer>
   readonly #pending = new Map<number, Pending>()
   readonly #quiet: NodeJS.Timeout
-  /** They leave together, at the end of this turn. */
+  /** Calls to send as one batch at the end of this turn. */
   #calls: StreamedCall[] = []
   #lastNumber = 0
   #state: 'opening' | 'open' | 'retired' = 'opening'
 
-  /** `refused`: it has ended before the node confirmed it. */
+  /** `refused` is called if the stream fails before the node has confirmed it. */
   constructor(client: Client, refused: () => void) {
     this.#call = client.makeBidiStreamRequest(method.path, asIs, asIs)
     this.#call.on('data', (bytes: Buffer) => {
@@ -108,12 +108,12 @@ class CallStream {
       this.#broke(error.details)
     })
     this.#call.on('end', () => {
-      // With OK: the node has not looked at what it has not answered.
+      // A stream that ends with OK guarantees that the node has not processed the unanswered calls.
       this.retire()
       for (const number of this.#pending.keys()) this.#settle(number, null)
     })
     this.#quiet = setTimeout(() => {
-      // An answer from far away takes longer than that, and so does the confirmation.
+      // On a slow link, an answer or the confirmation of the stream can take longer than `quietMs`.
       const isAwaited = this.#state === 'opening' && performance.now() - this.sinceMs < 10 * quietMs
       if (isAwaited || this.#pending.size > 0) this.#quiet.refresh()
       else this.retire()
@@ -128,7 +128,7 @@ class CallStream {
     return this.#state === 'retired'
   }
 
-  /** Null: the call has had no effect, and is to be made by itself. */
+  /** Sends a call on the stream. Resolves to null if it had no effect and must be repeated as a separate call. */
   carry(path: string, request: Buffer, options: AttemptOptions): Promise<Outcome | null> {
     this.#lastNumber += 1
     const number = this.#lastNumber
@@ -154,11 +154,11 @@ class CallStream {
     })
   }
 
-  /** Takes no more calls, and ends with the last answer. */
+  /** Stops accepting calls, and closes the stream after the last answer. */
   retire(): void {
     this.#state = 'retired'
     clearTimeout(this.#quiet)
-    // Not `end`: that would wait for a node that may never answer.
+    // `end` would wait for a node that may never answer.
     if (this.#pending.size === 0) this.#call.cancel()
   }
 
@@ -183,7 +183,7 @@ class CallStream {
     if (this.#state === 'opening') this.#state = 'open'
     if (this.#state === 'open') this.#quiet.refresh()
     for (const answer of answers) {
-      // Behind a balancer the next call may reach another node, unless it is tied to this one.
+      // Behind a load balancer, the retry can reach another node only if it does not use this stream.
       const code = answer.refusal?.code
       if (code === 'NOT_LEADER' || code === 'NODE_ISOLATED') this.retire()
       this.#settle(answer.number, outcomeOf(answer))

@@ -1,6 +1,6 @@
 /**
- * One call until it has an answer or its time is over. Every attempt sends the same bytes: a message
- * that was applied already answers with its first result.
+ * Retries one call until it is answered or its deadline passes. Every attempt sends the same bytes, so a message that
+ * was already applied returns its first result.
  */
 import { Backoff, pause } from '../base/backoff.js'
 import { toBuffer } from '../base/bytes.js'
@@ -20,9 +20,9 @@ export interface Attempts {
 }
 
 export interface CallPlan {
-  /** `leader`: writes and linearizable reads. `any`: whoever answers. Else exactly this address. */
+  /** `leader` is for writes and linearizable reads, `any` accepts any node, and an address allows only that node. */
   readonly target: 'leader' | 'any' | { readonly address: string }
-  /** A lost answer leaves the outcome open. */
+  /** If true, a lost answer makes the outcome unknown. */
   readonly isWrite: boolean
   readonly deadlineMs: number
   readonly signal: AbortSignal
@@ -30,7 +30,7 @@ export interface CallPlan {
   readonly readToken?: string
 }
 
-/** Answers that another node may turn into a result. */
+/** Errors after which another node may succeed. */
 export const elsewhere: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'NOT_LEADER',
   'NODE_ISOLATED',
@@ -39,11 +39,11 @@ export const elsewhere: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'NODE_STOPPING',
   'NODE_STARTING',
 ])
-/** The same node will take the same bytes a little later. */
+/** Errors after which the same node may accept the same bytes a little later. */
 export const later: ReadonlySet<ErrorCode> = new Set<ErrorCode>(['BUSY', 'RATE_LIMITED'])
 
 const attemptMsMin = 50
-/** For a connection to a node that another one has named: behind a balancer it may be out of reach. */
+/** Time to connect to an address from a leader hint. Behind a load balancer that address may be unreachable. */
 export const hintMs = 1000
 
 export async function callUntilAnswered<Request, Response>(
@@ -54,13 +54,13 @@ export async function callUntilAnswered<Request, Response>(
 ): Promise<Response> {
   const bytes = toBuffer(method.request.encode(request))
   const endAtMs = performance.now() + plan.deadlineMs
-  // Time for others is kept back only where others may be asked.
+  // Reserve time for further attempts only if other nodes may be tried.
   let attemptMs = isOnly(plan)
     ? plan.deadlineMs
     : Math.min(Math.max(plan.deadlineMs / 3, 500), 5_000)
   const backoff = backoffOf({ backoffMs, search })
   const tried = new Tried()
-  /** Addresses where no token will do, and why. */
+  /** Addresses that reject our read tokens because of clock skew, each with the error to report. */
   const untimely = new Map<string, CountersignError>()
   let isOutcomeOpen = false
   const outOfTime = (): CountersignError =>
@@ -69,7 +69,7 @@ export async function callUntilAnswered<Request, Response>(
   for (;;) {
     throwIfAborted(plan.signal)
     const leftMs = endAtMs - performance.now()
-    // With hardly any time left an attempt could only make a known answer an unknown one.
+    // An attempt with almost no time left could only turn a known outcome into an unknown one.
     if (leftMs <= (tried.isNowhere ? 0 : attemptMsMin)) throw outOfTime()
     const address = addressFor(plan, search)
     const client = connections.to(address)
@@ -80,7 +80,7 @@ export async function callUntilAnswered<Request, Response>(
     const beganAtMs = performance.now()
     const outcome = await connections.callerOn(client).attempt(method.path, bytes, {
       address,
-      // Without a connection it only says why.
+      // Without a connection, the attempt only serves to obtain the connection error.
       deadlineMs: isReached ? Math.max(1, Math.min(attemptMs, endAtMs - performance.now())) : 1,
       signal: plan.signal,
       traceparent: plan.traceparent,
@@ -100,7 +100,7 @@ export async function callUntilAnswered<Request, Response>(
     tried.failed(address, error)
     const leftAfterMs = endAtMs - performance.now()
     if (error.kind === 'lost') {
-      // Exactly this node was asked for: whether it answers is the answer.
+      // The caller asked for this node only, so its silence is the result.
       if (isOnly(plan)) {
         connections.drop(address, client)
         throw outOfTime()
@@ -113,15 +113,16 @@ export async function callUntilAnswered<Request, Response>(
       connections.drop(address, client)
       if (plan.target === 'leader') connections.warmOthers(search.addresses, address)
       search.failed(address)
-      // The one address may be a balancer, so a new connection is worth a try; or its node is slow, and needs longer.
+      // A single address may be a load balancer, so try a new connection. It may also be a slow node, so allow more
+      // time.
       if (search.isOneAddress && performance.now() - beganAtMs > attemptMs / 2) attemptMs *= 2
-      // The first loss is no reason to back off: the next node holds the call until it knows a leader.
+      // Do not back off after the first failure: the next node holds the call until it knows a leader.
       if (isFirstFailure && !search.isOneAddress) continue
     } else if (later.has(error.error.code)) {
       await pause(Math.min(waitOf(error.error), leftAfterMs), plan.signal)
       continue
     } else if (isClockSkew(error.error)) {
-      // The others tell whose clock is wrong. The next token for this one is made by its own.
+      // Other nodes will show whose clock is wrong. The next token for this node may be adjusted to its clock.
       const why = connections.untimely(address)
       if (why !== null) untimely.set(address, why)
       const isAll = search.addresses.every((each) => untimely.has(each))
@@ -177,7 +178,7 @@ export function cancelled(): CountersignError {
   return new CountersignError('CANCELLED', 'The call was cancelled before it ended.')
 }
 
-/** It grows with each round over the addresses. */
+/** Returns a backoff that grows with each round over the addresses. */
 export function backoffOf({ backoffMs, search }: Pick<Attempts, 'backoffMs' | 'search'>): Backoff {
   return new Backoff({
     minMs: backoffMs.min,
@@ -187,21 +188,21 @@ export function backoffOf({ backoffMs, search }: Pick<Attempts, 'backoffMs' | 's
   })
 }
 
-/** Where a call has been, and which of the failures says most about why it got no result. */
+/** Records the failures of a call by address, and picks the most informative one to report. */
 export class Tried {
-  /** Address to the words about its latest failure. */
+  /** The latest failure of each address, as text. */
   readonly #words = new Map<string, string>()
   #answer: { readonly address: string; readonly error: CountersignError } | null = null
   #misfit: CountersignError | null = null
   #lost: CountersignError | null = null
-  /** Addresses whose latest failure is that. */
+  /** Addresses whose latest failure is a certificate that does not match the cluster. */
   readonly #misfits = new Set<string>()
 
   get isNowhere(): boolean {
     return this.#words.size === 0
   }
 
-  /** Nobody at these addresses is a node of this cluster: to wait would change nothing. */
+  /** Reports whether every address has a certificate that does not match the cluster, so that retrying is pointless. */
   fitsNowhere(addresses: readonly string[]): boolean {
     return this.#answer === null && addresses.every((address) => this.#misfits.has(address))
   }
@@ -221,8 +222,8 @@ export class Tried {
     } else {
       this.#lost = error
     }
-    // A node that answered once and is gone by now answers no more. One that is only silent, at the
-    // end of the time for example, still stands for what it said.
+    // Forget the answer of a node that can no longer be reached. Keep that of a node that only timed out, as happens at
+    // the end of the deadline.
     if (!failure.wasSent && this.#answer?.address === address) this.#answer = null
   }
 
@@ -232,8 +233,8 @@ export class Tried {
   }
 
   /**
-   * What a node said tells more than that another is none of this cluster, and that more than that
-   * others could not be reached, whichever came last.
+   * Builds the error for a call that gives up. A node's answer is preferred to a certificate mismatch, and that to a
+   * connection failure, whatever their order.
    */
   outOfTime(facts: {
     readonly isOutcomeOpen: boolean
@@ -270,8 +271,8 @@ export class Tried {
 }
 
 /**
- * What a call is called, here and on the nodes: errors carry it, so that their logs can be searched for it. `run`
- * is given the header that goes with the call.
+ * Runs a call under a request id, in a span if tracing is on. Errors carry the id, so that the nodes' logs can be
+ * searched for it. `run` receives the `traceparent` header to send.
  */
 export async function named<Result>(
   {
@@ -297,7 +298,7 @@ export async function named<Result>(
   }
 }
 
-/** The header needs a span; nobody will ever look for this one. */
+/** Builds a `traceparent` header without tracing. The format requires a span id, which is never recorded. */
 function unrecorded(requestId: string): string {
   return writeTraceparent({ traceId: requestId, spanId: requestId.slice(16), isSampled: false })
 }

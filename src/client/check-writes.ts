@@ -1,4 +1,4 @@
-/** Holds what a node says that a change wrote against the receipt of that change. */
+/** Checks the writes that a node attributes to a change against the receipt of that change. */
 import type { Path } from '../approval/index.js'
 import type { EntryView } from '../state-machine/index.js'
 import type { ClaimedWrite } from './old-values.js'

@@ -1,4 +1,4 @@
-/** The client: every call of `countersign.v1`, to whichever node can answer it. */
+/** The client. It offers every call of `countersign.v1` and routes each to a node that can answer it. */
 import { setMaxListeners } from 'node:events'
 import { splitAddress } from '../base/address.js'
 import { CountersignError, type ErrorCode } from '../base/errors.js'
@@ -38,7 +38,7 @@ const usual = {
   watchSilenceMs: 15_000,
 } as const
 
-/** Opens nothing yet: connections are made when they are needed. Throws INPUT_INVALID. */
+/** Creates a client. Connections are opened on first use. Throws INPUT_INVALID. */
 export function connect(options: ConnectOptions): CountersignClient {
   const addresses = [...new Set(options.addresses)]
   if (addresses.length === 0) {
@@ -48,7 +48,7 @@ export function connect(options: ConnectOptions): CountersignClient {
   const proofs = options.trust === undefined ? null : new Proofs(options.trust)
   const { deadlineMs = usual.deadlineMs, tracing } = options
   const closing = new AbortController()
-  // Each watch and each wait listens to it; Node warns of eleven.
+  // Every watch and every wait listens to this signal, and Node.js warns above ten listeners.
   setMaxListeners(0, closing.signal)
   const connections = new Connections(options)
   const search = new LeaderSearch(addresses)
@@ -198,12 +198,12 @@ export function connect(options: ConnectOptions): CountersignClient {
         const from = before === 0 ? (query.before ?? 0) : before
         const request = { path, local: query.local ?? false, limit, before: from }
         const { items, revision } = await read(configMethods.history, request, query)
-        // A page may be short of `limit` for its size in bytes: only an empty one is the end.
+        // The size limit can make a page shorter than `limit`, so only an empty page marks the end.
         return { items, revision, next: items.at(-1)?.modRevision ?? 0 }
       }),
 
     watch(watchOptions) {
-      // A service that names no process is one unit, as the nodes have it.
+      // A service that names no process counts as one unit, as it does on the nodes.
       const { consumer, reader = options.reader ?? (consumer ? { unit: consumer } : undefined) } =
         watchOptions
       return watch({
@@ -240,7 +240,7 @@ export function connect(options: ConnectOptions): CountersignClient {
       return call(signalsMethods.list, request, how, callOptions)
     },
     postSamples: (address, { envelope }, callOptions) =>
-      // The same samples once more are not taken twice.
+      // Not treated as a write, because the node ignores repeated samples.
       call(signalsMethods.post, envelope, { target: { address }, isWrite: false }, callOptions),
 
     addresses,
@@ -253,20 +253,17 @@ export function connect(options: ConnectOptions): CountersignClient {
   return client
 }
 
-/** The most that a node hands out in one page. */
+/** The most items that a node returns in one page. */
 const pageMax = 1000
 
 interface Page<T> {
   readonly items: readonly T[]
   readonly revision: number
-  /** Where to go on: a number or a path; 0 or empty at the end. */
+  /** The cursor of the next page: a number or a path. It is 0 or empty after the last page. */
   readonly next: number | string
 }
 
-/**
- * Lists come in pages; callers get the whole. `revision` of the result is that of the first page: what comes after
- * it may show already.
- */
+/** Fetches and joins the pages of a list. The result has the revision of the first page; later pages may be newer. */
 async function allPages<T>(
   wanted: number | undefined,
   ask: (limit: number, before: number, after: string) => Promise<Page<T>>,
@@ -290,23 +287,23 @@ async function allPages<T>(
 }
 
 /**
- * A call that resolves is `committed`: the message is in the log and took effect. A call that rejects
- * left the message without effect (`refused`), or nobody can say (`unknown`): then the same bytes
- * are sent again until the answer is one of the other two. They take effect once at most
- * (docs/protocol.md#retries), so sending again is always safe; signing again is not.
+ * The outcome of submitting a message. A call that resolves is `committed`: the message is in the log and took effect.
+ * A call that rejects either had no effect (`refused`) or may have had one (`unknown`). After `unknown`, send the same
+ * bytes again until the outcome is known. They take effect at most once (docs/protocol.md#retries), so sending again is
+ * always safe; signing again is not.
  */
 export type SubmitOutcome = 'committed' | 'refused' | 'unknown'
 
 /**
- * `refused` or `unknown`, of what a call that submits rejected with. Errors that are not ours say
- * nothing about the cluster, so they are `unknown`.
+ * Classifies the error of a rejected submission. Anything but a `CountersignError` says nothing about the cluster, so
+ * it is `unknown`.
  */
 export function outcomeOfRejection(thrown: unknown): Exclude<SubmitOutcome, 'committed'> {
   if (!(thrown instanceof CountersignError)) return 'unknown'
   return leavesUnknown.has(thrown.code) ? 'unknown' : 'refused'
 }
 
-/** CANCELLED: the caller gave up while the message may have been under way. */
+/** CANCELLED is included because the message may have been in flight when the caller gave up. */
 const leavesUnknown: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'UNKNOWN_OUTCOME',
   'NO_QUORUM',

@@ -1,4 +1,4 @@
-/** Reads the material that `countersign init` made: what a client needs to know of its cluster. */
+/** Reads the cluster folder that `countersign init` writes: addresses, CA and genesis. */
 import { readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
@@ -19,18 +19,18 @@ export interface ClusterNode {
   readonly client: string
   /** host:port of the status endpoint. */
   readonly status: string
-  /** `true`: added after the founding, so it may not be a member yet. */
+  /** Set if the node was added after the cluster was created, so it may not be a member yet. */
   readonly joined?: true
 }
 
-/** cluster.json, as it is written. */
+/** The content of cluster.json. */
 export interface ClusterFile {
   readonly format: 1
   readonly clusterId: string
   readonly name: string
   readonly ca: string
   readonly nodes: readonly ClusterNode[]
-  /** Names of the restores that the users of this folder believe; `restore finish` adds its own. */
+  /** Names of the restores that users of this folder trust. `restore finish` adds its own. */
   readonly restores?: readonly string[]
 }
 
@@ -38,15 +38,15 @@ export interface ClusterDirectory {
   readonly directory: string
   readonly clusterId: string
   readonly name: string
-  /** PEM. */
+  /** The CA certificate as PEM. */
   readonly ca: string
-  /** The same as the file has it when this is called: for `connect` in a program that runs on. */
+  /** Returns the current content of the CA file. Pass it to `connect` in a long-running program. */
   readonly caNow: () => string
   readonly nodes: readonly ClusterNode[]
-  /** For `trust.restores`. */
+  /** The value for `trust.restores`. */
   readonly restores: readonly string[]
   readonly genesis: Genesis
-  /** The document that was founded with, whatever saved the file since. */
+  /** The bytes that the cluster was created with, even if an editor has since saved the file in another encoding. */
   readonly genesisBytes: Uint8Array
 }
 
@@ -72,7 +72,7 @@ export async function readClusterDirectory(directory: string): Promise<ClusterDi
   })
   const { clusterId, name, nodes, restores = [] } = cluster
   if (clusterIdOf(bytes) !== clusterId) {
-    // What is wrong with the document itself says more.
+    // If the genesis itself is invalid, that error is more useful.
     openGenesis(bytes)
     throw badInput(
       `${file} and ${genesisFile} belong to different clusters.`,
@@ -88,7 +88,7 @@ export async function readClusterDirectory(directory: string): Promise<ClusterDi
     nodes,
     restores,
     caNow: currentCa(path.resolve(directory, cluster.ca), ca),
-    /** Judged when it is asked for: with its keys and rules that takes longer than to read a value. */
+    /** Decoded on first use, because validating its keys and rules takes longer than reading a value. */
     get genesis() {
       return (genesis ??= openGenesis(bytes))
     },
@@ -152,7 +152,7 @@ function badInput(message: string, next?: string): CountersignError {
   )
 }
 
-/** Called for each new connection. A file that is away or half written changes nothing. */
+/** Returns a function that rereads the CA file for each new connection. A missing or half-written file is ignored. */
 export function currentCa(file: string, first: string): () => string {
   let latest = first
   return () => {
@@ -160,7 +160,7 @@ export function currentCa(file: string, first: string): () => string {
       const text = textIn(readFileSync(file))
       if (text !== latest && certificatesIn(text).length > 0) latest = text
     } catch {
-      // What was read last is good until somebody fixes the file.
+      // Keep the last good content until the file is fixed.
     }
     return latest
   }

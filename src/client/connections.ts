@@ -1,4 +1,4 @@
-/** One gRPC channel an address, made when needed, thrown away when it fails. */
+/** One gRPC channel per address, opened on demand and dropped when it fails. */
 import net from 'node:net'
 import tls from 'node:tls'
 import {
@@ -20,24 +20,24 @@ import { Caller } from './call-stream.js'
 import { isClockSkew, ReadTokens, TokenClocks } from './read-token.js'
 import type { ConnectOptions } from './types.js'
 
-/** Up to 16 revisions with 1 MiB of detached parts each, and as much again for decisions. */
+/** Fits 16 revisions with 1 MiB of detached parts each, and as much again for decisions. */
 const receiveBytesMax = 64 * 1024 * 1024
 
-/** Stands for an address literal in the TLS greeting, where RFC 6066 allows names only. */
+/** The TLS server name sent in place of an IP address, which RFC 6066 does not allow there. */
 const greetingName = 'countersign.invalid'
 
 const channelOptions: ClientOptions = {
   'grpc.max_receive_message_length': receiveBytesMax,
-  // While it backs off, a channel answers from its last error without dialling: a node that is back
-  // still looks gone. So a failed channel is dropped and the next one dials at once.
+  // A channel in backoff repeats its last error without dialling, so a restarted node still looks down. Failed channels
+  // are therefore dropped, and with a pool of its own the next one dials at once.
   'grpc.use_local_subchannel_pool': 1,
   'grpc.initial_reconnect_backoff_ms': 100,
   'grpc.max_reconnect_backoff_ms': 1000,
   'grpc.keepalive_time_ms': 10_000,
   'grpc.keepalive_timeout_ms': 5_000,
-  // Nodes are dialled as they are named; a proxy from the environment has no place in between.
+  // Nodes are dialled directly, whatever proxy the environment sets.
   'grpc.enable_http_proxy': 0,
-  // This client retries by itself, with the same bytes and to the right node.
+  // This client does its own retries, with the same bytes and to the right node.
   'grpc.enable_retries': 0,
   'grpc.service_config_disable_resolution': 1,
   'grpc.enable_channelz': 0,
@@ -53,7 +53,7 @@ export class Connections {
   readonly #callers = new WeakMap<Client, Caller>()
   #isClosed = false
 
-  /** Throws INPUT_INVALID when there is neither a CA nor leave to do without. */
+  /** Throws INPUT_INVALID unless the options have a CA or `plaintext`. */
   constructor(options: ConnectionOptions) {
     this.#options = options
     this.#tokenClocks = new TokenClocks(options.readAs?.clockWrong ?? warn)
@@ -73,7 +73,7 @@ export class Connections {
     return client
   }
 
-  /** Makes the unary calls of this channel. */
+  /** Returns the sender of this channel's unary calls. */
   callerOn(client: Client): Caller {
     let caller = this.#callers.get(client)
     if (caller === undefined) {
@@ -83,15 +83,17 @@ export class Connections {
     return caller
   }
 
-  /** This server refused a token for its time. Why no other one will do there; null: the next one may. */
+  /**
+   * Call this after a server has refused a token for clock skew. Returns the error to report if no token can succeed
+   * there, or null if the next one may.
+   */
   untimely(address: string): CountersignError | null {
     return this.#tokenClocks.hopeless(address)
   }
 
   /**
-   * One of `addresses` was lost, and with it perhaps the leader: whoever leads next will be called
-   * soon, so the others are dialled while they elect, and nobody waits for it. What is wrong with an
-   * address is said by the call that goes there.
+   * Starts connecting to the other addresses after one was lost. If it was the leader, the connection to its successor
+   * is then ready when the election ends. Errors are left to the calls that use those addresses.
    */
   warmOthers(addresses: readonly string[], lost: string): void {
     for (const address of addresses) {
@@ -105,8 +107,8 @@ export class Connections {
   }
 
   /**
-   * Waits until the connection stands or has failed. False: neither, after `waitMs`. Nothing was sent yet, so
-   * an address that swallows everything costs no more than that.
+   * Waits until the connection is up or has failed, and returns false if neither happens within `waitMs`. Nothing has
+   * been sent yet, so an address that drops all packets costs only that time.
    */
   async settled(client: Client, waitMs: number): Promise<boolean> {
     const deadline = Date.now() + waitMs
@@ -123,7 +125,7 @@ export class Connections {
     }
   }
 
-  /** This channel failed; another call may have made a new one already. */
+  /** Closes a failed channel. Another call may have replaced it already. */
   drop(address: string, failed: Client): void {
     if (this.#clients.get(address) === failed) this.#clients.delete(address)
     this.#shut(failed)
@@ -164,7 +166,7 @@ export class Connections {
     })
   }
 
-  /** The certificate must name the address that was dialled, under the cluster's own CA. */
+  /** The certificate must be signed by the cluster's CA and name the address that was dialled. */
   #tls(host: string): ChannelCredentials {
     const { ca = '' } = this.#options
     const text = typeof ca === 'function' ? ca() : ca
@@ -197,13 +199,13 @@ function warn(problem: string): void {
   process.emitWarning(problem, 'CountersignWarning')
 }
 
-/** Puts a token on every call to this server. */
+/** Returns an interceptor that adds a read token to every call to this server. */
 function authorizing(tokens: ReadTokens, address: string, clocks: TokenClocks): Interceptor {
   const { readAs } = tokens
   return (options, nextCall) => {
     const byMs = clocks.aheadMs(address)
     let unsigned: CountersignError | undefined
-    // As credentials, and not in `start`: only so do deadline and cancellation hold while the key is waited for.
+    // The token is added as credentials, not in `start`, so that deadline and cancellation apply while the key signs.
     const bearer = credentials.createFromMetadataGenerator((_call, done) => {
       tokens.current(byMs).then(
         (token) => {
@@ -227,13 +229,14 @@ function authorizing(tokens: ReadTokens, address: string, clocks: TokenClocks): 
             pass(answered)
           },
           onReceiveMessage(message: unknown, pass) {
-            // The library shows a call without an answer as one with null.
+            // grpc-js passes null for a call that had no answer.
             if (message !== null) clocks.taken(address, byMs)
             pass(message)
           },
           onReceiveStatus(ended, pass) {
             if (unsigned !== undefined) {
-              // So it is not tried at node after node, with a question to the key's owner each time.
+              // Report a signing failure as a refusal. Otherwise the call would be retried at every node, prompting the
+              // key's owner each time.
               const { code, message, details } = unsigned
               ended.metadata.set(
                 refusalTrailer,

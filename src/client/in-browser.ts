@@ -1,4 +1,4 @@
-/** The side door for the page: what a person signs, composed from raw bytes. Nothing here reaches a network. */
+/** The part of the client that the web page uses to compose what a person signs. Nothing here uses the network. */
 export {
   composeAck,
   composeAction,

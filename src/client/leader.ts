@@ -1,7 +1,7 @@
 /**
- * Where to ask. The last leader known is asked first; NOT_LEADER names another one; without a hint
- * the next address is tried. A hint of a lower term than one seen already is old news, and a hint to
- * a node that has just not answered waits until the addresses have been gone through.
+ * Chooses the node to call. The last known leader comes first, then the hint of a NOT_LEADER answer, then the next
+ * address. A hint from an older term is ignored, and so is a hint to a node that has already failed to answer in that
+ * term.
  */
 import { splitAddress } from '../base/address.js'
 import type { CountersignError } from '../base/errors.js'
@@ -11,9 +11,8 @@ import { attempt } from './attempt.js'
 import type { Connections } from './connections.js'
 
 /**
- * After NOT_LEADER. `follow`: another node is named that may be asked at once. `reconnect`: the leader can only
- * be behind the same address, which is that of a balancer: another connection may lead there. `wait`: nobody
- * leads, or it is not known who.
+ * The step after NOT_LEADER. `follow`: call the hinted node at once. `reconnect`: the leader can only be behind the
+ * same address, a load balancer, so a new connection may reach it. `wait`: no leader is known.
  */
 type NextStep = 'follow' | 'reconnect' | 'wait'
 
@@ -22,10 +21,10 @@ export class LeaderSearch {
   #next: number
   #leader: { readonly address: string; readonly term: number } | null = null
   #highestTerm = 0
-  /** Address to the highest term seen when it did not answer. */
+  /** Addresses that failed to answer, each with the highest term seen at that time. */
   readonly #silent = new Map<string, number>()
 
-  /** The latest answer of a leader. */
+  /** The address and time of the latest answer from a leader. */
   #heard = { address: '', atMs: 0 }
 
   constructor(addresses: readonly string[]) {
@@ -37,17 +36,17 @@ export class LeaderSearch {
     return this.#leader?.address ?? null
   }
 
-  /** The leader, as far as known; else the next address. */
+  /** Returns the known leader, or else the next address. */
   forLeader(): string {
     return this.#leader?.address ?? this.rotate()
   }
 
-  /** Some node: the one that answers now, if any, to keep to one connection. */
+  /** Returns the known leader, or else the current address, so that calls stay on one connection. */
   forAny(): string {
     return this.#leader?.address ?? this.#addresses[this.#next % this.#addresses.length] ?? ''
   }
 
-  /** The next address of the list, round and round. */
+  /** Returns the next address in round-robin order. */
   rotate(): string {
     const address = this.#addresses[this.#next % this.#addresses.length] ?? ''
     this.#next = (this.#next + 1) % this.#addresses.length
@@ -65,7 +64,7 @@ export class LeaderSearch {
     this.#leader = { address, term: this.#highestTerm }
   }
 
-  /** Since its last answer; null unless it is the last that answered as the leader. */
+  /** Returns the time since the address last answered, or null if it is not the latest to have answered as leader. */
   silentForMs(address: string): number | null {
     return this.#heard.address === address ? performance.now() - this.#heard.atMs : null
   }
@@ -84,17 +83,17 @@ export class LeaderSearch {
     return isBeyondReach ? 'reconnect' : 'wait'
   }
 
-  /** Whoever cannot help is left by another connection then: there may be others behind the address. */
+  /** A single address may be a load balancer, so reconnecting is the only way to reach another node. */
   get isOneAddress(): boolean {
     return this.#addresses.length === 1
   }
 
-  /** By whoever made this client; others are known from hints, and may be out of its reach. */
+  /** Reports whether the caller configured this address. Others come from hints and may be unreachable. */
   isGiven(address: string): boolean {
     return this.#addresses.includes(address)
   }
 
-  /** A node says who leads. True when that is news, and somebody who may be asked at once. */
+  /** Records a leader hint. Returns true if it names a new leader that can be called at once. */
   hinted(address: string, term: number): boolean {
     if (term < this.#highestTerm) return false
     this.#highestTerm = term
@@ -104,7 +103,7 @@ export class LeaderSearch {
     return true
   }
 
-  /** It is there, and does not take this call: others are asked first. */
+  /** Moves on to other addresses, without marking this one as silent. */
   passOver(address: string): void {
     if (this.#leader?.address === address) this.#leader = null
     if (this.#addresses[this.#next % this.#addresses.length] === address) this.rotate()
@@ -129,14 +128,14 @@ function isAddress(text: string): boolean {
   }
 }
 
-/** A leader that has answered before, and now answers nothing for so long, may be gone. */
+/** A leader that has answered before is suspected after this much silence. */
 const silentAfterMs = 100
-/** The first call to a node has to connect, too. */
+/** The same limit for the first call to a node, which also has to connect. */
 const firstSilentAfterMs = 500
-/** A node holds the question for so long; an older build answers at once. */
+/** Interval between probes. A node holds a probe for this long; older builds answer at once. */
 const everyMs = 250
 const questionMsMax = 1000
-/** An address that was not given may be another name of the silent one: it counts after so many questions. */
+/** Probes to wait before following a hint to an unconfigured address, which may be an alias of the silent node. */
 const turnsForStrangers = 2
 
 type Moved = () => void
@@ -147,17 +146,17 @@ interface NamedLeader {
 }
 
 /**
- * A frozen or unplugged host refuses nothing: its connections stand and its answers stop. While a call to the
- * presumed leader is silent, the other nodes are told so and asked who leads. That makes them check on the leader, and
- * elect another if it is silent to them too. Once one of them names another node, waiting is pointless, and the same
- * bytes go there. A leader that is only slow keeps its calls, because the others still name it.
+ * Detects a frozen or unplugged leader, whose connections stay open while its answers stop. While a call to the
+ * presumed leader is unanswered, the probe reports that to the other nodes and asks them who leads. They then check the
+ * leader, and elect another if it is silent to them too. Once one of them names another node, the call is resent there.
+ * A leader that is only slow keeps its calls, because the others still name it.
  */
 export class LeaderProbe {
   readonly #connections: Connections
   readonly #search: LeaderSearch
   readonly #addresses: readonly string[]
   readonly #closed: AbortSignal
-  /** Who waits for which address; the first one asks for all. */
+  /** The calls that wait for each silent address. The first one starts the probes for all. */
   readonly #waiting = new Map<string, Set<Moved>>()
 
   constructor(options: {
@@ -172,10 +171,10 @@ export class LeaderProbe {
     this.#closed = options.closed
   }
 
-  /** Calls `moved` at most once, when another node leads by now. Returns the end of the wait. */
+  /** Calls `moved` at most once, when another node has become leader. Returns a function that stops watching. */
   whileSilent(address: string, moved: Moved): () => void {
     const look = (): void => {
-      // A busy leader answers other calls meanwhile.
+      // A leader that answers other calls in the meantime is only busy.
       const leftMs = silentAfterMs - (this.#search.silentForMs(address) ?? silentAfterMs)
       if (leftMs > 0) timer = setTimeout(look, leftMs).unref()
       else this.#join(address, moved)
@@ -197,7 +196,7 @@ export class LeaderProbe {
     }
     const waiting = new Set([moved])
     this.#waiting.set(address, waiting)
-    // All at once: an election needs a majority that misses the leader.
+    // Probe all nodes at once: an election needs a majority that has lost the leader.
     for (const other of this.#addresses) {
       if (other !== address) void this.#ask(other, address, waiting)
     }
@@ -224,7 +223,7 @@ export class LeaderProbe {
     return this.#search.hinted(address, term) || this.#search.leader === address
   }
 
-  /** Null: `other` does not answer, knows no leader, or names the silent one. */
+  /** Returns null if `other` does not answer, knows no leader, or names the silent one. */
   async #otherLeader(other: string, silent: string): Promise<NamedLeader | null> {
     const { path, request, response } = clusterMethods.status
     const bytes = toBuffer(request.encode({ silentLeader: silent }))

@@ -1,9 +1,9 @@
 /**
- * Bodies that people sign, exact to the byte. Composing and signing are two steps, so that a key may
- * stand in hardware or on a machine without network: compose here, sign the bytes there.
+ * Composes the exact bytes that people sign. Composing and signing are separate steps, so that a key can be in hardware
+ * or on an offline machine.
  *
- * A digest that a server provides is never signed blind: those of content, rules and risk are computed
- * from the raw revision, rules and report, and a server that claims others is refused.
+ * A digest from a server is never signed unchecked. The digests of content, rules and risk are computed from the raw
+ * revision, rules and report, and a server that claims other digests is refused.
  */
 import { randomBytes } from 'node:crypto'
 import { epochPath, rulesDigest } from '../approval/index.js'
@@ -46,7 +46,7 @@ import { kindOfPaths, openRevision, openRisk, type OpenedRevision } from './raw.
 import { messageLifeMs } from './signing-time.js'
 import type { SignedMessage } from './types.js'
 
-/** A body that is ready to be signed; `bytes` are what the signature will cover (inside the PAE). */
+/** A body that is ready to be signed. The signature covers `bytes`, wrapped in DSSE's pre-authentication encoding. */
 export interface Composed<Body> {
   /** Full payload type. */
   readonly type: string
@@ -63,13 +63,13 @@ interface Signatory {
   readonly person: Id
   readonly keyId: Hex32
   /**
-   * Refused once log time is past it; at most 30 days ahead. Default: a day from now by the clock of this machine.
-   * `client.notAfter()` minds the cluster's time, too.
+   * The message is refused once log time has passed this. At most 30 days ahead. Default: a day from now by the local
+   * clock. `client.notAfter()` also takes the cluster's time into account.
    */
   readonly notAfter?: Ms
 }
 
-/** An op as people mean it; the value is detached when asked for, or when it is large. */
+/** One write of a proposal. The value is sent as a detached part if `detach` is set or the value is large. */
 export type ProposedOp =
   | { readonly action: 'put'; readonly path: Path; readonly value: Json; readonly detach?: boolean }
   | {
@@ -77,54 +77,54 @@ export type ProposedOp =
       readonly path: Path
       readonly sealed: { readonly ciphertext: string; readonly keyReference: string }
     }
-  /** A detached part as it was made elsewhere, so that its digest stays. */
+  /** A detached part that is already encoded, so that its digest is preserved. */
   | { readonly action: 'put'; readonly path: Path; readonly part: Uint8Array }
   | { readonly action: 'delete'; readonly path: Path }
 
 export interface ProposeInput extends Signatory {
   readonly title: string
-  /** In any order; one op a path. */
+  /** The writes, in any order, at most one per path. */
   readonly ops: readonly ProposedOp[]
-  /** One for each path of the ops, in any order, and the epoch if there is one: see `readCurrent`. */
+  /** The current revision of each path in `ops`, in any order, and of the epoch if there is one. See `readCurrent`. */
   readonly base: readonly PathRevision[]
-  /** Follows from the paths when absent. */
+  /** Default: derived from the paths. */
   readonly kind?: ChangeKind
-  /** What a change of kind `rollback` rolls back. */
+  /** The change that a change of kind `rollback` undoes. */
   readonly target?: ProposeBody['target']
-  /** Default: a new one. With `revision` and `previousDigest`, see `nextRevisionOf`. */
+  /** Default: a new id. To revise a change, set it with `revision` and `previousDigest`; see `nextRevisionOf`. */
   readonly changeId?: Hex16
   readonly revision?: number
   readonly previousDigest?: Hex32
   readonly asserts?: readonly PathRevision[]
   readonly dependsOn?: readonly Hex16[]
-  /** From feature level 4 on. */
+  /** Needs feature level 4. */
   readonly deploy?: ProposeBody['deploy']
   readonly notBefore?: Ms
-  /** Whom it reaches when (docs/policies.md); from feature level 7 on. The last one has share 100. */
+  /** The stages of a rollout (docs/policies.md). The last one has share 100. Needs feature level 7. */
   readonly stages?: ProposeBody['stages']
   readonly activate?: 'auto' | 'manual'
   readonly open?: Duration
   readonly use?: Duration
   readonly rollback?: ProposeBody['rollback']
-  /** The whole reason; travels as a detached part. */
+  /** The full reason for the change. It is sent as a detached part. */
   readonly rationale?: string
-  /** Another cluster proves the change (docs/operating.md#federation); from feature level 8 on. */
+  /** Proof that another cluster approved the change (docs/operating.md#federation). Needs feature level 8. */
   readonly origin?: Omit<Origin, 'proofDigest'> & { readonly proof: Json }
   readonly sponsor?: Id
-  /** Accounts of those who started the job, such as `github:bob`; from feature level 11 on. */
+  /** Accounts of the people who started the job, such as `github:bob`. Needs feature level 11. */
   readonly requestedBy?: readonly string[]
   readonly provenance?: ProposeBody['provenance']
 }
 
 interface AboutChange extends Signatory {
-  /** As `getChange` gave it, asked with this person as `asker`. */
+  /** The result of `getChange`, called with this person as `asker`. */
   readonly change: ChangeView
   /**
-   * Of the revision that the person has read. Where `change` was asked for again since, this refuses to sign
-   * a later one: CONTENT_MISMATCH.
+   * The content digest of the revision that the person has read. If `change` has a later revision, composing fails with
+   * CONTENT_MISMATCH.
    */
   readonly contentDigest?: Hex32
-  /** Mandatory for `reject`; travels as a detached part. */
+  /** Required for `reject`. It is sent as a detached part. */
   readonly comment?: string
   /** Default: `change.nextSeq`. */
   readonly seq?: number
@@ -144,13 +144,13 @@ export interface StageInput extends AboutChange {
 
 export type AckInput = Signatory
 
-/** Above it a value outside /sys/ is detached: a signed body has room for 40 KiB in all. */
+/** A larger value outside /sys/ is detached, because a signed body holds 40 KiB in all. */
 const inlineBytesMax = 8 * 1024
 
-/** The head that everybody can pin before the first certified checkpoint: nothing, H(""). */
+/** The head of the empty audit log, H(""). Signers pin it until the first checkpoint is certified. */
 const genesisHead: Seen = { size: 0, root: sha256Hex(new Uint8Array(0)) }
 
-/** Throws INPUT_INVALID, KIND_MISMATCH, VALUE_NOT_CANONICAL. The nodes judge the rest. */
+/** Composes a proposal. Throws INPUT_INVALID, KIND_MISMATCH or VALUE_NOT_CANONICAL. The nodes check the rest. */
 export function composePropose(input: ProposeInput): Composed<ProposeBody> {
   const detached: Uint8Array[] = []
   const ops = sortedByPath(input.ops).map((op) => opOf(op, detached))
@@ -190,9 +190,8 @@ export function composePropose(input: ProposeInput): Composed<ProposeBody> {
 }
 
 /**
- * A decision on the latest revision of the change, which is opened and checked first. Throws
- * CONTENT_MISMATCH, RULES_CHANGED, RISK_CHANGED or WRONG_CLUSTER when what the server claims is not what its raw
- * data says.
+ * Composes a decision on the latest revision of the change, after verifying it. Throws CONTENT_MISMATCH, RULES_CHANGED,
+ * RISK_CHANGED or WRONG_CLUSTER if the server's claims do not match its raw data.
  */
 export function composeDecision(input: DecisionInput): Composed<DecisionBody> {
   const { change, decision } = input
@@ -223,7 +222,7 @@ export function composeDecision(input: DecisionInput): Composed<DecisionBody> {
   return composed(decision, body, detached)
 }
 
-/** Withdraw, activate or roll back the latest revision, which is opened and checked first. */
+/** Composes a message that withdraws, activates or rolls back the latest revision, after verifying it. */
 export function composeAction(input: ActionInput): Composed<ActionBody> {
   const opened = openRead(input)
   const detached: Uint8Array[] = []
@@ -238,7 +237,7 @@ export function composeAction(input: ActionInput): Composed<ActionBody> {
   return composed(input.action, body, detached)
 }
 
-/** Hold back the next stages of a change that goes out in stages, or let them come again. */
+/** Composes a message that pauses or resumes a staged rollout. */
 export function composeStage(input: StageInput): Composed<StageBody> {
   const { change, action, seq, comment } = input
   const opened = openRead(input)
@@ -254,12 +253,12 @@ export function composeStage(input: StageInput): Composed<StageBody> {
   return composed('stage', body, detached)
 }
 
-/** A key says that it has seen the log: its proof of possession, and its acknowledgement. */
+/** Composes an acknowledgement, by which a key proves possession and confirms that it has seen the log. */
 export function composeAck(input: AckInput): Composed<AckBody> {
   return composed('ack', { ...headOf(input), seen: genesisHead }, [])
 }
 
-/** What a service has measured, for `postSamples`: one message for all nodes. */
+/** Composes a service's measurements for `postSamples`. The same message can go to every node. */
 export function composeSamples(
   input: Pick<SamplesBody, 'clusterId' | 'person' | 'keyId' | 'samples'>,
 ): Composed<SamplesBody> {
@@ -276,8 +275,8 @@ export function sign<Body extends { readonly keyId: Hex32 }>(
 }
 
 /**
- * For `preview` alone: no node takes the message as anything else, so it may be sent before its author has
- * agreed. Nodes that are older than this program refuse it with BAD_SIGNATURE.
+ * Signs for `preview` only. No node accepts the message for anything else, so it can be sent before its author has
+ * confirmed it. Older nodes refuse it with BAD_SIGNATURE.
  */
 export function signForPreview<Body extends { readonly keyId: Hex32 }>(
   message: Composed<Body>,
@@ -286,7 +285,7 @@ export function signForPreview<Body extends { readonly keyId: Hex32 }>(
   return withSignature(message, signer.sign(previewBytes(bytesToSign(message, signer))))
 }
 
-/** {@link sign} with a key that has to be waited for, such as one in an ssh-agent or a key service. */
+/** Like {@link sign}, for an asynchronous key such as one in an ssh-agent or a key service. */
 export async function signAsync<Body extends { readonly keyId: Hex32 }>(
   message: Composed<Body>,
   signer: AsyncSigner,
@@ -331,7 +330,7 @@ function headOf(input: Signatory): {
   return { v: 1, clusterId, person, keyId, notAfter: notAfter ?? Date.now() + messageLifeMs }
 }
 
-/** The latest revision, if it is the one that was read. */
+/** Opens the latest revision, and throws if it is not the one that the person has read. */
 function openRead({ change, clusterId, contentDigest }: AboutChange): OpenedRevision {
   const opened = openRevision(change, { clusterId })
   if (contentDigest === undefined || contentDigest === opened.contentDigest) return opened

@@ -1,6 +1,6 @@
 /**
- * The old values of a difference, verified against the base that the change is signed on. A difference leaves out
- * what equals the old value, so a node that could choose the old value could hide any part of the new one.
+ * Verifies the old values of a diff against the signed base of the change. A diff omits what equals the old value, so a
+ * node that could choose the old value could hide any part of the new one.
  */
 import type { Path } from '../approval/index.js'
 import { CountersignError, errorTable } from '../base/errors.js'
@@ -8,7 +8,7 @@ import type { EntryView } from '../state-machine/index.js'
 import type { ClaimedDiff, ShownDiff } from './review/index.js'
 import type { CountersignClient } from './types.js'
 
-/** What a node says that a change wrote. */
+/** A write as a node reports it, not yet verified. */
 export type ClaimedWrite = Pick<EntryView, 'path' | 'modRevision' | 'changeId' | 'content'>
 
 export interface OldValueSource {
@@ -20,15 +20,18 @@ export interface OldValueSource {
   ) => Promise<readonly Path[]>
 }
 
-/** A node bounds what one caller may ask at a time. */
+/** Concurrent calls are limited, because a node limits them per caller. */
 const callsAtOnce = 8
 
-/** Slow answers must not keep a person waiting: what is not verified by then is shown whole. */
+/**
+ * Time limit for verification, so that a slow node cannot keep the reviewer waiting. Unverified values are shown in
+ * full.
+ */
 const verifyingMsMax = 15_000
 
 /**
- * Each item has the value at the revision that the base names, or says in `unverified` why that is not proven. A base
- * of 0 needs no proof: the change takes effect only if the path does not exist.
+ * Returns the diff with each old value verified at its base revision, or with the reason in `unverified`. A base of 0
+ * needs no proof, because the change takes effect only if the path does not exist.
  */
 export async function verifyOldValues(
   { diff, base, writers }: ClaimedDiff,
@@ -82,14 +85,14 @@ async function writeAt(
   return { path, modRevision, changeId: row.changeId, content: row.content }
 }
 
-/** Asks a few things at a time, and notes for each path why it stays unverified. */
+/** Runs checks with limited concurrency, and records why each failed path is unverified. */
 class Asking {
   readonly faults = new Map<Path, string>()
   readonly #endAtMs = performance.now() + verifyingMsMax
-  /** Set when the node has failed all callers: further calls would only wait as long again. */
+  /** Set once every worker has met an outage. Further calls would only time out again. */
   #outage: string | undefined
 
-  /** `ask` returns the paths that fail for the reason `why`. */
+  /** Runs `ask` on each item. The paths that it returns are recorded with the reason `why`. */
   async each<Item>(
     items: readonly Item[],
     pathsOf: (item: Item) => readonly Path[],
@@ -97,7 +100,10 @@ class Asking {
     why: string,
   ): Promise<void> {
     const left = items.values()
-    /** A caller that meets an outage stops, and returns why. The others go on: it may concern one change alone. */
+    /**
+     * A worker that meets an outage stops and returns the reason. The others go on, since only one change may be
+     * affected.
+     */
     const work = async (): Promise<string | undefined> => {
       for (const item of left) {
         if (performance.now() > this.#endAtMs) this.#outage ??= 'the proofs took too long'
@@ -126,7 +132,7 @@ class Asking {
   }
 }
 
-/** In our own words: a sentence of the node could tell the reader anything. */
+/** Explains an error by its code alone, because the node could put anything into the message. */
 function reasonOf({ code }: CountersignError): string {
   const reasons: Partial<Record<typeof code, string>> = {
     FEATURE_LEVEL: 'the node says that it was written before the audit log began',

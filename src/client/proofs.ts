@@ -1,7 +1,4 @@
-/**
- * What a node says of the configuration, held against its receipt and against whom the service trusts.
- * Nothing here believes a node, and nothing is asked of any.
- */
+/** Verifies configuration from a node against receipts and the service's trust options. It makes no network calls. */
 import {
   decodeGenesis,
   genesisDocuments,
@@ -36,25 +33,25 @@ type Batch = Extract<WatchResponse, { kind: 'batch' }>
 export interface ProvenWrites {
   readonly changeId: string
   readonly index: number
-  /** Null of what stood when the cluster was restored: no watch tells that as news. */
+  /** Null for values carried over by a restore of the cluster. A watch never sends those as a batch. */
   readonly at: number | null
   readonly written: ReadonlyMap<Path, ProvenWrite>
-  /** Some readers got it later: when each further stage began. */
+  /** The start of each later stage of a staged rollout. */
   readonly laterStages: readonly { readonly index: number; readonly at: number }[]
-  /** It may write over a change that has not reached everybody. */
+  /** True if the change may overwrite a rollout that has not reached every reader. */
   readonly mayCutIn: boolean
-  /** What its rollback wrote later. */
+  /** The writes of the change's rollback, if there was one. */
   readonly takenBack?: ProvenWrites
 }
 
 interface ProvenWrite extends Pick<WrittenPath, 'content' | 'previousModRevision'> {
-  /** Where it is not that of the change. */
+  /** Set only if it differs from the index of the change. */
   readonly modRevision?: number
 }
 
-/** What a batch of a watch proves beside itself. */
+/** Further facts that the receipt of a watch batch proves. */
 export interface ProvenBatch extends Pick<ProvenWrites, 'mayCutIn'> {
-  /** Paths that did not come with it: an emergency must have written them since. */
+  /** Paths of the change that the batch omitted. An emergency change must have overwritten them since. */
   readonly left: readonly Path[]
 }
 
@@ -63,7 +60,7 @@ const genesisRevision = 1
 export class Proofs {
   readonly level: ProvenLevel
   readonly #trust: Trust
-  /** What genesis wrote; null when only a policy is known. */
+  /** The values that genesis wrote, or null if only a trust policy was given. */
   readonly #founded: ReadonlyMap<Path, Json> | null
 
   /** Throws INPUT_INVALID, GENESIS_INVALID, TRUST_POLICY_INVALID, VERSION_UNKNOWN. */
@@ -98,12 +95,12 @@ export class Proofs {
     }
   }
 
-  /** Whether nodes must be asked for the lineage of receipts. */
+  /** True if receipts must be requested with their lineage. */
   get requiresLineage(): boolean {
     return asksForLineage(this.#trust)
   }
 
-  /** Throws UNPROVEN. */
+  /** Verifies a receipt and returns its writes. Throws UNPROVEN. */
   open(receipt: Uint8Array): ProvenWrites {
     const decoded = decodeReceiptFile(receipt)
     if (decoded.kind === 'refused') throw unproven(`the receipt: ${decoded.why}`)
@@ -132,7 +129,7 @@ export class Proofs {
     }
   }
 
-  /** What stood when the cluster was restored. */
+  /** Verifies the proof of values that a restore of the cluster carried over. */
   #stood(file: Extract<ReceiptFile, { kind: 'stood' }>): ProvenWrites {
     const { verdict, findings, stood } = checkReceiptFile(file, this.#trust, this.level)
     const [first] = stood
@@ -156,7 +153,7 @@ export class Proofs {
     }
   }
 
-  /** The node shows this entry, and these writes of the change that it names. Throws UNPROVEN. */
+  /** Checks an entry against the proven writes of the change that it names. Throws UNPROVEN. */
   checkEntry(entry: EntryView, change: ProvenWrites): void {
     const { path, changeId, modRevision, content } = entry
     const proven = writesAt(change, modRevision)
@@ -170,7 +167,7 @@ export class Proofs {
     if (!isThis) throw unproven(`the receipt does not match the value at ${path}`)
   }
 
-  /** Throws UNPROVEN. */
+  /** Checks an entry against genesis. Throws UNPROVEN. */
   checkFounded({ path, modRevision, content }: EntryView): void {
     if (this.#founded === null) {
       throw unproven(
@@ -185,8 +182,8 @@ export class Proofs {
   }
 
   /**
-   * All of the change that lies below the prefix, and nothing else; what came with a later stage may have
-   * `left` some of it. Throws UNPROVEN.
+   * Checks that a batch has exactly the change's writes under the prefix. The batch of a later stage may omit some,
+   * which are returned in `left`. Throws UNPROVEN.
    */
   checkBatch(batch: Batch, prefix: string): ProvenBatch {
     const { revision, at, changeId, written, receipt } = batch
@@ -223,12 +220,12 @@ export function unproven(finding: string): CountersignError {
   return new CountersignError('UNPROVEN', message, { details: { finding } })
 }
 
-/** A path, or everything below a prefix that ends in `/`. */
+/** Reports whether a path equals `prefix`, or is under it if `prefix` ends in `/`. */
 export function isBelow(path: Path, prefix: string): boolean {
   return prefix.endsWith('/') ? path.startsWith(prefix) : path === prefix
 }
 
-/** Of a receipt that is valid. */
+/** Extracts the writes of a receipt that has been verified. */
 function writesIn({ revision, parts }: Receipt): Pick<ProvenWrites, 'written' | 'mayCutIn'> {
   const { body, values } = openContent(revision, parts)
   const before = new Map(body.base.map(({ path, modRevision }) => [path, modRevision]))
@@ -238,14 +235,14 @@ function writesIn({ revision, parts }: Receipt): Pick<ProvenWrites, 'written' | 
     written: new Map(
       after.map(({ path, after: content = { kind: 'deleted' } }) => [
         path,
-        // The change took effect on just this base, or it would have been stale.
+        // The change took effect on exactly this base; otherwise it would have been stale.
         { content, previousModRevision: before.get(path) ?? 0 },
       ]),
     ),
   }
 }
 
-/** Those of the change itself, or of its rollback. */
+/** Returns the writes of the rollback if it happened at `revision`, else those of the change. */
 function writesAt(change: ProvenWrites, revision: number): ProvenWrites {
   return change.takenBack?.index === revision ? change.takenBack : change
 }

@@ -1,6 +1,6 @@
 /**
- * Reads that hand out only what is proven. The value comes from the node that is asked, its receipt from
- * the same one; a node that proves nothing is passed over, and the others are asked for what they hold.
+ * Reads that return only verified values. A value and its receipt come from the same node. If they do not verify, the
+ * other nodes are tried with local reads.
  */
 import { beginningOf, epochPath, restoreId, restoreProofId } from '../approval/index.js'
 import { CountersignError, errorTable, type ErrorCode } from '../base/errors.js'
@@ -9,7 +9,7 @@ import type { ReceiptLevel } from '../audit/receipt/index.js'
 import { isBelow, unproven, type Proofs, type ProvenWrites } from './proofs.js'
 import type { ConfigReadOptions, ProvenRead, Read, Snapshot } from './types.js'
 
-/** `address`: exactly this node. */
+/** `address` pins the read to one node. */
 export type ReadFrom = ConfigReadOptions & { readonly address?: string }
 
 export interface PlainReads {
@@ -21,14 +21,14 @@ export interface PlainReads {
   ) => Promise<Uint8Array>
 }
 
-/** Another node may prove what this one does not. */
+/** Errors after which another node may be able to prove the value. */
 const elsewhere: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'UNPROVEN',
   'NOT_CERTIFIED',
   'UNWITNESSED',
 ])
 
-/** A node bounds what one caller may ask at a time. */
+/** Concurrent calls are limited, because a node limits them per caller. */
 const receiptsAtOnce = 8
 
 export class ProvenReads {
@@ -41,7 +41,7 @@ export class ProvenReads {
     readonly reads: PlainReads
     readonly proofs: Proofs
     readonly addresses: readonly string[]
-    /** Unless a call says another. */
+    /** The default deadline of a call. */
     readonly deadlineMs: number
   }) {
     this.#reads = options.reads
@@ -68,7 +68,10 @@ export class ProvenReads {
     return { value, revision }
   }
 
-  /** Where a watch begins that cannot go on: behind a restore that is proven, whatever was written since. */
+  /**
+   * Returns the state from which a watch starts over. Its revision is at least that of a verified restore, even if
+   * nothing under the prefix was written since.
+   */
   snapshot(prefix: string, options: ConfigReadOptions): Promise<Snapshot> {
     return this.#untilProven(options, async (from) => {
       const [list, restoredAt] = await Promise.all([
@@ -96,7 +99,7 @@ export class ProvenReads {
     return { value: entries, revision: provenRevision(entries, revision), receipts }
   }
 
-  /** 0: this cluster was never restored. */
+  /** Returns the verified revision of the latest restore, or 0 if the cluster was never restored. */
   async #restoredAt(from: ReadFrom): Promise<number> {
     const { value: entries } = await this.#reads.list(epochPath, from)
     const epoch = entries.find(({ path }) => path === epochPath)
@@ -106,7 +109,7 @@ export class ProvenReads {
     return epoch.modRevision
   }
 
-  /** The receipts for these entries of one change, by the id that asks for each. Genesis needs none. */
+  /** Verifies the entries of one change, and returns the receipts by the id that fetches each. Genesis needs none. */
   async #prove(
     changeId: string,
     entries: readonly EntryView[],
@@ -127,7 +130,7 @@ export class ProvenReads {
     ])
   }
 
-  /** A node that has none for what it shows proves nothing, whatever reason it gives. */
+  /** Fetches a receipt. Any permanent refusal becomes UNPROVEN: the node has served a value that it cannot prove. */
   async #receipt(changeId: string, from: ReadFrom): Promise<Uint8Array> {
     try {
       return await this.#reads.receipt(changeId, { ...from, level: this.#proofs.level })
@@ -156,7 +159,7 @@ export class ProvenReads {
       try {
         return await read({ ...options, deadlineMs, address, local: true })
       } catch (thrown) {
-        // What one of them lacks says less than why the node that was asked is not believed.
+        // Report the first node's failure, which says more than what the fallback nodes lack.
         if (CountersignError.from(thrown).code === 'CANCELLED') throw thrown
       }
     }
@@ -164,7 +167,7 @@ export class ProvenReads {
   }
 }
 
-/** The receipt is of a change of a restored cluster, and the entry is from that restore, which has the same id. */
+/** Reports whether an entry was carried over by a restore, while the receipt is for a later change with the same id. */
 function isBefore({ modRevision }: EntryView, { at, index }: ProvenWrites): boolean {
   return at !== null && modRevision <= beginningOf(index)
 }
@@ -179,7 +182,7 @@ function byChange(entries: readonly EntryView[]): ReadonlyMap<string, readonly E
   return changes
 }
 
-/** As far as the entries themselves prove it: a watch after it misses nothing, whatever a node claims. */
+/** Caps the claimed revision at the newest verified entry, so that a watch from there misses nothing. */
 function provenRevision(entries: readonly EntryView[], claimed: number): number {
   return Math.min(
     claimed,

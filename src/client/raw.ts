@@ -1,6 +1,5 @@
 /**
- * Reading a change from its raw bytes: what is shown to a person is taken from here, not from what a
- * server says about it.
+ * Decodes a change from its signed bytes. Everything shown to a person comes from here, not from a server's summary.
  */
 import {
   decodeBody,
@@ -40,28 +39,28 @@ import type {
 import type { ShownDiff } from './shown-diff.js'
 import type { CountersignClient, ReadOptions } from './types.js'
 
-/** A revision whose bytes agree with everything that was claimed about it. */
+/** A revision whose signed bytes match everything that the server claimed about it. */
 export interface OpenedRevision {
   readonly body: ProposeBody
   /** Computed from the envelope. */
   readonly contentDigest: Hex32
-  /** Detached values of the ops, by digest. */
+  /** The detached values of the ops, by digest. */
   readonly values: ReadonlyMap<Hex32, Json>
-  /** The detached rationale, while it is kept. */
+  /** The full reason, if it is still stored. */
   readonly rationale?: string
-  /** Digests of values that the ops name and the server did not hand over. */
+  /** Digests of values that the ops name and the server did not send. */
   readonly missing: readonly Hex32[]
 }
 
-/** What stands now at some paths, and the base that a change on them names. */
+/** The current entries at some paths, and the base for a change to them. */
 export interface CurrentEntries {
   readonly entries: ReadonlyMap<Path, EntryView>
   readonly base: readonly PathRevision[]
 }
 
 /**
- * Decodes the raw envelope of a revision (default: the latest) and compares it with the view. Throws
- * CONTENT_MISMATCH with the field that differs, WRONG_CLUSTER, NON_CANONICAL.
+ * Decodes the envelope of a revision (default: the latest) and compares it with the server's view. Throws
+ * CONTENT_MISMATCH with the field that differs, WRONG_CLUSTER or NON_CANONICAL.
  */
 export function openRevision(
   change: ChangeView,
@@ -96,8 +95,8 @@ export function openRevision(
 }
 
 /**
- * The digest of an earlier revision, as the later ones name it. Otherwise a node could make up an earlier revision
- * from which the latest one seems not to differ.
+ * Returns the digest of an earlier revision by following `previousDigest` back from the latest. Otherwise a node could
+ * invent an earlier revision from which the latest seems not to differ.
  */
 function signedDigestOf(change: ChangeView, revision: number): Hex32 | undefined {
   const envelopes = new Map(change.revisions.map((view) => [view.revision, view.envelope]))
@@ -112,7 +111,9 @@ function signedDigestOf(change: ChangeView, revision: number): Hex32 | undefined
   return revision < change.revision ? digest : undefined
 }
 
-/** What a signed revision puts where; says nothing about who signed. Throws NON_CANONICAL, BAD_TYPE. */
+/**
+ * Decodes a signed revision and its detached parts, without checking the signature. Throws NON_CANONICAL or BAD_TYPE.
+ */
 export function openContent(
   revision: Envelope,
   detached: readonly Uint8Array[],
@@ -122,7 +123,9 @@ export function openContent(
   return { body: signed.body, ...partsOf(signed.body, detached) }
 }
 
-/** What a next revision of this change must name; the digest is computed, not believed. */
+/**
+ * Returns the fields that the next revision of a change must have. The digest is computed, not taken from the server.
+ */
 export function nextRevisionOf(
   change: ChangeView,
   options: { readonly clusterId: Hex32 },
@@ -138,15 +141,15 @@ export function nextRevisionOf(
 /** A risk report as it was signed. */
 export interface OpenedRisk {
   readonly body: RiskBody
-  /** The reasons (docs/risk.md); undefined when nobody handed them over. */
+  /** The findings (docs/risk.md), or undefined if the server did not send them. */
   readonly report: Json | undefined
   /** Computed from the envelope. */
   readonly digest: Hex32
 }
 
 /**
- * The risk report that counts for the latest revision; null when there is none. Throws RISK_CHANGED when
- * the server hands over another one than it claims.
+ * Returns the risk report that counts for the latest revision, or null if there is none. Throws RISK_CHANGED if the
+ * server sent another report than it claims.
  */
 export function openRisk(
   change: ChangeView,
@@ -164,7 +167,7 @@ export function openRisk(
   )
 }
 
-/** Throws CONTENT_MISMATCH when it is no report. */
+/** Decodes a signed risk report. Throws CONTENT_MISMATCH if the envelope holds something else. */
 export function openReport({
   envelope,
   detached,
@@ -177,7 +180,10 @@ export function openReport({
   return { body, report, digest: messageDigest(envelope.type, envelope.body) }
 }
 
-/** What a detector showed with its word, while it is kept. Throws CONTENT_MISMATCH on another word. */
+/**
+ * Returns the evidence of a detector's report, if it is still stored. Throws CONTENT_MISMATCH if the signed message
+ * does not match the view.
+ */
 export function openEvidence(detection: DetectionView): Json | undefined {
   const { word, body } = signedIn(detection.envelope)
   if (word !== 'detect' || 'node' in body) {
@@ -188,7 +194,10 @@ export function openEvidence(detection: DetectionView): Json | undefined {
   return openParts(detection.detached).get(body.evidenceDigest)
 }
 
-/** The detached comment of what somebody said, while it is kept. Throws CONTENT_MISMATCH on another text. */
+/**
+ * Returns the comment of a decision or action, if it is still stored. Throws CONTENT_MISMATCH if the signed message is
+ * another kind of decision or action than the view claims.
+ */
 export function openComment(said: DecisionView | ActionView): string | undefined {
   const { word, body } = signedIn(said.envelope)
   agree(
@@ -202,7 +211,10 @@ export function openComment(said: DecisionView | ActionView): string | undefined
   return typeof value === 'string' ? value : undefined
 }
 
-/** What the ops would do to what stands now. A value that is missing has no content, and its digest in `missing`. */
+/**
+ * Compares the ops with the current entries. An op whose value was not sent has no `after`, and its digest in
+ * `missing`.
+ */
 export function diffOps(
   opened: Pick<OpenedRevision, 'values'> & { readonly ops: readonly Op[] },
   current: Pick<CurrentEntries, 'entries'>,
@@ -220,7 +232,7 @@ export function diffOps(
   })
 }
 
-/** What the change names for its own rollback, without a look at what stands now. */
+/** Returns the writes of the change's explicit rollback plan, without old values. */
 export function diffWayBack({
   body,
   values,
@@ -229,8 +241,8 @@ export function diffWayBack({
 }
 
 /**
- * Asks for each path what stands there now, also where not everybody has it yet. `base` has the epoch of a
- * restored cluster too, which each proposal asserts.
+ * Reads the latest write of each path, even if it is not fully rolled out. In a restored cluster `base` also has the
+ * epoch, which every proposal asserts.
  */
 export async function readCurrent(
   client: Pick<CountersignClient, 'get'>,
@@ -240,14 +252,14 @@ export async function readCurrent(
   const entries = new Map<Path, EntryView>()
   const base: PathRevision[] = []
   const asked = [...paths.filter((path) => path !== epochPath), epochPath]
-  // A few at a time: a change has up to 256 paths, and a node bounds what one caller may ask.
+  // Read in batches: a change has up to 256 paths, and a node limits concurrent calls per caller.
   for (let from = 0; from < asked.length; from += 16) {
     const some = asked.slice(from, from + 16)
     const found = await Promise.all(some.map((path) => entryAt(client, path, options)))
     for (const [i, entry] of found.entries()) {
       const path = some[i] ?? ''
       if (entry !== undefined) entries.set(path, entry)
-      // Of the epoch there is a document only in a cluster that was restored.
+      // The epoch document exists only in a restored cluster.
       if (entry !== undefined || path !== epochPath) {
         base.push({ path, modRevision: entry?.modRevision ?? 0 })
       }
@@ -256,7 +268,7 @@ export async function readCurrent(
   return { entries, base }
 }
 
-/** The kind that these paths belong to. Throws KIND_MISMATCH when they belong to several or none. */
+/** Returns the kind of change that writes these paths. Throws KIND_MISMATCH if they belong to several kinds or none. */
 export function kindOfPaths(paths: readonly Path[]): ChangeKind {
   const kinds = new Set(paths.map(kindOf))
   const [kind] = kinds
@@ -302,7 +314,7 @@ function contentOf(op: Op, values: ReadonlyMap<Hex32, Json>): EntryContent | und
   return value === undefined ? undefined : { kind: 'detached', ...op.detached, value }
 }
 
-/** The body inside an envelope, with every field judged; the signature is the nodes' business. */
+/** Decodes and validates the body of an envelope. Checking the signature is left to the nodes. */
 function signedIn(envelope: Envelope): SignedBody {
   const decoded = decodeBody(envelope, featureLevelMax)
   if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
@@ -316,7 +328,7 @@ function partsOf(
   const parts = openParts(detached)
   const values = new Map<Hex32, Json>()
   const missing: Hex32[] = []
-  // What the rollback would write is signed as well.
+  // The values of the rollback plan are signed too.
   for (const op of [...body.ops, ...(body.rollback?.ops ?? [])]) {
     if (op.action === 'delete' || !('detached' in op)) continue
     const value = parts.get(op.detached.digest)
@@ -327,7 +339,7 @@ function partsOf(
   return { values, missing, ...(typeof rationale === 'string' && { rationale }) }
 }
 
-/** By digest computed from the bytes: a part that the body does not name is simply never found. */
+/** Indexes parts by a digest computed from their bytes, so a part that the body does not name is never used. */
 function openParts(detached: readonly Uint8Array[]): ReadonlyMap<Hex32, Json> {
   const parts = new Map<Hex32, Json>()
   for (const bytes of detached) {
@@ -351,8 +363,8 @@ function mismatch(message: string, details: Record<string, unknown>): Countersig
 }
 
 /**
- * What a program gets of what stands at a path; undefined: it was deleted. Whoever has the key of a sealed value
- * finds in it what to open.
+ * Returns the JSON value of an entry or a write, or undefined for a deletion. A sealed value is returned as its
+ * ciphertext and key reference.
  */
 export function valueOf(content: EntryView['content'] | WrittenPath['content']): Json | undefined {
   switch (content.kind) {
@@ -366,7 +378,7 @@ export function valueOf(content: EntryView['content'] | WrittenPath['content']):
   }
 }
 
-/** The feature level in force, on the word of the node. */
+/** Returns the cluster's feature level, as the node reports it. */
 export async function readLevel(client: Pick<CountersignClient, 'get'>): Promise<number> {
   const { entries } = await readCurrent(client, [featureLevelPath])
   const content = entries.get(featureLevelPath)?.content

@@ -1,4 +1,4 @@
-/** Proves to a server who reads (docs/security.md#read-access), with the reader's own key. */
+/** Read tokens, which identify a reader to a server with the reader's own key (docs/security.md#read-access). */
 import { lengthInWords, type Hex32, type Id } from '../approval/index.js'
 import { CountersignError } from '../base/errors.js'
 import {
@@ -15,28 +15,30 @@ export interface ReadAs<Key extends AsyncSigner = Signer> {
   readonly clusterId: Hex32
   readonly person: Id
   readonly signer: Key
-  /** A token that was made just now, so that waiting for the key does not use up the first call's deadline. */
+  /** A fresh token to start with, so that waiting for the key does not use up the first call's deadline. */
   readonly firstToken?: string
-  /** The name that the servers go by; as they have it by default, when it is left out. */
+  /** The audience that the servers are configured with. Default: `countersign`, as on the servers. */
   readonly audience?: string
   /**
-   * Calls fail with TOKEN_REFUSED once the cluster takes the key for nothing. Without it they are answered as
-   * everybody is, and a program would run on less without noticing.
+   * If true, calls fail with TOKEN_REFUSED once the cluster stops accepting the key. Otherwise they are answered as
+   * anonymous calls, and a program could run on fewer values without noticing.
    */
   readonly isRequired?: boolean
-  /** Told of each answer that is that of everybody, and why: the key is revoked, or not registered yet. */
+  /**
+   * Called for each call that was answered as anonymous, with the reason: the key is revoked, or not registered yet.
+   */
   readonly notCounted?: (why: string) => void
   /**
-   * Told once when a server refuses a token for its time: which clock is wrong, this machine's or that of the server.
-   * Without it Node prints it as a warning.
+   * Called once if a server refuses a token for clock skew. `problem` says whether this machine's clock or the server's
+   * is wrong. Default: a process warning.
    */
   readonly clockWrong?: (problem: string) => void
 }
 
-/** A stolen token is valid for this long; servers take none for more than 10 minutes. */
+/** The lifetime of a token, and so of a stolen one. Servers accept at most 10 minutes. */
 export const lifeMs = 5 * 60 * 1000
 
-/** What a token says, for whoever signs it elsewhere. */
+/** Returns the body of a token, for a caller that signs it elsewhere. */
 export function composeReadClaim(
   {
     clusterId,
@@ -49,13 +51,13 @@ export function composeReadClaim(
   return { v: 1, clusterId, person, keyId, notAfter: nowMs + lifeMs, audience }
 }
 
-/** For an `authorization` header: `Bearer <token>`. */
+/** Returns a signed token for the header `authorization: Bearer <token>`. */
 export function composeReadToken(readAs: ReadAs, nowMs = Date.now()): string {
   const body = tokenBody(readAs, nowMs)
   return tokenOf(readAs, body, readAs.signer.sign(pae(tokenType, body)))
 }
 
-/** The same with a key that has to be waited for. */
+/** Like {@link composeReadToken}, for an asynchronous key. */
 export async function composeReadTokenAsync(
   readAs: ReadAs<AsyncSigner>,
   nowMs = Date.now(),
@@ -75,10 +77,13 @@ function tokenOf({ signer }: ReadAs<AsyncSigner>, body: Uint8Array, signature: U
   return Buffer.from(JSON.stringify(envelope)).toString('base64url')
 }
 
-/** A reader's tokens, renewed in good time. Servers whose clocks agree share one, since each may cost a touch. */
+/**
+ * Caches a reader's tokens and renews them at half their life. Servers whose clocks agree share a token, since each
+ * signature may need a touch of a security key.
+ */
 export class ReadTokens {
   readonly readAs: ReadAs<AsyncSigner>
-  /** By how far they are put forward. */
+  /** Tokens by their clock offset in ms. */
   readonly #made = new Map<number, { readonly token: Promise<string>; readonly atMs: number }>()
 
   constructor(readAs: ReadAs<AsyncSigner>) {
@@ -102,43 +107,43 @@ export class ReadTokens {
 }
 
 /**
- * A token is put forward by no more than this. Whoever names a later time than there is gets a token that is good
- * then; one for a time that is over does no harm.
+ * The most that a token is dated forward. A server that claims a future time obtains a token that is valid then,
+ * whereas a token for the past is harmless.
  */
 const forwardMsMax = 24 * 60 * 60 * 1000
-/** Another token is another try only if it is made for another time. */
+/** A retry is worthwhile only if the new token's offset differs by at least this much. */
 const sameTimeMs = 60_000
 
 /**
- * By which clock the tokens for each server are made. A server takes none whose time is over or that is good for
- * too long, by its own clock, and says what that one shows when it refuses. Then one of two clocks is wrong; what
- * the other servers take tells which.
+ * Tracks each server's clock offset for read tokens. A server refuses a token that has expired or lasts too long by its
+ * own clock, and reports its time. Whether other servers accept unadjusted tokens shows which of the two clocks is
+ * wrong.
  */
 export class TokenClocks {
   readonly #say: (problem: string) => void
-  /** Of servers that refused a token for its time: how far they are ahead of this machine. */
+  /** How far each server that refused a token is ahead of this machine. */
   readonly #aheadMs = new Map<string, number>()
-  /** Servers that take what this machine's clock says. */
+  /** Servers that accept tokens dated by this machine's clock. */
   readonly #agreeing = new Set<string>()
   readonly #hopeless = new Map<string, CountersignError>()
   #isSaid = false
 
-  /** `say` is called once with which clock is wrong. */
+  /** The callback is called once, with a message that says which clock is wrong. */
   constructor(say: (problem: string) => void) {
     this.#say = say
   }
 
-  /** By which a token for this server is put forward, or back. */
+  /** Returns the offset to apply to tokens for this server. It may be negative. */
   aheadMs(address: string): number {
     return this.#aheadMs.get(address) ?? 0
   }
 
-  /** Why no token will do there; null: the next one may. */
+  /** Returns the error to report if no token can succeed at this server, or null if the next one may. */
   hopeless(address: string): CountersignError | null {
     return this.#hopeless.get(address) ?? null
   }
 
-  /** The server has taken a token that was put forward by so much, whatever came of the call. */
+  /** Records that the server accepted a token with this offset, whatever the result of the call. */
   taken(address: string, byMs: number): void {
     this.#hopeless.delete(address)
     if (byMs === 0) {
@@ -178,7 +183,7 @@ export class TokenClocks {
   }
 }
 
-/** Nothing is wrong with the token but its time, by the clock of who refused it. */
+/** Reports whether a token was refused only because of its time. */
 export function isClockSkew({ code, details }: CountersignError): boolean {
   return code === 'TOKEN_REFUSED' && typeof details['serverTimeMs'] === 'number'
 }

@@ -1,8 +1,8 @@
 /**
- * Values that only named services can read, in the format of age: sealed here, on the machine of the author, and
- * opened where the service has its identity. The `age` program opens them too.
+ * Values that only named services can read. They are encrypted in the age format on the author's machine, and decrypted
+ * where the service has its identity. The `age` program can decrypt them too.
  *
- * Its library is loaded with the first value: whoever seals nothing does not pay for it.
+ * The library is loaded on first use, so that programs without sealed values do not pay for it.
  */
 import {
   placeStanza,
@@ -20,19 +20,19 @@ import { readCurrent } from './raw.js'
 import type { CountersignClient } from './types.js'
 
 export interface SealedContent {
-  /** A file of age, in base64. */
+  /** An age file, in base64. */
   readonly ciphertext: string
   readonly keyReference: string
 }
 
-/** A service as it stands at `/sys/services/<name>`. */
+/** A service and its public key, from `/sys/services/<name>`. */
 export interface SealTarget {
   readonly name: Id
   readonly recipient: string
 }
 
 export interface Identity {
-  /** What the service keeps to itself: `AGE-SECRET-KEY-1...`. */
+  /** The service's private key: `AGE-SECRET-KEY-1...`. */
   readonly secret: string
   readonly recipient: string
 }
@@ -43,7 +43,7 @@ export async function generateIdentity(): Promise<Identity> {
   return { secret, recipient: await age.identityToRecipient(secret) }
 }
 
-/** The current public keys of these services. Throws INPUT_INVALID. */
+/** Returns the current public keys of these services. Throws INPUT_INVALID. */
 export async function recipientsOf(
   client: Pick<CountersignClient, 'get'>,
   names: readonly string[],
@@ -64,7 +64,7 @@ export async function recipientsOf(
   })
 }
 
-/** What it is sealed for is sealed with it: a copy at another path is refused there. */
+/** Encrypts a secret for these services. The path is sealed with it, so that a copy at another path is refused. */
 export async function sealValue(
   path: Path,
   secret: Uint8Array | string,
@@ -81,8 +81,8 @@ export async function sealValue(
 }
 
 /**
- * `identities`: the text of an identity file, one `AGE-SECRET-KEY-1...` a line, so that the old and the new one
- * can stand there while values are sealed again. Throws CANNOT_OPEN.
+ * Decrypts a sealed value. `identities` is the text of an identity file with one `AGE-SECRET-KEY-1...` per line, so it
+ * can hold the old and the new key during a rotation. Throws CANNOT_OPEN.
  */
 export async function openSealed(
   path: Path,
@@ -108,7 +108,7 @@ export async function openSealed(
     const names = services.map(({ service }) => service).join(', ')
     throw cannotOpen(path, `it is sealed for ${names}, and no identity in the file matches`)
   }
-  // Only now is the header known to be that of whoever sealed the value.
+  // The header is authenticated only by a successful decryption, so the path is checked afterwards.
   if (sealedPlace(stanzas) !== path) throw cannotOpen(path, 'it was sealed for another path')
   return secret
 }

@@ -1,28 +1,28 @@
-/** One path of a change as people are shown it, with what is not known about it. */
+/** One path of a change as it is shown to people, including what is not known about it. */
 import type { Hex32, Path, PathRevision } from '../approval/index.js'
 import { CountersignError } from '../base/errors.js'
 import type { DiffView } from '../state-machine/index.js'
 
 export interface ShownDiff extends DiffView {
   /**
-   * Why the old value is not proven. `before` and `modRevision` are then only what a node says: they are not shown,
-   * and nothing is left out for being equal to them.
+   * The reason why the old value is not verified. If set, `before` and `modRevision` are only a node's claim: they must
+   * not be shown, or used to omit unchanged lines.
    */
   readonly unverified?: string
-  /** The digest of a new value that the node did not send. Without it, no `after` means a deletion. */
+  /** The digest of a new value that the node did not send. If this and `after` are both absent, the path is deleted. */
   readonly missing?: Hex32
 }
 
 export interface ClaimedDiff {
-  /** Against what a node says is at the paths. */
+  /** The diff against the old values that a node reports. */
   readonly diff: readonly ShownDiff[]
-  /** From the signed message. */
+  /** The base from the signed message. */
   readonly base: readonly PathRevision[]
-  /** By path, the change that the node names as its writer. Without it the history is asked. */
+  /** The change that wrote each path, as the node reports it. If absent, it is looked up in the history. */
   readonly writers?: ReadonlyMap<Path, string> | undefined
 }
 
-/** The difference while nothing is verified. Only a path that the base names as absent needs no proof. */
+/** Marks every old value as unverified, except at paths that the signed base names as absent. */
 export function withoutProof({ diff, base }: ClaimedDiff, why: string): readonly ShownDiff[] {
   const absent = new Set(base.flatMap(({ path, modRevision }) => (modRevision === 0 ? path : [])))
   return diff.map((item) =>
@@ -30,7 +30,7 @@ export function withoutProof({ diff, base }: ClaimedDiff, why: string): readonly
   )
 }
 
-/** Nobody agrees to a value that a node has kept back. Throws CONTENT_MISMATCH. */
+/** Throws CONTENT_MISMATCH for an approval or ratification if the node has withheld a value. */
 export function refuseUnread(
   word: string,
   { missing }: { readonly missing: readonly Hex32[] },

@@ -1,35 +1,34 @@
 /**
- * Until when a message counts that is signed now. Nodes judge that by the cluster's time, which the clocks of
- * a majority of them made: where these were ahead, a message that goes by the clock of its signer alone is
- * expired before it is sent.
+ * The expiry of signed messages. Nodes check it against log time, which comes from the clocks of a majority. If those
+ * were ahead, a message dated only by its signer's clock would be expired before it is sent.
  */
 import type { Ms } from '../approval/index.js'
 import type { CallOptions, CountersignClient } from './types.js'
 
 export const messageLifeMs: Ms = 24 * 60 * 60 * 1000
 
-/** Clocks that are kept by a time service differ by less. */
+/** Synchronized clocks differ by less than this. */
 export const clocksDifferMs: Ms = 5 * 60 * 1000
 
 /**
- * How far ahead of the own clock one node alone is believed. A signature that it got for a later time could not
- * be used before.
+ * How far ahead of the local clock a single node's time is trusted. This bounds how long a lying node can keep a
+ * signature usable.
  */
 export const believedAheadMs: Ms = 400 * 24 * 60 * 60 * 1000
 
-/** For whoever hears the cluster's time from one node alone, as a page does. */
+/** Returns `notAfter` for a caller that gets the cluster's time from a single node, as the page does. */
 export function notAfterBy(ownMs: Ms, logTime: Ms): Ms {
   return Math.max(ownMs, Math.min(logTime, ownMs + believedAheadMs)) + messageLifeMs
 }
 
-/** Each node that has to confirm a time far ahead; one that is down is not waited for longer. */
+/** The deadline for each node that is asked to confirm a time far ahead. */
 const askEachMs = 5_000
 const knownForMs = 5_000
 
 export interface SigningTimeOptions {
   readonly addresses: readonly string[]
   readonly status: CountersignClient['status']
-  /** Told whenever the cluster's time is ahead of the own clock by more than clocks may differ. */
+  /** Called whenever the cluster's time is more than `clocksDifferMs` ahead of the local clock. */
   readonly clusterAhead: (aheadMs: Ms) => void
   readonly wallMs?: () => Ms
 }
@@ -37,7 +36,7 @@ export interface SigningTimeOptions {
 export class SigningTime {
   readonly #options: SigningTimeOptions
   readonly #wallMs: () => Ms
-  /** How far the cluster's time is ahead of the own clock; asked now and then. */
+  /** How far the cluster's time is ahead of the local clock, cached for a few seconds. */
   #known: { readonly aheadMs: Promise<Ms>; readonly untilMs: number } | null = null
 
   constructor(options: SigningTimeOptions) {
@@ -45,7 +44,7 @@ export class SigningTime {
     this.#wallMs = options.wallMs ?? (() => Date.now())
   }
 
-  /** The later one of the own clock and the cluster's time. */
+  /** Returns the later of the local clock and the cluster's time. */
   async now(): Promise<Ms> {
     const nowMs = performance.now()
     if (this.#known === null || nowMs > this.#known.untilMs) {
@@ -56,7 +55,7 @@ export class SigningTime {
 
   async #ask(): Promise<Ms> {
     const ownMs = this.#wallMs()
-    // Whoever has no answer here will hear from the call that sends the message.
+    // Ignore a failure here. The call that sends the message will report it.
     const logTime = (await this.#logTimeOf(undefined, {})) ?? 0
     if (logTime <= ownMs + clocksDifferMs) return Math.max(0, logTime - ownMs)
     const aheadMs = Math.max(0, (await this.#confirmed(logTime, ownMs)) - ownMs)
@@ -64,7 +63,10 @@ export class SigningTime {
     return aheadMs
   }
 
-  /** What a majority of the nodes says at least, so that a single one gets no signature for a time far ahead. */
+  /**
+   * Returns the latest time that a majority of nodes has reached, so that one node cannot obtain a long-lived
+   * signature.
+   */
   async #confirmed(logTime: Ms, ownMs: Ms): Promise<Ms> {
     const { addresses } = this.#options
     if (addresses.length === 1) return Math.min(logTime, ownMs + believedAheadMs)

@@ -1,7 +1,6 @@
 /**
- * Many signed messages on one stream. Each is kept until its answer is here; when the stream breaks
- * or moves to another leader, all that are unanswered are sent again, the same bytes in the same
- * order.
+ * Submits many signed messages on one stream. When the stream breaks or the leader changes, all unanswered messages are
+ * sent again, with the same bytes and in the same order.
  */
 import type { Client, ClientDuplexStream, ServiceError } from '@grpc/grpc-js'
 import { pause, type Backoff } from '../base/backoff.js'
@@ -26,7 +25,7 @@ import type { CallOptions, SignedMessage, SubmitResult, SubmitStream } from './t
 
 const method = changesMethods.proposeStream
 
-/** Unanswered messages; the node takes as many on one stream. */
+/** The most unanswered messages on one stream. The node has the same limit. */
 const window = 256
 
 interface Pending {
@@ -110,12 +109,12 @@ export class ReroutingSubmitStream implements SubmitStream {
     this.#open = null
   }
 
-  /** One at a time; afterwards a stream stands on which everything unanswered was written. */
+  /** Opens a new stream and resends all unanswered messages. Only one reopening runs at a time. */
   async #reopen(isBackingOff: boolean): Promise<void> {
     if (this.#isOpening) return
     this.#isOpening = true
     if (isBackingOff) await pause(this.#backoff.nextMs(), this.#closed)
-    // What is wrong with an address is said when it is called.
+    // A bad address is reported by the call below.
     await this.#reachHinted().catch(() => undefined)
     this.#isOpening = false
     if (this.#pending.size === 0 || this.#closed.aborted) return
@@ -143,7 +142,7 @@ export class ReroutingSubmitStream implements SubmitStream {
     }
   }
 
-  /** A leader that is known from a hint only, and out of reach, is passed over. */
+  /** Connects to a leader that is known only from a hint, and skips it if it is unreachable. */
   async #reachHinted(): Promise<void> {
     const { connections, search } = this.#attempts
     const { leader } = search
@@ -224,7 +223,7 @@ export class ReroutingSubmitStream implements SubmitStream {
     if (this.#tried.fitsNowhere(search.addresses)) this.#settleUnsent()
   }
 
-  /** The token was refused for its time, before any message was looked at. */
+  /** Handles a token that was refused for clock skew, before any message was processed. */
   #untimely(open: Open): void {
     const { connections, search } = this.#attempts
     const why = search.addresses.map((address) => connections.untimely(address))
@@ -235,7 +234,9 @@ export class ReroutingSubmitStream implements SubmitStream {
     for (const number of [...this.#pending.keys()]) this.#settle(number, first)
   }
 
-  /** What may have been taken before is still worth its time. */
+  /**
+   * Fails the messages that were never delivered. Those that may have been applied keep retrying until their deadline.
+   */
   #settleUnsent(): void {
     for (const [number, { isOutcomeOpen }] of [...this.#pending]) {
       if (!isOutcomeOpen) this.#settle(number, this.#outOfTime(number))
@@ -249,7 +250,7 @@ export class ReroutingSubmitStream implements SubmitStream {
     if (this.#pending.size > 0) void this.#reopen(isBackingOff)
   }
 
-  /** A node that answers nothing although messages wait is as good as gone. */
+  /** Restarts the silence timer. A node that answers nothing while messages are pending is treated as down. */
   #listen(open: Open): void {
     this.#stopListening()
     const giveUp = () => {

@@ -1,9 +1,10 @@
 /**
- * What the client offers. Views are those of the state machine, decoded from the wire; every digest
- * that a person signs is computed here from raw bytes (messages.ts), never taken from a server.
+ * The public types of the client. Views are those of the state machine, decoded from the wire. Every digest that a
+ * person signs is computed from raw bytes (messages.ts), never taken from a server.
  *
- * Every call rejects with CountersignError: `code` is stable (src/base/errors.ts), `message` says what to
- * do, `details` are facts for machines; `details.requestId` is what the logs of the nodes call the request. UNREACHABLE names every address that was tried.
+ * Every call rejects with a CountersignError: `code` is stable (src/base/errors.ts), `message` says what to do, and
+ * `details` holds facts for programs. `details.requestId` identifies the request in the nodes' logs. UNREACHABLE names
+ * every address that was tried.
  */
 import type { ChangeState, Hex16, Ms, Path, Reader, Revision } from '../approval/index.js'
 import type { CountersignError } from '../base/errors.js'
@@ -33,49 +34,51 @@ import type {
 export type CaText = Uint8Array | string
 
 export interface ConnectOptions {
-  /** `host:port` of the client port of some nodes, best of all. The order is where it starts. */
+  /** `host:port` of the client ports of some nodes, ideally all. They are tried in this order. */
   readonly addresses: readonly string[]
   /**
-   * PEM of the cluster's CA (ca.pem), or of several. Required unless `plaintext`. A function is called for each
-   * new connection: so a program that runs on takes up a CA that was replaced.
+   * The cluster's CA as PEM (ca.pem), or several CAs. Required unless `plaintext` is set. A function is called for each
+   * new connection, so that a long-running program picks up a replaced CA.
    */
   readonly ca?: CaText | (() => CaText)
-  /** Told at each TLS handshake which node the verified certificate names; null if none, as for an edge, or several. */
+  /**
+   * Called at each TLS handshake with the node id in the verified certificate. The id is null if the certificate names
+   * no node, as for an edge, or several.
+   */
   readonly nodeCertified?: (nodeId: string | null) => void
-  /** Without TLS. Refused for anything but loopback addresses. */
+  /** Connects without TLS. Allowed for loopback addresses only. */
   readonly plaintext?: boolean
   /** Time for one call, retries included, in ms. Default 10 000. */
   readonly deadlineMs?: number
   /** Backoff between attempts, in ms; jittered and doubled each time. Default 10 to 1 000. */
   readonly backoffMs?: { readonly min: number; readonly max: number }
-  /** Silence after which a watch leaves its node for another one, in ms. Default 15 000. */
+  /** A watch switches to another node after this much silence, in ms. Default 15 000. */
   readonly watchSilenceMs?: number
-  /** Reads of the configuration are local unless they say otherwise: edges answer no others. */
+  /** Makes configuration reads local by default. Edges answer only local reads. */
   readonly local?: boolean
   /**
-   * Take configuration only with proof: `get`, `list` and `watch` then hand out nothing but what the
-   * receipt of its activation proves, whatever node answers. A node that proves nothing is left for
-   * another; when none does, they fail with UNPROVEN (docs/audit.md#receipts).
+   * Verifies configuration: `get`, `list` and `watch` return only what the receipt of its activation proves, whichever
+   * node answers. If a node's answer does not verify, another node is tried. If none verifies, the call fails with
+   * UNPROVEN (docs/audit.md#receipts).
    */
   readonly trust?: TrustOptions
   /**
-   * Who reads, one process or host: `{ unit: 'payments-7', labels: [{ name: 'region', value: 'eu' }] }`.
-   * A change that goes out in stages reaches it by that (docs/policies.md); without a name, with the
-   * last stage.
+   * Identifies this process or host for staged rollouts (docs/policies.md): `{ unit: 'payments-7', labels: [{ name:
+   * 'region', value: 'eu' }] }`. An unnamed reader gets a change with its last stage.
    */
   readonly reader?: Reader
-  /** Proves who reads, for paths that are closed to others (docs/security.md#read-access). */
+  /** Authenticates reads, for paths with restricted access (docs/security.md#read-access). */
   readonly readAs?: ReadAs<AsyncSigner>
-  /** Is notified of each call; without it a call only has an id. */
+  /** Records a span for each call. Without it a call only has a request id. */
   readonly tracing?: ClientTracing
   /**
-   * Told by `notAfter` when the cluster's time is more than 5 minutes ahead of the clock of this machine: one of
-   * them is wrong.
+   * Called by `notAfter` when the cluster's time is more than 5 minutes ahead of the local clock, so one of them is
+   * wrong.
    */
   readonly clusterAhead?: (aheadMs: Ms) => void
 }
 
-/** Part of what `startTracing` gives (src/node/tracing/). */
+/** The part of a tracer that the client needs. `startTracing` (src/node/tracing/) returns one. */
 export interface ClientTracing {
   began(call: {
     readonly side: 'client'
@@ -84,39 +87,43 @@ export interface ClientTracing {
   }): { readonly traceparent: string; end(code?: string): void } | null
 }
 
-/** Files from somebody whom you trust, not from a node. At least one of the two. */
+/**
+ * The roots of trust. Get these files from a source that you trust, not from a node. Set `genesis`, `policy` or both.
+ */
 export interface TrustOptions {
-  /** The cluster's genesis.json: its nodes, and whom they hand over to. */
+  /** The cluster's genesis.json. Its nodes and their successors are trusted. */
   readonly genesis?: Uint8Array | string
-  /** A trust policy: takes the place of the nodes of genesis, which then proves only what it wrote. */
+  /** A trust policy. It replaces the nodes of genesis, which then proves only the values that it wrote. */
   readonly policy?: Uint8Array | string
-  /** `witnessed`: by somebody outside of the cluster too, as the policy asks. Default `certified`. */
+  /** `witnessed` also requires the outside witnesses of the trust policy. Default `certified`. */
   readonly level?: 'certified' | 'witnessed'
-  /** Names of the cluster's restores, from its operators. A restored cluster is believed only if its restore is here. */
+  /**
+   * Names of the cluster's restores, from its operators. A restored cluster is trusted only if its restore is listed.
+   */
   readonly restores?: readonly string[]
 }
 
 export interface CallOptions {
-  /** In ms, retries included; instead of the client's. */
+  /** Overrides the client's deadline. In ms, retries included. */
   readonly deadlineMs?: number
   /** Aborting rejects with CANCELLED. */
   readonly signal?: AbortSignal
 }
 
 export interface PreviewOptions extends CallOptions {
-  /** For a client without `readAs` that asks in the name of somebody else: their token. */
+  /** A token to send with this call, for a client without `readAs` that acts on behalf of another reader. */
   readonly readToken?: string
 }
 
-/** A signed message with the detached parts that it names: what every write sends. */
+/** A signed message with the detached parts that it names. Every write sends one. */
 export interface SignedMessage {
   readonly envelope: Envelope
   readonly detached: readonly Uint8Array[]
 }
 
 /**
- * A message that the cluster has committed and accepted. A refusal rejects instead, with its code;
- * so does an unknown outcome: `outcomeOfRejection` tells the two apart.
+ * The result of a message that the cluster has committed and accepted. A refusal or an unknown outcome rejects instead,
+ * and `outcomeOfRejection` tells the two apart.
  */
 export interface SubmitResult {
   readonly changeId?: Hex16
@@ -124,11 +131,11 @@ export interface SubmitResult {
   readonly state?: ChangeState
   /** Log index of the entry that first carried this message. */
   readonly index: Revision
-  /** Log index at which the change took effect through this very message. */
+  /** Log index at which the change took effect, if this message activated it. */
   readonly activatedAt?: Revision
-  /** The cluster had this message already; this is its first result. */
+  /** True if the cluster had already applied this message. This is then its first result. */
   readonly repeated: boolean
-  /** What the logs of the nodes call the message; the client adds it. */
+  /** Identifies the message in the nodes' logs. The client adds it. */
   readonly requestId?: string
 }
 
@@ -139,102 +146,103 @@ export interface Read<T> {
 }
 
 export interface ProvenRead<T> extends Read<T> {
-  /** That was checked, to keep it. Absent without `trust`, and for what genesis wrote. */
+  /** The verified receipt, for the caller to keep. Absent without `trust`, and for values from genesis. */
   readonly receipt?: Uint8Array
 }
 
 export interface Snapshot extends Read<readonly EntryView[]> {
-  /** As in the event of a watch. */
+  /** The verified receipts by change id. Absent without `trust`. */
   readonly receipts?: ReadonlyMap<Hex16, Uint8Array>
 }
 
 export interface ReadOptions extends CallOptions {
-  /** Answer from whichever node is asked, without the leader: quick, may be old. */
+  /** Reads from any node without involving the leader. This is fast, but may be stale. */
   readonly local?: boolean
 }
 
 export interface ConfigReadOptions extends ReadOptions {
-  /** Instead of the client's. `tree`: the latest write, even if it is not fully rolled out; use it to propose changes. */
+  /**
+   * Overrides the client's reader. `tree` reads the latest write even if it is not fully rolled out; use it to propose.
+   */
   readonly reader?: Viewer
 }
 
 export interface ChangesQuery extends ReadOptions {
   readonly states?: readonly ChangeState[]
-  /** Only changes that touch this path or something below it. */
+  /** Only changes that write this path or a path under it. */
   readonly prefix?: string
   readonly author?: string
-  /** Only changes whose id begins with these 4 to 32 hex digits. Older nodes list the others too. */
+  /** Only changes whose id begins with these 4 to 32 hex digits. Older nodes ignore this filter. */
   readonly idPrefix?: string
-  /** Stop after so many; default: all there are. */
+  /** The most changes to return. Default: all. */
   readonly limit?: number
 }
 
 export interface HistoryQuery extends ReadOptions {
   /** Only writes before this revision. */
   readonly before?: number
-  /** Stop after so many; default: all there are. */
+  /** The most writes to return. Default: all. */
   readonly limit?: number
 }
 
 export interface WatchOptions {
-  /** A path, or a prefix ending in `/`: everything below it. */
+  /** A path, or a prefix ending in `/` for everything under it. */
   readonly prefix: string
   /**
-   * Deliver activations after this revision; absent: from now on. A client that takes only what is proven
-   * then begins behind the newest entry that it finds there and can prove: it lists the prefix first.
+   * Delivers activations after this revision. Default: from now on. With `trust`, the default is to list the prefix
+   * first and begin after its newest verified entry.
    */
   readonly afterRevision?: Revision
-  /** The service that reads it (`a-z`, `0-9`, `-`): risk reports name whom a change reaches. */
+  /** The name of the reading service (`a-z`, `0-9`, `-`). Risk reports list the services that a change affects. */
   readonly consumer?: string
-  /** Instead of the client's; without any the consumer is the unit. */
+  /** Overrides the client's reader. If neither is set, `consumer` is the unit. */
   readonly reader?: Reader
   readonly signal?: AbortSignal
 }
 
-/** Every activation that touches the prefix arrives in log order, none twice, none left out. */
+/** An event of a watch. Every activation under the prefix arrives exactly once, in log order. */
 export type WatchEvent =
-  /** The watch stands: everything after `revision` will come. Again after each `resuming`. */
+  /** The watch is established, and everything after `revision` will follow. Sent again after each `resuming`. */
   | { readonly kind: 'started'; readonly revision: Revision; readonly address: string }
   | {
       readonly kind: 'batch'
-      /** Log index of the activation, or of the later stage of it that reached the reader. */
+      /** Log index of the activation, or of the later stage that reached this reader. */
       readonly revision: Revision
       readonly at: number
       readonly changeId: Hex16
       readonly written: readonly WrittenPath[]
       /**
-       * Another activation of the same revision follows: one entry of the log may activate several
-       * changes. A revision is complete, and may be kept to resume after, when this is false.
+       * True if another activation of the same revision follows, since one log entry may activate several changes. When
+       * it is false, the revision is complete and can be stored to resume after.
        */
       readonly more: boolean
-      /** That was checked; absent without `trust`. */
+      /** The verified receipt. Absent without `trust`. */
       readonly receipt?: Uint8Array
     }
-  /** Nothing under the prefix happened up to this revision: the word of the node, also with `trust`. */
+  /** Nothing under the prefix changed up to this revision. This is the node's claim, not verified even with `trust`. */
   | { readonly kind: 'progress'; readonly revision: Revision }
   /**
-   * The stream broke, or the node did not prove what it said (UNPROVEN): the watch continues automatically with
-   * another node.
+   * The stream broke, or the node's data did not verify (UNPROVEN). The watch continues with another node by itself.
    */
   | { readonly kind: 'resuming'; readonly error: CountersignError }
   /**
-   * The nodes no longer keep what follows the last revision, or the cluster was restored (COMPACTED): this is all that stands
-   * under the prefix now. Replace what you hold; deletions in between show only as absence.
+   * The full state under the prefix, sent when the nodes have compacted the missed revisions or the cluster was
+   * restored (COMPACTED). Replace your copy with it: paths that were deleted meanwhile are simply absent.
    */
   | {
       readonly kind: 'snapshot'
       readonly revision: Revision
       readonly entries: readonly EntryView[]
-      /** That were checked, by the change of the entries; absent without `trust`. */
+      /** The verified receipts by change id. Absent without `trust`. */
       readonly receipts?: ReadonlyMap<Hex16, Uint8Array>
       readonly reason: CountersignError
     }
 
-/** Many messages on one stream, answered as they come. */
+/** Submits many messages on one stream. Each is answered separately. */
 export interface SubmitStream {
   /**
-   * Sends one message. Waits while too many are unanswered. Settles like the single call; when a
-   * node fails, the same bytes go to the next leader.
+   * Sends one message, waiting first if too many are unanswered. Settles like a single call. If a node fails, the same
+   * bytes go to the next leader.
    */
   submit(message: SignedMessage, options?: CallOptions): Promise<SubmitResult>
   /** Waits for all answers, then closes the stream. */
@@ -242,33 +250,33 @@ export interface SubmitStream {
 }
 
 export interface Preview extends PreviewView {
-  /** The risk report that a proposal would get (docs/risk.md); null for another message. */
+  /** The risk report that a proposal would get (docs/risk.md). Null for other messages. */
   readonly risk: Json | null
 }
 
 export interface CountersignClient {
   propose(message: SignedMessage, options?: CallOptions): Promise<SubmitResult>
-  /** approve, reject, revoke. */
+  /** Submits an approval, a rejection, a revocation or a ratification. */
   decide(message: SignedMessage, options?: CallOptions): Promise<SubmitResult>
   withdraw(message: SignedMessage, options?: CallOptions): Promise<SubmitResult>
   activate(message: SignedMessage, options?: CallOptions): Promise<SubmitResult>
-  /** Asks for the rollback that was approved with an active change. */
+  /** Requests the rollback that was approved with an active change. */
   rollback(message: SignedMessage, options?: CallOptions): Promise<SubmitResult>
-  /** Holds the next stages of a change back, or lets them come again. */
+  /** Pauses or resumes a staged rollout. */
   stage(message: SignedMessage, options?: CallOptions): Promise<SubmitResult>
   acknowledge(message: SignedMessage, options?: CallOptions): Promise<SubmitResult>
-  /** A risk report, signed by the key of an analyser. */
+  /** Submits a risk report, signed with the key of an analyser. */
   attachRisk(message: SignedMessage, options?: CallOptions): Promise<SubmitResult>
-  /** Messages of any type. Nothing is sent before the first `submit`. */
+  /** Returns a stream for messages of any type. Nothing is sent before the first `submit`. */
   proposeStream(): SubmitStream
 
   /**
-   * The same checks and the resulting diff, without a write. Of the events of the state machine
-   * only `stateChanged` crosses the wire.
+   * Runs the checks of a submission and returns the resulting diff, without writing. Of the state machine's events,
+   * only `stateChanged` is returned.
    */
   preview(message: SignedMessage, options?: PreviewOptions): Promise<Read<Preview>>
 
-  /** Rejects with UNKNOWN_CHANGE. `asker`: fill `nextSeq` for this person. */
+  /** Rejects with UNKNOWN_CHANGE. `asker` is the person for whom `nextSeq` is filled in. */
   getChange(
     changeId: Hex16,
     options?: ReadOptions & { readonly asker?: string },
@@ -280,33 +288,34 @@ export interface CountersignClient {
   listIncidents(
     query?: ReadOptions & { readonly limit?: number },
   ): Promise<Read<readonly IncidentSummary[]>>
-  /** Rejects with UNKNOWN_INCIDENT when the change was neither. */
+  /** Rejects with UNKNOWN_INCIDENT if the change was neither blamed nor rolled back. */
   getIncident(changeId: Hex16, options?: ReadOptions): Promise<Read<IncidentView>>
 
-  /** Which nodes are isolated, and what the autopilot may do. */
+  /** Returns which nodes are isolated, and what the autopilot may do. */
   getHealing(options?: ReadOptions): Promise<Read<HealingView>>
 
   /** Rejects with UNKNOWN_PATH when nothing is set. */
   get(path: Path, options?: ConfigReadOptions): Promise<ProvenRead<EntryView>>
   /**
-   * By path; fetches further pages automatically. `revision` is that of the *first* page: a watch after
-   * it misses nothing. Later pages may show activations after it already. With `trust` it is no later
-   * than the newest of the entries, which is proven.
+   * Sorted by path; fetches further pages automatically. `revision` is that of the *first* page, so a watch after it
+   * misses nothing. Later pages may already include newer activations. With `trust`, `revision` is at most that of the
+   * newest verified entry.
    */
   list(prefix: string, options?: ConfigReadOptions): Promise<Read<readonly EntryView[]>>
   /** Newest first; fetches further pages automatically. */
   history(path: Path, query?: HistoryQuery): Promise<Read<readonly HistoryView[]>>
   /**
-   * Begins with the first `next`; runs until `return` (leaving the loop), the signal, or an error
-   * that no other node can avoid.
+   * Starts at the first `next`. Runs until the caller leaves the loop, the signal aborts, or an error occurs that
+   * switching nodes cannot fix.
    */
   watch(options: WatchOptions): AsyncIterableIterator<WatchEvent>
 
   /**
-   * The receipt of an activation: a file that proves it to others (docs/audit.md). Rejects with
-   * UNKNOWN_CHANGE, NOT_ACTIVE, NOT_CERTIFIED, UNWITNESSED. Nothing of it is judged here.
-   * `lineage`: also prove keys and rules from genesis, in a cluster that does not always do so. It is the default
-   * when the client's trust policy has `require lineage`.
+   * Returns the receipt of an activation: a file that proves it to others (docs/audit.md). This call does not verify
+   * it. Rejects with UNKNOWN_CHANGE, NOT_ACTIVE, NOT_CERTIFIED or UNWITNESSED.
+   *
+   * `lineage` adds the proof of keys and rules back to genesis, in a cluster that does not always include it. It is the
+   * default when the client's trust policy has `require lineage`.
    */
   receipt(
     changeId: Hex16,
@@ -314,43 +323,43 @@ export interface CountersignClient {
   ): Promise<Uint8Array>
 
   /**
-   * The latest certified checkpoint of one node's audit log, and how it goes together with another tree:
-   * nothing of it is judged here. Rejects with NOT_CERTIFIED, UNKNOWN_TILE.
+   * Returns the latest certified checkpoint of one node's audit log, with a consistency proof for another tree. This
+   * call verifies neither. Rejects with NOT_CERTIFIED or UNKNOWN_TILE.
    */
   checkpoint(
     address: string,
     query?: CallOptions & {
-      /** Leaves of a tree that the caller knows. */
+      /** The size in leaves of a tree that the caller knows. */
       readonly known?: number
-      /** Instead of the checkpoint's, the other tree of the proof. */
+      /** The size of the proof's second tree. Default: that of the checkpoint. */
       readonly size?: number
     },
   ): Promise<GetCheckpointResponse>
 
   /**
-   * For the `notAfter` of a message that is signed now: a day from the clock of this machine or from the cluster's
-   * time, whichever is later. So messages count also while the two differ.
+   * Returns the `notAfter` for a message signed now: a day after the local clock or the cluster's time, whichever is
+   * later. The message is then valid even if the two differ.
    */
   notAfter(): Promise<Ms>
-  /** The view of one node: of `address`, else of the first that answers. Needs no leader. */
+  /** Returns the status of the node at `address`, or of the first node that answers. Needs no leader. */
   status(address?: string, options?: CallOptions): Promise<StatusView>
   /**
-   * What one node has collected of the signals (docs/rollback.md); each has its own view. `name`: of this
-   * signal only, and then up to `samples` of the latest of each source.
+   * Returns the signals that one node has collected (docs/rollback.md); each node has its own view. With `name`,
+   * returns only that signal, with the latest `samples` samples of each source.
    */
   signals(
     address: string,
     query?: CallOptions & { readonly name?: string; readonly samples?: number },
   ): Promise<ListSignalsResponse>
-  /** Gives samples to one node; the same message goes to each of them. */
+  /** Posts samples to one node. Send the same message to every node. */
   postSamples(
     address: string,
     message: SignedMessage,
     options?: CallOptions,
   ): Promise<readonly SampleOutcome[]>
-  /** The configured addresses; `status` of each shows the cluster. */
+  /** The configured addresses. Call `status` on each to see the whole cluster. */
   readonly addresses: readonly string[]
 
-  /** Cuts connections, watches and pending calls (CANCELLED). */
+  /** Closes all connections. Watches and pending calls fail with CANCELLED. */
   close(): void
 }

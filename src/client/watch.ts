@@ -1,6 +1,6 @@
 /**
- * A watch that survives its nodes. Its cursor remembers the last complete revision, and it resumes after
- * that with another node, so that every activation is handed out once.
+ * A watch that survives node failures. Its cursor holds the last complete revision, and it resumes from there on
+ * another node, so that every activation is delivered once.
  */
 import type { ClientReadableStream, ServiceError } from '@grpc/grpc-js'
 import { beginningOf, type Path } from '../approval/index.js'
@@ -21,10 +21,10 @@ const method = configMethods.watch
 interface WatchPlan extends WatchOptions {
   readonly attempts: Attempts
   readonly addresses: readonly string[]
-  /** Null: nodes are believed. */
+  /** Null if the nodes are trusted without proof. */
   readonly proofs: Proofs | null
   readonly silenceMs: number
-  /** The client as a whole. */
+  /** Aborts when the client is closed. */
   readonly closed: AbortSignal
   readonly snapshot: () => Promise<Snapshot>
 }
@@ -38,14 +38,14 @@ export async function* watch(plan: WatchPlan): AsyncIterableIterator<WatchEvent>
   const backoff = backoffOf(attempts)
   const signal =
     plan.signal === undefined ? plan.closed : AbortSignal.any([plan.closed, plan.signal])
-  // Watchers spread over the nodes: any of them serves any watch.
+  // Start at a random node to spread the load. Any node can serve any watch.
   let turn = Math.floor(Math.random() * addresses.length)
   /**
-   * Who is no node of this cluster, or takes no token of ours for its time. A watch that nobody else serves would
-   * resume for ever.
+   * Addresses with a wrong certificate or hopeless clock skew. Without this set, a watch that no node can serve would
+   * retry for ever.
    */
   const misfits = new Set<string>()
-  /** Who did not prove what it said, since another one did. */
+  /** Addresses whose data failed verification since the last verified batch. */
   const doubted = new Set<string>()
 
   if (proofs !== null && !(yield* begin(plan, cursor, backoff, signal))) return
@@ -88,7 +88,7 @@ export async function* watch(plan: WatchPlan): AsyncIterableIterator<WatchEvent>
         cursor.completeAt(shown.revision)
         yield { kind: 'snapshot', ...shown, entries: value, reason: error }
       }
-      // Whoever asked for it may be refused again: by a node that is not as far as the one that listed.
+      // Back off, because a node that lags behind the snapshot may answer COMPACTED again.
       await pause(backoff.nextMs(), signal)
     } else if (
       mayResume(error) ||
@@ -104,8 +104,8 @@ export async function* watch(plan: WatchPlan): AsyncIterableIterator<WatchEvent>
 }
 
 /**
- * Where a watch begins that nobody has told it. A node could name a revision that is yet to come, and keep
- * back everything before it: so it is the newest one that is proven. False when the caller has enough.
+ * Sets the start of a verified watch without `afterRevision` to the newest verified revision. If a node chose it, it
+ * could name a future revision and withhold everything before. Returns false if the caller aborts.
  */
 async function* begin(
   plan: WatchPlan,
@@ -137,7 +137,7 @@ function eventOf(message: WatchResponse, address: string): WatchEvent {
   return message.kind === 'started' ? { ...message, address } : message
 }
 
-/** The messages of one stream; its end, if it was none of ours, as the last of them. */
+/** Yields the messages of one stream. If the stream fails, the error is the last item. */
 async function* messages(
   plan: WatchPlan,
   address: string,
@@ -156,7 +156,7 @@ async function* messages(
     ...(plan.reader !== undefined && { reader: plan.reader }),
   })
   const call = client.makeServerStreamRequest(method.path, asIs, asIs, toBuffer(request))
-  // The iterator reports errors; one after its end has nobody to go to.
+  // The iterator reports errors. This listener swallows those that come after it has ended.
   call.on('error', () => undefined)
   const cancel = (): void => {
     call.cancel()
@@ -181,14 +181,16 @@ async function* messages(
   }
 }
 
-/** Progress comes every few seconds: who is silent for long is gone, even if nothing reset. */
+/**
+ * Cancels the call after `silenceMs` without a message. Nodes send progress every few seconds, so a silent one is down.
+ */
 async function* withSilence(
   call: ClientReadableStream<Buffer>,
   silenceMs: number,
 ): AsyncGenerator<Buffer> {
   const iterator = call[Symbol.asyncIterator]() as AsyncIterator<Buffer>
   for (;;) {
-    // Only the time that we wait counts, not the time that our own caller takes.
+    // Only time spent waiting for the node counts, not the time that the consumer takes.
     const timer = setTimeout(() => {
       call.cancel()
     }, silenceMs)
@@ -203,19 +205,19 @@ async function* withSilence(
   }
 }
 
-/** How far a watch has come: what was handed out, and what to resume after. */
+/** The position of a watch: what was delivered, and where to resume. */
 interface Cursor {
-  /** Resume after it; undefined: from now on. */
+  /** The revision to resume after. Undefined means from now on. */
   readonly complete: number | undefined
-  /** False for what is known already. An error: the node is not believed, and another is to go on. */
+  /** Returns true for a new message, false for a duplicate, and an error if it fails verification. */
   takes(message: WatchResponse): boolean | CountersignError
-  /** All that there is up to here was handed out in another way. */
+  /** Records that a snapshot has covered everything up to this revision. */
   completeAt(revision: number): void
 }
 
 class PlainCursor implements Cursor {
   complete: number | undefined
-  /** Changes of the next revision, when it has several. */
+  /** Changes already delivered from a revision that is not complete yet. */
   readonly #ofNext = new Set<string>()
 
   constructor(afterRevision: number | undefined) {
@@ -245,17 +247,17 @@ class PlainCursor implements Cursor {
 type Batch = Extract<WatchResponse, { kind: 'batch' }>
 
 /**
- * The cursor of a watch that takes only what is proven. Progress is the word of a node: only proven activations,
- * and proven stages of them, move it. Each of them names the revision that it replaced at each path: so it shows
- * when a node has kept back an earlier one, and the watch goes back to get that from another.
+ * The cursor of a verified watch. Only verified activations and stages move it, because progress messages carry no
+ * proof. Each write names the revision that it replaced, which exposes a withheld earlier write. The cursor then moves
+ * back, to fetch that write from another node.
  */
 export class ProvenCursor implements Cursor {
   complete: number | undefined
   readonly #prefix: string
   readonly #proofs: Pick<Proofs, 'checkBatch'>
-  /** Where the watch begins; 0 until somebody has said so. */
+  /** The revision after which the watch began, or 0 until that is known. */
   #start: number
-  /** By path, the latest activation since then that was handed out. */
+  /** The latest delivered revision of each path. */
   readonly #handedOut = new Map<Path, number>()
 
   constructor(
@@ -281,7 +283,7 @@ export class ProvenCursor implements Cursor {
     const before = this.complete ?? 0
     if (!more) this.complete = revision
     if (written.every((one) => this.#knows(one, revision))) return false
-    // Proven as it is: out of its time it would undo what came later.
+    // Even a verified batch would undo later writes if it were replayed out of order.
     const undoes = written.some((one) => (this.#handedOut.get(one.path) ?? 0) > one.modRevision)
     if (revision <= before || undoes) {
       this.complete = before
@@ -307,7 +309,7 @@ export class ProvenCursor implements Cursor {
     return latest === undefined ? revision <= this.#start : latest >= modRevision
   }
 
-  /** What the reader should have had before this batch, or with it. */
+  /** Returns a write that the reader should have received before or with this batch. */
   #gapBefore(
     { written }: Batch,
     { left, mayCutIn }: ProvenBatch,
@@ -315,7 +317,7 @@ export class ProvenCursor implements Cursor {
     const revision = written[0]?.modRevision ?? 0
     const cut = left.find((path) => this.#latest(path) <= revision)
     if (cut !== undefined) return { path: cut, revision }
-    // What it replaces may never have reached this reader.
+    // An emergency or a rollback may replace a write that never reached this reader.
     if (mayCutIn) return undefined
     const late = written.find((one) => one.previousModRevision > this.#latest(one.path))
     return late && { path: late.path, revision: late.previousModRevision }

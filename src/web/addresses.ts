@@ -1,10 +1,10 @@
 /**
- * Where the node is, seen from the browser. A reverse proxy may serve it under any path, so no address starts
- * at the root of the host. Every script of the page lies in `page/`, for the window and for workers.
+ * Builds URLs of the node that serves the page. A reverse proxy may mount it under any path, so URLs are relative to
+ * this script, which is in `page/` like all scripts of the window and its workers.
  */
 const root = new URL('../', import.meta.url)
 
-/** `route`: as the node knows it, such as `/changes?limit=5`. */
+/** `route` is a path on the node, such as `/changes?limit=5`. */
 export function addressOf(route: string): string {
   return new URL(`.${route}`, root).href
 }

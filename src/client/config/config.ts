@@ -19,8 +19,8 @@ export interface ClusterPlace {
   /** `host:port` of their client ports. */
   readonly addresses: readonly string[]
   /**
-   * PEM of the cluster's CA, or a function that gives it for each new connection. Without it there is no TLS,
-   * which is allowed for loopback addresses only.
+   * The cluster's CA as PEM, or a function that returns it for each new connection. Without it there is no TLS, which
+   * is allowed for loopback addresses only.
    */
   readonly ca?: Uint8Array | string | (() => Uint8Array | string)
 }
@@ -29,19 +29,19 @@ export interface ConfigOptions {
   /** A folder with `cluster.json`, `genesis.json` and `ca.pem`, as `countersign init` writes them; or addresses. */
   readonly cluster: string | ClusterPlace
   /**
-   * With this, every value is verified against its receipt, so no node or edge has to be trusted. Default: the
+   * If set, every value is verified against its receipt, so no node or edge has to be trusted. Default: the
    * `genesis.json` of the folder. With addresses and no `trust`, values are not verified.
    */
   readonly trust?: TrustOptions
-  /** What the service reads, like `/prod/payments/`. Default: everything. */
+  /** The prefix that the service reads, such as `/prod/payments/`. Default: everything. */
   readonly prefix?: string
-  /** Its name (`a-z`, `0-9`, `-`): risk reports list the services that a change affects. */
+  /** The name of the service (`a-z`, `0-9`, `-`). Risk reports list the services that a change affects. */
   readonly service?: string
   /** The process, for staged rollouts: `{ unit: 'payments-7' }`. Default: the service as a whole. */
   readonly reader?: Reader
-  /** A folder of this service, for the last values. It starts with them if no node or edge answers. */
+  /** A folder in which this service caches the last values. It starts from them if no node or edge answers. */
   readonly cacheDir?: string
-  /** The text of its identity file (docs/security.md#sealed-values), for `secret`. */
+  /** The text of the service's identity file (docs/security.md#sealed-values). `secret` needs it. */
   readonly identity?: string
   /** How long the cluster may take to answer at the start. Default 5 000 ms. */
   readonly startWithinMs?: number
@@ -60,19 +60,19 @@ export async function openConfig(options: ConfigOptions): Promise<Config> {
     )
   }
   const { trust, ...place } = await placeOf(options)
-  // A service that names no process is one unit, as the nodes have it.
+  // A service that names no process counts as one unit, as it does on the nodes.
   const reader = options.reader ?? (service === undefined ? undefined : { unit: service })
   const client = connect({
     ...place,
     ...(place.ca === undefined && { plaintext: true }),
-    // Any node may answer, because a watch follows. Edges serve local reads only.
+    // A stale first read is fine, because a watch follows. Edges serve local reads only.
     local: true,
     ...(trust && { trust }),
     ...(reader && { reader }),
   })
   try {
     const belongsTo = [hashOf(trust?.genesis), hashOf(trust?.policy), JSON.stringify(reader ?? '')]
-    // What a service cached in a drill must not start it in production.
+    // A cache written during a restore drill must not be used in production.
     belongsTo.push(...(trust?.restores ?? []).filter(isDrillName))
     const cache = cacheDir === undefined ? null : new CacheFile(cacheDir, prefix, belongsTo)
     const kept = (await cache?.read()) ?? null
@@ -119,9 +119,9 @@ function hashOf(file: Uint8Array | string | undefined): string {
 
 /** How current the values are. */
 export interface ConfigStatus {
-  /** Of the latest activation that is in it. */
+  /** The revision of the latest activation that the values include. */
   readonly revision: number
-  /** False while no node or edge serves it: the values may be out of date. */
+  /** False while no node or edge is serving updates, so the values may be out of date. */
   readonly isFresh: boolean
   /** Time since a node or an edge last confirmed that the values are up to date. */
   readonly ageMs: number
@@ -130,9 +130,9 @@ export interface ConfigStatus {
 export interface ConfigEvents {
   /** Paths were changed or deleted. `get` already returns the new values. */
   readonly change: ConfigChange
-  /** No node or edge serves it any more. The values stay, and it keeps trying. */
+  /** No node or edge is serving updates. The values stay available, and the client keeps trying. */
   readonly stale: CountersignError
-  /** Up to date, for the first time or again. */
+  /** The values are up to date, for the first time or again. */
   readonly fresh: ConfigStatus
   /**
    * Not fatal, but log it: a value with another type than its default (VALUE_TYPE), an answer that cannot be
@@ -141,15 +141,15 @@ export interface ConfigEvents {
   readonly problem: CountersignError
 }
 
-/** Names are relative to the prefix that it was opened with; a name that begins with `/` is a full path. */
+/** The configuration of a service. Names are relative to its prefix; a name that begins with `/` is a full path. */
 export interface Config {
   /** Throws UNKNOWN_PATH when nothing is set. */
   get(name: string): Json
   /** Returns the default if nothing is set. Also if the value has another type, which emits a `problem`. */
   get<T>(name: string, fallback: T): Plain<T>
   /**
-   * A sealed value, opened with the `identity` of the options; it stays sealed in memory and cache. Throws UNKNOWN_PATH,
-   * CANNOT_OPEN.
+   * Decrypts a sealed value with the `identity` of the options. The value stays encrypted in memory and in the cache.
+   * Throws UNKNOWN_PATH or CANNOT_OPEN.
    */
   secret(name: string): Promise<string>
   /** All values under a prefix (ending in `/`), keyed by the rest of their paths. Default: everything. */
@@ -180,19 +180,19 @@ export class HeldConfig implements Config, News {
     fresh: new Set(),
     problem: new Set(),
   }
-  /** Values of another type than expected: each is reported once. */
+  /** Values whose wrong type has been reported, so that each is reported once. */
   readonly #reported = new WeakSet<HeldValue>()
   #follower: Follower | null = null
   #closed: () => void = () => undefined
 
-  /** `identity`: with which it opens sealed values. */
+  /** `identity` decrypts sealed values. */
   constructor(prefix: string, values: Values, identity = '') {
     this.#prefix = prefix
     this.#values = values
     this.#identity = identity
   }
 
-  /** `closed`: what else ends with it. */
+  /** `closed` runs after `close` has stopped the follower. */
   followedBy(follower: Follower, closed: () => void): void {
     this.#follower = follower
     this.#closed = closed
@@ -255,7 +255,7 @@ export class HeldConfig implements Config, News {
     event: E,
     listener: (payload: ConfigEvents[E]) => void,
   ): () => void {
-    // One function may listen twice.
+    // The wrapper lets the same function be registered twice.
     const own = (payload: ConfigEvents[E]): void => {
       listener(payload)
     }
@@ -300,7 +300,7 @@ export class HeldConfig implements Config, News {
   }
 }
 
-/** `'info'` stands for any text, `2000` for any number; `null` for anything. */
+/** Widens the type of a default: `'info'` to string, `2000` to number, and `null` to any JSON value. */
 export type Plain<T> = T extends string
   ? string
   : T extends number
@@ -312,9 +312,8 @@ export type Plain<T> = T extends string
         : T
 
 /**
- * Whether a value is of the type that a service expects: its default is the form. Objects have at least the
- * members of the form; lists have items like its first one, of any number. So whatever passes can be used like the
- * form itself.
+ * Reports whether a value has the shape of `form`, the service's default, and can be used in its place. An object needs
+ * at least the members of `form`. A list may have any number of items shaped like the first item of `form`.
  */
 export function hasFormOf(value: Json, form: unknown): boolean {
   if (form === null) return true

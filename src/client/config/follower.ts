@@ -11,10 +11,10 @@ import { followAgainMs, keepConfirmedEveryMs } from './limits.js'
 
 export interface News {
   change(change: ConfigChange): void
-  /** Nobody serves it any more, and why; until `fresh`. */
+  /** No node or edge is serving updates. This lasts until `fresh` is called. */
   stale(error: CountersignError): void
   fresh(): void
-  /** The service goes on, and somebody should look at it. */
+  /** An error that does not stop the service, but that an operator should look at. */
   problem(error: CountersignError): void
 }
 
@@ -25,7 +25,7 @@ export interface FollowerOptions {
   readonly reader?: Reader
   readonly values: Values
   readonly cache: CacheFile | null
-  /** When somebody last said that nothing was missing in the values; 0: never. */
+  /** When the values were last confirmed to be up to date, or 0 if never. */
   readonly confirmedAt: number
   readonly news: News
 }
@@ -55,7 +55,7 @@ export class Follower {
     return this.#isFresh
   }
 
-  /** Resolves when the values are up to date, or when it is clear that they cannot be by then. */
+  /** Resolves when the values are up to date, when no node answers, or after `withinMs`. */
   async start(withinMs: number): Promise<void> {
     const heard = new Promise<void>((resolve) => {
       this.#firstAnswer = resolve
@@ -86,7 +86,7 @@ export class Follower {
 
   async #watch(signal: AbortSignal): Promise<void> {
     const { client, prefix, service: consumer, reader, values } = this.#options
-    /** Several activations may share a revision; they are taken together. */
+    /** Several activations may share a revision, and are applied together. */
     let written: Extract<WatchEvent, { readonly kind: 'batch' }>['written'] = []
     const events = client.watch({
       prefix,
@@ -116,7 +116,7 @@ export class Follower {
           written = []
           this.#broken += 1
           if (event.error.code === 'UNPROVEN') this.#options.news.problem(event.error)
-          // One of several that is restarted is no outage.
+          // The restart of one node among several is not an outage.
           if (this.#broken >= client.addresses.length) this.#lose(event.error)
       }
     }

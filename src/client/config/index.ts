@@ -1,4 +1,4 @@
-/** What a service installs `countersign` for: its verified configuration, also while the cluster is down. */
+/** The entry point for services: verified configuration that stays available while the cluster is down. */
 export {
   openConfig,
   type ClusterPlace,

@@ -1,10 +1,10 @@
-/** Bounds and times of a service's configuration. docs/limits.md says what happens above. */
-/** Of the file in which it is kept. */
+/** Limits and timeouts of a service's configuration. docs/limits.md says what happens when they are exceeded. */
+/** The largest cache file. */
 export const cacheCharactersMax = 64 * 1024 * 1024
 
-/** For the first answer of the cluster; after that a service starts from its cache. */
+/** Default time to wait for the cluster's first answer. After that, a service starts from its cache. */
 export const usualStartMs = 5_000
-/** After a watch that ended for good. */
+/** Pause before a new watch, after one has ended with an error that it does not retry. */
 export const followAgainMs = 1_000
-/** How exactly the age of what is kept is known after a restart. */
+/** How often an unchanged cache is rewritten. This bounds the error of the values' age after a restart. */
 export const keepConfirmedEveryMs = 60_000

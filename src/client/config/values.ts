@@ -1,4 +1,4 @@
-/** The values under a prefix. They only ever go forward: what is older than what is held changes nothing. */
+/** The values under a prefix, and their cache file. Values only move forward: an older write is ignored. */
 import { mkdir, open, readFile, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { beginningOf } from '../../approval/index.js'
@@ -12,13 +12,13 @@ type Written = Extract<WatchEvent, { readonly kind: 'batch' }>['written']
 
 export interface HeldValue {
   readonly value: Json
-  /** At which it was written. */
+  /** The revision that wrote the value. */
   readonly revision: number
 }
 
 export interface ConfigChange {
   readonly revision: number
-  /** Paths that have another value now, or none. */
+  /** Paths that were changed or deleted. */
   readonly paths: readonly string[]
 }
 
@@ -31,7 +31,7 @@ export class Values {
     this.#revision = revision
   }
 
-  /** Everything up to here is in it. */
+  /** The values include every write up to this revision. */
   get revision(): number {
     return this.#revision
   }
@@ -44,7 +44,7 @@ export class Values {
     return this.#held.entries()
   }
 
-  /** All that one revision wrote. */
+  /** Applies all writes of one revision. */
   take(revision: number, written: Written): ConfigChange {
     const paths = written
       .filter(({ path, modRevision }) => modRevision > (this.#held.get(path)?.revision ?? 0))
@@ -55,9 +55,8 @@ export class Values {
   }
 
   /**
-   * Takes a full listing. A path that is missing there was deleted, unless it was written after
-   * everything that is listed: then the list may be older than what is held. A restore of the cluster may have
-   * undone anything that is held.
+   * Applies a full listing. A path missing from it counts as deleted, unless its value is newer than everything listed:
+   * then the listing may be stale. After a restore of the cluster, any value may have been undone.
    */
   replace({ revision, entries }: Snapshot): ConfigChange {
     if (beginningOf(revision) > beginningOf(this.#revision)) {
@@ -76,7 +75,7 @@ export class Values {
     return { revision: this.#revision, paths: [...gone.map(([path]) => path), ...paths] }
   }
 
-  /** False when the value is what it was. */
+  /** Sets or deletes a value, and reports whether it changed. */
   #put(path: string, revision: number, value: Json | undefined): boolean {
     const before = this.#held.get(path)
     if (value === undefined) return this.#held.delete(path)
@@ -87,21 +86,20 @@ export class Values {
 
 interface Kept {
   readonly revision: number
-  /** When somebody said that nothing was missing: wall clock, in ms. */
+  /** When the values were last confirmed to be up to date (wall clock, in ms). */
   readonly confirmedAt: number
   readonly values: readonly (readonly [string, HeldValue])[]
 }
 
 interface Stored extends Kept {
   readonly format: number
-  /** Of which cluster, prefix and reader. */
+  /** A hash of the cluster, prefix and reader that the cache belongs to. */
   readonly of: string
 }
 
 /**
- * The last values that a service had, on its disk: it starts with them when nobody answers. One file, there as a
- * whole or not at all, with a hash of what it says. Who can write to the folder is trusted, as with the code of
- * the service.
+ * The last values of a service on its disk, used at start when no node answers. The file is replaced atomically and
+ * carries a hash of its content. Anyone who can write to the folder is trusted, as with the service's code.
  */
 export class CacheFile {
   readonly #file: string
@@ -113,7 +111,7 @@ export class CacheFile {
     this.#of = hashOf(JSON.stringify([prefix, ...belongsTo]))
   }
 
-  /** Null when there is none that can be used: of something else, or damaged. Throws CACHE_FAILED. */
+  /** Returns null if the file is missing, damaged or belongs to another configuration. Throws CACHE_FAILED. */
   async read(): Promise<Kept | null> {
     const text = await readFile(this.#file, 'utf8').catch((thrown: unknown) => {
       if (thrown instanceof Error && 'code' in thrown && thrown.code === 'ENOENT') return ''
@@ -126,7 +124,7 @@ export class CacheFile {
     return stored.format === 1 && stored.of === this.#of ? stored : null
   }
 
-  /** Durable when it resolves. Leaves what another process has kept that is further. Throws CACHE_FAILED. */
+  /** Resolves when the file is durable. Keeps a newer revision written by another process. Throws CACHE_FAILED. */
   write(kept: Kept): Promise<void> {
     const turn = this.#last.then(() => this.#write(kept))
     this.#last = turn.catch(() => undefined)

@@ -9,9 +9,9 @@ export interface DeploymentSource {
   readonly commit?: string
 }
 
-/** Nothing in it differs between two runs of one job, so a retry asks for the same value. */
+/** An approved deployment. No field differs between two runs of one job, so a retry proposes the same value. */
 export interface Deployment extends DeploymentKey {
-  /** For people: the name of the image or file. */
+  /** The name of the image or file, for display. */
   readonly artifact: string
   readonly source?: DeploymentSource
 }
@@ -69,7 +69,7 @@ function hasOnly(value: JsonObject, names: readonly string[]): boolean {
   return Object.keys(value).every((name) => names.includes(name))
 }
 
-/** Without control and format characters, which make one name look like another. */
+/** Control and format characters are refused, because they can make one name look like another. */
 function isText(value: Json | undefined): boolean {
   return (
     typeof value === 'string' &&

@@ -1,6 +1,6 @@
 /**
- * Approved deployments: ordinary values under `/deployments/`, one for each target and digest
- * (docs/deployments.md). Pure, so the gate, the admission webhook and the page all judge alike.
+ * Approved deployments: ordinary values under `/deployments/`, one for each target and digest (docs/deployments.md).
+ * The code is pure, so the gate, the admission webhook and the page all reach the same verdict.
  */
 export {
   deploymentAt,

@@ -1,4 +1,4 @@
-/** Whether a value, or the receipt of a change, approves this digest for this target. Signatures are checked before. */
+/** Decides whether a value or a receipt approves a digest for a target. The caller has checked the signatures. */
 import type { Hex16, Id, Ms, Path } from '../../approval/index.js'
 import type { FileReport } from '../../audit/receipt/index.js'
 import type { HistoryView } from '../../state-machine/index.js'
@@ -7,8 +7,8 @@ import { deploymentAt, deploymentPath, shortDigest, type DeploymentKey } from '.
 
 export interface NotApproved {
   /**
-   * `absent`: nothing is said about this digest and target. `revoked`: the value was deleted or rolled back.
-   * `malformed`: the path holds something that is not its approval. `unverified`: the receipt is not valid.
+   * `absent`: there is no value for this digest and target. `revoked`: the value was deleted or rolled back.
+   * `malformed`: the value at the path is not a matching approval. `unverified`: the receipt is not valid.
    */
   readonly kind: 'absent' | 'revoked' | 'malformed' | 'unverified'
   /** A sentence for people. It quotes nothing but the target and the digest. */
@@ -24,7 +24,7 @@ interface Entry {
 }
 
 /**
- * Of an entry, a write of a watch, or a row of a history; none if the path is not set. The answer is only as
+ * Checks an entry, a write from a watch or a history row. Pass null if the path is not set. The verdict is only as
  * trustworthy as the entry: read it with `trust`, or from an edge's verified copy.
  */
 export function judgeEntry(entry: Entry | null | undefined, wanted: DeploymentKey): EntryJudgement {
@@ -44,7 +44,7 @@ export function judgeEntry(entry: Entry | null | undefined, wanted: DeploymentKe
   if (content.kind === 'sealed') return malformed('it is sealed')
   const read = readDeploymentValue(content.value)
   if (read.kind === 'refused') return malformed(read.why)
-  // Rules go by the path and reviewers read the value, so both must say the same.
+  // Policies match on the path and reviewers read the value, so the two must agree.
   if (!isSame(read.deployment, wanted)) return malformed('it names another target or digest')
   return { kind: 'approved', deployment: read.deployment }
 }
@@ -53,11 +53,11 @@ export interface DeploymentApproval {
   readonly kind: 'approved'
   readonly deployment: Deployment
   readonly changeId: Hex16
-  /** Log index from which it holds. */
+  /** The log index at which the approval took effect. */
   readonly revision: number
-  /** The change had replaced or revoked this approval, and its rollback brought it back at this time. */
+  /** Set if the change replaced or revoked this approval, and its rollback restored it at this time. */
   readonly restoredAt?: Ms
-  /** Null when the receipt does not have the change that gave it: after such a rollback, or a restore of the cluster. */
+  /** Null if the receipt lacks the approving change: after such a rollback, or after a restore of the cluster. */
   readonly signed: {
     readonly author: Id
     readonly approvers: readonly Id[]
@@ -71,8 +71,8 @@ export interface DeploymentApproval {
 export type ReceiptJudgement = DeploymentApproval | NotApproved
 
 /**
- * `report`: of `checkReceiptFile`. A receipt knows of a rollback before it was made, but not of anything later,
- * nor of another change that deleted the value.
+ * Checks a `report` from `checkReceiptFile`. A receipt covers a rollback that happened before it was issued. It covers
+ * nothing later, and no other change that deleted the value.
  */
 export function judgeReceipt(
   report: Pick<FileReport, 'verdict' | 'change'> & Partial<Pick<FileReport, 'stood'>>,
@@ -100,7 +100,7 @@ export function judgeReceipt(
     const what = `${shortDigest(wanted.digest)} for ${wanted.target}`
     return { kind: 'revoked', why: `The change that approved ${what} was rolled back.` }
   }
-  // The people who signed this change have signed the opposite, and its time is not that of the approval.
+  // A rollback restored the approval, so this change's signers and time are not those of the approval.
   if (restored !== undefined && takenBack != null) {
     return {
       ...judged,

@@ -9,7 +9,7 @@ export type Digest = string
 
 /** What an approval is for. The artifact's name is not part of it: the same bytes may come from a mirror. */
 export interface DeploymentKey {
-  /** One or more path segments, such as `prod/payments`. It covers nothing under itself. */
+  /** One or more path segments, such as `prod/payments`. An approval does not extend to targets under it. */
   readonly target: string
   readonly digest: Digest
 }
@@ -20,7 +20,7 @@ export function isDigest(text: string): boolean {
   return digestForm.test(text)
 }
 
-/** No segment may look like a digest, so that no deployment lies under another one. */
+/** No segment may look like a digest, so that no deployment's path is under another's. */
 export function isTarget(text: string): boolean {
   if (text.length > deploymentLimits.targetBytesMax || !isPath(`/${text}`)) return false
   const segments = text.split('/')
@@ -46,17 +46,17 @@ export function deploymentAt(path: Path): DeploymentKey | null {
   return isTarget(target) && isDigest(digest) ? { target, digest } : null
 }
 
-/** For sentences: 12 digits, as container tools show them. */
+/** Shortens a digest to 12 digits, as container tools do. */
 export function shortDigest(digest: Digest): string {
   return digest.slice(0, 'sha256:'.length + 12)
 }
 
 export type Reference =
-  /** `name`: what precedes the `@`, with its tag if it has one; null for a digest alone. */
+  /** `name` is the text before the `@`, including any tag. It is null for a bare digest. */
   | { readonly kind: 'digest'; readonly name: string | null; readonly digest: Digest }
   /** A name or a tag. It can point to other bytes tomorrow, so it cannot be approved. */
   | { readonly kind: 'tag' }
-  /** The name is not one of an image, or the digest is cut short, in upper case, or of another algorithm. */
+  /** The image name is invalid, or the digest is truncated, in upper case, or uses another algorithm. */
   | { readonly kind: 'malformed' }
 
 /** Reads `sha256:<hex>` or `NAME[:TAG]@sha256:<hex>`. */

@@ -8,7 +8,7 @@ export type DeploymentEffect =
   | { readonly kind: 'approves'; readonly deployment: Deployment }
   | { readonly kind: 'revokes'; readonly deployment: DeploymentKey }
 
-/** By the signed ops. Other writes under `/deployments/` are left out: the difference shows them. */
+/** Lists the effects of the signed ops. Other writes under `/deployments/` are left to the diff. */
 export function deploymentsIn({ ops }: Pick<ProposeBody, 'ops'>): readonly DeploymentEffect[] {
   return ops.flatMap((op): readonly DeploymentEffect[] => {
     const key = deploymentAt(op.path)

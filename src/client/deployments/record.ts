@@ -1,4 +1,4 @@
-/** Who asked for a deployment, who approved it, and what became of the approval. */
+/** The audit record of a deployment: its author, its approvers and the state of the approval. */
 import type { Hex16, Id, Ms, Path, Revision } from '../../approval/index.js'
 import type { HistoryView } from '../../state-machine/index.js'
 import type { Deployment } from './document.js'
@@ -10,15 +10,17 @@ export interface RecordedDeployment extends Required<Deployment> {
   readonly changeId: Hex16
   readonly revision: Revision
   readonly at: Ms
-  /** Null where a rollback brought the approval back: `approvers` asked for that. */
+  /** Null if a rollback restored the approval. `approvers` are then the people who requested the rollback. */
   readonly author: Id | null
   readonly approvers: readonly Id[]
-  /** `replaced`: by a newer approval of the same digest and target. */
+  /** `replaced` means that a newer approval of the same digest and target exists. */
   readonly state: 'active' | 'revoked' | 'replaced'
   readonly ended: { readonly changeId: Hex16; readonly at: Ms; readonly by: readonly Id[] } | null
 }
 
-/** `next`: the following write of the same path. Null for a write that approves nothing. */
+/**
+ * Builds the record of a write, where `next` is the following write of the path. Returns null if it approves nothing.
+ */
 export function recordOf(
   write: HistoryView,
   next: HistoryView | undefined,
@@ -40,7 +42,7 @@ export function recordOf(
   }
 }
 
-/** What an entry approves by its own path. */
+/** Returns the deployment that an entry approves, if its value matches its path. */
 export function approvedBy(entry: Pick<HistoryView, 'path' | 'content'>): Deployment | null {
   const key = deploymentAt(entry.path)
   const judged = key && judgeEntry(entry, key)

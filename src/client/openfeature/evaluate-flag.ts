@@ -8,7 +8,7 @@
 import { sha256, type Json, type JsonObject } from '../../signing/index.js'
 
 export type Evaluated =
-  /** `variant`: null when everybody gets the same. */
+  /** `variant` is null for a flag without variants. */
   | {
       readonly kind: 'value'
       readonly value: Json
@@ -23,9 +23,9 @@ export type Evaluated =
 
 interface Rule {
   readonly variant: string
-  /** All of them must hold; a list names what is taken. */
+  /** Conditions that must all hold: an attribute and its accepted values. */
   readonly match: readonly (readonly [attribute: string, taken: readonly unknown[]])[]
-  /** Undefined: everybody whom it matches. */
+  /** The share of matching users that get the variant. Undefined means all. */
   readonly percent: number | undefined
 }
 
@@ -35,7 +35,7 @@ interface Targeted {
   readonly rules: readonly Rule[]
 }
 
-/** `context`: attributes of whom it is asked for, `targetingKey` among them. */
+/** `context` has the attributes of the user, including `targetingKey`. */
 export function evaluateFlag(
   key: string,
   flag: Json,
@@ -71,10 +71,12 @@ export function evaluateFlag(
   return of(otherwise, 'DEFAULT')
 }
 
-/** The variant in whose share a reader is, and how deep in it: a smaller share holds only the first of them. */
+/**
+ * The variant whose share contains a user, and the user's depth in that share. A smaller share keeps the lowest depths.
+ */
 interface Place {
   readonly variant: string | null
-  /** In percent times {@link wholeHash}. */
+  /** In percent, multiplied by {@link wholeHash}. */
   readonly depth: number
 }
 
@@ -83,8 +85,8 @@ type Share = readonly [variant: string, percent: number]
 const wholeHash = 2 ** 32
 
 /**
- * One share for each variant, in the order in which the rules name them, so that a variant keeps its readers whichever
- * other rules match: the largest that the fitting rules give it.
+ * Returns each variant's share: the largest that a matching rule gives it. The order comes from all rules, so that a
+ * variant keeps its users whichever other rules match.
  */
 function sharesOf(rules: readonly Rule[], fitting: readonly Rule[]): Share[] {
   const variants = new Set(
@@ -97,10 +99,9 @@ function sharesOf(rules: readonly Rule[], fitting: readonly Rule[]): Share[] {
 }
 
 /**
- * The same for the same reader, in every process and for ever (the rule for other languages:
- * docs/reading-configuration.md#feature-flags).
- * Shares grow from the two ends of a line of all readers, so that neither of two takes readers from the other while
- * there is room. The next two variants divide those who are left, along a line of their own.
+ * Assigns a user to a share, identically in every process and version (docs/reading-configuration.md#feature-flags has
+ * the algorithm). Two shares grow from opposite ends of the hash range, so that neither takes users from the other
+ * while there is room. Each further pair of variants divides the remaining users by a hash of its own.
  */
 function placeOf(reader: string, shares: readonly Share[]): Place {
   let left = 100

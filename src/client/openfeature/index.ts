@@ -1,2 +1,2 @@
-/** Feature flags by the interface of OpenFeature, out of the configuration of a service. */
+/** An OpenFeature provider that reads feature flags from the configuration of a service. */
 export { CountersignProvider } from './provider.js'

@@ -12,8 +12,8 @@ import type { Config } from '../config/index.js'
 import { evaluateFlag } from './evaluate-flag.js'
 
 /**
- * Flags are the values under a prefix of the configuration; a flag's key is the rest of its path. The
- * configuration stays that of the service: closing the provider does not close it.
+ * An OpenFeature provider. Flags are the values under a prefix, and a flag's key is the rest of its path. Closing the
+ * provider does not close the configuration.
  *
  *     const config = await openConfig({ cluster: '/etc/countersign', prefix: '/prod/checkout/' })
  *     await OpenFeature.setProviderAndWait(new CountersignProvider(config))
@@ -26,7 +26,7 @@ export class CountersignProvider implements Provider {
   readonly #prefix: string
   #ends: readonly (() => void)[] = []
 
-  /** `prefix`: as the names of {@link Config.get}. */
+  /** `prefix` is resolved like a name in {@link Config.get}. */
   constructor(config: Config, prefix = 'flags/') {
     this.#config = config
     this.#prefix = prefix
@@ -49,7 +49,7 @@ export class CountersignProvider implements Provider {
       }),
     ]
     if (!config.status.isFresh) {
-      // The SDK says first that the provider is ready, in a turn behind this one.
+      // The SDK emits Ready after `initialize` resolves, so Stale has to come later.
       const message = 'No node or edge answers. Using the cached flags.'
       setImmediate(() => {
         if (!config.status.isFresh) events.emit(ServerProviderEvents.Stale, { message })
@@ -87,7 +87,7 @@ export class CountersignProvider implements Provider {
     return this.#resolve(key, usual, context, (value) => typeof value === 'number')
   }
 
-  /** Of lists too, for a service whose default is a list. */
+  /** Also resolves lists, if the default is a list. */
   resolveObjectEvaluation<T extends JsonValue>(
     key: string,
     usual: T,
@@ -124,7 +124,7 @@ export class CountersignProvider implements Provider {
     return Promise.resolve({ value: value as T, reason, ...(variant !== null && { variant }) })
   }
 
-  /** Of a flag that may be `null`. */
+  /** Tells a flag that is set to `null` from a missing one. */
   #isSet(key: string): boolean {
     try {
       return this.#config.get(this.#prefix + key) === null
@@ -139,7 +139,7 @@ export class CountersignProvider implements Provider {
   }
 }
 
-/** An object for an object, a list for a list: a service reads members or items of what it gets. */
+/** Requires an object for an object default and a list for a list default. */
 function isLike(value: unknown, usual: JsonValue): boolean {
   return (
     typeof value === 'object' && value !== null && Array.isArray(value) === Array.isArray(usual)

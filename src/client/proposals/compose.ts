@@ -1,6 +1,6 @@
 /**
- * From a request to a message that is ready to be signed, based on the current values. The command line and the page
- * both propose through it.
+ * Turns a request into a message that is ready to be signed, based on the current values. Both the command line and the
+ * page use it.
  */
 import { hasFeature, isId, isPath, type ProposeBody } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
@@ -18,13 +18,13 @@ export type ProposalSource = Pick<CountersignClient, 'get' | 'notAfter'>
 export interface Proposal {
   readonly message: Composed<ProposeBody>
   readonly diff: readonly DiffView[]
-  /** What the change names for its own rollback. */
+  /** The writes of the change's explicit rollback plan. */
   readonly rollbackDiff: readonly DiffView[]
-  /** By path, the change that wrote its current value, as the node says. */
+  /** The change that wrote each path's current value, as the node reports it. */
   readonly writers: ReadonlyMap<string, string>
 }
 
-/** With `changeId`: a further revision of a change that exists, or a new one with an id of its own. */
+/** `changeId` selects an existing change to revise, or fixes the id of a new one. */
 type Author = Pick<
   ProposeInput,
   'clusterId' | 'person' | 'keyId' | 'changeId' | 'revision' | 'previousDigest'
@@ -79,7 +79,7 @@ export async function composeProposal(
   return { message, ...differencesOf(message, current) }
 }
 
-/** What the author reads before signing is taken from the bytes to be signed, not from the input. */
+/** Derives the diffs from the bytes to be signed, not from the input, so that the author reviews what is signed. */
 function differencesOf(
   { body, detached }: Composed<ProposeBody>,
   current: CurrentEntries,
@@ -123,8 +123,8 @@ async function assertsOf(
 }
 
 /**
- * A change that revokes a deployment allows no rollback, or the few people who may roll back could approve the digest
- * again. From the feature `safeguards` on the nodes see to that.
+ * Disables rollback for a change that revokes a deployment. Otherwise the few people who may roll back could approve
+ * the digest again. With the feature `safeguards` the nodes enforce this themselves.
  */
 async function planOfRevocation(
   client: ProposalSource,
@@ -137,7 +137,7 @@ async function planOfRevocation(
     : undefined
 }
 
-/** An agent must name who asked and what wrote the change; a human need not. */
+/** Returns the sponsor and provenance of a proposal. An agent must state both; a human need not. */
 async function accountability(
   client: ProposalSource,
   request: ProposalRequest,
@@ -168,7 +168,7 @@ async function accountability(
   }
 }
 
-/** Approvers are shown the name, so it has to be that of somebody who can answer for the change. */
+/** Approvers see the sponsor's name, so it must be an active human who can answer for the change. */
 async function refuseUnfitSponsor(client: ProposalSource, sponsor: string): Promise<void> {
   const document = isId(sponsor) ? await personDocument(client, sponsor) : undefined
   if (document?.['kind'] === 'human' && document['status'] === 'active') return

@@ -1,4 +1,4 @@
-/** What was said before against the deployments that a proposal would approve. The terminal and the page show it. */
+/** Finds earlier objections to the deployments that a proposal would approve, for the terminal and the page. */
 import type { Hex16, Path, ProposeBody } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
@@ -7,7 +7,7 @@ import { approvedBy, deploymentAt, shortDigest } from '../deployments/index.js'
 import { objectionIn, revocationIn, setsPath, type Objection } from '../review/index.js'
 import type { ChangesQuery, CountersignClient, ReadOptions } from '../types.js'
 
-/** What gRPC and HTTP both say of a change in a list. */
+/** The fields of a listed change that gRPC and HTTP have in common. */
 interface Listed {
   readonly changeId: Hex16
   readonly activatedIndex?: number | null
@@ -19,12 +19,12 @@ export interface ObjectionSource extends Pick<CountersignClient, 'getChange' | '
 
 /** How many of the newest vetoes, other changes and writes are read for each deployment. */
 const readMax = 10
-/** A node bounds what one caller may ask at a time. */
+/** Concurrent calls are limited, because a node limits them per caller. */
 const pathsAtOnce = 4
 
 /**
- * Rejections and revocations of the deployments that this proposal would approve, on the word of the node. The reason
- * of a change cannot stand in for them, because its author writes it. None once nobody has to approve or ratify it.
+ * Returns earlier rejections and revocations of the deployments that this proposal would approve, as the node reports
+ * them. The author cannot be relied on to mention them. Returns none once the change needs no approval or ratification.
  */
 export async function earlierObjections(
   source: ObjectionSource,
@@ -56,7 +56,7 @@ async function objectionsAt(
   read: Pick<ReadOptions, 'local'>,
 ): Promise<readonly Objection[]> {
   const query = { ...read, prefix: path, limit: readMax }
-  // Vetoes are asked for by themselves, so that a heap of newer proposals does not hide them.
+  // Vetoed changes are queried separately, so that many newer proposals cannot hide them.
   const { value: vetoed } = await source.listChanges({ ...query, states: ['REJECTED'] })
   const { value: latest } = await source.listChanges(query)
   const { value: writes } = await source.history(path, { ...read, limit: readMax })

@@ -1,4 +1,4 @@
-/** The rollback of a change as a new change, for when none was approved with it or its time is over. */
+/** Builds a rollback as a new change, for a change that has no approved rollback plan or whose plan has expired. */
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'

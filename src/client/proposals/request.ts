@@ -1,4 +1,4 @@
-/** What a person wants to change, before it meets the cluster. */
+/** A change as its author describes it, before anything is read from the cluster. */
 import { epochPath, limits, type Hex16, type Ms, type ProposeBody } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
@@ -9,30 +9,30 @@ import type { OpenedRevision } from '../raw.js'
 export interface ProposalRequest {
   readonly ops: readonly ProposedOp[]
   readonly title?: string
-  /** The whole reason; its first line is the title when none is given. */
+  /** The full reason. Its first line is the default title. */
   readonly reason?: string
-  /** Paths that were read; the revision is looked up when it is not given. */
+  /** Paths that the change relies on. A missing revision is looked up. */
   readonly asserts: readonly { readonly path: string; readonly modRevision?: number }[]
   readonly dependsOn: readonly Hex16[]
   readonly deployment?: { readonly body: NonNullable<ProposeBody['deploy']> }
   readonly notBefore?: Ms
-  /** Whom it reaches when; absent: everybody at once. */
+  /** The stages of a rollout. Without them the change reaches all readers at once. */
   readonly stages?: NonNullable<ProposeBody['stages']>
   readonly activate?: 'auto' | 'manual'
   readonly open?: string
   readonly use?: string
   readonly rollback?: ProposeBody['rollback']
-  /** Break glass: checked by the emergency rules, and to be ratified. */
+  /** A break-glass change: the emergency rules apply, and it must be ratified afterwards. */
   readonly emergency?: true
-  /** The change that it rolls back. */
+  /** The change that this one rolls back. */
   readonly target?: ProposeBody['target']
   readonly sponsor?: string
-  /** Accounts of who asked a pipeline for it, such as `github:bob`. Their owners count as authors. */
+  /** Accounts of the people who started the pipeline, such as `github:bob`. Their owners count as authors. */
   readonly requestedBy?: readonly string[]
   readonly provenance?: Partial<NonNullable<ProposeBody['provenance']>>
 }
 
-/** At most 200 bytes of UTF-8, as a title may have, cut between words where that is possible. */
+/** Returns the title, or else the first line of the reason, cut to 200 bytes of UTF-8 and between words if possible. */
 export function titleOf(request: Pick<ProposalRequest, 'title' | 'reason'>): string | undefined {
   if (request.title !== undefined) return request.title
   const line = request.reason
@@ -50,15 +50,15 @@ export function titleOf(request: Pick<ProposalRequest, 'title' | 'reason'>): str
 
 const { titleBytesMax } = limits
 
-/** A revision that exists as a request: what a next revision, or a new change like it, starts from. */
+/** Turns an existing revision into a request, as the starting point for a next revision or a similar change. */
 export function requestOf(opened: OpenedRevision, opsAreReplaced: boolean): ProposalRequest {
   const { body, values, rationale } = opened
   return {
     ops: opsAreReplaced ? [] : opsOfRevision(body, values),
     title: body.title,
     ...definedFields({ reason: rationale }),
-    // Looked up again: a revision on the current base relies on the current state.
-    // The epoch of a restored cluster is asserted by every proposal anyway.
+    // Drop the asserted revisions, so that they are looked up for the new base. The epoch is left out, because every
+    // proposal in a restored cluster asserts it anyway.
     asserts: (body.asserts ?? []).flatMap(({ path }) => (path === epochPath ? [] : { path })),
     dependsOn: body.dependsOn ?? [],
     ...(body.deploy !== undefined && { deployment: { body: body.deploy } }),

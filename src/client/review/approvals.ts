@@ -29,8 +29,8 @@ export function groupSeats(seats: readonly SeatView[]): SeatGroup[] {
 }
 
 /**
- * Which approvals a change lacks, for people. The nodes' sentence is recorded in logs and cannot
- * change: `Missing: 2 of operators (prod/config); 2 more for the floor of 2.`
+ * Rewords the recorded message about missing approvals for display. The recorded form cannot change: `Missing: 2 of
+ * operators (prod/config); 2 more for the floor of 2.`
  */
 export function missingApprovals(message: string): string {
   const parts = /^Missing: (.+)\.$/.exec(message)?.[1]?.split('; ')
@@ -56,8 +56,8 @@ export function missingApprovals(message: string): string {
 }
 
 /**
- * `3 of operators (2 at low risk)`; without a tier `2 of operators (3 at high risk)`: the risk of a change may ask
- * for more than the rule alone.
+ * Describes the approvals that a rule needs, which may depend on the risk tier: `3 of operators (2 at low risk)`, or
+ * without a tier `2 of operators (3 at high risk)`.
  */
 export function needText(rule: Rule, tier: Tier | undefined): string {
   const shown = linesAt(rule, tier ?? 'low')
@@ -79,9 +79,9 @@ function countOf(lines: readonly Line[], group: string): number {
   return lines.find((line) => line.group === group)?.count ?? 0
 }
 
-/** What a quorum lacks: `1 more approval from sre`, `more approvals: 1 from sre, 2 from security`. */
+/** Describes what a quorum lacks: `1 more approval from sre`, or `more approvals: 1 from sre, 2 from security`. */
 export function lackingText({ seats, floor }: Omit<Quorum, 'reached'>, noun = 'approval'): string {
-  // One approval counts for every rule that asks for its group.
+  // One approval counts for every rule that requires its group.
   const byGroup = new Map<string, number>()
   for (const { first, empty } of groupSeats(seats.map((seat) => ({ ...seat, candidates: [] })))) {
     if (empty > (byGroup.get(first.group) ?? 0)) byGroup.set(first.group, empty)

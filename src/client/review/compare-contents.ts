@@ -1,4 +1,4 @@
-/** The difference between the old value of a path and its new value, for people. Different values always differ in a line. */
+/** Compares the old and new value of a path for display. Different values always differ in at least one line. */
 import type { Json } from '../../signing/index.js'
 import { compareLines, type LineDifference } from './compare-lines.js'
 import { comparableLines, exactLine, lineColumns, valueLines, type Written } from './content.js'
@@ -6,13 +6,13 @@ import { escapeJson, escapeMore } from './escape.js'
 import { isJsonText, linesOfJsonTexts } from './json-text.js'
 
 export interface ContentDifference extends LineDifference {
-  /** `text`: the lines are those of a text, without quotes. `json`: the same, and both texts hold JSON. */
+  /** `text`: the lines are those of a string, without quotes. `json`: the same, for two strings that hold JSON. */
   readonly form: 'value' | 'text' | 'json'
-  /** What is easy to miss in the lines. */
+  /** Notes on differences that are easy to miss in the lines. */
   readonly remarks: readonly string[]
 }
 
-/** Undefined: the path has no value. Every line is safe to print. */
+/** Compares two values, where undefined means that the path has none. Every line is safe to print. */
 export function compareContents(
   before: Written | undefined,
   after: Written | undefined,
@@ -21,13 +21,13 @@ export function compareContents(
   if (was === undefined || is === undefined) {
     return { form: 'value', remarks: [], ...compareLines(linesOf(before), linesOf(after)) }
   }
-  // Only where both are texts: else a text could pass for the object that it looks like.
+  // Drop the quotes only if both are strings. Otherwise a string could pass for the object that it looks like.
   if (typeof was === 'string' && typeof is === 'string') return compareTexts(was, is)
   const remarks = typeOf(was) === typeOf(is) ? [] : [`${typeOf(was)} becomes ${typeOf(is)}`]
   return { form: 'value', remarks, ...compareLines(...comparableLines(was, is), escapeJson) }
 }
 
-/** All of a new value as added lines, for when the old one is not known. */
+/** Shows a whole value as added lines, for use when the old value is not verified. */
 export function wholeContent(after: Written | undefined): ContentDifference {
   const is = valueIn(after)
   if (typeof is !== 'string' || !is.includes('\n')) return compareContents(undefined, after)

@@ -1,10 +1,10 @@
-/** What two texts have in common, line by line, and which words differ within the lines that changed. */
+/** A line diff that also marks the changed words within each line. */
 import { diffArrays } from 'diff'
 import { skeletonOf } from './look-alikes.js'
 
 export interface DiffLine {
   readonly mark: ' ' | '+' | '-'
-  /** The line is these together. A part is marked only where others of its line stayed the same. */
+  /** The pieces of the line. Pieces are marked only if some of the line is unchanged. */
   readonly parts: readonly DiffPart[]
 }
 
@@ -13,7 +13,7 @@ export interface DiffPart {
   readonly isMarked: boolean
 }
 
-/** Equal lines that are left out. */
+/** A run of unchanged lines that is folded. */
 export interface LeftOut {
   readonly leftOut: number
   readonly lines: readonly DiffLine[]
@@ -21,7 +21,7 @@ export interface LeftOut {
 
 export interface LineDifference {
   readonly rows: readonly (DiffLine | LeftOut)[]
-  /** False: the texts are too far apart, and lines that were only moved stand as removed and added. */
+  /** False if the texts differ too much for an exact diff, so that unchanged lines may show as removed and added. */
   readonly isExact: boolean
 }
 
@@ -55,7 +55,7 @@ export function compareLines(
   return { rows: folded(lines), isExact: common.isExact }
 }
 
-/** What was replaced by what: words are compared across all of its lines, since one may have become two. */
+/** Marks the changed words of a hunk. Words are compared across all its lines, since one line may have become two. */
 function changed(removed: readonly string[], added: readonly string[], escape: Escape): DiffLine[] {
   const twins = twinsIn(removed, added)
   const words = (line: string): readonly string[] => wordsIn(escape(line, unseenIn(line, twins)))
@@ -67,10 +67,10 @@ function changed(removed: readonly string[], added: readonly string[], escape: E
   ]
 }
 
-/** A word, or any other character with its marks. */
+/** Matches a word, or any other character with its combining marks. */
 const units = /[\p{L}\p{M}\p{N}\u200c]+|.\p{M}*/gsu
 
-/** Words that stand on one side only, and look like another word on the other side. */
+/** Finds words that occur on one side only and look like a word on the other side. */
 function twinsIn(removed: readonly string[], added: readonly string[]): ReadonlySet<string> {
   const texts = [removed.join('\n'), added.join('\n')]
   if (!texts.some((text) => /[^\0-\x7f]/.test(text))) return new Set()
@@ -84,7 +84,10 @@ function twinsIn(removed: readonly string[], added: readonly string[]): Readonly
   return new Set([...twins(was, is), ...twins(is, was)])
 }
 
-/** The offsets of what would make a changed line look unchanged: a blank at its end, and the odd letters of twins. */
+/**
+ * Returns the offsets of characters that hide a change: a trailing space, and the non-ASCII letters of look-alike
+ * words.
+ */
 function unseenIn(line: string, twins: ReadonlySet<string>): readonly number[] {
   const offsets = line.endsWith(' ') ? [line.length - 1] : []
   if (twins.size === 0) return offsets
@@ -95,7 +98,7 @@ function unseenIn(line: string, twins: ReadonlySet<string>): readonly number[] {
   return offsets
 }
 
-/** An escaped character, a number, a word, a stretch of blanks, or any other character. */
+/** Splits a line into escapes, numbers, words, runs of whitespace and single other characters. */
 function wordsIn(line: string): readonly string[] {
   return line.match(/\\u\{[0-9a-f]+\}|\d+(?:\.\d+)?|[\p{L}\p{M}\p{N}_]+|\s+|./gsu) ?? []
 }
@@ -118,7 +121,7 @@ const isWord = (text: string): boolean => /[\p{L}\p{N}]/u.test(text)
 function partsOf(words: readonly string[], isCommon: readonly boolean[]): readonly DiffPart[] {
   const count = (isOf: (at: number) => boolean): number =>
     words.filter((word, at) => isWord(word) && isOf(at)).length
-  // A line that is all new still shares a word or two with the other text by chance.
+  // A completely new line can still share a word or two with the other text by chance.
   const isOther = count((at) => isCommon[at] === true) * 3 < count(() => true)
   if (isOther || !isCommon.includes(true)) return plain(words.join(''))
   const parts: { text: string; isMarked: boolean }[] = []
@@ -131,7 +134,9 @@ function partsOf(words: readonly string[], isCommon: readonly boolean[]): readon
   return parts
 }
 
-/** Blanks and signs change with the words on both sides of them, and blanks never with one side alone. */
+/**
+ * Whitespace and punctuation are marked if both neighbours changed. Whitespace next to just one changed word is not.
+ */
 function isMarkedAt(words: readonly string[], isCommon: readonly boolean[], at: number): boolean {
   const text = words[at] ?? ''
   if (isWord(text)) return isCommon[at] === false
@@ -153,7 +158,7 @@ function folded(lines: readonly DiffLine[]): readonly (DiffLine | LeftOut)[] {
   for (let at = 0; at < lines.length; at++) {
     const from = at
     while (at < lines.length && isShown[at] === 0) at += 1
-    // One line left out would only be replaced by a line that says so.
+    // Folding a single line would save nothing.
     if (at - from > 1) rows.push({ leftOut: at - from, lines: lines.slice(from, at) })
     else at = from
     const line = lines[at]
@@ -163,22 +168,22 @@ function folded(lines: readonly DiffLine[]): readonly (DiffLine | LeftOut)[] {
 }
 
 /**
- * Two lists may be so far apart in order that the shortest difference takes seconds to find. Above this many
- * steps only what they have in common at both ends counts as equal.
+ * The longest edit script to search for, since the shortest one can take seconds to find. Beyond it only the common
+ * prefix and suffix count as equal.
  */
 const editsMax = 1000
 
 interface CommonItems {
-  /** For each item of the first list, whether it stands in the second one too, in the same order. */
+  /** For each item of the first list, true if it belongs to the common subsequence. */
   readonly before: readonly boolean[]
   readonly after: readonly boolean[]
-  /** False: the bound was reached, and there is more in common. */
+  /** False if `editsMax` was reached, so that the lists may have more in common. */
   readonly isExact: boolean
 }
 
-/** The longest common subsequence. */
+/** Finds the longest common subsequence. */
 function commonItems(before: readonly string[], after: readonly string[]): CommonItems {
-  // What stands on one side alone cannot be common: without it, wholly different texts cost nothing.
+  // Items that occur on one side only cannot be common. Removing them makes unrelated texts cheap to compare.
   const [inBefore, inAfter] = [new Set(before), new Set(after)]
   const kept = {
     before: before.filter((item) => inAfter.has(item)),

@@ -1,4 +1,4 @@
-/** What two revisions of a change would do differently: for people who have read or signed the earlier one. */
+/** Compares two revisions of a change, for people who have read or signed the earlier one. */
 import type { Path, ProposeBody } from '../../approval/index.js'
 import { canonicalText, compareCodeUnits, type Json } from '../../signing/index.js'
 import type { ChangeView, DecisionView } from '../../state-machine/index.js'
@@ -13,34 +13,34 @@ import { escapeLine } from './escape.js'
 import type { ShownDiff } from '../shown-diff.js'
 
 export interface RevisionDifference {
-  /** Paths at which the later revision writes something else, in order. */
+  /** Paths at which the two revisions write different values, sorted. */
   readonly writes: readonly WriteDifference[]
-  /** The same of what the change names for its own rollback. */
+  /** The same for the explicit rollback plans. */
   readonly rollbackWrites: readonly WriteDifference[]
-  /** What else a signature covers and reads otherwise: title, reason, conditions. */
+  /** Other signed fields that differ: title, reason and conditions. */
   readonly terms: readonly TermDifference[]
 }
 
 export interface WriteDifference {
   readonly path: Path
-  /** Absent: the earlier revision leaves the path alone. */
+  /** Absent if the earlier revision does not write the path. */
   readonly before?: Written
-  /** Absent: the later revision leaves the path alone. */
+  /** Absent if the later revision does not write the path. */
   readonly after?: Written
 }
 
 export interface TermDifference {
-  /** For people: `title`, `not before` ... */
+  /** The display name, such as `title` or `not before`. */
   readonly name: string
-  /** One line, safe to print; absent where a revision says nothing of it. */
+  /** One line, safe to print. Absent if the revision does not set the field. */
   readonly before?: string
   readonly after?: string
 }
 
-/** How a moment is shown: milliseconds since the epoch as text. */
+/** Formats a Unix time in milliseconds for display. */
 export type TimeText = (ms: number) => string
 
-/** Compares by meaning: a value that only travels in another way is no difference. */
+/** Compares by meaning: it makes no difference whether a value is inline or detached. */
 export function compareRevisions(
   before: SignedRevision,
   after: SignedRevision,
@@ -56,14 +56,14 @@ export function compareRevisions(
   }
 }
 
-/** They differ at most in what they are based on. */
+/** Reports whether two revisions differ at most in their base. */
 export function isSameContent({ writes, rollbackWrites, terms }: RevisionDifference): boolean {
   return writes.length + rollbackWrites.length + terms.length === 0
 }
 
 /**
- * What this person said last, when that was an approval or a rejection of an earlier revision. Compare its
- * `revision` with the latest one to show what has changed since.
+ * Returns this person's latest decision if it approved or rejected an earlier revision. Compare its `revision` with the
+ * latest one to show what has changed since.
  */
 export function earlierDecision(
   { decisions, revision }: Pick<ChangeView, 'decisions' | 'revision'>,
@@ -100,7 +100,7 @@ function shown(text: string | undefined): string | undefined {
 
 type TextOf = (revision: SignedRevision, timeText: TimeText) => string | undefined
 
-/** In the order in which people read a change. What is not here is no content: ids, keys, and the base. */
+/** The compared fields, in reading order. Ids, keys and the base are not content, so they are left out. */
 const terms: readonly (readonly [name: string, textOf: TextOf])[] = [
   ['title', ({ body }) => body.title],
   ['reason', ({ body, rationale }) => rationale ?? body.rationaleDigest],
@@ -120,7 +120,7 @@ const terms: readonly (readonly [name: string, textOf: TextOf])[] = [
   ['proven by', ({ body }) => json(body.origin)],
 ]
 
-/** Its ops are compared as those of the change itself. */
+/** Leaves out the plan's ops, which are compared like those of the change. */
 function rollbackText({ rollback }: ProposeBody): string | undefined {
   if (rollback === undefined) return undefined
   const { ops: _ops, ...rest } = rollback
@@ -131,13 +131,13 @@ function json(value: object | undefined): string | undefined {
   return value === undefined ? undefined : canonicalText(value as Json)
 }
 
-/** Longer values are only said to differ: two of their beginnings may be the same. */
+/** Longer values are only reported as changed, because truncated ones could look equal. */
 const lengthMax = 40
 const itemsMax = 3
 
 /**
- * In one line, for questions and notices; the whole difference stands elsewhere. `60 -> 525600`, or with several
- * paths `/prod/a: 60 -> 525600; /prod/b: now deleted`.
+ * Summarizes a difference in one line for prompts and notices: `60 -> 525600`, or with several paths `/prod/a: 60 ->
+ * 525600; /prod/b: now deleted`.
  */
 export function differenceText({ writes, rollbackWrites, terms }: RevisionDifference): string {
   const [first] = writes
@@ -154,7 +154,7 @@ export function differenceText({ writes, rollbackWrites, terms }: RevisionDiffer
   return [...items.slice(0, itemsMax), ...(more > 0 ? [`${more} more`] : [])].join('; ')
 }
 
-/** What a change does at one path: `/prod/a: 25 -> 60`, `/prod/a: deleted`. */
+/** Describes the write to one path: `/prod/a: 25 -> 60`, or `/prod/a: deleted`. */
 export function pathText({ path, before, after, unverified, missing }: ShownDiff): string {
   const place = escapeLine(path)
   if (missing !== undefined) return `${place}: (value not available)`
@@ -168,7 +168,7 @@ export function pathText({ path, before, after, unverified, missing }: ShownDiff
   return `${place}: ${is.length > lengthMax ? 'new' : is}`
 }
 
-/** Whether `pathText` has room for both values. */
+/** Reports whether `pathText` shows both values in full. */
 export function isSpelledOut({ before, after }: ShownDiff): boolean {
   return [before, after].every(
     (side) => side === undefined || contentLine(side).length <= lengthMax,

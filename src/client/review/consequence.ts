@@ -1,6 +1,6 @@
 /**
- * What a signature will do, said before it is given. It runs the quorum and veto code of the nodes over the rules of
- * the change, with one more signature.
+ * Predicts the effect of a signature before it is given. It runs the nodes' quorum and veto code on the rules of the
+ * change, with that signature added.
  */
 import {
   clockPath,
@@ -27,9 +27,9 @@ import { stageText } from './rollout-texts.js'
 
 export interface Consequence {
   /**
-   * `recorded`: the change stays in its state. `approves`: it gets its last approval, and waits. `may-activate`: the
-   * same, but it waits only if it weakens a rule. `reopens`: it loses its quorum. `ratifies`, `rolls-back`, `pauses`,
-   * `resumes`: this is the last signature needed for that.
+   * `recorded`: the state does not change. `approves`: the change gets its last approval and then waits.
+   * `may-activate`: the same, but it waits only if it weakens a rule. `reopens`: the change loses its quorum.
+   * `ratifies`, `rolls-back`, `pauses`, `resumes`: this is the last signature needed for that.
    */
   readonly effect:
     | 'recorded'
@@ -44,7 +44,7 @@ export interface Consequence {
     | 'resumes'
   /** Sentences, the most important first. Safe to print. */
   readonly text: string
-  /** What the change will wait for after its last approval. Goes after `text`. */
+  /** What the change will wait for after its last approval. It is shown after `text`. */
   readonly waitsFor?: string
 }
 
@@ -53,7 +53,7 @@ interface Asked extends Standing {
   readonly timeText: TimeText
 }
 
-/** Of a word that `wordsFor` offers to this person. */
+/** Predicts the effect of an action that `possibleActions` offers to this person. */
 export function consequenceOf(
   word: Word,
   standing: Standing,
@@ -123,7 +123,9 @@ function ofApproval(asked: Asked): Consequence {
   )
 }
 
-/** Whether it does weaken one is known only to a node, which has all documents. */
+/**
+ * Returns the delay that applies if the change weakens a rule. Only a node, with all documents, can tell if it does.
+ */
 function weakeningDelayMs({ change: { rules, paths } }: Asked): number {
   if (!paths.some(isSystemPath) || paths.includes(clockPath)) return 0
   return Math.max(0, ...rules.map(({ rule }) => durationMs(rule.weakeningDelay ?? '0s')))
@@ -240,7 +242,7 @@ function ofSteering(asked: Asked, word: 'pause' | 'resume'): Consequence {
     : said('resumes', 'The rollout goes on by itself, stage by stage.')
 }
 
-/** A line of each rule has to be filled. Null: this person's request is the last one needed. */
+/** Describes the requests still needed to satisfy one line of each rule. Returns null if this person's is the last. */
 function lackingForGrant(asked: Asked, others: readonly Id[]): string | null {
   const askers = [...others, asked.person]
   const open = (asked.change.wayBack?.by ?? []).filter(({ lines }) =>
@@ -250,7 +252,7 @@ function lackingForGrant(asked: Asked, others: readonly Id[]): string | null {
   return open.map(({ lines }) => lacking(asked, lines, askers, 'request')).join(', and ')
 }
 
-/** `1 more request from oncall or 2 from leads`: any one of these lines is enough. */
+/** Describes alternative lines, any one of which is enough: `1 more request from oncall or 2 from leads`. */
 function lacking(
   asked: Asked,
   lines: readonly Line[],

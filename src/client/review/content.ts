@@ -1,4 +1,4 @@
-/** What a signed revision puts at each path, with its detached values in their places. */
+/** Resolves what a signed revision writes at each path, and formats values for display. */
 import {
   readSealedFor,
   type Hex32,
@@ -11,16 +11,16 @@ import { canonicalText, compareCodeUnits, sha256Hex, type Json } from '../../sig
 import type { EntryContent } from '../../state-machine/index.js'
 import { escapeJson, escapeLine } from './escape.js'
 
-/** A revision as its signed bytes say: what `openRevision` of the client returns. */
+/** A revision decoded from its signed bytes, as `openRevision` returns it. */
 export interface SignedRevision {
   readonly body: ProposeBody
   /** Detached values by digest. */
   readonly values: ReadonlyMap<Hex32, Json>
-  /** The whole reason, while it is kept. */
+  /** The full reason, if it is still stored. */
   readonly rationale?: string
 }
 
-/** `missing`: a detached value that nobody has handed over. */
+/** What an op writes. `missing` is a detached value that the node did not send. */
 export type Written =
   EntryContent | { readonly kind: 'deleted' } | { readonly kind: 'missing'; readonly digest: Hex32 }
 
@@ -31,7 +31,7 @@ export function writtenAt(
   return new Map(ops.map((op) => [op.path, writtenBy(op, values)]))
 }
 
-/** By what it means: a value is the same whether it travels inside of the signed body or beside it. */
+/** Compares by meaning: it makes no difference whether a value is inline or detached. */
 export function isSameWritten(one: Written | undefined, other: Written | undefined): boolean {
   if (one === undefined || other === undefined) return one === other
   return meaningOf(one) === meaningOf(other)
@@ -62,7 +62,7 @@ function meaningOf(written: Written): string {
   }
 }
 
-/** The value at a path, or the one written there, in one line: exact, and safe to print. */
+/** Formats a value as one exact line that is safe to print. */
 export function contentLine(content: Written): string {
   switch (content.kind) {
     case 'value':
@@ -77,7 +77,7 @@ export function contentLine(content: Written): string {
   }
 }
 
-/** As `contentLine`, with a fingerprint that tells two sealed values for the same readers apart. */
+/** Like `contentLine`, with a fingerprint that tells two sealed values for the same readers apart. */
 export function exactLine(content: Written): string {
   if (content.kind !== 'sealed') return contentLine(content)
   const fingerprint = sha256Hex(new TextEncoder().encode(meaningOf(content)))
@@ -85,16 +85,16 @@ export function exactLine(content: Written): string {
 }
 
 /**
- * A value for people who compare: exact, names in canonical order, and nothing in it can disguise itself. Several
- * lines for what does not fit in one.
+ * Formats a value for review: exact, with members in canonical order and deceptive characters escaped. A long value
+ * takes several lines.
  */
 export function valueLines(value: Json, escape: (line: string) => string = escapeJson): string[] {
   return layOut(value, '', ',').map((line) => escape(line))
 }
 
 /**
- * Two values to hold against each other, not escaped yet. Without commas, which differ where only the next line does; and an
- * object or list stands in one line only where both have it, so that a longer one is not laid out differently.
+ * Lays out two values for a line diff, unescaped. Commas are omitted, because they would differ when only the next line
+ * does. An object or list stays on one line only if both values contain it, so that both sides get the same layout.
  */
 export function comparableLines(before: Json, after: Json): readonly [string[], string[]] {
   const whole = [before, after].map((value) => canonicalText(value))
@@ -107,10 +107,10 @@ export function comparableLines(before: Json, after: Json): readonly [string[], 
   return [layOut(before, '', '', isWhole), layOut(after, '', '', isWhole)]
 }
 
-/** Columns that an object or array may take and still stand in one line. */
+/** The most columns that an object or array may take on one line. */
 export const lineColumns = 72
 
-/** Of all objects and arrays inside of a value that fit into a line. */
+/** Collects the canonical texts of all objects and arrays in a value that fit on one line. */
 function shortTexts(value: Json, found = new Set<string>()): ReadonlySet<string> {
   if (typeof value !== 'object' || value === null) return found
   const text = canonicalText(value)
@@ -146,7 +146,7 @@ function layOut(
   return Array.isArray(value) ? ['[', ...lines, ']'] : ['{', ...lines, '}']
 }
 
-/** Who can open a sealed value: services by name; any other reference unchanged, since only its reader knows it. */
+/** Names the services that can open a sealed value. Any other kind of key reference is shown as it is. */
 export function sealedReaders(keyReference: string): string {
   const services = readSealedFor(keyReference)?.map(({ service }) => service)
   return escapeLine(services?.join(', ') ?? `holders of the key ${keyReference}`)

@@ -1,6 +1,6 @@
 /**
- * Documents that nobody can review as JSON, as names and values: keys, and approved deployments. What is not exactly
- * such a document gets no facts, and is shown as it is.
+ * Presents keys and deployment approvals, which are hard to review as JSON, as lists of named facts. A value that is
+ * not exactly such a document gets no facts and is shown as JSON.
  */
 import { membersOf } from '../../base/unknown-json.js'
 import {
@@ -25,7 +25,7 @@ const keysPrefix = '/sys/keys/'
 
 interface ShownKey {
   readonly owner: string
-  /** Computed from the public key: a key request that was swapped on its way has another one. */
+  /** Computed from the public key, so that a key request swapped in transit has a different code. */
   readonly code: string
   readonly uses: readonly string[]
   readonly description: KeyDescription
@@ -36,7 +36,7 @@ function keyIn(path: string, content: Written | undefined): ShownKey | undefined
   if (!path.startsWith(keysPrefix) || content === undefined || !('value' in content))
     return undefined
   const document = membersOf(content.value) as Readonly<Record<string, Json>>
-  // The code stands for the public key and its id. The proof is a signature, which the nodes check.
+  // The code covers the public key and its id. The proof is a signature, which the nodes check.
   const {
     person,
     publicKey,
@@ -55,7 +55,7 @@ function keyIn(path: string, content: Written | undefined): ShownKey | undefined
   return { owner: escapeLine(person), code: shortCode(decoded.keyId), uses, description, others }
 }
 
-/** `passkey, device-bound`; undefined for a plain key. */
+/** Returns a text such as `passkey, device-bound`, or undefined for a plain key. */
 export function keyKindText({
   algorithm = 'ed25519',
   authenticator,
@@ -65,7 +65,7 @@ export function keyKindText({
   return `${kind}, ${authenticator.deviceBound === 'yes' ? 'device-bound' : 'can be copied'}`
 }
 
-/** The id of a passkey's credential says nothing to a reader, and the code covers it. */
+/** Leaves out a passkey's credential id, which means nothing to a reader and is covered by the code. */
 function authenticatorFacts(description: KeyDescription): readonly Fact[] {
   if (description.authenticator === undefined) return []
   const { rpId, origins } = description.authenticator
@@ -80,7 +80,7 @@ function isTexts(value: Json | undefined): value is readonly string[] {
   return Array.isArray(value) && value.every((item) => typeof item === 'string')
 }
 
-/** Fields that this build does not know are listed too: they are signed like the rest. */
+/** Lists the facts of a key document, including fields that this build does not know: they are signed too. */
 export function keyFacts(path: string, content: Written | undefined): readonly Fact[] | undefined {
   const key = keyIn(path, content)
   if (key === undefined) return undefined
@@ -95,7 +95,7 @@ export function keyFacts(path: string, content: Written | undefined): readonly F
   ]
 }
 
-/** What an approver has to find out about a key that a change registers. */
+/** Returns what an approver must check about a key that a change registers. */
 export function newKeyCheck(
   path: string,
   content: Written | undefined,
@@ -104,7 +104,7 @@ export function newKeyCheck(
   if (key === undefined) return undefined
   const { owner, code, uses, description } = key
   const { origins, deviceBound } = description.authenticator ?? {}
-  // A node creates the key of its own service, and nobody runs `key new` for it.
+  // A node creates the key of its own service without `key new`.
   const mayBeOfNode = !uses.includes('approve') && !uses.includes('propose')
   const check = mayBeOfNode
     ? 'If `key new` created it, check that it showed the same.'
@@ -116,7 +116,7 @@ export function newKeyCheck(
   return { owner, code, check: check + claim }
 }
 
-/** Only of a value that a gate would take as an approval. */
+/** Lists the facts of a value that a gate would accept as a deployment approval. */
 export function deploymentFacts(
   path: string,
   content: Written | undefined,

@@ -1,24 +1,24 @@
 /**
- * Text that came from elsewhere, made safe to print. A terminal obeys control characters. Bidirectional and invisible
- * ones (CVE-2021-42574) and letters that look like others make a text read differently from what was signed. Each is
- * shown as `\u{hex}`.
+ * Makes untrusted text safe to print. A terminal obeys control characters. Bidirectional and invisible characters
+ * (CVE-2021-42574) and look-alike letters make a text read differently from what was signed. Each is shown as
+ * `\u{hex}`.
  */
 import { lookAlikesIn } from './look-alikes.js'
 
 /**
- * One line: line breaks and tabs are escaped too. Two different texts never give the same line, because backslashes
- * are doubled where they would be read as the start of an escape.
+ * Escapes a text as one line, including line breaks and tabs. Different texts always give different lines, because a
+ * backslash is doubled where it could be read as the start of an escape.
  */
 export function escapeLine(text: string): string {
   return escapeMore(text, [])
 }
 
-/** Several lines: line feeds stay. */
+/** Like `escapeLine`, but keeps line feeds. */
 export function escapeLines(text: string): string {
   return text.split('\n').map(escapeLine).join('\n')
 }
 
-/** As `escapeLine`, and the characters at these offsets too. */
+/** Like `escapeLine`, and also escapes the characters at `offsets`. */
 export function escapeMore(text: string, offsets: readonly number[]): string {
   return replaced(text, offsets, shown, (plain, isLast) =>
     plain.replace(/\\+/g, (run, at: number) => {
@@ -29,8 +29,8 @@ export function escapeMore(text: string, offsets: readonly number[]): string {
 }
 
 /**
- * For one line whose backslashes are escapes already, and stay as they are: JSON, or a sentence that quotes escaped
- * text. `offsets`: as for `escapeMore`.
+ * Escapes a line whose backslashes are already escapes and must stay: JSON, or a sentence that quotes escaped text.
+ * Also escapes the characters at `offsets`.
  */
 export function escapeJson(text: string, offsets: readonly number[] = []): string {
   return replaced(text, offsets, shown)
@@ -38,7 +38,7 @@ export function escapeJson(text: string, offsets: readonly number[] = []): strin
 
 export const escapeSentence = (text: string): string => escapeJson(text)
 
-/** JSON that parses to the same value, with JSON's own escapes for all that `escapeJson` would escape. */
+/** Returns equivalent JSON in which everything that `escapeJson` would escape is a JSON `\u` escape. */
 export function revealingJson(json: string): string {
   return replaced(json, [], (character) =>
     character.replace(/[^]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`),
@@ -62,19 +62,19 @@ function replaced(
 }
 
 /**
- * Cc controls (C0, DEL, C1), Cf format characters (bidirectional marks and overrides, zero-width joiners, byte order
- * mark, tags), Zl and Zp separators, Cs lone surrogates, Co private use, what fonts draw as nothing (variation
- * selectors, fillers), and signs that are blank.
+ * Matches Cc controls (C0, DEL, C1), Cf format characters (bidirectional marks and overrides, zero-width joiners, byte
+ * order mark, tags), Zl and Zp separators, Cs lone surrogates, Co private use, characters that fonts do not draw
+ * (variation selectors, fillers), and blank symbols.
  */
 const invisible =
   /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}\p{Co}\p{Default_Ignorable_Code_Point}\p{Noncharacter_Code_Point}\u{2800}\u{FFFC}\u{1D159}]/gu
 
 /**
- * Invisible characters that have a visible effect: inside an emoji that Unicode lists, and the non-joiner between
- * two letters of Arabic script, which Persian needs. Neither can reorder a text or carry a hidden one.
+ * Invisible characters that are kept: those inside an emoji that Unicode lists, and the non-joiner between two Arabic
+ * letters, which Persian needs. Neither can reorder a text or hide one.
  */
 const neededForm = String.raw`(?=\p{Emoji}(?:\p{Emoji_Modifier}|\ufe0f|\u200d|\u{e0067}))\p{RGI_Emoji}|(?<=\p{Script=Arabic})\u200c(?=\p{Script=Arabic})`
-/** Made when it is first needed: the list of emoji is slow to compile. */
+/** Compiled on first use, because the list of emoji is slow to compile. */
 let needed: RegExp | undefined
 
 function invisibleIn(text: string): readonly number[] {

@@ -1,4 +1,4 @@
-/** Texts that hold JSON. A program may depend on their order and spelling, so they are never compared by meaning. */
+/** Strings that hold JSON. A program may depend on their order and spelling, so they are compared as text. */
 
 export function isJsonText(text: string): boolean {
   if (!/^\s*[[{]/.test(text)) return false
@@ -11,8 +11,8 @@ export function isJsonText(text: string): boolean {
 }
 
 /**
- * Two JSON texts of one line, with a line for each member, in its own order and spelling. Undefined unless both put
- * their blanks in the same regular way: only then do the lines say all that the texts say.
+ * Splits two one-line JSON texts into a line per member, keeping order and spelling. Returns undefined unless both use
+ * the same regular spacing, since otherwise the lines would hide a difference.
  */
 export function linesOfJsonTexts(
   before: string,
@@ -34,10 +34,10 @@ function joined(tokens: readonly string[], blank: string): string {
   return tokens.map((token) => (token === ',' || token === ':' ? token + blank : token)).join('')
 }
 
-/** Deeper levels are not indented further, or a text of brackets would take gigabytes. */
+/** Deeper levels are not indented further, or a text full of brackets would take gigabytes. */
 const levelsMax = 32
 
-/** Without commas, which differ where only the next line does. */
+/** Omits commas, because they would differ when only the next line does. */
 function layOut(tokens: readonly string[]): readonly string[] {
   const lines: string[] = []
   let [line, level] = ['', 0]

@@ -3,7 +3,7 @@
  * script has none. The rules follow the mixed-script and whole-script checks of Unicode TS 39, with a short table.
  */
 
-/** By a Latin letter or a digit: the letters of other scripts that look like it. */
+/** For each Latin letter or digit, the letters of other scripts that look like it. */
 const twinsOf: Readonly<Record<string, string>> = {
   a: '\u0430',
   b: '\u042c',
@@ -60,7 +60,7 @@ const latinOf: ReadonlyMap<string, string> = new Map(
 /** No language stacks more marks on a letter, and normalizing a longer run takes quadratic time. */
 const tooManyMarks = /\p{M}{30}/u
 
-/** Two texts with the same skeleton are hard to tell apart. */
+/** Maps a text to its skeleton (Unicode TS 39). Two texts with the same skeleton are hard to tell apart. */
 export function skeletonOf(text: string): string {
   if (tooManyMarks.test(text)) return text
   return text
@@ -72,7 +72,7 @@ export function skeletonOf(text: string): string {
     .replace(/[\u201c-\u201f]/gu, '"')
 }
 
-/** The offsets of the characters in one line that pass for others. */
+/** Returns the offsets of the characters in one line that pass for others. */
 export function lookAlikesIn(line: string): ReadonlySet<number> {
   const found = new Set<number>()
   for (const { index } of line.matchAll(suspects)) found.add(index)
@@ -87,7 +87,7 @@ export function lookAlikesIn(line: string): ReadonlySet<number> {
       }
     }
   }
-  // Each string of a JSON text is judged alone: Russian in one does not excuse another.
+  // Check each string of a JSON text separately, so that Russian in one does not excuse Cyrillic letters in another.
   for (const { 0: passage, index } of line.matchAll(/[^"]+/g)) {
     if (isAscii(passage)) continue
     const ofPassage = contextOf(passage)
@@ -108,23 +108,23 @@ export function lookAlikesIn(line: string): ReadonlySet<number> {
 const isAscii = (text: string): boolean => /^[\0-\x7f]*$/.test(text)
 
 const eastAsian = String.raw`\p{scx=Han}\p{scx=Hiragana}\p{scx=Katakana}\p{scx=Hangul}\p{scx=Bopomofo}`
-/** Hyphens, dots, slashes, colons, quotes and backslashes that are not those of ASCII. */
+/** Non-ASCII hyphens, dots, slashes, colons, quotes and backslashes. */
 const signs = String.raw`[\u01c3\u02ba\u02d0\u2010-\u2012\u2024\u2044\u2212\u2215\u2216\u2236\u29f5\u29f8\ua789\ufe52\ufe63\ufe68\uff02\uff0d-\uff0f\uff1a\uff20\uff3c\uff3f]`
 
 const suspects = new RegExp(
   [
-    // Second forms of a character: Kelvin sign, Greek question mark, radicals and duplicates of ideographs.
+    // Duplicate forms of a character: Kelvin sign, Greek question mark, radicals and compatibility ideographs.
     String.raw`[\u037e\u1fef\u212a\u212b\u2e80-\u2fdf\uf900-\ufaff\u{2f800}-\u{2fa1f}]`,
     // Latin letters that are another shape of an ASCII one.
     String.raw`[\u0237\u01c0\u0251\u0261\u0269\u026a\u1d04\u1d0f\u1d1c\u1d20-\u1d22\ua731]`,
     String.raw`(?<=[!-~])${signs}(?=[!-~])`,
-    // A blank that is not the usual one. East Asian text has a wide one of its own.
+    // Unusual spaces. The ideographic space is allowed next to East Asian text.
     String.raw`[^\P{Zs} \u3000]|(?<![${eastAsian}\u3000])\u3000(?![${eastAsian}\u3000])`,
   ].join('|'),
   'gu',
 )
 
-/** Other scripts are commonly written with marks that are not normalized. */
+/** Limited to these scripts, because others are commonly written with marks that are not normalized. */
 const withMarks = /[\p{sc=Latin}\p{sc=Greek}\p{sc=Cyrillic}\p{sc=Hiragana}\p{sc=Katakana}]\p{Mn}+/gu
 
 const isDotOnDot = (cluster: string): boolean => /^[ij\u0131]\u0307/u.test(cluster)
@@ -142,7 +142,7 @@ const scripts: readonly (readonly [Script, RegExp])[] = [
   ['cyrillic', /\p{sc=Cyrillic}/u],
   ['greek', /\p{sc=Greek}/u],
   ['armenian', /\p{sc=Armenian}/u],
-  // These are written without blanks, so Latin words touch them.
+  // These scripts are written without spaces, so Latin words may touch them.
   ['unspaced', new RegExp(String.raw`[${eastAsian}\p{sc=Thai}\p{sc=Lao}\p{sc=Khmer}]`, 'u')],
   ['none', /[\p{sc=Common}\p{sc=Inherited}]/u],
 ]
@@ -152,7 +152,7 @@ function scriptOf(character: string): Script {
 }
 
 interface Context {
-  /** The scripts of which it has a letter that nobody takes for a Latin one. */
+  /** The scripts from which the text has a letter that cannot be mistaken for a Latin one. */
   readonly scripts: ReadonlySet<Script>
   readonly isAddress: boolean
 }
@@ -160,7 +160,7 @@ interface Context {
 function contextOf(text: string, isAddress = false): Context {
   const letters = [...new Set(text.match(/\p{L}/gu))]
   const plain = letters.filter((letter) => !latinOf.has(letter))
-  // In an address each name stands for itself.
+  // In an address, one label does not excuse look-alikes in another.
   const kept = plain.map(scriptOf).filter((script) => !isAddress || script === 'unspaced')
   return { scripts: new Set(kept), isAddress }
 }
@@ -191,12 +191,12 @@ function lookAlikesInWord(word: string, context: Context): readonly number[] {
   return [...variants, ...strangersIn(letters, context)].map(({ at }) => at)
 }
 
-/** A full-width, mathematical or joined form of ASCII letters or digits. Ordinals and raised letters look different. */
+/** Detects full-width, mathematical and ligature forms of ASCII. Ordinals and superscripts look different enough. */
 function isStyled(letter: string): boolean {
   return /^[a-z\d]+$/i.test(letter.normalize('NFKC')) && !/[\p{Lm}\xaa\xba\u2139]/u.test(letter)
 }
 
-/** The letters that do not belong to the script in which the word will be read. */
+/** Returns the letters that do not belong to the script in which the word will be read. */
 function strangersIn(all: readonly Letter[], context: Context): readonly Letter[] {
   const letters = all.filter(({ script }) => script !== 'none' && script !== 'unspaced')
   const foreign = letters.filter(({ script }) => script !== 'latin')
@@ -206,7 +206,7 @@ function strangersIn(all: readonly Letter[], context: Context): readonly Letter[
   if (foreign.every(({ text }) => latinOf.has(text))) {
     return isMixed || !context.scripts.has(first.script) ? foreign : []
   }
-  // Cherokee and Lisu have so many twins of Latin capitals that whole words pass for Latin.
+  // Cherokee and Lisu have so many look-alikes of Latin capitals that whole words pass for Latin.
   if (!isMixed) return letters.filter(({ text }) => /[\p{sc=Cherokee}\p{sc=Lisu}]/u.test(text))
   const counts = new Map<Script, number>([['latin', 0]])
   for (const { script } of letters) counts.set(script, (counts.get(script) ?? 0) + 1)

@@ -1,6 +1,6 @@
 /**
- * What has become of a change between the moment when a person was shown it and the moment of signing. What
- * is signed must be what was read, so each of these has to be shown before anything is signed.
+ * Detects what happened to a change between showing it and signing. A person must sign what they have read, so every
+ * such difference is shown first.
  */
 import type { Hex32 } from '../../approval/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
@@ -14,7 +14,7 @@ import type { SignedRevision } from './content.js'
 import { escapeLine } from './escape.js'
 import { plainWords } from './plain-words.js'
 
-/** A change as a person was shown it, opened from its signed bytes. */
+/** A change as it was shown, decoded from its signed bytes. */
 export interface ShownChange {
   readonly change: ChangeView
   readonly opened: SignedRevision & { readonly contentDigest: Hex32 }
@@ -28,7 +28,7 @@ export interface Move {
 
 type Question = keyof typeof questions
 
-/** What keeps `question` from being signed, the gravest first; empty while `now` is what was shown. */
+/** Returns the differences that prevent signing, the most serious first. Empty if `now` is what was shown. */
 export function movedSince(
   shown: ShownChange,
   now: ShownChange,
@@ -37,19 +37,19 @@ export function movedSince(
 ): readonly Move[] {
   const content = contentMove(shown, now, timeText)
   const state = isPossible(question, now.change) ? null : move('state', stateText(now.change))
-  // Policies, risk and rollback follow from the content: of another one they are others.
+  // Policies, risk and rollback depend on the content, so new content makes their differences irrelevant.
   if (content !== null) return state === null ? [content] : [content, state]
   const isApproval = question === 'approve' || question === 'ratify'
   return [
     state,
-    // Only an approval names the rules and the risk that it was given by.
+    // Only an approval is tied to the rules and the risk report.
     isApproval ? policiesMove(shown.change, now.change) : null,
     isApproval ? riskMove(shown.change, now.change) : null,
     question === 'rollback' ? rollbackMove(shown.change, now.change) : null,
   ].filter((found) => found !== null)
 }
 
-/** The latest revision is another than the one that was shown; null while it is the same. */
+/** Describes how the latest revision differs from the one that was shown. Returns null if it is the same. */
 export function contentMove(shown: ShownChange, now: ShownChange, timeText: TimeText): Move | null {
   if (now.opened.contentDigest === shown.opened.contentDigest) return null
   const difference = compareRevisions(shown.opened, now.opened, timeText)
@@ -74,7 +74,7 @@ function riskMove(shown: ChangeView, now: ChangeView): Move | null {
   return move('risk', `A risk report arrived while you were reading. The risk is ${tier}.`)
 }
 
-/** A rollback leaves alone what others have written since. */
+/** A rollback skips paths that were written later, so its effect can change. */
 function rollbackMove({ wayBack: shown }: ChangeView, { wayBack: now }: ChangeView): Move | null {
   const does = (way: ChangeView['wayBack']): string => JSON.stringify([way?.steps, way?.stays])
   if (does(shown) === does(now)) return null
@@ -101,7 +101,7 @@ function isPossible(question: Question, { state, review, rollout }: ChangeView):
   }
 }
 
-/** What became of a change, as somebody reads it who was about to sign something. */
+/** Describes the state of a change to a person who was about to sign. */
 function stateText({ state, decisions, actions, rollout, closed }: ChangeView): string {
   const people = (said: readonly { readonly person: string }[]): string =>
     [...new Set(said.map(({ person }) => escapeLine(person)))].join(' and ')
@@ -134,7 +134,7 @@ function move(what: Move['what'], text: string): Move {
   return { what, text }
 }
 
-/** What people are asked before they sign a decision about a change, the same in a terminal and in a browser. */
+/** The confirmation prompt for each action, the same in the terminal and on the page. */
 export const questions = {
   approve: 'Approve exactly this change?',
   reject: 'Reject this change?',

@@ -1,4 +1,4 @@
-/** What people compare with the operator of a node. */
+/** Short codes that an approver compares with the operator of a new node. */
 import type { GenesisNode } from '../../approval/index.js'
 import { membersOf, textOf } from '../../base/unknown-json.js'
 import { encodeCanonical, sha256Hex, shortCode } from '../../signing/index.js'
@@ -8,14 +8,14 @@ import { escapeLine } from './escape.js'
 const fields = ['id', 'incarnation', 'nodeKey', 'logKey', 'cosignerKey'] as const
 
 /**
- * Genesis and `/sys/nodes/` give the same code as the node's request. The node key signs the rest of the request, so
- * the code stands for all of it.
+ * Returns the same code for genesis, `/sys/nodes/` and the node's request. The node key signs the rest of the request,
+ * so the code covers all of it.
  */
 export function nodeCode(node: Readonly<Partial<Record<keyof GenesisNode, unknown>>>): string {
   return shortCode(sha256Hex(encodeCanonical(fields.map((field) => textOf(node[field])))))
 }
 
-/** What an approver has to find out about a node that a change adds. */
+/** Returns what an approver must check about a node that a change adds. */
 export function newNodeCheck(path: string, content: Written | undefined): string | undefined {
   if (!path.startsWith('/sys/nodes/') || content === undefined || !('value' in content))
     return undefined

@@ -1,4 +1,4 @@
-/** What people have said against a deployment. The gate stops at it. */
+/** Rejections, withdrawals and revocations of a deployment. The gate stops when it finds one. */
 import type { Hex16, Hex32, Path } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import type {
@@ -12,11 +12,14 @@ import { openComment, openRevision } from '../raw.js'
 export interface Objection {
   readonly kind: 'rejected' | 'withdrawn' | 'revoked'
   readonly changeId: Hex16
-  /** Who did what, as a sentence. Not escaped. */
+  /** A sentence that says who did what. It is not escaped. */
   readonly text: string
 }
 
-/** Also a rejection that was no veto: a new change would reach approvers without it. */
+/**
+ * Returns the objection to a change, if any. A rejection that was no veto counts too, since a new change would hide it
+ * from the approvers.
+ */
 export function objectionIn(change: ChangeView): Objection | null {
   const { changeId, decisions, actions, activation } = change
   if (activation !== undefined) return null
@@ -38,12 +41,14 @@ export function objectionIn(change: ChangeView): Objection | null {
   return { kind: 'withdrawn', changeId, text: `Change ${id} was withdrawn by ${by.join(', ')}.` }
 }
 
-/** The veto of another change for the same deployment closed this one. That other change has the reasons. */
+/**
+ * Reports whether this change was closed by the veto of another change for the same deployment, which has the reasons.
+ */
 export function isClosedAsTwin({ closed }: ChangeView): boolean {
   return closed?.reason?.details?.['rejectedIn'] !== undefined
 }
 
-/** `show` has the others, and all of each comment. */
+/** Limits for the summary. `countersign show` has all people and the full comments. */
 const peopleMax = 5
 const commentCharactersMax = 300
 
@@ -55,7 +60,7 @@ function withComment(said: DecisionView | ActionView): string {
 export function commentLine(said: DecisionView | ActionView): string | undefined {
   const line = openComment(said)?.replace(/\s+/g, ' ').trim()
   if (line === undefined || line.length <= commentCharactersMax) return line
-  // Half of a surrogate pair could not be signed.
+  // Do not split a surrogate pair: the text could not be signed.
   return `${line.slice(0, commentCharactersMax).replace(/\p{Cs}$/u, '')}…`
 }
 
@@ -70,7 +75,7 @@ export function revocationIn({ changeId, author, approvers, content }: HistoryVi
   return { kind: 'revoked', changeId, text: `${how}.` }
 }
 
-/** Whatever the value: another name or commit for the same digest does not get around a rejection. */
+/** Reports whether a change sets the path to any value, so that another name or commit does not evade a rejection. */
 export function setsPath(change: ChangeView, clusterId: Hex32, path: Path): boolean {
   const { ops } = openRevision(change, { clusterId }).body
   return ops.some((op) => op.path === path && op.action === 'put')

@@ -1,4 +1,4 @@
-/** What blocks a change, in one short sentence. The nodes name every path, and commands for a terminal. */
+/** Says what blocks a change in one short sentence. The nodes' own message lists every path and terminal commands. */
 import type { Refusal } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import { listOf, membersOf, textOf } from '../../base/unknown-json.js'
@@ -13,7 +13,7 @@ export function obstacleText({ message, details = {} }: Refusal): string {
   return escapeLine(plainWords(message))
 }
 
-/** The ids of the changes that it waits for. */
+/** Returns the ids of the changes that a blocked change waits for. */
 export function awaitedChanges({ details = {} }: Refusal): readonly string[] {
   return [...namedIn(details['bakes'], 'change'), ...namedIn(details['changes'], 'changeId')]
 }

@@ -1,6 +1,6 @@
 /**
- * Which line of a difference a risk finding is about. A finding names only its path. When it is about a member of
- * the value, its message begins with that member: `tls.verify: true -> false ...`, `listeners[0].port ...`.
+ * Attaches risk findings to the lines of a diff. A finding names only its path, but one about a member of the value
+ * begins its message with that member: `tls.verify: true -> false ...`, `listeners[0].port ...`.
  */
 import type { Finding } from '../../risk/index.js'
 import type { ContentDifference } from './compare-contents.js'
@@ -11,9 +11,9 @@ export interface AnnotatedLine extends DiffLine {
 }
 
 export interface PlacedFindings {
-  /** A list stands for equal lines that are folded. A line with a finding never is. */
+  /** `folded` holds unchanged lines. A line with a finding is never folded. */
   readonly rows: readonly (AnnotatedLine | { readonly folded: readonly DiffLine[] })[]
-  /** About the value as a whole. */
+  /** Findings about the value as a whole. */
   readonly rest: readonly Finding[]
 }
 
@@ -47,12 +47,12 @@ export function placeFindings(
 }
 
 interface MemberLine {
-  /** Names and list positions from the top, with dots between. */
+  /** The member's path: names and list positions, joined by dots. */
   readonly member: string
   readonly line: DiffLine
 }
 
-/** The innermost member that the message names; of the new value, unless only the old one has it. */
+/** Returns the line of the innermost member that the message names, preferring the new value to the old. */
 function lineAbout({ message }: Finding, members: readonly MemberLine[]): DiffLine | undefined {
   const named = message.replace(/\[(\d+)\]/g, '.$1').replace(/^\./, '')
   let best: MemberLine | undefined
@@ -64,12 +64,12 @@ function lineAbout({ message }: Finding, members: readonly MemberLine[]): DiffLi
   return best?.line
 }
 
-/** Those of the old value first. */
+/** Lists the members of the old value, then those of the new. */
 function membersOn(lines: readonly DiffLine[]): readonly MemberLine[] {
   return ['+', '-'].flatMap((other) => membersIn(lines.filter(({ mark }) => mark !== other)))
 }
 
-/** Reads back the layout of content.ts: one member a line, two blanks a level. */
+/** Parses the layout of content.ts: one member per line, two spaces per level. */
 function membersIn(lines: readonly DiffLine[]): readonly MemberLine[] {
   const names: string[] = []
   return lines.flatMap((line) => {

@@ -1,6 +1,6 @@
 /**
- * The state machine records some messages of `audit/` in the audit log (checkpoints, federation), so their
- * wording there can never change. People read them through this file.
+ * The state machine records some messages of `audit/` in the audit log (checkpoints, federation), so their wording can
+ * never change. This file rewords them for display.
  */
 import { plainWords } from './plain-words.js'
 
@@ -35,7 +35,7 @@ const rewordings: readonly (readonly [recorded: string | RegExp, plain: string])
 const quotedRefusal =
   /(?<=does not count: |the restore document: ).+$|(?<= \([A-Z_]+: ).+?\.(?=\))/g
 
-/** Why a file or a leaf was refused, in plain words. It is part of a sentence, so it has no full stop. */
+/** Rewords the reason why a file or a leaf was refused. The result is a clause without a full stop. */
 export function plainReason(why: string): string {
   const shown = plainWords(why.replace(quotedRefusal, (refusal) => plainWords(refusal)))
   return rewordings

@@ -1,4 +1,4 @@
-/** What a person can sign about a change as it is now. What the nodes would refuse is not offered. */
+/** The actions that a person can sign for a change in its current state. Those that nodes would refuse are left out. */
 import type { Id, ProposeBody } from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
 import { listOf } from '../../base/unknown-json.js'
@@ -7,15 +7,15 @@ import type { questions } from './moved-since.js'
 
 export type Word = keyof typeof questions
 
-/** A change, its signed content, and who is in which group. */
+/** A change with its signed content and the members of the groups. */
 export interface Standing {
   readonly change: ChangeView
   readonly opened: { readonly body: ProposeBody }
-  /** By group. It has to know the person who is asked, and everybody who has signed something. */
+  /** Members by group. They must include the person who is about to sign, and everyone who has signed. */
   readonly groups: Readonly<Record<Id, readonly Id[]>>
 }
 
-/** The one that moves the change on comes first. */
+/** Lists the person's possible actions. The one that advances the change comes first. */
 export function wordsFor({ change, opened }: Standing, person: Id): readonly Word[] {
   const { state, explanation, author, review, wayBack } = change
   const offered = (word: Word, isPossible: boolean): readonly Word[] => (isPossible ? [word] : [])
@@ -44,12 +44,12 @@ export function wordsFor({ change, opened }: Standing, person: Id): readonly Wor
 
 function canApprove({ explanation: { seats, floor, blocked } }: ChangeView, person: Id): boolean {
   if (seats.some(({ candidates }) => candidates.includes(person))) return true
-  // Towards the minimum number of approvals, every approver of the rules helps.
+  // Any approver under the rules counts towards the minimum number of approvals.
   const others = blocked.find(lacksApprovals)?.details?.['candidates']
   return floor.have < floor.need && listOf(others).includes(person)
 }
 
-/** A missing risk report has the same code, but says nothing of the minimum number of approvals. */
+/** A missing risk report has the same code, so the details tell the two apart. */
 export function lacksApprovals({ code, details }: Refusal): boolean {
   return code === 'NOT_APPROVED' && details?.['floor'] !== undefined
 }

@@ -1,12 +1,15 @@
-/** What signing a rollback sets. The change's own difference runs the other way, and a plan may write other values. */
+/**
+ * The writes of a rollback, for its signer. The change's own diff runs the other way, and a plan may write other
+ * values.
+ */
 import type { ProposeBody } from '../../approval/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import type { ShownDiff } from '../shown-diff.js'
 
 export interface RollbackWrites {
-  /** From what the change wrote to what the rollback writes. */
+  /** The diff from what the change wrote to what the rollback writes. */
   readonly items: readonly ShownDiff[]
-  /** A sentence, if one of the values that come back is not verified. */
+  /** A warning, set if one of the restored values is not verified. */
   readonly doubt?: string
 }
 
@@ -15,7 +18,7 @@ interface RolledBack {
   readonly body: ProposeBody
   /** The diff of the change, against the values of its base. */
   readonly diff: readonly ShownDiff[]
-  /** What the change names for its own rollback. */
+  /** The writes of the change's explicit rollback plan. */
   readonly planned: readonly ShownDiff[]
 }
 
@@ -44,7 +47,10 @@ export function rollbackWrites({ change, body, diff, planned }: RolledBack): Rol
   return { items, doubt: `The values that come back are the word of one node: ${why}.` }
 }
 
-/** Only the signed base says that a path goes away. A value that the node keeps back is missing, with no digest. */
+/**
+ * Shows a deletion only if the signed base says that the path did not exist. A value that the node withholds is
+ * `missing`, with an empty digest.
+ */
 function restored(
   { before, modRevision }: ShownDiff,
   base: number | undefined,

@@ -1,8 +1,8 @@
-/** How a change goes out, and why it cannot simply go back. */
+/** Texts about the stages of a rollout, and about why a change has no rollback. */
 import type { Stage } from '../../approval/index.js'
 import { escapeLine } from './escape.js'
 
-/** Whom a stage adds. */
+/** Describes the units that a stage reaches. */
 export function stageText(stage: Stage): string {
   if ('share' in stage) {
     return stage.share === 100 ? 'all units' : `${stage.share} % of the units`
@@ -23,10 +23,10 @@ const reasons: Readonly<Record<string, string>> = {
   'one-way': 'All of its paths are one-way.',
 }
 
-/** Most changes have no rollback, since their rules or their kind give none: that needs no reason here. */
+/** The common reasons, which need no explanation: most rules and kinds of change provide no rollback. */
 const usual: ReadonlySet<string> = new Set(['rules', 'bake', 'node'])
 
-/** Goes after another sentence. `why`: of a rollback in the state `none`. */
+/** Returns a sentence to append, with a leading space, for the `why` of a rollback in the state `none`. */
 export function whyNoRollback(why: string): string {
   return usual.has(why) ? '' : ` ${reasons[why] ?? `(${escapeLine(why)})`}`
 }

@@ -1,9 +1,12 @@
-/** Which risk report a person is shown. An approval names it by its digest, so a node must not choose another. */
+/** Selects the risk report to show. An approval names it by digest, so a node must not be able to choose another. */
 import { decodeBody, featureLevelMax } from '../../approval/index.js'
 import { messageDigest } from '../../signing/index.js'
 import type { ChangeView, RiskReportView } from '../../state-machine/index.js'
 
-/** The one that an approval would name; else the latest, which came too late. Tier and signer are the signed ones. */
+/**
+ * Returns the report that an approval would name, or else the latest, which arrived too late to count. Tier and signer
+ * are taken from the signed bytes.
+ */
 export function shownReport({
   reports,
   riskDigest,

@@ -1,4 +1,4 @@
-/** What a signed message says beside its subject: who signs, for which cluster, for how long, and under which rules. */
+/** Texts for the common fields of a signed message: signer, cluster, expiry and rules. */
 import {
   isOfDrill,
   rulesDigest,
@@ -14,17 +14,17 @@ import { escapeLine } from './escape.js'
 /** The fields that every signed message has. */
 export type Signatory = Pick<ReadTokenBody, 'clusterId' | 'person' | 'keyId' | 'notAfter'>
 
-/** With the assertions of the proposal that is signed or decided on, which say whether it belongs to a drill. */
+/** A signatory with the asserts of the proposal in question, which show whether it belongs to a drill. */
 export type ShownSignatory = Signatory & Pick<ProposeBody, 'asserts'>
 
-/** `bob, with key 1a2b3c4d, for cluster production (5e6f7a8b); valid until ...`. */
+/** Returns `bob, with key 1a2b3c4d, for cluster production (5e6f7a8b); the signature expires ...`. */
 export function signatoryText(
   signatory: ShownSignatory,
   clusterName: string | undefined,
   timeText: TimeText,
 ): string {
   const { clusterId, person, keyId, notAfter } = signatory
-  // The word stands first and the name is lowered, because whoever runs a drill also writes the cluster's name.
+  // The operator of a drill chooses the cluster's name. So DRILL comes first, and the name is shown in lower case.
   const drill = isOfDrill(signatory) ? 'DRILL participant ' : ''
   const id = shortId(clusterId)
   const cluster =
@@ -32,7 +32,7 @@ export function signatoryText(
   return `${drill}${escapeLine(person)}, with key ${shortId(keyId)}, for cluster ${cluster}; the signature expires ${timeText(notAfter)}`
 }
 
-/** An approval names these rules by their digest, and counts only while they are in force. */
+/** Describes the rules of a change. An approval names them by digest, and counts only while they are in force. */
 export function rulesText({ rules, tier }: Pick<ChangeView, 'rules' | 'tier'>): string {
   const each = rules.map(
     ({ policy, rule }) =>

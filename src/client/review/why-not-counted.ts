@@ -2,7 +2,9 @@ import type { DecisionView } from '../../state-machine/index.js'
 import { escapeLine } from './escape.js'
 import { plainWords } from './plain-words.js'
 
-/** Why an approval or ratification does not count, in a clause that is safe to print; undefined when it does. */
+/**
+ * Explains why an approval or ratification does not count, in a clause that is safe to print. Undefined if it counts.
+ */
 export function whyNotCounted({ decision, whyNot, person }: DecisionView): string | undefined {
   if (whyNot === undefined || (decision !== 'approve' && decision !== 'ratify')) return undefined
   const changed = changedSince.get(whyNot.code)
@@ -11,7 +13,7 @@ export function whyNotCounted({ decision, whyNot, person }: DecisionView): strin
     : `${changed} since; ${escapeLine(person)} has to ${decision} again`
 }
 
-/** Where the refusal itself names two digests, which tell a person nothing. */
+/** Replacements for refusals that only name two digests, which mean nothing to a reader. */
 const changedSince: ReadonlyMap<string, string> = new Map([
   ['CONTENT_MISMATCH', 'the content has changed'],
   ['RULES_CHANGED', 'its policies have changed'],

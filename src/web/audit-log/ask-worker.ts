@@ -1,4 +1,4 @@
-/** `worker.ts`, started when it is asked for the first time. */
+/** Calls `worker.ts`, which is started on first use. */
 import type { Failure } from '../http.js'
 import { startWorker } from '../workers.js'
 import type { FoundLeaves, Wanted } from './find-leaves.js'
@@ -39,15 +39,15 @@ function start(): Worker {
   return started
 }
 
-/** What the page asks of the worker: plain data there and back. */
+/** The calls that the worker offers. Arguments and results are plain data. */
 export interface Calls {
-  /** `trust`: the text of a genesis or of a policy file; null: none is pinned. */
+  /** `trust` is the text of a genesis or a policy file, or null if none is pinned. */
   look(asked: {
     readonly trust: string | null
     readonly before: SeenCheckpoint | null
   }): Promise<Look>
   leaves(wanted: Wanted): Promise<FoundLeaves>
-  /** Null when it can be used, else what is wrong with it. */
+  /** Returns what is wrong with a trust file, or null if it is usable. */
   checkTrust(text: string): Promise<string | null>
 }
 

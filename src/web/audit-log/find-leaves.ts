@@ -1,6 +1,6 @@
 /**
- * Leaves of the certified tree, newest first, each verified against its root. The search runs in the browser, over
- * whole verified bundles: a node that searched for us could leave out what it wants to hide.
+ * Finds leaves of the certified tree, newest first, and verifies each against the root. The browser searches whole
+ * verified bundles itself, because a node that did the search could omit leaves.
  */
 import {
   concatenated,
@@ -23,9 +23,9 @@ import type { ServedLog } from './served-log.js'
 
 export interface Wanted {
   readonly size: number
-  /** Hex. */
+  /** The root hash in hex. */
   readonly root: string
-  /** Leaves below this index. */
+  /** Only leaves before this index are searched. */
   readonly before: number
   readonly limit: number
   readonly filter: LeafFilter
@@ -33,10 +33,10 @@ export interface Wanted {
 
 /** An empty field matches everything, except that an empty `type` leaves out checkpoints and ticks. */
 export interface LeafFilter {
-  /** An id, or the beginning of it. */
+  /** A change id or a prefix of one. */
   readonly change: string
   readonly person: string
-  /** Or `all`. */
+  /** A leaf type, or `all`. */
   readonly type: string
 }
 
@@ -48,19 +48,19 @@ export interface FoundLeaf {
   readonly proof: 'included' | 'altered' | 'unproven'
   /** Null if the leaf cannot be decoded. */
   readonly fields: LeafFields | null
-  /** The command that somebody signed, where the leaf carries it. */
+  /** The signed command, if the leaf carries one. */
   readonly command: Json | null
 }
 
 export interface FoundLeaves {
   readonly leaves: readonly FoundLeaf[]
-  /** Continue below this index; null at the beginning of the log, or of the change that was asked for. */
+  /** The `before` of the next request. Null at the start of the log, or at the first leaf of the requested change. */
   readonly next: number | null
-  /** Leaves below it were removed, by a decision of the cluster; 0: none. */
+  /** The first leaf that the cluster still keeps, if the search ran into deleted leaves. Otherwise 0. */
   readonly keptFrom: number
 }
 
-/** Per request: a few thousand leaves, a few megabytes. */
+/** Limits one request to a few thousand leaves, or a few megabytes. */
 const bundlesMax = 16
 
 export async function findLeaves(log: ServedLog, wanted: Wanted): Promise<FoundLeaves> {
@@ -151,14 +151,14 @@ function isWanted({ fields }: FoundLeaf, { change, person, type }: LeafFilter): 
   )
 }
 
-/** Leaves of a change are counted from 1, so nothing older is about it. */
+/** The leaves of a change are numbered from 1, so the search can stop at that one. */
 function isFirstOf({ fields }: FoundLeaf, { change }: LeafFilter): boolean {
   return (
     change !== '' && fields?.subj.startsWith(`change/${change}`) === true && fields.subjSeq === 1
   )
 }
 
-/** Empty for a leaf that is about none. */
+/** Returns the id of the change that a leaf is about, or an empty string. */
 export function changeIn({ subj, body }: LeafFields): string {
   if (subj.startsWith('change/')) return subj.slice('change/'.length)
   return typeof body['changeId'] === 'string' ? body['changeId'] : ''

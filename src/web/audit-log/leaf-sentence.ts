@@ -1,4 +1,4 @@
-/** What a leaf of the audit log says, in a sentence. Pure; whatever a later build writes is named by its type. */
+/** Describes a leaf of the audit log in a sentence. A leaf of an unknown type is described by its type name. */
 import type { LeafFields, LeafType } from '../../audit/index.js'
 import { plainWords } from '../../client/review/index.js'
 import type { Json } from '../../signing/index.js'
@@ -70,7 +70,7 @@ function because(message: Json | undefined): string {
   return typeof message === 'string' ? `: ${plainWords(message)}` : ''
 }
 
-/** From a list of names, or of records with a `person`. */
+/** Joins a list of names, or of records with a `person`. */
 function names(by: Json | undefined): string {
   if (!Array.isArray(by)) return typeof by === 'string' ? by : ''
   const people = (by as readonly Json[]).map((one) =>

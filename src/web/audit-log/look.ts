@@ -1,6 +1,5 @@
 /**
- * One look at the newest checkpoint of this node: who has signed it, and whether it continues what this browser saw
- * before.
+ * Checks the node's latest checkpoint: who has signed it, and whether it extends the one that this browser saw before.
  */
 import {
   displayName,
@@ -16,10 +15,10 @@ import {
 import { parseNote, toHex } from '../../signing/index.js'
 import type { ServedLog, SignedCheckpoint } from './served-log.js'
 
-/** A checkpoint as the browser remembers it: the signed note is evidence against its signers. */
+/** A checkpoint that the browser has stored. The signed note is evidence against its signers. */
 export interface SeenCheckpoint {
   readonly note: string
-  /** By the clock of this browser. */
+  /** When it was seen, by the browser's clock. */
   readonly atMs: number
 }
 
@@ -32,17 +31,17 @@ export interface Look {
   readonly signed: {
     readonly verdict: Verdict
     readonly findings: readonly Finding[]
-    /** Names of those whose cosignatures are good. */
+    /** The names of the cosigners whose signatures are valid. */
     readonly by: readonly string[]
-    /** Of the newest cosignature; null without one. */
+    /** The time of the newest cosignature, or null if there is none. */
     readonly atMs: number | null
   } | null
   /**
-   * `first`: nothing is remembered. `other-log`: what is remembered is of another log. `set-back`: the cosigners have
+   * `first`: no checkpoint is stored. `other-log`: the stored one is from another log. `set-back`: the cosigners have
    * signed a larger tree before.
    */
   readonly growth: 'first' | 'other-log' | 'set-back' | Growth
-  /** Leaves of the tree that was seen before; 0 when there is none. */
+  /** The size of the tree that was seen before, or 0. */
   readonly sizeBefore: number
 }
 
@@ -70,7 +69,7 @@ interface CheckedCheckpoint extends Pick<SignedCheckpoint, 'checkpoint'> {
   readonly report: CheckpointReport | null
 }
 
-/** Null if the current trust policy does not accept it. */
+/** Parses the stored checkpoint. Returns null if the current trust policy does not accept it. */
 function remembered(
   { note: text }: SeenCheckpoint,
   policy: TrustPolicy | null,

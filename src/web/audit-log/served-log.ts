@@ -29,7 +29,7 @@ export interface SignedCheckpoint {
 /** Placeholder for the dry run that finds out which hashes are needed. */
 const noHash = new Uint8Array(hashBytes)
 
-/** 8 KiB each. */
+/** The most tiles to cache, at 8 KiB each. */
 const tilesKeptMax = 256
 
 export class ServedLog {
@@ -45,7 +45,7 @@ export class ServedLog {
     this.#tiles.clear()
   }
 
-  /** Never cached. Throws LOG_UNAVAILABLE, CHECKPOINT_MALFORMED, or what the node says. */
+  /** Fetches the latest checkpoint, uncached. Throws LOG_UNAVAILABLE, CHECKPOINT_MALFORMED, or the node's error. */
   async checkpoint(): Promise<SignedCheckpoint> {
     const bytes = await get('checkpoint', 'no-store')
     const note = parseNote(bytes)
@@ -57,8 +57,8 @@ export class ServedLog {
   }
 
   /**
-   * What `work` makes out of hashes of the tree of `size` leaves. It is run twice: first to see which hashes it
-   * reads, whatever they are, then with them. `own` replaces the node's version of that tile.
+   * Runs `work` on the hashes of the tree of `size` leaves. It runs twice: first on dummy hashes to learn which tiles
+   * it reads, then on the real ones. `own` replaces the node's version of one tile.
    */
   async withHashes<Result>(
     size: bigint,
@@ -93,7 +93,7 @@ export class ServedLog {
     return asked
   }
 
-  /** The leaves of a bundle, as many as the tile is wide. Throws as `checkpoint` does, and UNKNOWN_TILE. */
+  /** Fetches the leaves of a bundle, as many as the tile is wide. Throws like `checkpoint`, and UNKNOWN_TILE. */
   async bundle(tile: Tile): Promise<readonly Uint8Array[]> {
     const bytes = await widest('entries', tile, this.#cache)
     const bundle = decodeBundle(bytes, tile.width)
@@ -107,7 +107,7 @@ export class ServedLog {
   }
 }
 
-/** A partial tile may be gone once the full one is there. */
+/** Fetches a tile. Falls back to the full tile, since a partial one may be deleted once that exists. */
 async function widest(
   kind: NamedTile['kind'],
   tile: Tile,

@@ -8,14 +8,14 @@ import { createState } from '../state.js'
 import { askWorker } from './ask-worker.js'
 import type { Look, SeenCheckpoint } from './look.js'
 
-/** The text of a genesis or of a policy file, as the person gave it. */
+/** The genesis or policy file that the user has pinned. */
 export interface Pinned {
   readonly name: string
   readonly text: string
   readonly atMs: number
 }
 
-/** Two notes that cannot both be of one log that only grows. */
+/** Two checkpoints that cannot both come from one append-only log. */
 export interface Alarm {
   readonly kind: 'other-root' | 'other-history' | 'set-back'
   readonly origin: string
@@ -24,7 +24,7 @@ export interface Alarm {
   readonly seen: { readonly note: string; readonly size: number }
 }
 
-/** What this browser keeps about the log of this node, as long as nobody clears its storage. */
+/** What the browser keeps in local storage about this node's log. */
 interface Kept {
   readonly pinned: Pinned | null
   readonly seen: SeenCheckpoint | null
@@ -34,7 +34,7 @@ interface Kept {
 const place = 'countersign.audit-log'
 const nothing: Kept = { pinned: null, seen: null, alarm: null }
 
-/** Without storage, as in some private windows, everything is seen for the first time. */
+/** Without storage, as in some private windows, every visit counts as the first. */
 function readKept(): Kept {
   try {
     return { ...nothing, ...(JSON.parse(localStorage.getItem(place) ?? '{}') as Partial<Kept>) }
@@ -47,7 +47,7 @@ function writeKept(kept: Kept): void {
   try {
     localStorage.setItem(place, JSON.stringify(kept))
   } catch {
-    // The page says on each visit that it sees the log for the first time.
+    // Without storage, the page says on each visit that it sees the log for the first time.
   }
 }
 
@@ -67,7 +67,7 @@ function keptAfter(kept: Kept, look: Look, atMs: number): Kept {
 
 export interface WatchedLog extends Kept {
   readonly look: Answer<Look>
-  /** When the checkpoint before was seen; null when the latest look was the first. */
+  /** When the previous checkpoint was seen, or null if the latest check was the first. */
   readonly seenBeforeMs: number | null
 }
 
@@ -87,16 +87,16 @@ export function watchLog(): void {
   setInterval(() => {
     if (!document.hidden) void lookAgain()
   }, everyMs)
-  // Another tab may have pinned, seen or noticed something.
+  // Another tab may have stored a trust file, a checkpoint or an alarm.
   addEventListener('storage', () => {
     log.set({ ...log.get(), ...readKept() })
   })
 }
 
-/** Draws again after every look. */
+/** Rerenders the component after every check. */
 export const useLog = (): WatchedLog => log.use((watched) => watched)
 
-/** One at a time, and at most two a second: a call during a check queues one more. */
+/** Checks the log, at most twice a second. A call during a check queues one more. */
 export function lookAgain(): Promise<void> {
   if (looking !== null) {
     isWantedAgain = true

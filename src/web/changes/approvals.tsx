@@ -1,4 +1,4 @@
-/** Where a change stands: who has signed, who still has to, what blocks it, and what happens next. */
+/** The approval status of a change: who has signed, who still has to, what blocks it, and what happens next. */
 import type { ComponentChildren } from 'preact'
 import { asksForDeviceBound } from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
@@ -175,7 +175,7 @@ const nextWords = {
   advances: 'Next stage',
 } as const
 
-/** What time alone will do to it. */
+/** Shows the next deadline of a change and what happens then. */
 export function Deadline({
   change: { explanation, review, state },
 }: {

@@ -1,4 +1,4 @@
-/** Asks the worker, which runs the same code as `countersign audit verify`. */
+/** Calls the worker that verifies receipts with the same code as `countersign audit verify`. */
 import type { PageReport } from '../../audit/receipt/in-browser.js'
 import { namedRestores } from '../named-restores.js'
 import { startWorker } from '../workers.js'
@@ -15,7 +15,7 @@ export function checkReceipt(
   return answerTo({ receipt, trusted }) as Promise<PageReport>
 }
 
-/** The paths that the receipt does not confirm; null when the receipt or the genesis is not valid. */
+/** Returns the paths that the receipt does not confirm, or null if the receipt or the genesis is not valid. */
 export function checkWrites(question: WritesQuestion): Promise<readonly string[] | null> {
   return answerTo(question) as Promise<readonly string[] | null>
 }

@@ -1,4 +1,4 @@
-/** Changes in rows that line up: what, who has signed, when. Rows update in place, so nothing jumps under the pointer. */
+/** A table of changes with their signers and times. Rows update in place, so nothing jumps under the pointer. */
 import { escapeLine } from '../../client/review/index.js'
 import { useSigner } from '../keys/signer.js'
 import { Id, StateBadge } from '../parts/badge.js'
@@ -74,7 +74,7 @@ function Named({ change }: { readonly change: ChangeRow }) {
   )
 }
 
-/** The lines of an emergency go on with those who have to ratify it. */
+/** For an emergency change, the ratifications follow the approvals. */
 function Approvals({ change }: { readonly change: ChangeRow }) {
   const { approvedBy, rejectedBy, missing, ratification } = change
   const signed = [...new Set([...approvedBy, ...(ratification?.by ?? [])])]
@@ -99,7 +99,7 @@ export function State({ change: { state, rollout } }: { readonly change: ChangeR
   )
 }
 
-/** Arrows go from row to row once the focus is in the table. */
+/** Moves the focus between rows with the arrow keys. */
 export function walk(event: KeyboardEvent): void {
   const step = { ArrowDown: 1, ArrowUp: -1 }[event.key]
   if (step === undefined || !(event.currentTarget instanceof HTMLElement)) return
@@ -116,7 +116,7 @@ interface Missing {
   readonly candidates: readonly string[]
 }
 
-/** Who has signed, and whose signature is missing: a line each, as at the foot of a contract. */
+/** Shows one signature line for each given and each missing signature. */
 export function Signatures({
   signed,
   refused = [],
@@ -131,7 +131,7 @@ export function Signatures({
   if (signed.length + refused.length + missing.length === 0) return <span class="quiet">none</span>
   const isOwn = ({ candidates }: Missing): boolean =>
     person !== undefined && candidates.includes(person) && ![...signed, ...refused].includes(person)
-  // One person gives one approval.
+  // Mark only one line as the user's, since a person gives one approval.
   const own = missing.findIndex(isOwn)
   return (
     <ul class="signatures">

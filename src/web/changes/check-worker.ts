@@ -11,7 +11,7 @@ export interface ReceiptQuestion {
 
 export interface WritesQuestion {
   readonly clusterId: string
-  /** The receipt of the change that wrote them, or genesis. */
+  /** The receipt of the change that made the writes, or genesis. */
   readonly proof: Uint8Array
   readonly isFounded: boolean
   readonly writes: readonly ClaimedWrite[]
@@ -19,7 +19,7 @@ export interface WritesQuestion {
 
 interface Asked {
   readonly number: number
-  /** The restores that this browser believes. */
+  /** The names of the restores that this browser trusts. */
   readonly restores: readonly string[]
 }
 
