@@ -1,9 +1,9 @@
-/** What the node answers over HTTP. A failure is data: code, sentence, and whether to try again. */
+/** HTTP requests to the node. Failures are returned as data, not thrown. */
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { addressOf } from './addresses.js'
 
 export interface Failure {
-  /** Of docs/errors.md, or `UNREACHABLE`, or `HTTP_401` and the like from a proxy. */
+  /** A code from docs/errors.md, `UNREACHABLE`, or a proxy's status such as `HTTP_401`. */
   readonly code: string
   readonly message: string
   readonly retryable: boolean
@@ -14,7 +14,7 @@ export type Answer<T> =
   | { readonly kind: 'ready'; readonly value: T }
   | { readonly kind: 'failed'; readonly failure: Failure }
 
-/** What has been asked for is there, or will not come. */
+/** An answer that has arrived or failed. */
 export type Settled<T> = Exclude<Answer<T>, { readonly kind: 'waiting' }>
 
 const unreachable: Failure = {
@@ -25,7 +25,7 @@ const unreachable: Failure = {
 
 let readToken = (): Promise<string | null> => Promise.resolve(null)
 
-/** From now on requests say who reads, so that restricted values reach their readers. */
+/** Sets the source of read tokens for all later requests, so that restricted values reach their readers. */
 export function readWith(token: typeof readToken): void {
   readToken = token
 }
@@ -54,7 +54,7 @@ async function request<T>(
   }
 }
 
-/** Not every refusal is the node's: a proxy in front of it has its own. */
+/** A refusal may come from a proxy in front of the node. */
 async function failureIn(response: Response): Promise<Failure> {
   const body = (await response.json().catch(() => null)) as { readonly error?: Failure } | null
   if (typeof body?.error?.code === 'string') {
@@ -68,17 +68,16 @@ async function failureIn(response: Response): Promise<Failure> {
   return { code: `HTTP_${status}`, message, retryable: false }
 }
 
-/** The page's own token has another header, so this one is that of a proxy's login. */
+/** The page sends its token in another header, so a refused Authorization header comes from a proxy's login. */
 const foreignToken =
   'A proxy passes its own Authorization header on to this node. Have the proxy remove it. In nginx: proxy_set_header Authorization "";'
 
-/** Until a node that does not answer is asked again. */
+/** The pause before retrying a node that does not answer. */
 const againAfterMs = 2000
 
 /**
- * The answer to GET `path`, asked again when `version` changes, such as the revision of the store. What
- * was there stays until the node answers again, so that nothing flickers and nothing is taken away from
- * somebody who reads or writes. Null asks for nothing.
+ * Fetches `path`, and again whenever `version` changes. The previous answer stays until a new one arrives, so that
+ * nothing flickers or disappears while the user reads or types. A null path sends no request.
  */
 export function useAnswer<T>(path: string | null, version: number | string = 0): Answer<T> {
   const [held, hold] = useState<{ readonly path: string; readonly answer: Answer<T> }>()
@@ -87,7 +86,7 @@ export function useAnswer<T>(path: string | null, version: number | string = 0):
     if (path === null) return
     const gone = new AbortController()
     let again: number | undefined
-    // A request under way is not given up for a newer one: on a busy cluster none would ever end.
+    // Do not abort a running request for a newer one: on a busy cluster none would ever finish.
     const loading = { isUnderWay: false, isOutdated: false }
     const load = async (): Promise<void> => {
       clearTimeout(again)

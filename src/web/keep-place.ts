@@ -1,19 +1,18 @@
 /**
- * Where the reader is after the address has changed: at the top of a new view, and after Back or Forward where they
- * were, with the link that they followed in focus. The browser cannot do that itself, because it scrolls before a
- * list has come.
+ * Sets scroll position and focus after navigation: the top for a new view, and the earlier position and link after Back
+ * or Forward. The browser cannot do this itself, because it scrolls before a list has loaded.
  */
 import type { RefObject } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 
 interface Place {
   readonly top: number
-  /** Of the link in focus. */
+  /** The target of the focused link. */
   readonly href: string | null
 }
 
 const placesMax = 100
-/** By address, as they were left. */
+/** The last position at each URL. */
 const places = new Map<string, Place>()
 const inputs = ['wheel', 'touchstart', 'pointerdown', 'keydown']
 let wanted: Place | undefined
@@ -22,7 +21,7 @@ export function rememberPlaces(): void {
   history.scrollRestoration = 'manual'
   markVisited()
   addEventListener('hashchange', ({ oldURL, newURL }) => {
-    // An entry of the history that was not marked is a new one.
+    // An unmarked history entry is a new one.
     wanted = history.state === null ? undefined : places.get(newURL)
     markVisited()
     places.delete(oldURL)
@@ -37,7 +36,7 @@ function markVisited(): void {
   history.replaceState(history.state ?? 'visited', '')
 }
 
-/** `view`: stays the same while only a filter or the page of a list changes. */
+/** `view` stays the same while only a filter or the page of a list changes. */
 export function useKeptPlace(main: RefObject<HTMLElement | null>, view: string): void {
   const before = useRef<string | null>(null)
   useLayoutEffect(() => {
@@ -54,7 +53,7 @@ export function useKeptPlace(main: RefObject<HTMLElement | null>, view: string):
   }, [location.hash])
 }
 
-/** Tries again as the view fills, until it is there or the reader does something. Returns how to stop. */
+/** Retries as the view fills, until the position is reached or the user acts. Returns a function that stops it. */
 function returnTo({ top, href }: Place, main: HTMLElement): () => void {
   const filling = new MutationObserver(go)
   const stop = (): void => {

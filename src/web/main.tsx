@@ -18,7 +18,7 @@ import { Node } from './views/node.js'
 import { Nodes } from './views/nodes.js'
 import { Overview } from './views/overview.js'
 
-// Each is fetched when it is first shown: the first paint waits only for the lists.
+// These views are loaded on first use, so that the first paint waits only for the lists.
 const Change = onDemand(async () => (await import('./views/change.js')).Change)
 const Incident = onDemand(async () => (await import('./views/incident.js')).Incident)
 const Incidents = onDemand(async () => (await import('./views/incidents.js')).Incidents)
@@ -77,7 +77,7 @@ function View({ route }: { readonly route: Route }) {
   }
 }
 
-// The address that receipts and documents name.
+// Receipts and documents link to `/verify`.
 if (location.pathname.endsWith('/verify')) history.replaceState(null, '', './#/verify')
 void recallSigner().catch(() => undefined)
 readWith(readToken)

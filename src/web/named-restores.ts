@@ -1,7 +1,7 @@
-/** The restores that this browser believes. Its user enters them: a node that named them could name any. */
+/** The restores that this browser trusts. The user enters them, because a node could name any restore. */
 const storageKey = 'countersign.restores'
 
-/** Also kept here, for a browser that stores nothing. */
+/** A copy in memory, for a browser without storage. */
 let entered: string | null = null
 
 export function namedRestores(): readonly string[] {

@@ -1,4 +1,4 @@
-/** The address of a view: the part after the `#`. */
+/** Routes, which are kept in the URL fragment. */
 import { useEffect, useState } from 'preact/hooks'
 
 export type Route =
@@ -43,7 +43,7 @@ const items = new Map<string, 'change' | 'node' | 'incident'>([
   ['incidents', 'incident'],
 ])
 
-/** Of `location.hash`. */
+/** Parses `location.hash`. */
 function routeIn(hash: string): Route {
   const [path = '', search = ''] = hash.replace(/^#?\/?/, '').split('?', 2)
   const query = Object.fromEntries(new URLSearchParams(search))
@@ -57,7 +57,7 @@ function routeIn(hash: string): Route {
   return { view: 'unknown', path }
 }
 
-/** `#/changes/ID?before=7`; what is empty or undefined in the query is left out. */
+/** Builds a link such as `#/changes/ID?before=7`. Empty and undefined parameters are left out. */
 export function linkTo(
   path: readonly string[],
   query: Readonly<Record<string, string | number | undefined>> = {},
@@ -77,7 +77,7 @@ function decoded(part: string): string {
   }
 }
 
-/** Which view the address asks for, now and after every click. */
+/** Returns the current route, and rerenders when it changes. */
 export function useRoute(): Route {
   const [hash, setHash] = useState(location.hash)
   useEffect(() => {

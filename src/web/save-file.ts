@@ -1,4 +1,4 @@
-/** The browser has begun to save a file long before. */
+/** How long the object URL is kept. The download has started long before that. */
 const keptMs = 60_000
 
 /** Hands a file to the browser's downloads. */

@@ -72,7 +72,7 @@ export function Shell({
   )
 }
 
-/** Tabs and the browser's history are told apart by the heading of the view, which may come late. */
+/** Sets the document title from the view's heading, which may arrive late, so that tabs and history entries differ. */
 function useTitle(
   main: RefObject<HTMLElement | null>,
   names: readonly (string | undefined)[],
@@ -107,7 +107,7 @@ function Footer() {
   )
 }
 
-/** Above every view, until it is dismissed: two different histories of this cluster were signed. */
+/** Warns that two different histories of this cluster were signed. It stays above every view until it is dismissed. */
 function LogAlarm() {
   const { alarm } = useLog()
   if (alarm === null) return null

@@ -1,10 +1,10 @@
-/** A value that views follow: each is drawn again when what it selects has become another. */
+/** A minimal observable store. A component rerenders when the part that it selects changes. */
 import { useEffect, useRef, useState } from 'preact/hooks'
 
 export interface State<T> {
   readonly get: () => T
   readonly set: (next: T) => void
-  /** Only inside of a component. */
+  /** A hook, so it can be called only inside a component. */
   readonly use: <S>(select: (value: T) => S) => S
 }
 
@@ -28,7 +28,7 @@ export function createState<T>(first: T): State<T> {
           if (!Object.is(current.select(value), current.selected)) draw((count) => count + 1)
         }
         listeners.add(look)
-        // It may have changed between the drawing and now.
+        // The value may have changed since the render.
         look()
         return () => {
           listeners.delete(look)

@@ -13,27 +13,27 @@ export type { ChangeRow, IncidentSummary, OtherNode, StatusView }
 
 export interface Heard {
   readonly status: StatusView
-  /** The latest, newest first. */
+  /** The latest changes, newest first. */
   readonly changes: readonly ChangeRow[]
-  /** The latest, newest first. */
+  /** The latest incidents, newest first. */
   readonly incidents: readonly IncidentSummary[]
-  /** How far the other nodes are, as they report it; one that does not answer is not there. */
+  /** The progress that the other nodes report. Nodes that do not answer are absent. */
   readonly others: readonly OtherNode[]
   /** Applied index. */
   readonly revision: number
-  /** As a version for `useAnswer`: another one whenever something has happened to a change. */
+  /** A version for `useAnswer` that grows whenever a change is updated. */
   readonly version: number
-  /** The latest version before which anything may have been missed: after a reconnect, or where paths are restricted. */
+  /** The latest version before which updates may have been missed: after a reconnect, or where paths are restricted. */
   readonly snapshotVersion: number
 }
 
 export interface Live {
   readonly connection: 'waiting' | 'live' | 'lost'
-  /** Since when the node is silent, milliseconds since the epoch; null while it speaks. */
+  /** The Unix time in ms at which the connection was lost, or null while it is live. */
   readonly lostSince: number | null
-  /** The node answers and cannot show its state. */
+  /** Set if the node answers but cannot report its state. */
   readonly trouble: string | null
-  /** Null until the node has spoken. */
+  /** Null until the first snapshot has arrived. */
   readonly heard: Heard | null
 }
 
@@ -41,11 +41,11 @@ interface News {
   readonly parts: Partial<StatusView & Pick<Heard, 'incidents' | 'others'>>
   readonly changes: readonly ChangeRow[]
   readonly revision: number
-  /** Some paths are restricted, and their changes are never among `changes`. */
+  /** Set if some paths are restricted. Their changes are never included in `changes`. */
   readonly mayOmit?: true
 }
 
-/** The node speaks at least once a second; longer silence means that it does not answer. */
+/** The node sends an event at least once a second, so this much silence means that it is down. */
 const silentAfterMs = 4000
 const reconnectAfterMs = 2000
 const latestKept = 30
@@ -57,20 +57,20 @@ const live = createState<Live>({
   trouble: null,
   heard: null,
 })
-/** The latest row of each change, for lists that asked for it earlier. */
+/** The latest row of each change, to update lists that were fetched earlier. */
 const rows = new Map<string, ChangeRow>()
 let lastHeardMs = performance.now()
 
-/** Draws again when what is selected is another object or value than before. */
+/** Selects from the live state, and rerenders when the selected value or object changes. */
 export const useLive = live.use
 
-/** The row as it is by now: lists show what was asked for once, and the node sends updates. */
+/** Returns the newer of a fetched row and its latest live update. */
 export function latestOf(row: ChangeRow): ChangeRow {
   const kept = rows.get(row.changeId)
   return kept !== undefined && kept.updatedIndex >= row.updatedIndex ? kept : row
 }
 
-/** Of the latest update of this change; 0: nothing has happened to it since the page was opened. */
+/** Returns the log index of the change's latest update, or 0 if the page has seen none. */
 export function updatedIndexOf(changeId: string): number {
   return rows.get(changeId)?.updatedIndex ?? 0
 }
@@ -94,7 +94,7 @@ export function listen(): void {
   })
   source.addEventListener('error', () => {
     lose()
-    // After an HTTP error the browser gives up for good; after a broken connection it comes back.
+    // The browser reconnects by itself after a broken connection, but not after an HTTP error.
     if (source.readyState === EventSource.CLOSED) setTimeout(listen, reconnectAfterMs)
   })
 }
@@ -106,7 +106,7 @@ setInterval(() => {
 function afterNews(heard: Heard, { parts, changes, revision, mayOmit }: News): Heard {
   const { incidents = heard.incidents, others = heard.others, ...status } = parts
   const isSame = Object.keys(status).length === 0
-  // The open key may be that of a reader, whose views then have to ask again.
+  // The open key may have access to the omitted changes, so views must fetch again.
   const isPartial = mayOmit === true && revision !== heard.revision
   const version = changes.length > 0 || isPartial ? versionAfter() : heard.version
   remember(changes)
@@ -156,7 +156,7 @@ function lose(): void {
   live.set({ ...live.get(), connection: 'lost', lostSince: Date.now() })
 }
 
-/** Whom the node takes read tokens for. */
+/** Returns the audience that the node expects in read tokens. */
 export function currentAudience(): string {
   const { audience } = membersOf(live.get().heard?.status.configuration['access'])
   return typeof audience === 'string' ? audience : 'countersign'

@@ -1,4 +1,4 @@
-/** What a signature covers beside the values: who wrote it, what it deploys, when it applies, how it is undone. */
+/** The signed fields of a change besides its values: origin, deployment, timing and rollback. */
 import type { ComponentChildren } from 'preact'
 import { clockPath, kindOfPath, lengthInWords, type ProposeBody } from '../../approval/index.js'
 import { membersOf } from '../../base/unknown-json.js'
@@ -24,7 +24,7 @@ import type { OpenedChange } from './open-answer.js'
 
 type Row = readonly [name: string, value: ComponentChildren]
 
-/** Where the change comes from. */
+/** Returns the rows that say where the change comes from. */
 export function originRows(body: ProposeBody): readonly Row[] {
   const { provenance, origin, target, deploy } = body
   return [
@@ -105,7 +105,7 @@ function planText({ plan, until, triggers }: NonNullable<ProposeBody['rollback']
   return `${plans[plan]}${time}${signals}`
 }
 
-/** Their documents have milliseconds. */
+/** Shows the times of freezes and clock changes as dates, since their documents hold milliseconds. */
 function timeRows({ ops, rollback }: ProposeBody): readonly Row[] {
   const backTo = clockSetBy({ ops })
   const frozen = [...ops, ...(rollback?.ops ?? [])].flatMap((op, at) => {
@@ -119,7 +119,7 @@ function timeRows({ ops, rollback }: ProposeBody): readonly Row[] {
   return [...row('Frozen', frozen.length === 0 ? undefined : frozen), ...row('Clock', backTo)]
 }
 
-/** A sentence, if the change sets the log time. */
+/** Returns a warning if the change sets log time back. */
 export function clockSetBy({ ops }: Pick<ProposeBody, 'ops'>): string | undefined {
   const clock = ops.find(({ path }) => path === clockPath)
   if (clock === undefined || !('value' in clock) || !isMoment(clock.value)) return undefined
@@ -135,7 +135,7 @@ function row(name: string, value: ComponentChildren): readonly Row[] {
   return value === undefined ? [] : [[name, value]]
 }
 
-/** Authors choose the ids of their changes, so two can begin alike: an id that a change refers to is shown whole. */
+/** Shows a referenced change id in full. Authors choose their ids, so two can share a prefix. */
 export function WholeId({ id }: { readonly id: string }) {
   return (
     <a href={linkTo(['changes', id])}>
@@ -153,7 +153,7 @@ export function ChangeLinks({ ids }: { readonly ids: readonly string[] }) {
   ))
 }
 
-/** How the change can be undone. A rollback without new approvals is signed together with it. */
+/** Shows how the change can be undone. Approving the change also approves this rollback. */
 export function RollbackPlan({ shown: { change, opened } }: { readonly shown: OpenedChange }) {
   const { wayBack, state } = change
   const isKnown = wayBack !== undefined && state !== 'ROLLED_BACK' && wayBack.why !== 'level'

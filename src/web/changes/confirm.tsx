@@ -1,4 +1,4 @@
-/** The last question before a signature: what it will do, and what is signed, with the code of its bytes. */
+/** The confirmation dialog before a signature. It shows the effect, the content and its short code. */
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { clocksDifferMs } from '../../client/in-browser.js'
 import {
@@ -32,16 +32,16 @@ const pathsMax = 5
 
 interface ConfirmProps {
   readonly word: Word
-  /** As it was when the question opened: it does not change while the dialog is open. */
+  /** The change as it was when the dialog opened. It stays fixed while the dialog is open. */
   readonly shown: OpenedChange
   /** The latest state from the node. */
   readonly latest: OpenedChange
   readonly signer: Signer
-  /** Typed for an earlier question that was not answered. */
+  /** A comment that was typed in an earlier dialog and not signed. */
   readonly comment: string
-  /** Null: nothing was signed. `kept`: what was typed and not discarded. */
+  /** `result` is null if nothing was signed. `kept` is the typed comment, unless it was discarded. */
   readonly close: (result: Submitted | null, kept: string) => void
-  /** Shows what the change is now; the comment is kept. */
+  /** Closes the dialog to review the current state of the change, keeping the comment. */
   readonly look: (now: OpenedChange, comment: string) => void
 }
 
@@ -96,7 +96,7 @@ export function Confirm({ word, shown, latest, signer, comment, close, look }: C
   }
   const leave = (event: Event): void => {
     event.preventDefault()
-    // Closing would not stop a signature that is on its way.
+    // Closing the dialog would not stop a signature that is being sent.
     if (isSending) return
     if (isLeaving) stay()
     else if (written() === '') discard()
@@ -109,7 +109,7 @@ export function Confirm({ word, shown, latest, signer, comment, close, look }: C
       class="change-confirm"
       aria-labelledby="question"
       aria-describedby="consequence"
-      // A browser lets a page refuse `cancel` only once in a row, but a key every time.
+      // Browsers let a page block `cancel` only once in a row, but a key press every time.
       onKeyDown={(event) => event.key === 'Escape' && !event.isComposing && leave(event)}
       onCancel={leave}
       onClose={() => close(null, written())}
@@ -206,7 +206,7 @@ function Paths({ diff }: Pick<OpenedChange, 'diff'>) {
   )
 }
 
-/** The page behind the dialog shows the change, not its rollback. So what a short list would leave out is shown here. */
+/** Shows the writes of a rollback in full, because the page behind the dialog shows only the change itself. */
 function Restored({ shown }: Pick<ConfirmProps, 'shown'>) {
   const { items, doubt } = rollbackWritesOf(shown)
   const fitsList = items.length <= pathsMax && items.every(isSpelledOut)
@@ -276,7 +276,7 @@ export function Moved({
   look,
 }: {
   readonly moves: readonly Move[]
-  /** The latest one. */
+  /** The latest revision. */
   readonly revision: number
   readonly look: () => void
 }) {

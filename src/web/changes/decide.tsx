@@ -1,4 +1,4 @@
-/** What a person can sign about a change, and what came of it. */
+/** The buttons for the actions that the user can sign, and the result of signing. */
 import { useEffect, useState } from 'preact/hooks'
 import { consequenceOf, wordsFor, type Word } from '../../client/review/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
@@ -10,15 +10,15 @@ import { isOpen, type OpenedChange } from './open-answer.js'
 import { namesOf } from './sign-shown.js'
 
 export interface DecideProps {
-  /** What the user is looking at. */
+  /** The change as the user sees it. */
   readonly shown: OpenedChange
   /** The latest state from the node. */
   readonly latest: OpenedChange
-  /** Shows this state of the change from now on. */
+  /** Switches the page to this state of the change. */
   readonly look: (latest: OpenedChange) => void
 }
 
-/** Holds on to what was shown when it was asked: that is what an answer signs, and nothing else. */
+/** An action awaiting confirmation, with the change as it was shown then. Only that state is signed. */
 interface Question {
   readonly word: Word
   readonly shown: OpenedChange
@@ -32,7 +32,7 @@ export function Decide({ shown, latest, look }: DecideProps) {
   const [comment, setComment] = useState('')
   const [done, setDone] = useState<Submitted | null>(null)
   const { change, opened } = shown
-  // What came of a signature belongs to the revision that was signed.
+  // The result of a signature belongs to the revision that was signed.
   useEffect(() => {
     setDone(null)
   }, [opened.contentDigest])
@@ -116,7 +116,7 @@ const worthAnotherTry: ReadonlySet<ChangeView['state']> = new Set([
   ...(['STALE', 'EXPIRED', 'VOIDED', 'REJECTED', 'WITHDRAWN'] as const),
 ])
 
-/** What takes a change of its own. */
+/** Links to the actions that need a new change: a rollback, or proposing again. */
 function NextChange({ change: { changeId, state } }: { readonly change: ChangeView }) {
   if (state === 'ACTIVE') {
     return (

@@ -5,7 +5,7 @@ import type { Finding } from '../../risk/index.js'
 import { editOf, ValueDiff, type PathDifference } from '../parts/value-diff.js'
 import { linkTo } from '../routes.js'
 
-/** Up to here a list is taken in at a glance. */
+/** A longer list gets a filter. */
 const glanceMax = 12
 
 export function Differences({
@@ -15,7 +15,7 @@ export function Differences({
 }: {
   readonly diff: readonly PathDifference[]
   readonly findings?: readonly Finding[] | undefined
-  /** Paths lead to their values. */
+  /** Links each path to its value. */
   readonly isLinked?: boolean
 }) {
   const [words, setWords] = useState('')
@@ -39,7 +39,7 @@ export function Differences({
             placeholder="Filter by path or value"
             value={words}
             onInput={({ currentTarget }) => setWords(currentTarget.value)}
-            // It may stand in a form that signs.
+            // Enter must not submit an enclosing form, which would sign.
             onKeyDown={(event) => event.key === 'Enter' && event.preventDefault()}
           />
           {risky.length > 0 && (
@@ -89,7 +89,7 @@ function matches({ path, before, after, unverified }: PathDifference, words: str
   return wanted.every((word) => text.includes(word))
 }
 
-/** `52 changed, 5 new, 3 deleted`. */
+/** Returns a summary such as `52 changed, 5 new, 3 deleted`. */
 function editsText(diff: readonly PathDifference[]): string {
   const edits = diff.map(editOf)
   return (['changed', 'replaced', 'new', 'deleted', 'unchanged'] as const)

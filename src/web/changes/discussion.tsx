@@ -1,4 +1,4 @@
-/** All that happened to a change and was said about it, in the order of the log. */
+/** The events and comments of a change, in log order. */
 import type { ComponentChildren } from 'preact'
 import { useMemo } from 'preact/hooks'
 import { openComment } from '../../client/in-browser.js'
@@ -56,7 +56,7 @@ export function Discussion({ shown }: { readonly shown: OpenedChange }) {
   )
 }
 
-/** The sort is stable: a signature stands before what it caused in the same entry. */
+/** The sort is stable, so a signature comes before its effect in the same log entry. */
 function stepsOf(shown: OpenedChange): readonly Step[] {
   const { change } = shown
   return [
@@ -79,12 +79,12 @@ function revisionRemark(shown: OpenedChange, revision: number): string | undefin
   if (difference === null) return undefined
   if (isSameContent(difference)) return 'The same content, based on newer values.'
   const text = differenceText(difference)
-  // Of a single value the text names no path.
+  // For a single value, `differenceText` leaves out the path.
   const path = escapeLine(difference.writes[0]?.path ?? '')
   return text.startsWith(path) ? text : `${path}: ${text}`
 }
 
-/** Several nodes may report the same. */
+/** Collapses equal reports, which several nodes may send. */
 function reportSteps({ reports }: ChangeView): readonly Step[] {
   return reports
     .filter(
@@ -154,7 +154,7 @@ function outcomeSteps({ activation, rollout, closed, state }: ChangeView): reado
   return steps
 }
 
-/** A comment that does not open is left out: nothing relies on it. */
+/** Omits a comment that fails verification. Nothing depends on it. */
 function commentOf(said: DecisionView | ActionView): string | undefined {
   try {
     return openComment(said)

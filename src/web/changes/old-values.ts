@@ -8,7 +8,9 @@ import { nodeValues, settle } from '../values/node-values.js'
 import { checkWrites } from './ask-check-worker.js'
 import type { OpenedChange } from './open-answer.js'
 
-/** `clusterId`: from the signed message. It is the hash of genesis, so the node cannot hand over another one. */
+/**
+ * `clusterId` comes from the signed message. It is the hash of genesis, so the node cannot substitute another genesis.
+ */
 export function verifyDiff(claimed: ClaimedDiff, clusterId: string): Promise<readonly ShownDiff[]> {
   return verifyOldValues(claimed, {
     history: async (path, page) => orThrow(await settle(() => nodeValues.history(path, page))),
@@ -22,10 +24,13 @@ export function verifyDiff(claimed: ClaimedDiff, clusterId: string): Promise<rea
   })
 }
 
-/** So long the page waits for proofs before it shows the new values whole. */
+/** How long the page waits for proofs before it shows the new values in full. */
 const patienceMs = 3000
 
-/** The change with its old values verified. Null at first, so that the page does not jump when the proofs arrive. */
+/**
+ * Returns the change with its old values verified. Returns null at first, so that the page does not jump when the
+ * proofs arrive.
+ */
 export function useVerified(given: OpenedChange): OpenedChange | null {
   const { contentDigest, body } = given.opened
   const key = [contentDigest, ...given.opened.missing].join()

@@ -45,7 +45,7 @@ export type OpenedAnswer =
   | { readonly kind: 'opened'; readonly value: OpenedChange }
   | { readonly kind: 'refused'; readonly failure: Failure }
 
-/** The person who signs is named, since each counts messages of their own. */
+/** `asker` makes the node return that person's next sequence number. */
 export function changePath(changeId: string, asker: string | undefined): string {
   return `/changes/${changeId}${asker === undefined ? '' : `?asker=${asker}`}`
 }
@@ -104,12 +104,12 @@ export function isOpen({ state }: Pick<ChangeView, 'state'>): boolean {
   return state === 'OPEN' || state === 'APPROVED'
 }
 
-/** What signing its rollback sets. */
+/** Returns the writes of the change's rollback. */
 export function rollbackWritesOf({ change, opened, diff }: OpenedChange): RollbackWrites {
   return rollbackWrites({ change, body: opened.body, diff, planned: diffWayBack(opened) })
 }
 
-/** Null if the node has not sent one of the two as it was signed. */
+/** Compares two revisions. Returns null if the node has not sent one of them as it was signed. */
 export function betweenRevisions(
   { change, opened: { body } }: OpenedChange,
   earlier: number,

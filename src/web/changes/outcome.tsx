@@ -1,4 +1,4 @@
-/** How a change ended, or since when it is in effect, with the proof of that. */
+/** Shows how a change ended or when it took effect, with the verified receipt. */
 import { restoreId } from '../../approval/index.js'
 import { listOf, membersOf } from '../../base/unknown-json.js'
 import { escapeLine, plainWords, stageText } from '../../client/review/index.js'
@@ -48,7 +48,7 @@ export function Outcome({ shown }: { readonly shown: OpenedChange }) {
   )
 }
 
-/** Of a stale change: the changes whose values stand at the paths that moved. */
+/** For a stale change, returns the changes that last wrote the conflicting paths. */
 function overtakenBy({ change, writers }: OpenedChange): readonly string[] {
   const reason = change.closed?.reason
   const moved = reason?.code === 'STALE_BASE' ? listOf(reason.details?.['paths']) : []

@@ -1,4 +1,4 @@
-/** Whether a change that is shown as active really took effect. */
+/** Verifies in the browser that a change shown as active really took effect. */
 import { useEffect, useState } from 'preact/hooks'
 import type { PageReport } from '../../audit/receipt/in-browser.js'
 import type { ChangeView } from '../../state-machine/index.js'
@@ -12,7 +12,7 @@ const againAfterMs = 3000
 interface ReceiptCheck {
   readonly verdict: PageReport['verdict']
   readonly findings: PageReport['findings']
-  /** The receipt may come later. */
+  /** True if the receipt may become available later. */
   readonly isLater?: boolean
 }
 
@@ -23,7 +23,7 @@ const titles: Readonly<Record<ReceiptCheck['verdict'], readonly [text: string, t
   undecided: ['not verified', 'plain'],
 }
 
-/** The node is not trusted: the page gets the receipt, checks it, and compares it with what it shows. */
+/** Fetches the receipt, verifies it and compares it with what the page shows, because the node is not trusted. */
 export function Proof({ change }: { readonly change: ChangeView }) {
   const clusterId = useLive(({ heard }) => heard?.status.cluster.id) ?? ''
   const [checked, setChecked] = useState<ReceiptCheck | null>(null)
@@ -80,7 +80,7 @@ async function receiptOf(
   return { why: `${message} (${code})`, isLater: retryable || code === 'UNKNOWN_TILE' }
 }
 
-/** The name of the first thing that differs from the receipt; null if nothing does. */
+/** Returns the name of the first field that differs from the receipt, or null. */
 function differenceFrom(
   shown: ChangeView,
   proven: NonNullable<PageReport['change']>,

@@ -1,4 +1,4 @@
-/** A risk report as a whole. Findings about a path of the change stand beside their lines, in `Differences`. */
+/** The summary of a risk report. `Differences` shows the findings about a path beside their lines. */
 import type { ComponentChildren } from 'preact'
 import { escapeLine } from '../../client/review/index.js'
 import type { Finding, RiskReport } from '../../risk/index.js'
@@ -6,7 +6,7 @@ import { Badge } from '../parts/badge.js'
 import { Panel } from '../parts/layout.js'
 import { RiskFindings, toneOfSeverity } from '../parts/risk-findings.js'
 
-/** With more paths, the findings are not all in sight. */
+/** With more paths than this, not all findings fit on the screen, so the summary links to them. */
 const pathsInSight = 5
 const jumpsMax = 8
 
@@ -17,7 +17,7 @@ export function RiskSummary({
 }: {
   readonly report: RiskReport
   readonly paths: readonly string[]
-  /** Where the report comes from. */
+  /** The source of the report. */
   readonly children?: ComponentChildren
 }) {
   const isBeside = ({ path }: Finding): boolean => path !== undefined && paths.includes(path)
@@ -76,7 +76,7 @@ function besideText(beside: number, all: number): string {
   return beside === 1 ? '1 is shown beside its value.' : `${beside} are shown beside their values.`
 }
 
-/** The address after the `#` names the view, so a link cannot do this. */
+/** An anchor link cannot be used, because the URL fragment holds the route. */
 function jumpTo(path: string): void {
   const target = document.querySelector<HTMLElement>(
     `.differences [data-path="${CSS.escape(path)}"]`,

@@ -1,4 +1,4 @@
-/** A link with the beginning of an id leads to its change, or to a choice among several. */
+/** Resolves an id prefix in a link to its change, or offers a choice among several. */
 import { useEffect } from 'preact/hooks'
 import { listOf, membersOf } from '../../base/unknown-json.js'
 import { escapeLine } from '../../client/review/index.js'
@@ -20,7 +20,7 @@ export function ShortId({ given }: { readonly given: string }) {
   const found = answer.kind === 'ready' ? answer.value.change.changeId : undefined
   const isOther = found?.startsWith(digits) === false
   useEffect(() => {
-    // In place of this entry, so that "back" does not come here and lead forward again.
+    // Replace the history entry, so that Back does not return here and redirect again.
     if (found !== undefined && !isOther) location.replace(linkTo(['changes', found]))
   }, [found])
   if (!isId) {

@@ -1,6 +1,6 @@
 /**
- * The one way in which a person signs something about a change here: exactly what was shown, or nothing. A page
- * may have slept, or may have lost its connection for a while, so the change is read again first.
+ * The page's only path for signing an action on a change. It signs exactly what was shown, or nothing. The change is
+ * read again first, because the page may have slept or lost its connection.
  */
 import { CountersignError } from '../../base/errors.js'
 import {
@@ -25,22 +25,22 @@ import { changePath, openAnswer, type OpenedChange } from './open-answer.js'
 
 interface Signing {
   readonly word: Word
-  /** As it was when the person was asked. */
+  /** The change as it was shown in the prompt. */
   readonly shown: OpenedChange
   readonly signer: Signer
-  /** Empty: none. */
+  /** Empty if there is no comment. */
   readonly comment: string
   /** The latest log time from the node. */
   readonly logTimeMs: number
   /** The expiry that the person was shown. Default: a day from now. */
   readonly notAfter?: number
-  /** What the person was told that it would do. Nothing is signed if it would do something else by now. */
+  /** The effect that the person was shown. Nothing is signed if the effect has changed since. */
   readonly effect?: Consequence['effect']
 }
 
 export type Signed =
   | { readonly kind: 'signed'; readonly result: Submitted }
-  /** Nothing has come of it: the change is not what was shown any more. */
+  /** The signature had no effect, because the change is not what was shown any more. */
   | { readonly kind: 'moved'; readonly now: OpenedChange }
   | { readonly kind: 'failed'; readonly failure: Failure }
 
@@ -63,7 +63,7 @@ export async function signShown(signing: Signing, node: NodeCalls = thisNode): P
   const { nextSeq } = now.value.change
   const sent = await submit(signing, nextSeq, node)
   if (sent.kind === 'ready') return { kind: 'signed', result: sent.value }
-  // It may have moved between the two calls: then that says more than the refusal.
+  // If the change moved between the two calls, that explains more than the refusal.
   const after = await readNow(signing, node)
   return after.kind === 'ready' && isMoved(signing, after.value)
     ? { kind: 'moved', now: after.value }
@@ -91,7 +91,7 @@ async function readNow(
   return opened.kind === 'opened' ? { kind: 'ready', value: opened.value } : failed(opened.failure)
 }
 
-/** `seq`: others of the person's windows may have signed something since. */
+/** `seq` comes from the fresh read, since the person may have signed in another window. */
 async function submit(
   {
     word,

@@ -1,4 +1,4 @@
-/** What the latest revision does differently than an earlier one. */
+/** Shows how the latest revision differs from an earlier one. */
 import { useMemo } from 'preact/hooks'
 import {
   earlierDecision,
@@ -10,7 +10,7 @@ import { useSigner } from '../keys/signer.js'
 import { ValueDiff } from '../parts/value-diff.js'
 import { betweenRevisions, isOpen, type OpenedChange } from './open-answer.js'
 
-/** Unfolded for those who decided about an earlier revision and may have to decide again. */
+/** Starts expanded for a person who decided on an earlier revision and may have to decide again. */
 export function SinceRevision({ shown }: { readonly shown: OpenedChange }) {
   const person = useSigner()?.person
   const { change } = shown

@@ -1,4 +1,4 @@
-/** What somebody has to look at now; mostly nothing. */
+/** Conditions that need an operator's attention now. Usually there are none. */
 import { plainWords } from '../../client/review/index.js'
 import { Notice } from '../parts/layout.js'
 import { UserText } from '../parts/user-text.js'
@@ -38,7 +38,7 @@ export function Alarms({ status }: { readonly status: StatusView }) {
     ),
   ]
   const open = incidents.filter(({ state }) => state === 'open')
-  // One that can still be ratified in time is no alarm: it is among the changes that wait.
+  // An emergency change that can still be ratified in time is listed with the waiting changes instead.
   const overdue = unratified.filter(({ state }) => state === 'overdue')
   const held = rollouts.filter(({ state }) => state === 'held' || state === 'paused')
   if (alarms.length + open.length + overdue.length + held.length === 0) return null

@@ -1,4 +1,4 @@
-/** What the search offers for a text: views, changes and values. */
+/** The results that the search offers for a text: views, changes and values. */
 import type { ComponentChildren } from 'preact'
 import { escapeLine } from '../../client/review/index.js'
 import type { ValuesAnswer } from '../../server/admin/index.js'
@@ -18,9 +18,9 @@ export interface Choice {
 }
 
 interface Choices {
-  /** None is empty. */
+  /** Only groups that have results. */
   readonly groups: readonly { readonly name: string; readonly choices: readonly Choice[] }[]
-  /** What comes later will not take the place of the first choice. */
+  /** True once later results cannot replace the first choice. */
   readonly isReady: boolean
   readonly status: string
   readonly failure: Failure | null
@@ -28,7 +28,7 @@ interface Choices {
 
 const changesMax = 7
 const valuesMax = 4
-/** Every pause in typing starts a search. The list of changes looks further. */
+/** Kept small, because every pause in typing starts a search. The list of changes searches further. */
 const stepsMax = 10
 
 const views = [
@@ -50,7 +50,7 @@ export function useChoices(text: string): Choices {
   const { words, days, author } = readTyped(text, Date.now())
   const isForValues = words.length > 0 && days === undefined && author === undefined
   const valuesQuery = new URLSearchParams({ q: words.join(' '), limit: String(valuesMax) })
-  // Where this port keeps values to itself, changes are found all the same.
+  // A failure is ignored, so that changes are still found if this port does not serve values.
   const values = useAnswer<ValuesAnswer>(isForValues ? `/values?${valuesQuery.toString()}` : null)
 
   const places = [

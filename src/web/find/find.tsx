@@ -1,4 +1,6 @@
-/** The one search of the page: Ctrl-K or `/` on any view. A combobox in a dialog, as the ARIA practices describe it. */
+/**
+ * The page's search, opened with Ctrl-K or `/` on any view. It is a combobox in a dialog, following the ARIA practices.
+ */
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { FailureNote } from '../parts/answered.js'
 import { useChoices, type Choice } from './choices.js'
@@ -13,7 +15,7 @@ export function Find() {
     const open = (event: KeyboardEvent): void => {
       if (!isShortcut(event)) return
       event.preventDefault()
-      // Leaving the view from under another dialog would throw away what is typed there.
+      // Navigating away while another dialog is open would discard what is typed there.
       if (document.querySelector('dialog[open]') === null) setOpen(true)
     }
     addEventListener('keydown', open)
@@ -45,7 +47,7 @@ function FindDialog({ onClose }: { readonly onClose: () => void }) {
   const dialog = useRef<HTMLDialogElement>(null)
   const [text, setText] = useState('')
   const [asked, setAsked] = useState('')
-  /** By its link, so that it stays while more is found. Null: the first. */
+  /** The selected choice, identified by its link so that it survives new results. Null selects the first. */
   const [picked, pick] = useState<string | null>(null)
   const [isEntered, setEntered] = useState(false)
   const { groups, isReady, status, failure } = useChoices(asked)
@@ -70,7 +72,7 @@ function FindDialog({ onClose }: { readonly onClose: () => void }) {
     return () => clearTimeout(timer)
   }, [text, isEntered])
   useEffect(() => {
-    // Enter right after a paste means what that finds, and not what is still shown.
+    // Enter right after a paste must open the result for the pasted text, not an older one that is still shown.
     const isAnswered = picked !== null || (asked === text.trim() && isReady)
     const choice = choices[at]
     if (isEntered && isAnswered && choice !== undefined) go(choice)
@@ -93,7 +95,7 @@ function FindDialog({ onClose }: { readonly onClose: () => void }) {
       ref={dialog}
       class="find-dialog"
       aria-label="Search"
-      // The event comes late: by then this dialog may be gone, and the next one open.
+      // The event is asynchronous, so this dialog may already have been replaced by a new one.
       onClose={() => dialog.current !== null && onClose()}
       onClick={({ target }) => target === dialog.current && close()}
     >

@@ -1,13 +1,13 @@
-/** Under a list that has the latest first. */
+/** Paging links for a list that is sorted newest first. */
 export function Pages({
   before,
   next,
   linkFor,
 }: {
-  /** Where this page begins; undefined on the first. */
+  /** The cursor of this page. Undefined on the first page. */
   readonly before: string | undefined
   readonly next: string | number | null
-  /** Of the page that begins there; empty for the first. */
+  /** Returns the link for a cursor. An empty cursor means the first page. */
   readonly linkFor: (before: string) => string
 }) {
   if (before === undefined && next === null) return null

@@ -1,4 +1,4 @@
-/** Says that a change was rolled back, when and why, and leads to its incident. */
+/** A notice that a change was rolled back, with the time, the cause and a link to the incident. */
 import { escapeLine } from '../../client/review/index.js'
 import type { RollbacksAnswer } from '../../server/admin/index.js'
 import { useAnswer } from '../http.js'
@@ -12,10 +12,10 @@ import { useLive } from '../store.js'
 type Rollback = RollbacksAnswer['rollbacks'][number]
 
 const shownMax = 3
-/** The node leaves out what is too old by then. */
+/** The refresh interval, so that old rollbacks drop out of the list. */
 const askAgainMs = 300_000
 
-/** Of one change at any time; else of the last hours, under `path` if there is one. */
+/** Shows the rollback of `changeId`, or else those of the last hours, under `path` if it is given. */
 export function RollbackNotice({
   changeId,
   path,

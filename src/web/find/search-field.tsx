@@ -1,9 +1,9 @@
-/** The field above a list. What is typed goes into the address, so that a link and Back show the same list. */
+/** The search field above a list. Its text goes into the URL, so that a link and Back show the same list. */
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
 import { escapeLine } from '../../client/review/index.js'
 import { typedLengthMax } from './search.js'
 
-/** A pause in typing. */
+/** The pause in typing after which a search starts. */
 export const typingMs = 120
 
 export function SearchField({
@@ -14,7 +14,7 @@ export function SearchField({
 }: {
   readonly label: string
   readonly placeholder: string
-  /** As the address has it. */
+  /** The search text from the URL. */
   readonly text: string
   readonly linkFor: (text: string) => string
 }) {
@@ -23,13 +23,13 @@ export function SearchField({
   const timer = useRef(0)
   // A later effect would show an empty field for a frame, and overwrite what is typed in it.
   useLayoutEffect(() => {
-    // What comes back from the address is older than what has been typed since.
+    // Do not copy our own text back from the URL: the user may have typed more since.
     if (input.current !== null && text !== written.current) input.current.value = text
     written.current = text
   }, [text])
   useEffect(() => {
     const stop = (): void => clearTimeout(timer.current)
-    // A link that was followed meanwhile wins over what was typed.
+    // A click on a link cancels the pending search.
     document.addEventListener('click', stopAtLink)
     function stopAtLink({ target }: MouseEvent): void {
       if (target instanceof Element && target.closest('a') !== null) stop()
@@ -73,7 +73,7 @@ export function SearchField({
   )
 }
 
-/** One that stands in the address beside the text. */
+/** An active filter from the URL, with a link that removes it. */
 export function Filter({ text, without }: { readonly text: string; readonly without: string }) {
   return (
     <a class="button changes-filter" href={without}>

@@ -1,17 +1,17 @@
-/** Changes for what was typed. */
+/** Searches the changes for a typed text. */
 import type { ChangesView, SearchAnswer } from '../../server/admin/index.js'
 import { useAnswer, type Failure } from '../http.js'
 import type { ChangeRow } from '../store.js'
 import { useSteps } from './steps.js'
 import { readTyped } from './typed.js'
 
-/** `searchLengthMax` of the node. */
+/** Must match the node's `searchLengthMax`. */
 export const typedLengthMax = 200
 
 export interface Question {
   readonly text: string
   readonly limit: number
-  /** As `/changes` and `/search` both take them; an empty one is left out. */
+  /** Parameters that both `/changes` and `/search` accept. Empty ones are left out. */
   readonly filters?: Readonly<Partial<Record<'state' | 'prefix' | 'author', string>>>
   readonly order?: 'opened' | 'decided'
   readonly cursor?: string
@@ -20,9 +20,9 @@ export interface Question {
 
 export interface Found {
   readonly changes: readonly ChangeRow[]
-  /** Where older ones begin; null when there are none. */
+  /** The cursor for older changes, or null if there are none. */
   readonly next: string | null
-  /** Changes that have been looked at. */
+  /** The number of changes searched so far. */
   readonly searched: number
   readonly isCurrent: boolean
   readonly isRunning: boolean
@@ -31,7 +31,7 @@ export interface Found {
 
 type Given = Readonly<Record<string, string | number | undefined>>
 
-/** As the node's searches take it. An author in the text takes the place of one in `more`. */
+/** Builds the query for the node's search routes. An author in the text overrides one in `more`. */
 export function queryFor(text: string, more: Given): Readonly<Record<string, string>> {
   const { words, days, author } = readTyped(text, Date.now())
   const dates = { from: days?.from, to: days?.to, dated: days?.text }

@@ -1,29 +1,29 @@
-/** A list that the node gives in bounded steps: asks on until the page is full or everything has been looked at. */
+/** Loads a list that the node returns in bounded steps, until the page is full or everything has been searched. */
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ask, useAnswer, type Failure } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 
 interface Step {
-  /** Null: there is no more. */
+  /** The cursor of the next step, or null at the end. */
   readonly next: string | null
 }
 
 export interface Steps<S> {
-  /** So far. Those of the question before stay until this one has its first answer, so that nothing flickers. */
+  /** The steps so far. Those of the previous request stay until the first new one arrives, to avoid flicker. */
   readonly steps: readonly S[]
-  /** `steps` are about what is asked now. */
+  /** True if `steps` belong to the current request. */
   readonly isCurrent: boolean
   readonly isRunning: boolean
   readonly failure: Failure | null
 }
 
 export function useSteps<S extends Step>(
-  /** Null asks for nothing. */
+  /** Null sends no request. */
   question: { readonly route: string; readonly query: Readonly<Record<string, string>> } | null,
   how: {
     readonly limit: number
     readonly countOf: (step: S) => number
-    /** Then the reader decides whether to go on. */
+    /** After this many steps, the user decides whether to continue. */
     readonly stepsMax?: number | undefined
     readonly version?: number | string
   },
@@ -32,7 +32,7 @@ export function useSteps<S extends Step>(
   const pathOf = (more: Readonly<Record<string, string>>): string =>
     `${question?.route ?? ''}?${new URLSearchParams({ ...question?.query, ...more }).toString()}`
   const path = question && pathOf({ limit: String(limit) })
-  // What is restricted is found with the key of a reader, which may be opened after the first answer.
+  // Reload when a key is opened, since it may give access to restricted results.
   const answer = useAnswer<S>(path, `${version ?? 0} ${useSigner()?.keyId ?? ''}`)
   const first = answer.kind === 'ready' ? answer.value : null
   const [later, setLater] = useState<{ path: string | null; steps: S[]; failure?: Failure }>()
@@ -62,7 +62,8 @@ export function useSteps<S extends Step>(
   }, [path, first])
 
   const shown = useRef<readonly S[]>([])
-  // Until a first step that was asked for again has its second, the steps from before fit together.
+  // After a refresh, keep the earlier steps until the second new one arrives, because they are consistent with each
+  // other.
   const held = later?.path === path && first && missingAfter([first]) > 0 ? later : undefined
   if (answer.kind !== 'waiting' || path === null)
     shown.current = held?.steps ?? (first ? [first] : [])

@@ -1,17 +1,17 @@
-/** What somebody has typed into the search field, as the node is asked for it. Pure. */
+/** Parses the text of a search field into words, author, dates and id. */
 
 export interface Typed {
   readonly words: readonly string[]
-  /** Of `author:bob`. */
+  /** The name in `author:bob`. */
   readonly author?: string
-  /** In the reader's time zone; `to` is not included. `text`: as it was typed. */
+  /** A range in the user's time zone, excluding `to`. `text` is the date as typed. */
   readonly days?: { readonly from: number; readonly to: number; readonly text: string }
-  /** All of it may be the beginning of a change id. */
+  /** Set if the whole text could be a prefix of a change id. */
   readonly id?: string
 }
 
 export function readTyped(text: string, nowMs: number): Typed {
-  // An id is often pasted with the sign before it, or as the link to its change.
+  // An id is often pasted with a leading `#`, or as the link to its change.
   const id = /^(?:#|\S*#\/changes\/)?([0-9a-f]{4,32})$/i.exec(text.trim())?.[1]?.toLowerCase()
   if (id !== undefined) return { words: [id], id }
   const all = text.split(/\s+/).filter((word) => word !== '')
@@ -53,7 +53,7 @@ const months = [
   ...['august', 'september', 'october', 'november', 'december'],
 ]
 
-/** As the page shows a moment, or with the month first. The clock is read and left aside. */
+/** Matches a date as the page shows it, or with the month first. A time of day is accepted and ignored. */
 const written =
   /^(?:(\d\d?) ([a-z]{3,9})|([a-z]{3,9}) (\d\d?)),?(?: (\d{4}),?)?(?: \d\d:\d\d(?::\d\d)?)?$/
 
@@ -73,7 +73,7 @@ function daysOf(text: string, now: Date): Span | null {
   const [, dayFirst, nameSecond, name = nameSecond, day = dayFirst, year] = written.exec(text) ?? []
   const month = name === undefined ? -1 : months.findIndex((each) => each.startsWith(name))
   if (month < 0) return null
-  // Without a year it is the latest such day: nothing has happened in the future.
+  // Without a year, take the latest such day that is not in the future.
   const isAhead = dayAt(thisYear, month, Number(day)).from > now.getTime()
   return realDay(Number(year ?? (isAhead ? thisYear - 1 : thisYear)), month, Number(day))
 }
@@ -83,7 +83,7 @@ function realDay(year: number, month: number, day: number): Span | null {
   return year > 1970 && new Date(span.from).getDate() === day ? span : null
 }
 
-/** By the calendar: a day on which the clocks change has 23 or 25 hours. */
+/** Uses calendar days, since a day on which the clocks change has 23 or 25 hours. */
 const dayAt = (year: number, month: number, day: number): Span => ({
   from: new Date(year, month, day).getTime(),
   to: new Date(year, month, day + 1).getTime(),

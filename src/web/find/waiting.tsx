@@ -1,4 +1,4 @@
-/** The top of the overview: what waits for the owner of the open key, and what waits for others. */
+/** The top of the overview: changes that wait for the owner of the open key, and those that wait for others. */
 import { escapeLine } from '../../client/review/index.js'
 import type { WaitingAnswer, WaitingList, WaitingRow } from '../../server/admin/index.js'
 import { ChangeTable, State } from '../changes/change-table.js'
@@ -18,7 +18,7 @@ export function Waiting({
   /** Undefined while no key is open. */
   readonly person: string | undefined
   readonly openKeyId: string | undefined
-  /** As many as the node gives are shown. */
+  /** True if the longest list that the node allows was requested. */
   readonly isAll: boolean
 }) {
   const title = person === undefined ? 'Waiting for approval' : 'Waiting for others'
@@ -89,7 +89,7 @@ function NewKey({
   )
 }
 
-/** What is asked of the reader, and how the same reads when it is asked of others. */
+/** The label of each need: first if the user can meet it, then if only others can. */
 const asks = {
   approval: ['Approve', null],
   activation: ['Activate', 'to be activated'],

@@ -1,4 +1,4 @@
-/** The key that is open: its code, what the cluster says of it, and how to take it elsewhere. */
+/** The open key: its short code, its state in the cluster, and its export. */
 import { useState } from 'preact/hooks'
 import { composeAck, notAfterBy } from '../../client/in-browser.js'
 import { keyKindText } from '../../client/review/index.js'
@@ -162,7 +162,7 @@ function Register({ signer }: { readonly signer: Signer }) {
   )
 }
 
-/** No passphrase is asked for: the file was encrypted when the key was made, and is only handed out here. */
+/** Needs no passphrase, because the file was encrypted when the key was created. */
 function Export({ signer: { sealedFile = '', ...without } }: { readonly signer: Signer }) {
   const drop = async (): Promise<void> => {
     if (!confirm(dropQuestion)) return

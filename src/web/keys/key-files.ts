@@ -1,6 +1,6 @@
 /**
- * Key files as the command line has them: PKCS#8 in PEM, or the same under a passphrase. What is read
- * lives only until the browser has made a key of it that cannot be taken out again.
+ * Reads and writes key files in the command line's format: PKCS#8 in PEM, optionally encrypted with a passphrase. Key
+ * bytes are held only until the browser has imported them as a non-extractable key.
  */
 import { scryptAsync } from '@noble/hashes/scrypt.js'
 import {
@@ -28,12 +28,12 @@ export type ReadKey =
   | { readonly kind: 'locked' }
   | { readonly kind: 'refused'; readonly why: string }
 
-/** `locked`: it needs a passphrase. */
+/** Returns `locked` if the file is encrypted and no passphrase was given. */
 export async function readKeyFile(pem: string, passphrase: string): Promise<ReadKey> {
   const container = readContainer(pem)
   if (container.kind === 'sealed') {
     if (passphrase === '') return { kind: 'locked' }
-    // Earlier builds took the byte order mark of a passphrase file for its first character.
+    // Earlier builds treated the byte order mark of a passphrase file as its first character.
     const der =
       (await unsealed(container.sealed, passphrase)) ??
       (await unsealed(container.sealed, `\ufeff${passphrase}`))
@@ -46,13 +46,13 @@ export async function readKeyFile(pem: string, passphrase: string): Promise<Read
 }
 
 /**
- * With a passphrase the key can be exported. It is encrypted here, once, and what signs is unwrapped from that
- * ciphertext as a key that cannot be extracted. The browser does both, so the bare key is never in the memory of a
- * script, and nothing that could give it out is kept.
+ * Creates a key. With a passphrase it can be exported: it is encrypted once, here, and the signing key is unwrapped
+ * from that ciphertext as non-extractable. The browser does both, so no script ever holds the plain key, and nothing
+ * that could reveal it is kept.
  */
 export async function makeKey(passphrase: string | null): Promise<OwnKey> {
   const salt = crypto.getRandomValues(new Uint8Array(saltBytes))
-  // First, since it takes a while: an extractable key exists for as short a time as can be.
+  // Run the slow key derivation first, so that the extractable key exists as briefly as possible.
   const lock =
     passphrase === null
       ? null

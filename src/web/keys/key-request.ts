@@ -1,9 +1,9 @@
-/** What `countersign key new` writes, and `countersign person add` reads. */
+/** Builds the key request that `countersign key new` also writes, and `countersign person add` reads. */
 import { composeAck } from '../../client/in-browser.js'
 import { toBase64 } from '../../signing/index.js'
 import { signed, type Signer } from './signer.js'
 
-/** A signed message may be valid for 30 days at most; a day is kept for clocks that differ. */
+/** A signed message may be valid for at most 30 days. One day is left for clock skew. */
 const proofLifetimeMs = 29 * 86_400_000
 
 export async function requestText(signer: Signer): Promise<string> {

@@ -3,7 +3,7 @@ import { Field, Notice, Panel } from '../parts/layout.js'
 import { makeKey } from './key-files.js'
 import { keepSigner, takeSigner } from './signer.js'
 
-/** Whoever gets the encrypted file can guess at leisure. */
+/** An attacker who obtains the encrypted file can guess passphrases offline. */
 const passphraseLengthMin = 12
 
 export function MakeKey({ clusterId }: { readonly clusterId: string }) {

@@ -68,7 +68,7 @@ export function OpenKeyFile({ clusterId }: { readonly clusterId: string }) {
   )
 }
 
-/** Who the cluster says owns a key; nodes refuse what another person signs with it. */
+/** Looks up the owner of a key. Nodes refuse messages that it signs in another person's name. */
 async function ownerOf(
   key: OwnKey,
 ): Promise<{ readonly person: string } | { readonly why: string }> {

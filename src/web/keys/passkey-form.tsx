@@ -1,4 +1,4 @@
-/** Use a passkey that the cluster knows, or create one. */
+/** The form to use a registered passkey, or to create one. */
 import { useState } from 'preact/hooks'
 import { features, hasFeature, type PersonKey } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -110,7 +110,7 @@ function PasskeyForm({ status: { cluster, peers } }: { readonly status: StatusVi
   )
 }
 
-/** One that signs on this page. Only a person with several is asked to touch one. */
+/** Finds the person's passkey for this origin. It asks for a touch only if there are several. */
 async function registeredPasskey(person: string): Promise<Passkey> {
   const own = (await allKeys()).filter((key) => key.person === person && key.status === 'active')
   const originsOf = ({ authenticator }: PersonKey) => authenticator?.origins ?? []

@@ -1,18 +1,18 @@
-/** On which pages a passkey signs. They are fixed when it is created, and every node has a page of its own. */
+/** The origins on which a passkey can sign. They are fixed at creation, and each node's page has its own origin. */
 import { isLoopback } from '../../base/address.js'
 import { isOriginUnder, malformed, originsMax, parsed, type Parsed } from '../../signing/index.js'
 
-/** WebAuthn takes no IP address. */
+/** WebAuthn does not accept IP addresses. */
 export const takesPasskeys = ({ origin, hostname }: URL): boolean => isOriginUnder(origin, hostname)
 
-/** The same page under the name that a browser takes; any other address as it is. */
+/** Replaces a loopback address by `localhost`, which WebAuthn accepts. Other addresses stay as they are. */
 export function byName(address: URL): URL {
   const named = new URL(address)
   if (isLoopback(named.hostname.replace(/^\[(.*)\]$/, '$1'))) named.hostname = 'localhost'
   return named
 }
 
-/** Of the pages that nodes name, the other origins that can share a passkey with this one. */
+/** Returns the origins of the other nodes' pages that can share a passkey with this one. */
 export function otherOrigins(here: URL, pages: readonly string[]): readonly string[] {
   const origins = pages.map((page) => byName(new URL(page)).origin)
   const fitting = origins.filter((each) => scopeOf(here, [each]).kind === 'ok')
@@ -20,12 +20,12 @@ export function otherOrigins(here: URL, pages: readonly string[]): readonly stri
 }
 
 interface Scope {
-  /** The longest domain that all hosts are in. */
+  /** The longest domain that contains all hosts. */
   readonly rpId: string
   readonly origins: readonly string[]
 }
 
-/** `why` is a sentence. `others`: as they were typed. */
+/** Computes the scope for this page and the addresses that the user typed. A refusal's `why` is a sentence. */
 export function scopeOf(here: URL, others: readonly string[]): Parsed<Scope> {
   const origins = new Set([here.origin])
   let labels = here.hostname.split('.')

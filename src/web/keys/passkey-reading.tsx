@@ -1,4 +1,4 @@
-/** A passkey cannot sign a read token unasked, so its owner asks for one. */
+/** A button that signs a read token, since a passkey cannot sign without the user's touch. */
 import { useState } from 'preact/hooks'
 import { escapeLine } from '../../client/review/index.js'
 import type { Failure } from '../http.js'

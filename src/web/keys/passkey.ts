@@ -14,18 +14,18 @@ import {
   type KeyDescription,
 } from '../../signing/index.js'
 
-/** Its public half, as it is registered. Nothing in it is secret. */
+/** The public part of a passkey, as it is registered. */
 export interface Passkey extends Required<KeyDescription> {
   readonly algorithm: AuthenticatorAlgorithm
 }
 
-/** By their numbers in COSE, the better known first. */
+/** The algorithms by COSE number, the more widely supported first. */
 const algorithms = new Map<number, AuthenticatorAlgorithm>([
   [-7, 'webauthn-es256'],
   [-8, 'webauthn-ed25519'],
 ])
 
-/** Nodes ask for a touch. Whether a PIN or a fingerprint is asked for too, the authenticator decides. */
+/** Nodes require only a touch. The authenticator decides whether to ask for a PIN or fingerprint too. */
 const userVerification = 'discouraged'
 
 interface NewPasskey {
@@ -36,7 +36,7 @@ interface NewPasskey {
   readonly origins: readonly string[]
 }
 
-/** Throws CANCELLED, KEY_USE. */
+/** Throws CANCELLED or KEY_USE. */
 export async function createPasskey(wanted: NewPasskey): Promise<Passkey> {
   const { person, clusterName, rpId, origins } = wanted
   const name = `${person} (Countersign ${clusterName})`
@@ -44,9 +44,9 @@ export async function createPasskey(wanted: NewPasskey): Promise<Passkey> {
     navigator.credentials.create({
       publicKey: {
         rp: { id: rpId, name: 'Countersign' },
-        // With the id of an earlier passkey, the authenticator would overwrite that one.
+        // Use a random id: with the id of an earlier passkey, the authenticator would overwrite that one.
         user: { id: randomBytes(), name, displayName: name },
-        // Nobody checks this answer. The proof of possession is a signature of its own.
+        // This response is never verified. Possession is proved by a separate signature.
         challenge: randomBytes(),
         pubKeyCredParams: [...algorithms.keys()].map((alg) => ({ type: 'public-key', alg })),
         // The cluster keeps the credential's id, so a security key need not spend a slot on it.
@@ -71,7 +71,7 @@ export async function createPasskey(wanted: NewPasskey): Promise<Passkey> {
   }
 }
 
-/** `message`: the bytes that a plain key would sign. Throws CANCELLED, KEY_USE. */
+/** `message` holds the bytes that a plain key would sign. Throws CANCELLED or KEY_USE. */
 export async function signWithPasskey(passkey: Passkey, message: Uint8Array): Promise<Uint8Array> {
   const { algorithm } = passkey
   const credential = await touched([passkey], sha256(message))
@@ -90,7 +90,7 @@ export async function signWithPasskey(passkey: Passkey, message: Uint8Array): Pr
   throw unusable(`The nodes would refuse this signature: ${misfit}. Nothing was sent.`)
 }
 
-/** The one that the person has at hand. What it signs for that is random, and is dropped. */
+/** Finds out which passkey the person has at hand, by having it sign a random challenge that is then discarded. */
 export async function pickPasskey(passkeys: readonly Passkey[]): Promise<Passkey> {
   const id = toBase64(new Uint8Array((await touched(passkeys, randomBytes())).rawId))
   const picked = passkeys.find(({ authenticator }) => authenticator.credentialId === id)
@@ -105,7 +105,7 @@ export function decoded(passkey: Passkey) {
   throw unusable(`This passkey cannot be used: ${key.refusal.message}.`)
 }
 
-/** A browser asks for one relying party at a time: that of the first. */
+/** A WebAuthn request has one relying party, so that of the first passkey is used. */
 function touched(passkeys: readonly Passkey[], challenge: Uint8Array) {
   const rpId = passkeys[0]?.authenticator.rpId ?? ''
   const allowCredentials = passkeys.map(({ authenticator: { credentialId = '' } }) => ({
@@ -125,7 +125,7 @@ const unsupported = 'This authenticator offers neither ES256 nor Ed25519. Try an
 async function asked(answer: Promise<Credential | null>): Promise<PublicKeyCredential> {
   const credential = await answer.catch((thrown: unknown) => {
     const name = thrown instanceof Error ? thrown.name : ''
-    // Browsers have one error for a no, a timeout and a missing key, so that pages cannot probe for keys.
+    // Browsers give one error for a refusal, a timeout and a missing key, so that pages cannot probe for keys.
     if (name === 'NotAllowedError' || name === 'AbortError') return null
     if (name === 'NotSupportedError') throw unusable(unsupported)
     const hint = name === 'SecurityError' ? ' All its addresses must be in one domain.' : ''

@@ -1,4 +1,4 @@
-/** The open key also says who reads, so that its owner sees the values that are restricted to them. */
+/** Read tokens signed with the open key, so that its owner sees the restricted values that they may read. */
 import { composeReadClaim, readTokenLifeMs } from '../../client/in-browser.js'
 import { encodeCanonical, payloadType, toBase64 } from '../../signing/index.js'
 import { currentAudience } from '../store.js'
@@ -7,10 +7,10 @@ import { currentSigner, signed, type Signer } from './signer.js'
 let made: { signer: Signer; audience: string; atMs: number; token: Promise<string> } | undefined
 let touched: { signer: Signer; untilMs: number; token: string } | undefined
 
-/** So that no request arrives with a token that has just expired. */
+/** A token is dropped this long before it expires, so that no request arrives with an expired one. */
 const marginMs = 15_000
 
-/** One touch of a passkey, for a few minutes. Returns until when; rejects when it is not touched. */
+/** Signs a token with a passkey and returns the time until which it is used. Rejects if the passkey is not touched. */
 export async function unlockReading(signer: Signer): Promise<number> {
   const nowMs = Date.now()
   const token = await tokenOf(signer, currentAudience(), nowMs)
@@ -18,10 +18,10 @@ export async function unlockReading(signer: Signer): Promise<number> {
   return touched.untilMs
 }
 
-/** Null: the page reads what everybody may read. */
+/** Returns the token for a request, or null for an anonymous read. */
 export async function readToken(): Promise<string | null> {
   const [signer, audience, nowMs] = [currentSigner(), currentAudience(), Date.now()]
-  // A key that asks its owner for a touch cannot sign for every request.
+  // A passkey needs a touch, so it cannot sign for every request.
   if (signer?.privateKey === undefined) {
     return touched?.signer === signer && nowMs < touched.untilMs ? touched.token : null
   }

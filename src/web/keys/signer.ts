@@ -1,4 +1,4 @@
-/** Whose key this browser signs with. The private key is one that no script can read. */
+/** The key that this browser signs with. No script can read the private key. */
 import { CountersignError } from '../../base/errors.js'
 import type { Composed } from '../../client/in-browser.js'
 import type { PreviewAnswer } from '../../server/admin/index.js'
@@ -15,7 +15,7 @@ interface BrowserKey {
   readonly passkey?: undefined
 }
 
-/** Each signature costs a touch. */
+/** A passkey. Each signature needs a touch. */
 interface AuthenticatorKey {
   readonly passkey: Passkey
   readonly privateKey?: undefined
@@ -24,11 +24,11 @@ interface AuthenticatorKey {
 interface Holder {
   readonly person: string
   readonly keyId: string
-  /** It signs for this cluster only, whatever a node says later. */
+  /** The key signs for this cluster only, whatever a node claims later. */
   readonly clusterId: string
-  /** There may be no other copy of it. */
+  /** True if the key was created in this browser, so there may be no other copy. */
   readonly isMadeHere?: boolean
-  /** For an export: its key file, which was encrypted when the key was made. */
+  /** The key file for export, encrypted when the key was created. */
   readonly sealedFile?: string
 }
 
@@ -38,12 +38,12 @@ export const useSigner = (): Signer | null => state.use((signer) => signer)
 
 export const currentSigner = state.get
 
-/** For this page only; `keepSigner` for the next one too. */
+/** Uses a signer until the page is closed. `keepSigner` stores it for later visits. */
 export function takeSigner(signer: Signer): void {
   state.set(signer)
 }
 
-/** The browser keeps the key as an object: what is in it never becomes text. */
+/** Stores the signer in IndexedDB. The key is stored as an object and never becomes text. */
 export async function keepSigner(signer: Signer): Promise<void> {
   await inStore('readwrite', (store) => store.put(signer, 'signer'))
 }
@@ -85,7 +85,7 @@ function settled(request: IDBRequest): Promise<unknown> {
   })
 }
 
-/** What the cluster made of a message. */
+/** The cluster's result for a message. */
 export interface Submitted {
   readonly changeId?: string
   readonly state?: string
@@ -93,7 +93,7 @@ export interface Submitted {
   readonly activatedAt?: number
 }
 
-/** `coveredBy`: what is signed in place of the message. Rejects when a passkey is not touched. */
+/** Signs a message. `coveredBy` transforms the bytes before signing. Rejects if a passkey is not touched. */
 export async function signed(
   { type, bytes }: Pick<Composed<object>, 'type' | 'bytes'>,
   { privateKey, passkey, keyId }: Signer,
@@ -107,12 +107,12 @@ export async function signed(
   return envelopeToJson({ type, body: bytes, signature, keyId })
 }
 
-/** Signs what was composed and hands it to the node: the private key stays where it is. */
+/** Signs a composed message and sends it to the node. */
 export async function send(message: Composed<object>, signer: Signer): Promise<Settled<Submitted>> {
   return post('/messages', signed(message, signer), message)
 }
 
-/** The person has not agreed yet, so the signature is one that no node takes for anything but a preview. */
+/** The person has not confirmed yet, so the signature is one that nodes accept only for a preview. */
 export async function preview(
   message: Composed<object>,
   signer: Signer,
@@ -138,7 +138,7 @@ async function post<T>(
   })
 }
 
-/** Of what {@link signed} rejects with. */
+/** Converts a rejection of {@link signed} into a failure. */
 export function failureOf(thrown: unknown): Failure {
   const { code, message } = CountersignError.from(thrown)
   return { code, message, retryable: false }

@@ -1,6 +1,5 @@
 /**
- * The cluster at a glance: who leads, how far everybody is, and which links are quiet. The table beside it says
- * the same in words.
+ * A map of the cluster: the leader, each node's progress, and silent links. The table beside it says the same in words.
  */
 import { escapeLine } from '../../client/review/index.js'
 import { Badge } from '../parts/badge.js'
@@ -11,7 +10,7 @@ import type { StatusView } from '../store.js'
 import { linksOf, silentAfterMs, type Member, type NodeLink } from './members.js'
 
 const width = 360
-/** Under the lowest node, for its name. */
+/** Space under the lowest node, for its name. */
 const below = 44
 const middle = { x: 180, y: 110 }
 const reach = { x: 118, y: 66 }
@@ -53,7 +52,7 @@ export function ClusterMap({ status, members }: MapProps) {
   )
 }
 
-/** On a ring, the leader at its top. */
+/** Places the nodes on a ring, with the leader at the top. */
 function placesOf(
   members: readonly Member[],
   leader: string | undefined,
@@ -104,7 +103,7 @@ function Node({ at, leads, ...member }: Member & { readonly at: Place; readonly 
   const { id, isConnected, trouble } = member
   const tone = !isConnected ? 'bad' : trouble === null ? 'good' : 'warn'
   const name = id.length > nameMax ? `${id.slice(0, nameMax - 1)}…` : id
-  // Above the upper nodes and below the others, where no link runs.
+  // Put the label above upper nodes and below the others, where no link runs.
   const y = at.y < middle.y ? at.y - 31 : at.y + 25
   return (
     <a class={`node ${tone}`} href={linkTo(['nodes', id])}>
@@ -138,10 +137,10 @@ function mapText(leader: string | undefined, links: readonly NodeLink[]): string
   return `Map of the cluster. ${leader === undefined ? 'There is no leader.' : `${leader} is the leader.`}${quiet}`
 }
 
-/** Entries that the track shows at least: a lag of one or two is normal. */
+/** The smallest span of a progress bar in entries, since a lag of one or two is normal. */
 const trackMin = 50
 
-/** The nodes side by side along the log: a full track has everything that the leader has. */
+/** A table of the nodes with a progress bar each. A full bar means that the node has the leader's whole log. */
 export function NodeTable({ members }: { readonly members: readonly Member[] }) {
   const lags = members.map(({ lag }) => lag ?? 0)
   const span = Math.max(trackMin, ...lags) * 1.25

@@ -3,7 +3,7 @@ import { useLive } from '../store.js'
 import { ClusterMap, NodeTable } from './cluster-map.js'
 import { membersOf } from './members.js'
 
-/** The map of the cluster, and the same in words. */
+/** The map of the cluster with its table. */
 export function ClusterPanel({ title = 'Nodes' }: { readonly title?: string }) {
   const status = useLive(({ heard }) => heard?.status)
   const others = useLive(({ heard }) => heard?.others) ?? []

@@ -1,4 +1,4 @@
-/** What every view says about the cluster and about the node that serves the page. */
+/** The status line and connection warning that every view shows. */
 import { Badge } from '../parts/badge.js'
 import { Time } from '../parts/time.js'
 import { linkTo } from '../routes.js'
@@ -9,7 +9,7 @@ import { pageOf } from './other-pages.js'
 export function HealthLine() {
   const connection = useLive((live) => live.connection)
   const node = useLive(({ heard }) => heard?.status.node.id) ?? 'This node'
-  // Texts are selected: the status is another object every second.
+  // Select strings, because the status is a new object every second.
   const tone = useLive(({ heard }) => heard && healthOf(heard.status).tone)
   const sentence = useLive(({ heard }) => heard && healthOf(heard.status).sentence)
   const isTroubled = useLive(({ trouble }) => trouble !== null)
@@ -27,7 +27,7 @@ export function HealthLine() {
   )
 }
 
-/** What is shown may be old: that must not be overlooked. */
+/** A prominent warning that the data on the page may be out of date. */
 export function Silence() {
   const lostSince = useLive((live) => live.lostSince)
   const trouble = useLive((live) => live.trouble)

@@ -16,7 +16,7 @@ export function healthOf(status: StatusView): Health {
   const spare = up - (Math.floor(voters / 2) + 1)
   const count = `${up} of ${voters} ${voters === 1 ? 'node' : 'nodes'}`
   const missing = away.length === 0 ? '' : ` No contact with ${away.join(', ')}.`
-  // The others may be a majority without this node: it can only speak for itself.
+  // The other nodes may form a majority without this one, so the sentence speaks only for this node.
   if (spare < 0) {
     return { tone: 'bad', sentence: `${count}; no change can be made here.${missing}` }
   }
@@ -42,7 +42,7 @@ function awayFrom({ node, cluster, peers, measuredLinks }: StatusView): readonly
   return cluster.members.map(({ id }) => id).filter((id) => id !== node.id && !isHeard(id))
 }
 
-/** The gravest one; the overview lists them all. */
+/** Returns the most serious problem. The overview lists them all. */
 function troubleIn(status: StatusView, away: readonly string[]): string | null {
   const { node, health, audit, setBack, copies, certificates } = status
   const troubles = [

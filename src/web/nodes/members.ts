@@ -3,18 +3,18 @@ import type { OtherNode, StatusView } from '../store.js'
 
 export interface Member {
   readonly id: string
-  /** `leader`, `follower`, `candidate` ...; `learner` and `leaving` where it takes part otherwise. */
+  /** The Raft role, such as `leader` or `follower`. It also marks a `learner` and a node that is `leaving`. */
   readonly role: string
   readonly isSelf: boolean
   readonly isConnected: boolean
-  /** Last entry that it holds; null while nobody says so. */
+  /** The node's last log index, or null if it is unknown. */
   readonly holds: number | null
-  /** Entries that it lacks. */
+  /** The number of entries that the node lacks. */
   readonly lag: number | null
-  /** Leaves of the latest tree that it knows to be certified. */
+  /** The size of the latest audit tree that the node knows to be certified. */
   readonly certified: number | null
   readonly silentMs: number | null
-  /** What is wrong with it, in words; null when nothing is known. */
+  /** A description of the node's problem, or null if none is known. */
   readonly trouble: string | null
   readonly catchesUp: string | null
 }
@@ -22,7 +22,7 @@ export interface Member {
 type Facts = Omit<Member, 'id' | 'isSelf' | 'role'>
 
 export function membersOf(status: StatusView, others: readonly OtherNode[]): readonly Member[] {
-  /** As far as anybody is. */
+  /** The highest log index on any node. */
   const head = Math.max(status.indexes.last, ...others.map(({ last }) => last))
   return status.cluster.members.map((member) => {
     const { id } = member
@@ -100,14 +100,14 @@ export interface NodeLink {
   readonly ends: readonly [string, string]
   /** Null without a recent measurement. */
   readonly roundTripMs: number | null
-  /** For how long an end has heard nothing; null while both hear each other. */
+  /** How long one end has received nothing, or null while messages flow both ways. */
   readonly silentMs: number | null
 }
 
-/** Nodes exchange a message every second. Two missing ones are no cause for alarm. */
+/** Nodes exchange a message every second, and two missed ones are no cause for alarm. */
 export const silentAfterMs = 3000
 
-/** One for each pair with a measurement, in the order of their ids. */
+/** Returns one link for each measured pair of nodes, with its ends sorted by id. */
 export function linksOf(measured: StatusView['measuredLinks']): readonly NodeLink[] {
   const links = new Map<string, NodeLink>()
   for (const { from, to, roundTripMs, silentMs } of measured) {

@@ -3,7 +3,7 @@ import { plainWords } from '../../client/review/index.js'
 import type { Answer, Failure } from '../http.js'
 import { linkTo } from '../routes.js'
 
-/** What went wrong, followed by the code that docs/errors.md explains. */
+/** Shows an error message, followed by the code that docs/errors.md explains. */
 export function FailureNote({ failure }: { readonly failure: Failure }) {
   return (
     <p class="failure" role="alert">
@@ -18,7 +18,7 @@ export function FailureNote({ failure }: { readonly failure: Failure }) {
   )
 }
 
-/** An answer of the node: awaited, refused, or shown by `children`. */
+/** Shows a loading text, the failure, or the value as `children` renders it. */
 export function Answered<T>({
   answer,
   children,
@@ -40,7 +40,7 @@ export function Answered<T>({
   }
 }
 
-/** Where nothing is to be shown: says so, and what would be here. */
+/** The placeholder text of an empty list or panel. */
 export function Empty({ children }: { readonly children: ComponentChildren }) {
   return <p class="empty">{children}</p>
 }

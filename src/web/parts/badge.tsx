@@ -3,10 +3,10 @@ import type { PageReport } from '../../audit/receipt/in-browser.js'
 import { shortId } from '../../base/short-id.js'
 import { escapeLine, plainReason } from '../../client/review/index.js'
 
-/** `good`: nothing to do. `open`: under way. `warn`: late or risky. `bad`: needs attention now. */
+/** `good`: nothing to do. `open`: in progress. `warn`: late or risky. `bad`: needs attention now. */
 export type Tone = 'good' | 'open' | 'warn' | 'bad' | 'plain'
 
-/** A word for a state: never by colour alone. */
+/** Shows a state as a word, so that colour is never the only signal. */
 export function Badge({
   tone = 'plain',
   hint,
@@ -29,7 +29,6 @@ const toneOfState: Readonly<Record<string, Tone>> = {
   APPROVED: 'open',
 }
 
-/** The state of a change. */
 export function StateBadge({ state }: { readonly state: string }) {
   return (
     <Badge tone={toneOfState[state] ?? 'plain'}>{state.toLowerCase().replaceAll('_', ' ')}</Badge>
@@ -42,7 +41,7 @@ const words: Readonly<Record<string, readonly [word: string, tone: Tone]>> = {
   undecided: ['missing', 'warn'],
 }
 
-/** What a receipt was found to be, step by step. */
+/** Lists the steps of a receipt's verification with their results. */
 export function Findings({ findings }: Pick<PageReport, 'findings'>) {
   return (
     <ul class="findings">
@@ -59,7 +58,7 @@ export function Findings({ findings }: Pick<PageReport, 'findings'>) {
   )
 }
 
-/** The beginning of an id or digest, as the command line takes it; the whole one in the title. */
+/** Shows the short form of an id or digest, which the command line accepts. The tooltip has all of it. */
 export function Id({ of, to }: { readonly of: string; readonly to?: string }) {
   const code = (
     <code class="id" title={of}>

@@ -1,7 +1,7 @@
-/** The parts that every view is made of. */
+/** Layout components that all views share. */
 import type { ComponentChildren } from 'preact'
 
-/** `trail`: links to where this belongs. `children`: a line of facts under the title. */
+/** `trail` holds the breadcrumb links, and `children` a line of facts under the title. */
 export function PageHeader({
   title,
   trail,
@@ -23,7 +23,7 @@ export function PageHeader({
   )
 }
 
-/** A sheet of paper with a heading. */
+/** A card with a heading. */
 export function Panel({
   title,
   count,
@@ -50,7 +50,7 @@ export function Panel({
   )
 }
 
-/** Without a tone it only informs. `warn` is for what is late or risky; `bad` is read out at once. */
+/** Without a tone a notice only informs. `warn` is for what is late or risky. Screen readers announce `bad` at once. */
 export function Notice({
   tone,
   children,
@@ -65,7 +65,7 @@ export function Notice({
   )
 }
 
-/** One input with its label; under it a hint, or what is wrong with the input. */
+/** An input with its label, and a hint or an error message under it. */
 export function Field({
   label,
   hint,

@@ -1,4 +1,4 @@
-/** Times in words: in the reader's time zone, with 24 hours, and the same in every browser language. */
+/** Formats times in the user's time zone, with a 24-hour clock, and the same in every browser language. */
 
 const months = 'Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec'.split(' ')
 const minute = 60_000
@@ -7,17 +7,17 @@ const day = 24 * hour
 
 const two = (count: number): string => String(count).padStart(2, '0')
 
-/** `09:39`. */
+/** Formats as `09:39`. */
 export function clockText(ms: number): string {
   const moment = new Date(ms)
   return `${two(moment.getHours())}:${two(moment.getMinutes())}`
 }
 
-/** `09:39:07`. */
+/** Formats as `09:39:07`. */
 export const secondsText = (ms: number): string =>
   `${clockText(ms)}:${two(new Date(ms).getSeconds())}`
 
-/** `3 Mar`, with the year unless it is that of `nowMs`. */
+/** Formats as `3 Mar`, adding the year unless it is that of `nowMs`. */
 export function dayText(ms: number, nowMs?: number): string {
   const moment = new Date(ms)
   const year = moment.getFullYear()
@@ -25,7 +25,9 @@ export function dayText(ms: number, nowMs?: number): string {
   return `${moment.getDate()} ${months[moment.getMonth()] ?? ''}${isThisYear ? '' : ` ${year}`}`
 }
 
-/** `3 Mar 2026, 09:39:07 UTC+1`: people on a call are seldom in one time zone. */
+/**
+ * Formats as `3 Mar 2026, 09:39:07 UTC+1`. The offset is shown because people on a call are seldom in one time zone.
+ */
 export function momentText(ms: number): string {
   const ahead = -new Date(ms).getTimezoneOffset()
   const [hours, minutes] = [Math.floor(Math.abs(ahead) / 60), Math.abs(ahead) % 60]
@@ -33,10 +35,10 @@ export function momentText(ms: number): string {
   return `${dayText(ms)}, ${secondsText(ms)} UTC${ahead === 0 ? '' : offset}`
 }
 
-/** `just now`, `5 min ago`, `in 3 h`, `2 d ago`; beyond a month the day. A deadline is never rounded up. */
+/** Formats as `just now`, `5 min ago`, `in 3 h` or `2 d ago`, and beyond a month as a date. It never rounds up. */
 export function ageText(ms: number, nowMs: number): string {
   const apart = Math.abs(nowMs - ms)
-  // Clocks differ a little: what has just happened may seem to lie ahead.
+  // Clocks differ a little, so a recent event may seem to be in the future.
   if (apart < minute) return ms - nowMs > 5000 ? 'in under a minute' : 'just now'
   if (apart >= 31 * day) return `on ${dayText(ms, nowMs)}`
   const [unit, name] = apart < hour ? [minute, 'min'] : apart < 2 * day ? [hour, 'h'] : [day, 'd']

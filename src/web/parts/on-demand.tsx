@@ -2,7 +2,7 @@ import type { ComponentType } from 'preact'
 import { useLayoutEffect, useState } from 'preact/hooks'
 import { Notice } from './layout.js'
 
-/** A view whose code is fetched when it is first shown, so that the first paint does not wait for it. */
+/** Wraps a view whose code is loaded on first use, so that the first paint does not wait for it. */
 export function onDemand<Props extends object>(
   load: () => Promise<ComponentType<Props>>,
 ): ComponentType<Props> {

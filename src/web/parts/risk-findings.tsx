@@ -7,7 +7,7 @@ export const toneOfSeverity = {
   high: 'bad',
 } as const satisfies Record<Severity, string>
 
-/** What an analyser has found, in the words that it signed. `hasPaths`: they do not stand beside their values. */
+/** Lists findings in the analyser's signed words. Set `hasPaths` if they are not shown beside their values. */
 export function RiskFindings({
   findings,
   hasPaths = false,

@@ -7,7 +7,7 @@ export interface Column<Row> {
   readonly isNumber?: boolean
 }
 
-/** The first column names the row. On a phone each row is a card whose cells say what they are. */
+/** The first column is the row header. On a phone each row becomes a card with labelled cells. */
 export function Table<Row>({
   label,
   columns,

@@ -8,7 +8,7 @@ type Content =
   | Pick<Extract<WrittenPath['content'], { readonly value: unknown }>, 'kind' | 'value'>
   | { readonly kind: 'sealed' | 'deleted' }
 
-/** The value at a path, in one line. */
+/** Formats the value at a path as one line. */
 export function contentText(content: Content): string {
   return 'value' in content ? escapeJson(canonicalText(content.value)) : `(${content.kind})`
 }

@@ -4,17 +4,17 @@ import { ageText, clockText, dayText, momentText, secondsText } from './moments.
 const ticks = createState(0)
 if (typeof document !== 'undefined') setInterval(() => ticks.set(ticks.get() + 1), 5000)
 
-/** What `select` makes of the present time; draws again only when that changes. Select a text or a flag. */
+/** Applies `select` to the current time, and rerenders only when the result changes. Select a string or a boolean. */
 export function useNow<T>(select: (nowMs: number) => T): T {
   return ticks.use(() => select(Date.now()))
 }
 
-/** `5 min ago` or `in 3 h`, kept up to date. The exact time is in the title. */
+/** Shows `5 min ago` or `in 3 h`, and keeps it current. The tooltip has the exact time. */
 export function Age({ ms }: { readonly ms: number }) {
   return <Moment ms={ms} text={useNow((nowMs) => ageText(ms, nowMs))} />
 }
 
-/** Where the clock matters: today `09:39:07`, or `09:39` if `isShort`; else `3 Mar, 09:39`. */
+/** Shows a time of day: `09:39:07` for today, or `09:39` if `isShort`. Other days look like `3 Mar, 09:39`. */
 export function Time({ ms, isShort = false }: { readonly ms: number; readonly isShort?: boolean }) {
   const text = useNow((nowMs) => {
     if (dayText(ms) !== dayText(nowMs)) return `${dayText(ms, nowMs)}, ${clockText(ms)}`

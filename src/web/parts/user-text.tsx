@@ -1,4 +1,4 @@
-/** What people wrote. It stays text, runs in its own direction, and cannot reorder the words around it. */
+/** Text that users wrote. It is escaped and has its own direction, so it cannot reorder the words around it. */
 import { escapeLine } from '../../client/review/index.js'
 
 /** A title or a name, within a line. */

@@ -1,4 +1,4 @@
-/** What a change does to one path: exact, in canonical order, and with each risk finding beside its line. */
+/** The diff of one path: exact, in canonical order, and with each risk finding beside its line. */
 import type { ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import { deploymentAt } from '../../client/deployments/index.js'
@@ -33,15 +33,15 @@ export interface PathDifference extends Pick<ShownDiff, 'unverified' | 'missing'
 }
 
 interface Props extends PathDifference {
-  /** Those about this path. */
+  /** The findings about this path. */
   readonly findings?: readonly Finding[] | undefined
-  /** Where a click on the path leads. */
+  /** The link target of the path. */
   readonly href?: string | undefined
-  /** In place of "new", "deleted" or "unchanged". */
+  /** A label in place of "new", "deleted" or "unchanged". */
   readonly note?: string | undefined
 }
 
-/** `replaced`: how it differs from the old value is not known. */
+/** `replaced` means that the old value is not verified, so the difference is unknown. */
 export type Edit = 'replaced' | 'new' | 'deleted' | 'unchanged' | 'changed'
 
 export function editOf(item: PathDifference): Edit {
@@ -52,7 +52,7 @@ export function editOf(item: PathDifference): Edit {
   return isSameWritten(before, after) ? 'unchanged' : 'changed'
 }
 
-/** An old value that is not verified is left out, and a new one that is missing is not a deletion. */
+/** Drops an unverified old value, and keeps a missing new value from looking like a deletion. */
 function sidesOf({
   before,
   after,
@@ -113,7 +113,7 @@ export function ValueDiff(props: Props) {
   )
 }
 
-/** The folder is quiet, so that the eye finds the name in a long list. `isKnown`: facts below stand for its hash. */
+/** Dims the folder, so that names stand out in a long list. `isKnown` shortens a hash that the facts below identify. */
 function Place({
   path,
   href,
@@ -159,7 +159,7 @@ function oneRowOf(
   return lines.every((line) => lengthOf(line) <= most) ? lines : undefined
 }
 
-/** `1500 → 2500`. */
+/** Shows a short diff as `1500 → 2500`. */
 function OneRow({ lines }: { readonly lines: readonly DiffLine[] }) {
   if (lines.length === 0) return <p class="diff-values quiet">It has no value.</p>
   return (
@@ -179,7 +179,7 @@ function OneRow({ lines }: { readonly lines: readonly DiffLine[] }) {
 
 const tagOf = { '+': 'ins', '-': 'del', ' ': 'span' } as const
 
-/** A value may have 100,000 lines. The rest is announced, and comes on a click. */
+/** A value may have 100,000 lines. A button shows how many are left, and renders more. */
 const rowsAtOnce = 300
 
 function Lines({
@@ -261,11 +261,11 @@ function partOf({ text, isMarked }: DiffPart, at: number) {
 interface KnownDocument {
   readonly was: readonly Fact[] | undefined
   readonly is: readonly Fact[] | undefined
-  /** What it means, or what to check. Commands stand in backticks. */
+  /** An explanation, or what to check. Commands are in backticks. */
   readonly remark: string | undefined
 }
 
-/** Only if each side that exists is such a document: else facts would hide a part of the difference. */
+/** Returns facts only if every side that exists is a known document. Otherwise they would hide part of the diff. */
 function documentOf({ path, before, after }: PathDifference): KnownDocument | undefined {
   const factsOf = (content?: Written) => keyFacts(path, content) ?? deploymentFacts(path, content)
   const [was, is] = [factsOf(before), factsOf(after)]
@@ -288,14 +288,14 @@ function remarkOn(path: string, before?: Written, after?: Written): string | und
   return key && `Check the key code. ${key.check}`
 }
 
-/** Commands stand in backticks. */
+/** Renders the parts in backticks as code. */
 function Remark({ text }: { readonly text: string }) {
   return (
     <p>{text.split('`').map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>))}</p>
   )
 }
 
-/** `children`: the same as JSON. */
+/** `children` is the same diff as JSON. */
 function DocumentFacts({
   was,
   is,

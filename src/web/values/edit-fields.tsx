@@ -19,7 +19,7 @@ interface EditProps {
   readonly change: (edit: Edit) => void
 }
 
-/** `remove`: absent for the only path of a proposal. */
+/** `remove` is undefined for the only path of a proposal. */
 export function EditFields({
   remove,
   ...props

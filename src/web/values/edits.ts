@@ -1,4 +1,4 @@
-/** What a person has typed for one path, and the op that comes of it. */
+/** The form state for one path, and its conversion to an op. */
 import { isPath, readSealedFor } from '../../approval/index.js'
 import { recipientsOf, sealValue, type ProposedOp } from '../../client/in-browser.js'
 import { escapeLine } from '../../client/review/index.js'
@@ -7,24 +7,24 @@ import type { EntryContent } from '../../state-machine/index.js'
 import { nodeValues } from './node-values.js'
 import { readTypedJson } from './typed-json.js'
 
-/** `kept`: a sealed value of an earlier change, which nobody here can open, as it is. */
+/** `kept` reuses the sealed value of an earlier change unchanged, since the page cannot decrypt it. */
 export type EditForm = 'json' | 'text' | 'secret' | 'kept' | 'delete'
 
 export interface Edit {
-  /** Tells the rows of a form apart. */
+  /** A unique key for the row. */
   readonly number: number
   readonly path: string
-  /** The path is still to be typed. */
+  /** True if the user enters the path. */
   readonly isNew: boolean
   readonly form: EditForm
   readonly text: string
-  /** Apart from `text`, so that no click turns a secret into a plain value. */
+  /** Kept apart from `text`, so that no click can turn a secret into a plain value. */
   readonly secret: string
-  /** Who can open the secret: names, separated by commas. */
+  /** The services that can open the secret, separated by commas. */
   readonly services: string
   readonly sealed?: Extract<ProposedOp, { sealed: object }>['sealed']
   readonly isDetached: boolean
-  /** The revision of the value that the person has started from. */
+  /** The revision of the value that the user started from. */
   readonly seenRevision?: number
 }
 
@@ -43,7 +43,7 @@ export function editOf(op: ProposedOp): Edit {
   return { ...edit, form: 'kept', sealed: op.sealed, services: services.join(', ') }
 }
 
-/** The op that writes this content again. */
+/** Returns an op that writes this content again. */
 export function putOf(path: string, content: EntryContent): ProposedOp {
   if (content.kind !== 'sealed')
     return { action: 'put', path, value: content.value, detach: content.kind === 'detached' }
@@ -60,7 +60,7 @@ function typedAs(value: Json): Pick<Edit, 'form' | 'text'> {
   return { form: 'json', text: JSON.stringify(value, null, 2) }
 }
 
-/** What was typed is carried over between JSON and text, as far as it means the same. */
+/** Switches the input form. The text is converted between JSON and plain text where the meaning stays the same. */
 export function inForm(edit: Edit, form: EditForm): Edit {
   const { text } = edit
   const read = readTypedJson(text)
@@ -86,7 +86,7 @@ export interface Problems {
   readonly value?: string
 }
 
-/** What can be said without asking the cluster. */
+/** Validates an edit as far as possible without the cluster. */
 export function problemsOf(edit: Edit, all: readonly Edit[]): Problems {
   const { path, form, text } = edit
   if (!isPath(path)) {
@@ -101,7 +101,7 @@ export function problemsOf(edit: Edit, all: readonly Edit[]): Problems {
   return read?.kind === 'refused' ? { value: read.why } : {}
 }
 
-/** Of an edit without problems. A secret is sealed here, before anything is sent. */
+/** Converts a valid edit to an op. A secret is encrypted here, before anything is sent. */
 export async function opOf(edit: Edit): Promise<ProposedOp> {
   const { path, form, text, secret, sealed, isDetached } = edit
   if (form === 'delete') return { action: 'delete', path }

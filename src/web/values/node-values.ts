@@ -1,4 +1,4 @@
-/** The values of this node, in the form in which the client's own code asks for them. */
+/** Adapts the node's HTTP routes to the client's `get` and `history`, so that the page can reuse client code. */
 import { useEffect, useState } from 'preact/hooks'
 import { CountersignError } from '../../base/errors.js'
 import type { CountersignClient } from '../../client/index.js'
@@ -7,7 +7,7 @@ import { ask, type Answer, type Failure, type Settled } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 import { useLive } from '../store.js'
 
-/** What is undefined or empty in the query is left out. */
+/** Undefined and empty parameters are left out. */
 export function routeWith(
   route: string,
   query: Readonly<Record<string, string | number | undefined>>,
@@ -33,7 +33,7 @@ export const nodeValues: Pick<CountersignClient, 'get' | 'history'> = {
   },
 }
 
-/** A failed answer on its way through code that expects errors to be thrown. */
+/** Carries a failed answer through code that expects errors to be thrown. */
 class Failed extends Error {
   readonly failure: Failure
 
@@ -43,7 +43,7 @@ class Failed extends Error {
   }
 }
 
-/** Throws what `settle` turns into the failure again. */
+/** Returns the value, or throws an error that `settle` turns back into the failure. */
 export function valueIn<T>(answer: Settled<T>): T {
   if (answer.kind === 'failed') throw new Failed(answer.failure)
   return answer.value
@@ -59,7 +59,7 @@ export async function settle<T>(work: () => Promise<T>): Promise<Settled<T>> {
   }
 }
 
-/** What `work` gives; it runs again when `version` changes, and what was there stays until then. */
+/** Runs `work`, and again whenever `version` changes. The previous result stays until the new one arrives. */
 export function useSettled<T>(work: () => Promise<T>, version: string): Answer<T> {
   const [answer, setAnswer] = useState<Answer<T>>({ kind: 'waiting' })
   useEffect(() => {
@@ -74,7 +74,7 @@ export function useSettled<T>(work: () => Promise<T>, version: string): Answer<T
   return answer
 }
 
-/** For `useAnswer`: another one when a value may have changed, or another person reads. */
+/** Returns a version for `useAnswer` that changes when a value may have changed or another key is opened. */
 export function useValuesVersion(): string {
   // The live stream is silent about restricted changes, but its revision counts them.
   const version = useLive(({ heard }) => `${String(heard?.revision)} ${String(heard?.version)}`)

@@ -1,7 +1,7 @@
 import { escapeLine } from '../../client/review/index.js'
 import { linkTo } from '../routes.js'
 
-/** Links to the folders above a path, or above a folder. */
+/** Breadcrumb links to the parent folders of a path or folder. */
 export function PathTrail({ of: place }: { readonly of: string }) {
   const names = place.replace(/\/$/, '').split('/').slice(1, -1)
   return (

@@ -1,4 +1,4 @@
-/** From a form to the bytes that its author will sign, and what the cluster would say to them. */
+/** Turns a form into the message that its author will sign, and fetches the cluster's preview of it. */
 import { CountersignError } from '../../base/errors.js'
 import {
   composeProposal,
@@ -13,7 +13,7 @@ import { preview, type Signer } from '../keys/signer.js'
 import { opOf, type Edit } from './edits.js'
 import { nodeValues, valueIn } from './node-values.js'
 
-/** What a person fills in. */
+/** The fields of the form. */
 export interface Draft {
   readonly edits: readonly Edit[]
   readonly title: string
@@ -24,11 +24,11 @@ export interface Draft {
 
 export interface Prepared extends Proposal {
   readonly answer: PreviewAnswer
-  /** Who has written one of its paths since the form was opened, as sentences. */
+  /** Warnings about paths that others have written since the form was opened. */
   readonly news: readonly string[]
 }
 
-/** `fixed`: what the form does not let anybody change, such as the stages of the change that it copies. */
+/** `fixed` holds the fields that the form cannot edit, such as the stages of a copied change. */
 export async function prepare(
   draft: Draft,
   fixed: ProposalRequest,

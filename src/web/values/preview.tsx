@@ -1,4 +1,4 @@
-/** All that the signature of a proposal covers, what the cluster would make of it, and the button that signs it. */
+/** The preview of a proposal: everything that the signature covers, the cluster's verdict, and the button to sign. */
 import { useEffect, useState } from 'preact/hooks'
 import { lengthInWords } from '../../approval/index.js'
 import { escapeLine, groupSeats, needText, plainWords } from '../../client/review/index.js'
@@ -22,9 +22,9 @@ import type { Prepared } from './prepare.js'
 interface PreviewProps {
   readonly prepared: Prepared
   readonly signer: Signer
-  /** True from the click on; false again if nothing was proposed. */
+  /** Called with true on the click, and with false if nothing was proposed. */
   readonly signing: (isSigning: boolean) => void
-  /** The cluster has the proposal. */
+  /** Called when the cluster has accepted the proposal. */
   readonly sent: () => void
 }
 
@@ -121,12 +121,12 @@ function Sign({ prepared: { message }, signer, signing, sent }: PreviewProps) {
   const [index, setIndex] = useState<number | null>(null)
   const signsAs = useSignatoryText(message.body)
   const change = linkTo(['changes', message.body.changeId])
-  // The leader has answered, and this node may be a moment behind.
+  // The answer came from the leader, and this node may not have applied the entry yet.
   const isKnownHere = useLive(({ heard }) => index !== null && (heard?.revision ?? 0) >= index)
   useEffect(() => {
     if (isKnownHere) location.replace(change)
   }, [isKnownHere])
-  // After a lost answer the same bytes go again, so a second click makes no second change.
+  // A retry after a lost answer sends the same bytes, so a second click cannot create a second change.
   const sign = async (): Promise<void> => {
     setSending(true)
     signing(true)

@@ -1,4 +1,4 @@
-/** Fill in, preview, sign. What is signed are the bytes of the preview: any edit takes the preview away. */
+/** The form to edit, preview and sign a proposal. The previewed bytes are signed, so any edit discards the preview. */
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { limits } from '../../approval/index.js'
@@ -15,7 +15,7 @@ import { settle } from './node-values.js'
 import { prepare, type Draft, type Prepared } from './prepare.js'
 import { Preview } from './preview.js'
 
-/** By address, while the page is open: people look things up, or open their key, in the middle of writing. */
+/** Drafts by URL, kept while the page is open, because people look things up or open their key while writing. */
 const unsent = new Map<string, Draft>()
 
 interface Previewed {
@@ -24,7 +24,7 @@ interface Previewed {
   readonly outcome: Settled<Prepared>
 }
 
-/** `fixed`: the request without `edits`. `children`: an introduction. `outlook`: shown until there is a preview. */
+/** `fixed` is the request without `edits`, `children` an introduction, and `outlook` a placeholder for the preview. */
 export function ProposalForm({
   fixed,
   edits,
@@ -45,7 +45,7 @@ export function ProposalForm({
   const [isRestored, setRestored] = useState(unsent.has(address))
   const [isChecked, setChecked] = useState(false)
   const [isAsking, setAsking] = useState(false)
-  // An edit takes the preview away, and with it the news that the proposal was taken.
+  // The form is locked while signing, since an edit would discard the preview and with it the result.
   const [isSigning, setSigning] = useState(false)
   const [previewed, setPreviewed] = useState<Previewed | null>(null)
   const outcome =
@@ -151,7 +151,7 @@ function titleProblem(title: string): string | null {
 interface Part {
   readonly draft: Draft
   readonly change: (more: Partial<Draft>) => void
-  /** Problems are named only once the person has asked for a preview. */
+  /** Problems are shown only after the user has asked for a preview. */
   readonly isChecked: boolean
 }
 

@@ -1,4 +1,4 @@
-/** A proposal starts from a value, from one that was there earlier, from another change, or from nothing. */
+/** The view for a new proposal. It starts from a current or earlier value, from another change, or empty. */
 import { CountersignError } from '../../base/errors.js'
 import { readCurrent, requestOf, type ProposalRequest } from '../../client/in-browser.js'
 import { changePath, openAnswer, type OpenedChange } from '../changes/open-answer.js'
@@ -74,7 +74,7 @@ async function editAt(path: string, { from, delete: isDeletion }: Query): Promis
     content === undefined ? { ...newEdit(path), isNew: false } : editOf(putOf(path, content))
   const seen = { ...edit, seenRevision: entry?.modRevision ?? 0 }
   if (from !== undefined) return seen
-  // To write the same secret again would change nothing.
+  // Drop the old ciphertext, since writing it again would change nothing.
   const { sealed, ...rest } = seen
   return {
     ...rest,
@@ -98,7 +98,7 @@ async function startLike(changeId: string, clusterId: string): Promise<Start> {
       ? { kind: 'ready', value: found.value }
       : { kind: 'failed', failure: found.failure },
   )
-  // The new change is that of the person who signs it, and not of an agent or its sponsor.
+  // The copy belongs to the person who signs it, not to the original agent or its sponsor.
   const { sponsor: _sponsor, provenance: _provenance, ...request } = requestOf(opened, false)
   // The values of a rollback follow from the change that it undoes.
   if (request.target !== undefined) return { fixed: request, edits: [], like: change }

@@ -1,4 +1,4 @@
-/** Saves the receipt of a change byte for byte, as `countersign audit verify` takes it. */
+/** Saves the receipt of a change byte for byte, for `countersign audit verify`. */
 import { useState } from 'preact/hooks'
 import { shortId } from '../../base/short-id.js'
 import { askBytes, type Failure } from '../http.js'
@@ -7,7 +7,7 @@ import { saveFile } from '../save-file.js'
 
 export function ReceiptButton({ changeId }: { readonly changeId: string }) {
   const [failure, setFailure] = useState<Failure | null>(null)
-  // Not a link: a refusal would be saved as if it were the receipt.
+  // A plain link would save an error response as if it were the receipt.
   const save = async (): Promise<void> => {
     const answer = await askBytes(`/receipts/${changeId}`)
     setFailure(answer.kind === 'failed' ? answer.failure : null)

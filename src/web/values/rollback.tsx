@@ -68,7 +68,7 @@ function Ways({
 }: {
   readonly shown: OpenedChange
   readonly signer: Signer | null
-  /** The person has chosen a new change, though the approved rollback is open. */
+  /** True if the user has chosen a new change although the pre-approved rollback is still open. */
   readonly isProposed: boolean
 }) {
   const { changeId, state, wayBack, activation } = shown.change
@@ -86,7 +86,7 @@ function Ways({
   return <ByChange shown={shown} />
 }
 
-/** What stands at these paths now, against what the rollback writes there. */
+/** Compares the current values with those that the rollback writes. */
 async function against(
   writes: readonly { path: string; after: EntryContent | undefined }[],
 ): Promise<readonly DiffView[]> {

@@ -1,11 +1,11 @@
-/** JSON that a person has typed. `JSON.parse` alone would round a long number and drop a repeated name in silence. */
+/** Parses JSON that a user typed. `JSON.parse` alone would silently round a long number and drop a repeated name. */
 import { numberIn } from '../../base/numbers.js'
 import type { Json } from '../../signing/index.js'
 
 export type TypedJson =
   { readonly kind: 'ok'; readonly value: Json } | { readonly kind: 'refused'; readonly why: string }
 
-/** In valid JSON: a string, with the colon that makes it a name; a number; a brace. */
+/** Matches a string (with its colon if it is a name), a number or a brace in valid JSON. */
 const tokens = /("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?|(-?\d[\d.eE+-]*)|[{}]/g
 
 export function readTypedJson(text: string): TypedJson {

@@ -1,4 +1,4 @@
-/** One value: what it is now, what is proposed for it, and every write with the people who approved it. */
+/** The view of one path: its current value, open proposals, and every write with its approvers. */
 import { restoreId } from '../../approval/index.js'
 import { escapeLine, sealedReaders, valueLines } from '../../client/review/index.js'
 import type { ChangesView, HistoryAnswer } from '../../server/admin/index.js'
@@ -16,7 +16,7 @@ import { routeWith, useValuesVersion } from './node-values.js'
 import { PathTrail } from './path-trail.js'
 import { ReceiptButton } from './receipt-button.js'
 
-/** One more is asked for: the oldest write of a page is compared with it. */
+/** One more write is fetched, as the old value for the last diff on the page. */
 const pageLength = 20
 
 export function Value({ query: { path = '', before } }: { readonly query: Query }) {
@@ -112,7 +112,7 @@ function Current({
   )
 }
 
-/** Before proposing the same again, one should know of these. */
+/** Lists the open changes to this path, so that the user does not propose a duplicate. */
 function Proposed({ path, version }: { readonly path: string; readonly version: string }) {
   const open = useAnswer<ChangesView>(
     routeWith('/changes', { prefix: path, state: 'open,approved' }),
@@ -176,7 +176,7 @@ function Write({
 }) {
   const { path, changeId, title, at, author, content, modRevision } = write
   const isOfChange = changeId !== '' && changeId !== restoreId
-  // A rollback is written in the name of the change that it undoes.
+  // A rollback's write has the id of the change that it undoes, and no author.
   const isActivation = isOfChange && author !== ''
   return (
     <li>

@@ -1,4 +1,4 @@
-/** The configuration, folder by folder, or what a search finds in it. All that is chosen stands in the address. */
+/** Browses the configuration by folder, or searches it. All choices are kept in the URL. */
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { escapeLine } from '../../client/review/index.js'
 import type { FolderRow, ValueRow, ValuesAnswer } from '../../server/admin/index.js'
@@ -80,7 +80,7 @@ function Search({ chosen }: { readonly chosen: Chosen }) {
 function useListing(chosen: Chosen): { answer: Answer<ValuesAnswer>; isSearching: boolean } {
   const version = useValuesVersion()
   const keyId = useSigner()?.keyId ?? ''
-  // A search is work for the node: it is not repeated with every change.
+  // A search is expensive for the node, so it is not repeated for every change.
   const first = useAnswer<ValuesAnswer>(
     routeWith('/values', { ...chosen, limit: pageLength }),
     chosen.q === '' ? version : keyId,
@@ -103,7 +103,7 @@ function useListing(chosen: Chosen): { answer: Answer<ValuesAnswer>; isSearching
     })
     return () => gone.abort()
   }, [found])
-  // While somebody types, the last result stays.
+  // Keep showing the last result while the user types.
   const last = useRef(answer)
   if (answer.kind !== 'waiting' || chosen.q === '') last.current = answer
   return { answer: last.current, isSearching: isShort || answer.kind === 'waiting' }
@@ -160,7 +160,7 @@ function nothingText({ q, in: within, after }: Chosen): string {
   return `No ${within === 'values' ? 'path or value' : 'path'} that you can read contains all of these words.`
 }
 
-/** The last name stands out: the folders before it are mostly those of the row above. */
+/** Emphasizes the last segment, since the folders before it mostly repeat the row above. */
 function Place({ row, under }: { readonly row: Row; readonly under: string }) {
   const place = placeOf(row)
   const shown = escapeLine(

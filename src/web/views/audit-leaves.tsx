@@ -1,4 +1,4 @@
-/** A page of leaves: what each says, and whether it lies in the signed tree. */
+/** A page of audit log leaves, each with a description and the result of its inclusion proof. */
 import { useEffect, useState } from 'preact/hooks'
 import { shortId } from '../../base/short-id.js'
 import { escapeLine } from '../../client/review/index.js'
@@ -21,9 +21,9 @@ import { useLive, type ChangeRow } from '../store.js'
 
 export interface Place {
   readonly filter: LeafFilter
-  /** Leaves below this index; null: the newest. */
+  /** Shows the leaves before this index, or the newest if null. */
   readonly before: number | null
-  /** To be shown open; null: none. */
+  /** The leaf to expand, if any. */
   readonly leaf: number | null
 }
 
@@ -60,7 +60,7 @@ export function Leaves({ look, place }: { readonly look: Look; readonly place: P
 
 const noChanges: readonly ChangeRow[] = []
 
-/** As it was proposed, if the proposal is on the same page. */
+/** Returns the title of a change, if its proposal is on this page. */
 function titleIn({ leaves }: FoundLeaves, changeId: string): string | undefined {
   const proposal = leaves.find(
     ({ fields }) => fields?.type === 'proposed' && changeIn(fields) === changeId,
@@ -69,7 +69,7 @@ function titleIn({ leaves }: FoundLeaves, changeId: string): string | undefined 
   return typeof title === 'string' ? escapeLine(title) : undefined
 }
 
-/** What was found stays while the next answer is on its way. */
+/** The previous result stays until the next one arrives. */
 function useLeaves({ size, root }: Look, { filter, before, leaf }: Place): Answer<FoundLeaves> {
   const [answer, setAnswer] = useState<Answer<FoundLeaves>>({ kind: 'waiting' })
   const { change, person, type } = filter
@@ -135,7 +135,7 @@ function Leaf({
   )
 }
 
-/** What stands in quotes was written by a person, and has its own direction. */
+/** The text in quotes was written by a user, so it gets its own direction. */
 function Sentence({ of }: { readonly of: string }) {
   const parts = of.split(/(?<=“)(.*)(?=”)/su)
   return (

@@ -71,7 +71,7 @@ function indexIn(text: string | undefined): number | null {
   return text !== undefined && /^\d{1,15}$/.test(text) ? Number(text) : null
 }
 
-/** Defaults, not values: each new checkpoint draws this again, and must not take away what somebody types. */
+/** The inputs are uncontrolled, because each new checkpoint rerenders them and must not erase what is being typed. */
 function Filter({ place, size }: { readonly place: Place; readonly size: number }) {
   const { filter, leaf } = place
   return (
@@ -121,7 +121,7 @@ function Filter({ place, size }: { readonly place: Place; readonly size: number 
   )
 }
 
-/** What this browser has found out about the log: who signed it, and whether it only grew. */
+/** Shows the browser's checks of the log: who signed it, and whether it was only appended to. */
 function Checks({ log, look }: { readonly log: WatchedLog; readonly look: Look }) {
   return (
     <dl class="checks">
@@ -228,7 +228,7 @@ function Grown({
   )
 }
 
-/** Whom the person trusts, pinned once: a file that was dropped or chosen, or a pasted text. */
+/** Pins the user's trust policy, from a file or pasted text. */
 function TrustForm({ pinned }: { readonly pinned: Pinned | null }) {
   const [refusal, setRefusal] = useState<string | null>(null)
   const take = async (name: string, text: string): Promise<void> => {

@@ -1,4 +1,4 @@
-/** One change, as its signed bytes say, and the place to sign. */
+/** The view of one change, decoded from its signed bytes, with the buttons to sign. */
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { contentMove, escapeLine, shownReport } from '../../client/review/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
@@ -37,10 +37,11 @@ export function Change({ id }: { readonly id: string }) {
 function Asking({ id }: { readonly id: string }) {
   const signer = useSigner()
   const clusterId = useLive(({ heard }) => heard?.status.cluster.id)
-  // Only what happens to this change asks for it again, or a reconnect, which may have hidden that.
+  // Fetch again only when this change is updated, or after a reconnect that may have hidden an update.
   const updated = useLive(() => updatedIndexOf(id))
   const snapshot = useLive(({ heard }) => heard?.snapshotVersion) ?? 0
-  // No event names a change whose deadline was set, or whose wait is over. Both go by log time.
+  // No event is sent when a deadline is set or a wait ends. Both follow log time, so an open change is refetched with
+  // it.
   const logTimeMs = useLive(({ heard }) => heard?.status.logTimeMs)
   const followed = useRef({ isOpen: true, logTimeMs })
   if (followed.current.isOpen) followed.current.logTimeMs = logTimeMs
@@ -83,7 +84,7 @@ function Opening({
   )
 }
 
-/** Keeps the revision that is being read on the page until its reader asks for the next one. */
+/** Keeps showing the revision that is being read until the user asks for the next one. */
 function Reading({ latest: given }: { readonly latest: OpenedChange }) {
   const [read, setRead] = useState(given)
   const latest = read.change.updatedIndex > given.change.updatedIndex ? read : given
@@ -162,7 +163,7 @@ function Opened({ shown, latest, look }: DecideProps) {
   )
 }
 
-/** Why it is proposed, and where it comes from. */
+/** Shows the reason and origin of the change. */
 function About({ opened: { body, rationale } }: Pick<OpenedChange, 'opened'>) {
   const rows = originRows(body)
   const hasReason = body.rationaleDigest !== undefined

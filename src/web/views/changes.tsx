@@ -1,6 +1,6 @@
 /**
- * All changes, the latest first, a page at a time: ten thousand cost no more than fifty. Pages and not a virtual list,
- * so that text search, screen readers and the back button work. Every filter stands in the address.
+ * The list of changes, newest first. It uses pages and not a virtual list, so that text search, screen readers and the
+ * back button work. Every filter is kept in the URL.
  */
 import { ChangeTable, decided, opened } from '../changes/change-table.js'
 import { Pages } from '../find/pages.js'
@@ -16,9 +16,9 @@ const rowsOfPage = 50
 const ended = ['REJECTED', 'WITHDRAWN', 'EXPIRED', 'STALE', 'SUPERSEDED', 'VOIDED']
 
 interface Tab {
-  /** `show` in the address. */
+  /** The value of `show` in the URL. */
   readonly name: string
-  /** Absent: all. */
+  /** Default: all states. */
   readonly states?: readonly string[]
   readonly order: 'opened' | 'decided'
 }
@@ -41,7 +41,7 @@ export function Changes({ query }: { readonly query: Query }) {
     states.reduce((sum, state) => sum + (byState[state] ?? 0), 0)
   const tab = tabs.find(({ name }) => name === show) ?? all
   const isFiltered = q + prefix + author !== ''
-  // The plain first page takes in what is new. A search or a later page stays as it is while somebody reads it.
+  // Only the unfiltered first page refreshes. A search or a later page stays fixed while it is being read.
   const news = `${useLive(({ heard }) => heard?.changes[0]?.openedIndex) ?? 0} ${countOf(tab)}`
   const found = useSearch(
     {
@@ -102,7 +102,7 @@ export function Changes({ query }: { readonly query: Query }) {
   )
 }
 
-/** A search that has not come to the end says so: what is not shown may still be there. */
+/** Says when a search is incomplete, since more matches may exist. */
 function Progress({
   found: { changes, next, searched, isRunning, failure },
   isFiltered,

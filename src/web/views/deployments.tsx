@@ -1,4 +1,4 @@
-/** Who deployed what, where and when, approved by whom, and the receipt that proves it. */
+/** The list of approved deployments, with their authors, approvers and receipts. */
 import { deploymentsPrefix, readReference, shortDigest } from '../../client/deployments/index.js'
 import type { RecordedDeployment } from '../../client/deployments/index.js'
 import { escapeLine } from '../../client/review/index.js'
@@ -87,8 +87,8 @@ export function Deployments({ query }: { readonly query: Query }) {
 }
 
 /**
- * The node searches titles and paths. The path of an approval has the digest, with a dash. The title that the gate
- * gives has the image without its registry and folders.
+ * Rewrites a word to match the titles and paths that the node searches. An approval's path has the digest with a dash,
+ * and the gate's title has the image without its registry and folders.
  */
 function asInChange(word: string): string {
   const reference = readReference(word)
@@ -96,7 +96,7 @@ function asInChange(word: string): string {
   return named.replace(/^sha256:/, 'sha256-').replace(/^[^/]*[.:][^/]*\/(.*\/)?(?=.)/, '')
 }
 
-/** Another text when something has happened to a deployment, and not with every other change. */
+/** Returns a version that changes when a deployment is updated, and not with every other change. */
 function newsOf({ heard }: Live): string {
   const latest = heard?.changes.filter(({ paths }) =>
     paths.some((path) => path.startsWith(deploymentsPrefix)),

@@ -1,4 +1,4 @@
-/** The signals around an incident: drawn, and said in a sentence. */
+/** Plots the signals around an incident, each with a one-sentence summary. */
 import type { ComponentChildren } from 'preact'
 import { useEffect, useMemo, useRef } from 'preact/hooks'
 import type uPlot from 'uplot'
@@ -17,7 +17,7 @@ interface Shown {
   readonly unit: string
   readonly course: Course
   readonly plotted: Plotted
-  /** Units without the change, if the signal has units. */
+  /** The series of the units without the change, if the signal has units. */
   readonly others: Course | null
 }
 
@@ -59,7 +59,7 @@ export function Signals({
   )
 }
 
-/** Numbers are those of the list below the plots. */
+/** The numbers of the marks refer to the list below the plots. */
 function marksOf(incident: IncidentAnswer, { wentLive }: IncidentSignals): readonly Mark[] {
   const { endedAt, state } = incident
   const live = wentLive.map(({ changeId, at }, i) => {
@@ -105,14 +105,17 @@ function plotsOf(
 
 const shortestMs = 60_000
 
-/** As long before and after as it lasted, so that a short one is not a needle in a long line. */
+/** Scales the time range to the length of the incident, so that a short one stays visible. */
 function frameOf({ activatedAt, endedAt }: IncidentAnswer, { from, to }: IncidentSignals) {
   if (endedAt === undefined) return { from, to }
   const around = Math.max(shortestMs, endedAt - activatedAt)
   return { from: Math.max(from, activatedAt - around), to: Math.min(to, endedAt + 2 * around) }
 }
 
-/** What detectors signed stays for ever: a minute or so of samples each. */
+/**
+ * Plots the evidence that detectors signed, about a minute of samples each. Unlike a node's samples, it is kept for
+ * ever.
+ */
 function signedPlots(
   { detections }: IncidentAnswer,
   { signals }: IncidentSignals,
@@ -159,12 +162,12 @@ function Said({ shown, since }: { readonly shown: Shown; readonly since: number 
 
 interface Line extends Course {
   readonly name: string
-  /** Drawn strongly. */
+  /** True for the line that is highlighted. */
   readonly isMain: boolean
 }
 
 interface Plotted {
-  /** All with the same times. */
+  /** All lines have the same times. */
   readonly lines: readonly Line[]
   readonly intervalMs: number
   readonly from: number
@@ -174,7 +177,7 @@ interface Plotted {
 
 const heightPx = 160
 
-/** Courses over time. uPlot comes when the first one is drawn; the caption says what the plot shows. */
+/** A time series plot. uPlot is loaded on first use. The caption describes the plot in words. */
 function Plot({
   plotted,
   children,
@@ -263,7 +266,7 @@ function optionsOf({ lines, from, to, marks }: Plotted, element: HTMLElement): u
   }
 }
 
-/** A canvas knows no custom properties: what they come to now is read off an element. */
+/** A canvas cannot use CSS custom properties, so their computed values are read from an element. */
 function coloursOf(element: HTMLElement) {
   const read = (name: string): string => {
     element.style.color = `var(--${name})`

@@ -1,4 +1,4 @@
-/** One incident: what happened when, and how the signals went meanwhile. */
+/** The view of one incident: its timeline and the signals during it. */
 import { useEffect, useState } from 'preact/hooks'
 import { escapeLine, plainWords } from '../../client/review/index.js'
 import { readEvidence } from '../../incidents/index.js'
@@ -17,7 +17,7 @@ import { Signals } from './incident-signals.js'
 
 const trail = <a href={linkTo(['incidents'])}>Incidents</a>
 
-/** `id`: of the change, whole or its beginning. */
+/** `id` is the change id or a prefix of it. */
 export function Incident({ id }: { readonly id: string }) {
   const version = useLive(({ heard }) => heard?.version ?? 0)
   const isShort = /^[0-9a-f]{4,31}$/.test(id)
@@ -100,11 +100,11 @@ function Page({ incident }: { readonly incident: IncidentAnswer }) {
   )
 }
 
-/** Signals go on for some minutes after the end. */
+/** Signals are refreshed for this long after the incident has ended. */
 const shownAfterMs = 300_000
 const everyMs = 5000
 
-/** Counts while something may still come. */
+/** Returns a counter that ticks while `isLive`, to trigger refreshes. */
 function useBeat(isLive: boolean): number {
   const [beat, setBeat] = useState(0)
   useEffect(() => {
@@ -192,7 +192,7 @@ interface Step {
   readonly text: string
 }
 
-/** What happened, step by step, with how far each was from the moment in which it began. */
+/** Lists the events of the incident with their offsets from its start. */
 function Timeline({
   incident,
   began,
@@ -228,13 +228,13 @@ function stepsOf(incident: IncidentAnswer): readonly Step[] {
   return [...before, ...describeTimeline(incident)]
 }
 
-/** Log time may be some seconds behind the clocks of those who measured: what comes later is not earlier. */
+/** Log time can lag the detectors' clocks by seconds, so a later step is never shown with a negative offset. */
 function afterText(ms: number, isLater: boolean): string {
   if (ms === 0 || (isLater && ms < 0)) return '0'
   return `${ms < 0 ? '−' : '+'}${duration(Math.abs(ms))}`
 }
 
-/** What the detector beside each node saw, and why it named this change. */
+/** Shows what each node's detector saw, and why it blamed this change. */
 function Detections({ incident }: { readonly incident: IncidentAnswer }) {
   const { detections } = incident
   if (detections.length === 0)
@@ -286,7 +286,7 @@ export function IncidentBadge({ state }: { readonly state: IncidentSummary['stat
 
 const stateSentence = (state: IncidentSummary['state']): string => states[state][2]
 
-/** Log time may be some seconds behind: times under a second are not reliable. */
+/** Log time can lag by seconds, so a duration under a second is not reliable. */
 export function tookText(ms: number | undefined): string {
   if (ms === undefined) return '–'
   return ms < 1000 ? 'seconds' : duration(ms)

@@ -1,4 +1,4 @@
-/** The key that this browser signs with: opened from a file, made here, or a passkey. */
+/** The view for the signing key: opened from a file, created here, or a passkey. */
 import { HeldKey } from '../keys/held-key.js'
 import { MakeKey } from '../keys/make-key.js'
 import { OpenKeyFile } from '../keys/open-key-file.js'

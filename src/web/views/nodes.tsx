@@ -1,4 +1,4 @@
-/** All nodes, and the log that they share. */
+/** The view of all nodes and their log. */
 import { ClusterPanel } from '../nodes/cluster-panel.js'
 import { LogPanel } from '../nodes/log-panel.js'
 import { PageHeader } from '../parts/layout.js'

@@ -1,4 +1,4 @@
-/** What needs attention, what waits for people, what was decided, and the nodes. */
+/** The overview: alarms, waiting changes, recent decisions and the nodes. */
 import type { WaitingAnswer } from '../../server/admin/index.js'
 import { ChangeTable, decided } from '../changes/change-table.js'
 import { Alarms } from '../find/alarms.js'
@@ -14,7 +14,7 @@ import { linkTo, type Query } from '../routes.js'
 import { useLive } from '../store.js'
 
 const waitingShown = 8
-/** `changesListedMax` of the node. */
+/** Must match the node's `changesListedMax`. */
 const waitingShownMax = 200
 const decidedShown = 8
 
@@ -27,7 +27,7 @@ export function Overview({ query }: { readonly query: Query }) {
     limit: String(isAll ? waitingShownMax : waitingShown),
     ...(signer !== null && { person: signer.person }),
   })
-  // Deadlines begin and windows open with log time, which touches no change.
+  // Deadlines and windows follow log time without any update to a change, so refetch with log time too.
   const waiting = useAnswer<WaitingAnswer>(
     `/waiting?${asked.toString()}`,
     `${version} ${status?.logTimeMs ?? 0}`,

@@ -3,7 +3,7 @@ import type uPlot from 'uplot'
 /** A series of samples. */
 export interface Course {
   readonly times: readonly number[]
-  /** Null: nothing was measured. */
+  /** Null where nothing was measured. */
   readonly values: readonly (number | null)[]
 }
 
@@ -13,14 +13,14 @@ interface Extreme {
 }
 
 interface Summary {
-  /** Median of what was before; null when nothing was measured then. */
+  /** The median before the change, or null if there are no samples from then. */
   readonly before: number | null
-  /** Since then, what is farthest from it. */
+  /** The later sample that is farthest from that median. */
   readonly farthest: Extreme | null
   readonly last: Extreme | null
 }
 
-/** In figures, for those who do not see the plot, or do not trust their eyes. */
+/** Summarizes a series in figures, as a text alternative to the plot. */
 export function summaryOf({ times, values }: Course, since: number): Summary {
   const measured = values.flatMap((value, i) =>
     value === null ? [] : [{ at: times[i] ?? 0, value }],
@@ -39,13 +39,13 @@ export function summaryOf({ times, values }: Course, since: number): Summary {
   return { before, farthest, last: measured.at(-1) ?? null }
 }
 
-/** Three digits say what a person can compare at a glance. */
+/** Rounds to three digits, which are easy to compare at a glance. */
 export function figure(value: number, unit = ''): string {
   const text = Math.abs(value) >= 1000 ? String(Math.round(value)) : String(+value.toPrecision(3))
   return unit === '' ? text : `${text} ${unit}`
 }
 
-/** A line must not lead over a time in which nothing came. */
+/** Inserts nulls, so that the line is not drawn across a gap in the samples. */
 export function withGaps({ times, values }: Course, intervalMs: number): Course {
   const gapMs = 3 * intervalMs
   const [shownTimes, shownValues]: [number[], (number | null)[]] = [[], []]
@@ -61,19 +61,19 @@ export function withGaps({ times, values }: Course, intervalMs: number): Course 
   return { times: shownTimes, values: shownValues }
 }
 
-/** Moments as lines through a plot: a number each, that a list beside it explains. */
+/** A vertical line in a plot, with a number that the list beside the plot explains. */
 export interface Mark {
   readonly at: number
   readonly text: string
-  /** The one that it is all about. */
+  /** True for the blamed change. */
   readonly isMain: boolean
 }
 
-/** In CSS pixels. */
+/** Sizes in CSS pixels. */
 const textPx = 11
 const nearPx = 14
 
-/** A uPlot hook. Numbers of lines that are close are stacked. */
+/** Returns a uPlot hook that draws the marks. Labels of nearby marks are stacked. */
 export function drawMarks(
   marks: readonly Mark[],
   colours: { readonly main: string; readonly other: string },

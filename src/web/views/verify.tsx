@@ -1,4 +1,4 @@
-/** Verifies a receipt against a genesis, both from the user. Nothing is asked of the node. */
+/** Verifies a receipt against a genesis, both supplied by the user. No request goes to the node. */
 import { useState } from 'preact/hooks'
 import { checkReceipt } from '../changes/ask-check-worker.js'
 import { namedRestores, nameRestores } from '../named-restores.js'
@@ -121,7 +121,7 @@ function Result({ report: { verdict, findings, change } }: { readonly report: Pa
   )
 }
 
-/** A genesis has a `format` too, and it is a number. */
+/** Tells a receipt from a genesis, whose `format` is a number. */
 function isReceipt(bytes: Uint8Array): boolean {
   try {
     const json = JSON.parse(new TextDecoder().decode(bytes)) as { readonly format?: unknown } | null
