@@ -8,7 +8,7 @@ import { composePropose, signAsync, type CountersignClient } from '../../src/cli
 import type { ChangeView } from '../../src/state-machine/index.js'
 import { ReceiptWorld } from '../support/state-machine/receipt-harness.js'
 import { minute, signerOf } from '../support/state-machine/harness.js'
-import { worldTerminal } from './world-terminal.js'
+import { worldTerminal } from './harness-terminal.js'
 
 const [production, drill] = [false, true].map((isDrill) => {
   const world = new ReceiptWorld({}, 8)

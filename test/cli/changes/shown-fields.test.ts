@@ -28,7 +28,7 @@ import {
 } from '../../client/review/proposal-edits.js'
 import { casesOf } from '../../support/property-seed.js'
 import { exampleAgent, json, person } from '../../support/state-machine/harness.js'
-import { worldTerminal } from '../world-terminal.js'
+import { worldTerminal } from '../harness-terminal.js'
 
 const folder = t.testdir()
 

@@ -12,7 +12,7 @@ import {
 import { generateIdentity, sealValue } from '../../../src/client/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
-import { above, edgeBelow, youngWorld, type Above } from '../../daemons/edge/above.js'
+import { above, edgeBelow, youngWorld, type Above } from '../../daemons/edge/upstream.js'
 
 interface Scene extends Above {
   readonly cacheDir: string

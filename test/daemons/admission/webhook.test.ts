@@ -17,7 +17,7 @@ import {
 } from '../../../src/provisioning/authority.js'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
 import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
-import { above, type Above } from '../edge/above.js'
+import { above, type Above } from '../edge/upstream.js'
 import { until } from '../../support/in-process-cluster.js'
 import { hour, json, minute, outcome, policy, rule, signerOf } from '../../support/state-machine/harness.js'
 import { approvalsOf, imageOf, pathOf, pod, post, reviewBody } from './objects.js'

@@ -6,7 +6,7 @@ import { CountersignError } from '../../../src/base/errors.js'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
 import { minute, signerOf } from '../../support/state-machine/harness.js'
 import { until } from '../../support/in-process-cluster.js'
-import { above, edgeBelow, youngWorld } from './above.js'
+import { above, edgeBelow, youngWorld } from './upstream.js'
 
 await t.test(
   'it serves what it has when nobody is above it, and after its own restart',

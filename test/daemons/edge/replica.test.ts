@@ -7,7 +7,7 @@ import type { WatchBatch } from '../../../src/node/ports/index.js'
 import { EdgeStore } from '../../../src/storage/index.js'
 import { NaiveTree } from '../../support/naive-tree.js'
 import { day, hour, minute } from '../../support/state-machine/harness.js'
-import { youngWorld } from './above.js'
+import { youngWorld } from './upstream.js'
 
 async function below(t: Test) {
   const world = youngWorld()

@@ -5,7 +5,7 @@ import { day, json, minute, signerOf } from '../../support/state-machine/harness
 import { until } from '../../support/in-process-cluster.js'
 import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
 import { EdgeStore } from '../../../src/storage/index.js'
-import { above, edgeBelow, type Above } from './above.js'
+import { above, edgeBelow, type Above } from './upstream.js'
 
 /** What is in the backup. */
 function backedUp(): ReceiptWorld {

@@ -7,7 +7,7 @@ import { encodeCanonical, type Json } from '../../../src/signing/index.js'
 import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
 import { until } from '../../support/in-process-cluster.js'
 import { minute } from '../../support/state-machine/harness.js'
-import { above, edgeBelow } from './above.js'
+import { above, edgeBelow } from './upstream.js'
 
 const set = { '/prod/motd': 'hello' }
 
