@@ -1,4 +1,4 @@
-/** Real time for the node: the monotonic clock drives Raft's ticks, the wall clock only stamps. */
+/** The real clock. Monotonic time drives Raft's ticks; wall time is used only for timestamps. */
 import { performance } from 'node:perf_hooks'
 import { pauseWindowMs } from '../incidents/index.js'
 import type { Clock } from './ports/index.js'
@@ -15,8 +15,8 @@ export const systemClock: Clock = {
 }
 
 /**
- * Calls back every `everyMs` until the returned function is called. Rounds fall on multiples of `everyMs`, so that
- * all parts of a node share one wake-up: at rest, waking costs more than their work.
+ * Calls `round` every `everyMs` until the returned function is called. Rounds fall on multiples of `everyMs`, so all
+ * parts of a node share one wake-up. In an idle node, waking costs more than their work.
  */
 export function inRounds(
   clock: Pick<Clock, 'monotonicMs' | 'after'>,
@@ -26,7 +26,7 @@ export function inRounds(
   let cancel = plan()
   function plan(): () => void {
     const restMs = everyMs - (Math.floor(clock.monotonicMs()) % everyMs)
-    // A timer that fired early, or very late, does not make two rounds of one.
+    // Skip a slot that is too close, so that an early or very late timer does not run two rounds back to back.
     return clock.after(restMs < everyMs / 2 ? restMs + everyMs : restMs, () => {
       cancel = plan()
       round()
@@ -37,7 +37,7 @@ export function inRounds(
   }
 }
 
-/** For how long the event loop of this node stood still lately. */
+/** Sums the recent pauses of this node's event loop. */
 export class PauseWatch {
   readonly #nowMs: () => number
   #pauses: readonly { readonly atMs: number; readonly ms: number }[] = []
@@ -50,7 +50,7 @@ export class PauseWatch {
     this.#pauses = [...this.#recent(), { atMs: this.#nowMs(), ms }]
   }
 
-  /** A pause counts whole while its end lies in the window, but for no more than that. */
+  /** A pause counts in full if it ended within the window. The sum is capped at the window's length. */
   recentMs(): number {
     const sumMs = this.#recent().reduce((sum, { ms }) => sum + ms, 0)
     return Math.min(sumMs, pauseWindowMs)
@@ -62,7 +62,7 @@ export class PauseWatch {
   }
 }
 
-/** Waiting between pieces of work in the background, which ends early when the node stops. */
+/** A sleep for background work that ends early when the node stops. */
 export class Pause {
   readonly #clock: Clock
   #isOver = false
@@ -83,7 +83,7 @@ export class Pause {
     })
   }
 
-  /** The one under way, and all that would come. */
+  /** Ends the current sleep and all later ones. */
   end(): void {
     this.#isOver = true
     this.#end()

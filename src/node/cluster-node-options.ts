@@ -1,4 +1,4 @@
-/** What a node is made of. All of the world comes in here, so that a simulator can be the world. */
+/** The dependencies of a node. All I/O and time come in through here, so that a simulator can replace them. */
 import type { Logger } from 'pino'
 import type { Turns } from '../base/turns.js'
 import type { Machine } from '../state-machine/index.js'
@@ -43,65 +43,65 @@ export interface ClusterNodeOptions {
   readonly verify: Verify
   readonly logStore: LogStore
   readonly stateStore: StateStore
-  /** Given its place. */
+  /** Already positioned at the state's tree. */
   readonly auditLog: AuditLogStore
   readonly signedTrees: SignedTreeStore
   readonly snapshotStore: SnapshotStore
   readonly snapshots: SnapshotThresholds
-  /** What is applied beyond the newest snapshot. */
+  /** Entries and bytes applied since the newest snapshot. */
   readonly appliedBefore: AppliedSince
-  /** The consensus configuration that was committed last, as of what is applied. */
+  /** The committed Raft configuration at the applied index. */
   readonly committed: ConfigurationInForce
   readonly peers: Peers
-  /** Members that genesis and this node's own configuration name. */
+  /** Members named by genesis and by this node's configuration. */
   readonly known: readonly PeerMember[]
-  /** Addresses that this node dials instead of those that the cluster knows. */
+  /** Addresses that this node dials instead of those recorded in the cluster. */
   readonly addresses: Readonly<Record<NodeId, string>>
   readonly clock: Clock
-  /** Of this clock. Absent: it is taken for right. */
+  /** The jump guard of `clock`. If absent, the clock is assumed to be right. */
   readonly clockTrust?: ClockTrust
   readonly defer: Defer
-  /** Long work pauses by these. */
+  /** Splits long work into turns of the event loop. */
   readonly turns: Turns
   readonly log: Logger
-  /** Absent: tracing is off. */
+  /** Absent when tracing is off. */
   readonly tracing?: Tracing
-  /** Signs this node's stamps of log time. */
+  /** Signs this node's stamps for log time. */
   readonly nodeKey: Signer
-  /** Null: this node has none, and neither cosigns nor certifies the audit log. */
+  /** Null if this node has no audit keys. It then does not cosign the audit log. */
   readonly auditKeys: AuditKeys | null
-  /** Signs reports on proposed changes while this node leads. Absent or null: it makes none. */
+  /** Signs risk reports while this node leads. Without a key it makes none. */
   readonly analyserKey?: Signer | null
-  /** What is found in a change. */
+  /** Runs the risk analysis of a change. */
   readonly assess: (subject: Subject) => Promise<RiskReport>
   readonly ticks: {
     readonly tickMs: number
     readonly heartbeatTicks: number
     readonly electionTicksMax: number
   }
-  /** What the timing of elections may be adapted to. Absent: it stays as it is. */
+  /** Bounds for adaptive election timing. If absent, the timing is fixed. */
   readonly pace?: TimingBounds
   readonly limits: {
     readonly commandsInFlightMax: number
     readonly watchersMax: number
     readonly keyBytesPerDay?: number
   }
-  /** What this node knows of certificates, with those that its peers have shown. Absent: none are used. */
+  /** Returns the facts of this node's certificates and of those its peers presented. Absent without TLS. */
   readonly certificates?: (links: readonly PeerLink[]) => readonly CertificateFacts[]
-  /** Members that ran on older copies of their disks when this node was last here, and who keeps them for it. */
+  /** Members known to run on older copies of their disks, as saved by `keepSetBack` before this start. */
   readonly setBackBefore?: readonly SetBackRecord[]
   readonly keepSetBack?: (members: readonly SetBackRecord[]) => void
-  /** What the disks of the peers held, as an earlier process of this node heard last. */
+  /** The peers' last disk reports, as saved by `keepPeerDisks` before this start. */
   readonly peerDisksBefore?: readonly PeerDiskRecord[]
   readonly keepPeerDisks?: (disks: readonly PeerDiskRecord[]) => void
-  /** External witnesses of the audit log. Absent: none. */
+  /** External witnesses of the audit log. */
   readonly witnesses?: readonly WitnessLink[]
-  /** Put commands into the log without looking at them: a cheating leader, for tests. */
+  /** Appends commands without checking them. Tests use this to simulate a dishonest leader. */
   readonly admitForged: boolean
   /** The effective configuration, shown by status. */
   readonly configuration: Readonly<Record<string, unknown>>
-  /** For a simulator: where something rare happens. Absent: nowhere. */
+  /** Fault injection for the simulator. */
   readonly rare?: FaultPoint
-  /** Called once when the node cannot go on; the process reports it and ends. */
+  /** Called once when the node cannot continue. The process reports the error and exits. */
   readonly failed: (thrown: unknown) => void
 }

@@ -1,6 +1,6 @@
 /**
- * One node at work: joins the consensus core, the state machine, the stores and the peers, and
- * serves the port that server/ sees. What it knows of the world comes through ports.
+ * A running node. It connects Raft, the state machine, the stores and the peers, and implements the port that server/
+ * uses. All I/O goes through ports.
  */
 import type { NodeId } from '../raft/index.js'
 import { Analyser } from './analysis/analyser.js'
@@ -32,7 +32,10 @@ import type {
   Subscription,
 } from './ports/index.js'
 
-/** A follower that hears its leader reaches no deadline of the core. */
+/**
+ * Interval of membership checks. They need their own timer, because Raft's does not fire on a follower in contact with
+ * its leader.
+ */
 const membersEveryMs = 1000
 
 export class ClusterNode implements NodePort {
@@ -71,7 +74,7 @@ export class ClusterNode implements NodePort {
       nodeId,
       voters: () => options.raft.status().voters,
     })
-    /** For all but consensus and log time. */
+    /** Everything except Raft and log time uses the majority's clock. */
     const byMajority = { ...options, clock: this.clock }
     const engine = new NodeEngine({
       options,
@@ -160,7 +163,7 @@ export class ClusterNode implements NodePort {
     })
   }
 
-  /** Opens the doors to the peers and lets time run. */
+  /** Connects to the peers and starts the timers. */
   async start(): Promise<void> {
     const { peers, clock, identity, log } = this.#options
     const engine = this.#engine
@@ -197,12 +200,12 @@ export class ClusterNode implements NodePort {
     log.info({ ...identity }, 'node started')
   }
 
-  /** For everything that asks for the time of day: that of the majority, if the own one is wrong. */
+  /** The clock for the time of day. It follows the majority if this node's own clock is wrong. */
   get clock(): Clock {
     return this.#clocks.clock
   }
 
-  /** Lets the leader put into the log what a service beside this node has signed; it may get lost. */
+  /** Relays a statement signed by one of this node's services to the leader. Delivery is not guaranteed. */
   pass(statement: Statement): void {
     this.#relay.pass(statement)
   }
@@ -238,25 +241,25 @@ export class ClusterNode implements NodePort {
     return leaderWait.untilOther((leader) => hint.addressOf(leader) === clientAddress)
   }
 
-  /** As {@link PeerEvents.transferAsked}, for any caller. */
+  /** Implements {@link PeerEvents.transferAsked}, for peers and clients. */
   transferLeadership(to: NodeId | null): Promise<LeaderKnown> {
     if (this.#isStopping) throw nodeStopping()
     return transferLeadership({ options: this.#options, engine: this.#engine }, to)
   }
 
-  /** Leaves of the audit log were damaged on the disk: they are fetched again. */
+  /** Fetches audit log leaves again after they were found damaged on disk. */
   leavesLost(): void {
     this.#engine.backfill.start()
   }
 
-  /** Takes no new work and hands leadership over, within an election timeout. */
+  /** Refuses new work and transfers leadership, within an election timeout. */
   async drain(): Promise<void> {
     this.#isStopping = true
     this.#options.peers.leave()
     await handOverLeadership({ options: this.#options, engine: this.#engine })
   }
 
-  /** Ends everything that this node started; the stores are closed last. */
+  /** Stops everything that this node started. The stores are closed last. */
   stop(): Promise<void> {
     this.#isStopping = true
     this.#options.peers.leave()
@@ -289,7 +292,7 @@ export class ClusterNode implements NodePort {
     this.#engine.close()
   }
 
-  /** Nothing is repaired inside the process: it reports and ends. */
+  /** Stops the node and reports a fatal error. Repairs happen at the next start, never in the running process. */
   #fail(thrown: unknown): void {
     this.#isStopping = true
     this.#quiet()
@@ -305,7 +308,7 @@ export class ClusterNode implements NodePort {
     } else failed(thrown)
   }
 
-  /** By the clock of the majority: the own one may have been wrong already. */
+  /** Returns the start time by the majority's clock. This node's own may have been wrong at the start. */
   #startedAtMs(): number {
     return this.#startedAt + this.clock.wallMs() - this.#options.clock.wallMs()
   }

@@ -1,8 +1,8 @@
 /**
- * Analyses proposed changes while this node leads, and puts a signed report of each into the log. It takes no
- * part in what the state machine decides: without it the top tier applies after the timeout.
+ * Analyses proposed changes while this node leads, and appends a signed risk report for each. The state machine does
+ * not depend on it: without a report, the top risk tier applies after a timeout.
  *
- * After a change of leader the next one analyses what is open with its own key, and may find it riskier.
+ * A new leader analyses the open changes again under its own key, and may rate them riskier.
  */
 import { randomBytes } from 'node:crypto'
 import type { Logger } from 'pino'
@@ -15,11 +15,11 @@ import { encodeDetached, type Json, type Signer } from '../../signing/index.js'
 import { OwnService } from '../incidents/own-service.js'
 import type { Clock } from '../ports/index.js'
 
-/** A report could not be submitted. */
+/** Delay before a report that could not be submitted is made again. */
 const retryMs = 100
-/** What programs approve at once is gone by then, and nobody would have read its report. */
+/** Delay before an analysis. A change that programs approve at once is closed by then and needs no report. */
 const patienceMs = 100
-/** The loop of the node is shared: for each millisecond of analysis it has four for everything else. */
+/** Idle time per unit of analysis time, so that analysis takes at most a fifth of the node's time. */
 const restPerWork = 4
 
 interface AnalyserOptions {
@@ -30,7 +30,7 @@ interface AnalyserOptions {
   readonly assess: (subject: Subject) => Promise<RiskReport>
   readonly clock: Clock
   readonly log: Pick<Logger, 'debug' | 'warn' | 'error'>
-  /** This node leads, and has applied everything that earlier leaders have committed. */
+  /** True if this node leads and has applied everything that earlier leaders committed. */
   readonly leads: () => boolean
   readonly submit: (command: Command) => Promise<CommandResult>
 }
@@ -38,12 +38,12 @@ interface AnalyserOptions {
 export class Analyser {
   readonly #options: AnalyserOptions
   readonly #service: OwnService
-  /** Changes with a revision that this key has not analysed, and since when; in that order. */
+  /** Changes waiting for analysis, with the time they were queued, oldest first. */
   readonly #wanted = new Map<string, number>()
-  /** Those of an earlier leader's time that somebody has reported on. */
+  /** Changes that already had a report when this node became leader. */
   #again: ReadonlySet<string> = new Set()
   #led = false
-  /** It has a timer or an analysis under way, and looks again after that. */
+  /** True while a timer or an analysis is running. The queue is checked again when it ends. */
   #isAwake = false
   #isStopped = false
   #cancel: () => void = () => undefined
@@ -64,7 +64,7 @@ export class Analyser {
 
   applied(events: readonly MachineEvent[]): void {
     if (!this.#options.leads()) {
-      // What is proposed meanwhile is looked for when this node leads again.
+      // Changes proposed meanwhile are picked up when this node leads again.
       this.#led = false
       return
     }
@@ -100,7 +100,7 @@ export class Analyser {
     this.#led = leads
     const { clock } = this.#options
     const begun = clock.monotonicMs()
-    // A second opinion can wait for those that have none.
+    // Changes without any report go first.
     const wanted = [...this.#wanted]
     const first = wanted.find(([changeId]) => !this.#again.has(changeId)) ?? wanted[0]
     this.#isAwake = first !== undefined
@@ -124,7 +124,7 @@ export class Analyser {
     this.#again = new Set(open.filter(({ isRated }) => isRated).map(({ changeId }) => changeId))
   }
 
-  /** Null when there is nothing to say, or nobody to say it. */
+  /** Returns null if no report is needed, or this node's key may not sign one. */
   async #reportOn(changeId: string): Promise<Command | null> {
     const { machine, key, log, assess, turns } = this.#options
     const person = this.#service.person()
@@ -141,7 +141,7 @@ export class Analyser {
       const subject = await turns.run(machine.reads.subject(changeId))
       return subject === undefined ? null : this.#signed(person, change, await assess(subject))
     } catch (thrown) {
-      // Without a report the top tier applies; with half of one the bar would be too low.
+      // Submit nothing: without a report the top tier applies, while a partial one could rate the change too low.
       if (!this.#isStopped) log.error({ err: thrown, changeId }, 'a change could not be analysed')
       return null
     }
@@ -170,13 +170,13 @@ export class Analyser {
     return this.#service.sign('risk', person, says, [part.bytes])
   }
 
-  /** False: it has to be made again. */
+  /** Returns false if the submission failed and the change was queued again. */
   async #send(changeId: string, command: Command | null): Promise<boolean> {
     if (command === null) return true
     const { submit, log } = this.#options
     try {
       const result = await submit(command)
-      // Refused, it closed or was revised in the meantime.
+      // A refusal means that the change was closed or revised meanwhile.
       const code = result.kind === 'refused' ? result.refusal.code : undefined
       log.debug({ changeId, ...(code && { code }) }, 'risk report submitted')
       return true

@@ -15,8 +15,8 @@ import {
 import { assessChange } from '../../risk/models/index.js'
 
 /**
- * What this build looks at before a change goes live. docs/risk.md explains each. `secrets`: those of known
- * form in what the change writes.
+ * The checks that run on a proposed change; docs/risk.md explains each. `secrets` are the scanner's findings in the
+ * values that the change writes.
  */
 export const analysesBeside = (secrets: readonly KnownSecret[]): Analyses => ({
   find: [

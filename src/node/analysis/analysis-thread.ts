@@ -1,6 +1,6 @@
 /**
- * Analyses changes in a thread of its own: that may take longer than a follower waits for its leader, and
- * the author of a change chooses what is analysed.
+ * Analyses changes in a worker thread. The author of a change controls the input, and an analysis may take longer than
+ * an election timeout.
  */
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
@@ -12,9 +12,9 @@ import type { Json } from '../../signing/index.js'
 import type { Question } from './analysis-worker.js'
 import { headOf, SubjectSender } from './subject-data.js'
 
-/** One that takes longer is given up, and its thread with it. */
+/** An analysis that takes longer is abandoned, and its thread is terminated. */
 const patienceMs = 20_000
-/** V8 would let the young generation of each thread grow to 48 MiB, and keep it. */
+/** By default V8 lets each thread's young generation grow to 48 MiB, and keeps that memory. */
 const resourceLimits = { maxYoungGenerationSizeMb: 3 }
 
 type Answer = { readonly report: RiskReport } | { readonly failure: string }
@@ -26,12 +26,12 @@ export class AnalysisThread {
   #sender = new SubjectSender()
   #last: Promise<unknown> = Promise.resolve()
 
-  /** `version`: of this build, for the report. */
+  /** `version` is this build's version, which goes into the report. */
   constructor(version: string) {
     this.#version = version
   }
 
-  /** One after the other. Rejects with INTERNAL. */
+  /** Runs one analysis at a time. Rejects with INTERNAL. */
   assess(subject: Subject): Promise<RiskReport> {
     const report = this.#last.then(async () => {
       const answer = await this.#ask(subject, {
@@ -58,7 +58,7 @@ export class AnalysisThread {
   async #ask(subject: Subject, secrets: Omit<Question, 'subject'>): Promise<Answer> {
     this.#thread ??= await this.#open()
     const thread = this.#thread
-    // It keeps the process alive only while somebody waits for it.
+    // The thread keeps the process alive only while a request is pending.
     thread.ref()
     try {
       for (const portion of this.#sender.portionsOf(subject)) {
@@ -80,11 +80,11 @@ export class AnalysisThread {
     }
   }
 
-  /** Its start is not counted: on a busy machine that alone takes seconds. */
+  /** Starts the thread. Its startup does not count toward the timeout, because on a busy machine it takes seconds. */
   async #open(): Promise<Worker> {
     const url = new URL('./analysis-worker.js', import.meta.url)
     const thread = new Worker(url, { workerData: this.#version, resourceLimits })
-    // The waiting caller gets the error too; without a listener it would end the node.
+    // The waiting caller gets the error too. Without a listener it would crash the node.
     thread.on('error', () => {
       if (this.#thread === thread) this.#thread = undefined
     })
@@ -95,30 +95,30 @@ export class AnalysisThread {
 }
 
 interface Hit {
-  /** Of the text that was sent, in UTF-16 code units. */
+  /** Offset in the scanned text, in UTF-16 code units. */
   readonly at: number
   readonly messageId: string
 }
 
-/** 1,000 calls leave 11 MB behind. */
+/** The thread is replaced after this many scans, which leak 11 MB. */
 const scansOfThreadMax = 1000
-/** 256 kB of hostile text took 85 ms on one core. */
+/** For comparison, 256 kB of hostile text takes 85 ms on one core. */
 const scanPatienceMs = 5000
 
 /**
- * Looks for secrets of well-known form in the values of a change. The rules are secretlint's, because a list of
- * token formats goes stale unless somebody maintains it (version 11: later ones need Node 22).
+ * Finds secrets in well-known formats in the values of a change. The rules are secretlint's, because a list of token
+ * formats needs constant upkeep (version 11; later ones need Node 22).
  *
- * It runs in its own thread, for two reasons. Its patterns can be slow on hostile text, and the node must not miss
- * a heartbeat. And the library leaks 11 kB of measurements per call, so the thread is replaced from time to time.
- * A scan that does not finish is an error, because "no findings" would be untrue.
+ * The scan runs in its own thread for two reasons. Its patterns can be slow on hostile text, and the node must not miss
+ * a heartbeat. The library also leaks 11 kB of measurements per call, so the thread is replaced periodically. A scan
+ * that does not finish is an error, because "no findings" would be untrue.
  */
 export class SecretScanner {
   #thread: Worker | undefined
   #scansLeft = 0
   #last: Promise<unknown> = Promise.resolve()
 
-  /** One scan after the other. Rejects when it takes too long: then nothing is known of the change. */
+  /** Runs one scan at a time. Rejects on a timeout. */
   scan(edits: readonly Edit[]): Promise<readonly KnownSecret[]> {
     const scan = this.#last.then(() => this.#scanNow(edits))
     this.#last = scan.catch(() => undefined)
@@ -148,9 +148,9 @@ export class SecretScanner {
     this.#thread ??= await this.#open()
     this.#scansLeft -= 1
     const thread = this.#thread
-    // Its start is not counted: on a busy machine that alone takes seconds.
+    // The timeout starts after the thread has, because on a busy machine its startup takes seconds.
     const signal = AbortSignal.timeout(scanPatienceMs)
-    // It keeps the process alive only while somebody waits for it.
+    // The thread keeps the process alive only while a request is pending.
     thread.ref()
     try {
       const answer = once(thread, 'message', { signal })
@@ -167,7 +167,7 @@ export class SecretScanner {
   }
 
   async #open(): Promise<Worker> {
-    // Loaders of the process, such as those of a test, are not needed there.
+    // The thread does not need the process's module loaders, such as those of a test run.
     const thread = new Worker(new URL('./scanner-worker.js', import.meta.url), {
       execArgv: [],
       resourceLimits,
@@ -181,14 +181,14 @@ export class SecretScanner {
 
 interface Written {
   readonly text: string
-  /** Where the values of each path begin, in the order of the text. */
+  /** The offset at which each path's values start, in ascending order. */
   readonly places: readonly { readonly from: number; readonly path: string }[]
 }
 
-/** The name of a list is repeated for each of its items. */
+/** Names are truncated, because the name of a list is repeated for each item. */
 const nameLengthMax = 64
 
-/** As `name=value` lines: some forms are known only beside their name. */
+/** Renders the new values as `name=value` lines. Some secrets are recognised only next to their name. */
 function* written(edits: readonly Edit[]): Steps<Written> {
   const places: { from: number; path: string }[] = []
   let text = ''

@@ -1,4 +1,4 @@
-/** The thread that analyses changes: asked with a subject, it answers with the report, or why there is none. */
+/** The worker thread that analyses changes. It receives a subject and replies with a report or a failure. */
 import { parentPort, workerData } from 'node:worker_threads'
 import { assess, type KnownSecret } from '../../risk/index.js'
 import { analysesBeside } from './analyses.js'
@@ -28,5 +28,5 @@ parentPort?.on('message', (message: Portion | Question) => {
   }
 })
 
-// Ready: the caller's timeout starts here.
+// Signals readiness. The caller's timeout starts here.
 parentPort?.postMessage({})

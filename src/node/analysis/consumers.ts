@@ -1,6 +1,6 @@
 /**
- * Which services read what, for the reports on changes. A watcher may give its name, and may watch any node; only
- * the leader looks at changes. So each node tells the leader from time to time who watches it.
+ * Tracks which services read which paths, for risk reports. A watcher may name itself and may connect to any node, but
+ * only the leader analyses changes. So each follower periodically sends its named watchers to the leader.
  */
 import type { Turns } from '../../base/turns.js'
 import type { NodeId } from '../../raft/index.js'
@@ -12,16 +12,16 @@ import { covers } from '../engine/watch-hub.js'
 import type { Clock, Consumer, NodePort, Peers } from '../ports/index.js'
 
 const reportEveryMs = 5_000
-/** What was said counts while two further words may get lost. */
+/** A follower's list stays valid long enough to survive two lost messages. */
 const countsForMs = 3 * reportEveryMs
-/** Of one node. A report that names hundreds of services says no more than one that names fifty. */
+/** The most watchers that one node reports. Hundreds of names make a risk report no more useful than fifty. */
 export const consumersMax = 500
 
 interface ConsumersOptions {
   readonly peers: Pick<Peers, 'sendConsumers'>
   readonly clock: Pick<Clock, 'monotonicMs' | 'after'>
   readonly leadership: () => Pick<LeadershipRecord, 'leads' | 'leader'>
-  /** Those who watch this node. */
+  /** The named watchers on this node. */
   readonly watching: () => readonly Consumer[]
 }
 
@@ -49,7 +49,7 @@ export class Consumers {
     this.#heard.set(from, { atMs: this.#options.clock.monotonicMs(), all })
   }
 
-  /** The names of those who read one of the paths, as far as this node knows; in their order. */
+  /** Returns the sorted names of the known consumers of any of the paths. */
   of(paths: readonly string[]): readonly string[] {
     const since = this.#options.clock.monotonicMs() - countsForMs
     const others = [...this.#heard.values()].flatMap(({ atMs, all }) => (atMs < since ? [] : all))
@@ -67,7 +67,7 @@ export class Consumers {
   }
 }
 
-/** Of previews at once; for more there is no word on their risk. */
+/** Concurrent previews. Further ones get no risk report. */
 const previewsMax = 2
 
 interface RiskReportsOptions {
@@ -76,11 +76,11 @@ interface RiskReportsOptions {
   readonly clock: Pick<Clock, 'wallMs'>
   readonly consumers: Pick<Consumers, 'of'>
   readonly turns: Turns
-  /** What is found in a change. */
+  /** Runs the risk analysis. */
   readonly assess: (subject: Subject) => Promise<RiskReport>
 }
 
-/** Reports on changes that name who reads what is changed: only the node knows who follows the configuration. */
+/** Makes risk reports that include the consumers of the changed paths, which only the node knows. */
 export class RiskReports {
   readonly #options: RiskReportsOptions
   #previews = 0
@@ -94,17 +94,17 @@ export class RiskReports {
     return this.#options.assess({ ...subject, consumers })
   }
 
-  /** As {@link NodePort.previewRisk}. */
+  /** Implements {@link NodePort.previewRisk}. */
   readonly preview = async (command: Command): Promise<Json | null> => {
     const { machine, read, clock, turns } = this.#options
-    // Reports wait in the same queue, and a preview can be asked for again and again.
+    // Previews share a queue with real reports, and clients can request any number of them.
     if (this.#previews >= previewsMax) return null
     this.#previews += 1
     try {
       const steps = await read('linearizable', () => machine.reads.proposedSubject(command))
       const subject = await turns.run(steps.value)
       if (subject === undefined) return null
-      // Log time stands still while nothing happens; the proposal would move it on.
+      // Log time does not advance in an idle cluster. The real proposal would advance it.
       const now = Math.max(subject.now, clock.wallMs())
       return (await this.assess({ ...subject, now })) as unknown as Json
     } finally {

@@ -1,6 +1,6 @@
 /**
- * The thread that runs secretlint. Plain JavaScript, because it is loaded unchanged, in tests and when
- * built. Asked with a text, it answers with places and kinds, never with a secret.
+ * The worker thread that runs secretlint. It is plain JavaScript because tests and the build load it unchanged. It
+ * receives a text and replies with offsets and kinds, never with a secret.
  */
 import { parentPort } from 'node:worker_threads'
 import { lintSource } from '@secretlint/core'
@@ -15,5 +15,5 @@ parentPort.on('message', async (content) => {
   parentPort.postMessage(messages.map(({ range, messageId }) => ({ at: range[0], messageId })))
 })
 
-// Ready: the caller's timeout starts here.
+// Signals readiness. The caller's timeout starts here.
 parentPort.postMessage([])

@@ -1,4 +1,7 @@
-/** Sends subjects to a thread in portions, each small enough to be copied in one turn, and puts them together there. */
+/**
+ * Sends the input of an analysis (a subject) to the worker thread in portions, each small enough to copy in one turn,
+ * and reassembles it there.
+ */
 import { invariant } from '../../base/invariant.js'
 import {
   configurationOf,
@@ -24,10 +27,10 @@ export type Portion = {
   [List in keyof Lists]: { readonly list: List; readonly delta: Delta<Lists[List]> }
 }[keyof Lists]
 
-/** A subject whose lists are empty: they went ahead as portions. */
+/** A subject with its long lists emptied. They are sent before it, as portions. */
 export type SubjectHead = Omit<Subject, 'configuration'>
 
-/** The weight of the values that the thread keeps, and again of the past changes. */
+/** Limit on the weight of the values that the thread caches. Past changes have the same limit, separately. */
 const keptWeightMax = 6_000_000
 
 function weightOfChange({ edits }: Pick<OpenChange, 'edits'>): number {
@@ -39,7 +42,7 @@ export function headOf({ configuration: _values, ...subject }: Subject): Subject
   return { ...subject, ...plan, edits: [], open: [], history: [] }
 }
 
-/** Tells one thread of subjects. */
+/** The sending side, for one thread. */
 export class SubjectSender {
   readonly #values = new DeltaSender<Json>(weightOf, keptWeightMax)
   readonly #history = new DeltaSender<PastChange>(weightOfChange, keptWeightMax);
@@ -59,7 +62,7 @@ export class SubjectSender {
   }
 }
 
-/** In that thread. */
+/** The receiving side, in the worker thread. */
 export class SubjectReceiver {
   readonly #lists: { readonly [List in keyof Lists]: DeltaReceiver<Lists[List]> } = {
     values: new DeltaReceiver(),
@@ -76,7 +79,7 @@ export class SubjectReceiver {
     this.#lists[portion.list].hear(portion.delta)
   }
 
-  /** Makes a subject of the portions since the last one. */
+  /** Builds a subject from the portions received since the last call. */
   subjectOf(head: SubjectHead): Subject {
     const take = <List extends keyof Lists>(list: List): readonly Lists[List][] =>
       this.#lists[list].take().map(([, thing]) => thing)
@@ -92,24 +95,24 @@ export class SubjectReceiver {
   }
 }
 
-/** No two have the same name. */
+/** A list of items with unique names. */
 export type Named<Thing> = readonly (readonly [name: string, thing: Thing])[]
 
 interface Delta<Thing> {
-  /** The numbers of the things in this portion, in their order. */
+  /** The numbers of the items in this portion, in order. */
   readonly numbers: Uint32Array
-  /** Those that are new. */
+  /** The items that the receiver does not have yet. */
   readonly news: Named<Thing>
-  /** The number of the first of them; zero: forget what was sent before. */
+  /** The number of the first added item. Zero tells the receiver to clear its cache. */
   readonly from: number
 }
 
-/** Copying so much to a thread takes a few milliseconds. A portion ends with the thing that exceeds it. */
+/** A portion ends with the item that exceeds this weight. Copying that much takes a few milliseconds. */
 const portionWeightMax = 100_000
 
 /**
- * What two threads both have, so that it is sent once: most of a subject is what it was for the last one. The
- * sender gives each thing a number, and the receiver keeps the things by their numbers.
+ * Sends each item to the other thread only once, because consecutive subjects are mostly the same. The sender numbers
+ * the items, and the receiver caches them by number.
  */
 export class DeltaSender<Thing> {
   readonly #weigh: (thing: Thing) => number
@@ -118,13 +121,13 @@ export class DeltaSender<Thing> {
   #weight = 0
   #next = 0
 
-  /** Once more than `weightMax` was sent, both sides start again. */
+  /** Both sides clear their cache once more than `weightMax` has been sent. */
   constructor(weigh: (thing: Thing) => number, weightMax: number) {
     this.#weigh = weigh
     this.#weightMax = weightMax
   }
 
-  /** What is the same object as before was sent already: nobody may alter one. */
+  /** Items are compared by identity, so they must not be mutated. */
   *send(things: Iterable<Named<Thing>[number]>): Generator<Delta<Thing>> {
     if (this.#weight > this.#weightMax) {
       this.#known.clear()
@@ -172,7 +175,7 @@ export class DeltaReceiver<Thing> {
     }
   }
 
-  /** The things that were sent since the last call; one that was sent before is the same object again. */
+  /** Returns the items received since the last call. An item that was sent before is the same object again. */
   take(): Named<Thing> {
     return this.#heard.splice(0)
   }

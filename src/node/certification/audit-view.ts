@@ -1,4 +1,4 @@
-/** The audit log as others see it: what is certified, and the status of this node's copy. */
+/** The read side of the audit log: its certified checkpoint, its files, and the status of this node's copy. */
 import { cosignedAt } from '../../audit/index.js'
 import { parseNote, renderNote, type Note, type NoteSignature } from '../../signing/index.js'
 import type { AuditFacts, CertifiedCheckpoint, Machine } from '../../state-machine/index.js'
@@ -8,7 +8,7 @@ import type { CheckpointWait } from './checkpoint-wait.js'
 import { voterKeys, type Cosignatures } from './cosignatures.js'
 import type { Witnesses } from './witnesses.js'
 
-/** What the node's part in certifying the log knows of it. */
+/** The parts of `NodeAudit` that the view reads. */
 interface AuditParts {
   readonly note: Pick<FreshNote, 'of'>
   readonly checkpointWait: Pick<CheckpointWait, 'wait'>
@@ -60,7 +60,7 @@ export class AuditView implements AuditPort {
     return this.#store.resource(path, this.#machine.audit()?.certified?.size ?? 0)
   }
 
-  /** A new backup starts from a snapshot when the first leaves are gone. Until then nobody needs one. */
+  /** Serves snapshots only once the first leaves have been pruned. A new backup then has to start from a snapshot. */
   async #snapshot(path: string): Promise<Uint8Array | null> {
     if (this.#snapshots === undefined || this.#store.entriesFrom === 0) return null
     if (path === 'snapshot/latest') {
@@ -81,7 +81,7 @@ export class AuditView implements AuditPort {
     return this.#store.consistency(from, to)
   }
 
-  /** Null below the feature level that has the log. */
+  /** Returns null below the feature level that adds the audit log. */
   facts(): AuditLogFacts | null {
     const facts = this.#machine.audit()
     if (facts === null) return null
@@ -99,9 +99,9 @@ export class AuditView implements AuditPort {
   }
 }
 
-/** Well before the two minutes after which a checkpoint may pass for old. */
+/** Cosignatures are renewed well before two minutes, after which a checkpoint may be considered stale. */
 const renewAfterMs = 90_000
-/** Not enough nodes have answered. */
+/** Retry delay when too few nodes have answered. */
 const retryAfterMs = 5000
 
 interface FreshNotePorts {
@@ -112,9 +112,9 @@ interface FreshNotePorts {
 }
 
 /**
- * The certified checkpoint as this node shows it. Its cosignatures say when the nodes saw that tree as the latest;
- * where nothing new is certified for long, the node has it cosigned again. So a reader can tell a cluster at
- * rest from a view of the past that somebody keeps showing.
+ * Keeps the cosignatures of the certified checkpoint fresh. They state when the nodes last saw that tree as the latest,
+ * so when nothing new is certified for a while, the node has it cosigned again. A reader can then tell an idle cluster
+ * from a replay of an old checkpoint.
  */
 export class FreshNote {
   readonly #ports: FreshNotePorts
@@ -135,7 +135,7 @@ export class FreshNote {
     this.#cancel()
   }
 
-  /** The note of a certified checkpoint with the newest cosignatures that this node has of it. */
+  /** Returns the checkpoint's note with the newest cosignatures that this node has. */
   of({ size, note }: CertifiedCheckpoint): string {
     return this.#renewed?.size === size ? this.#renewed.note : note
   }
@@ -149,7 +149,7 @@ export class FreshNote {
     })
   }
 
-  /** How long to wait until the next look. */
+  /** Renews the cosignatures if they are old. Returns the delay until the next check. */
   async #look(): Promise<number> {
     const { machine, clock } = this.#ports
     const facts = machine.audit()
@@ -157,7 +157,7 @@ export class FreshNote {
     if (facts === null || certified === null) return renewAfterMs
     const ageMs = clock.wallMs() - (cosignedAtMs(this.of(certified)) ?? 0)
     if (ageMs < renewAfterMs) return Math.min(renewAfterMs, renewAfterMs - ageMs)
-    // A tree that is not the latest any more gets no new signatures.
+    // Only the latest tree gets new signatures.
     if (this.#ports.checkpointWait.ask() !== null) return retryAfterMs
     const cosigned = await cosignAgain(this.#ports, facts, certified)
     if (cosigned === null) return retryAfterMs
@@ -166,7 +166,7 @@ export class FreshNote {
   }
 }
 
-/** Asks all voters for new cosignatures of a tree that is certified; null when they were not enough. */
+/** Asks all voters to cosign a certified tree again. Returns null if too few do. */
 export function cosignAgain(
   { machine, cosignatures }: Pick<FreshNotePorts, 'machine' | 'cosignatures'>,
   facts: AuditFacts,
@@ -178,7 +178,7 @@ export function cosignAgain(
   return cosignatures.collect({ tree, voters, quorum, votersBefore: new Map(), logKeys: null })
 }
 
-/** When the newest cosignature was made, by the clock of who made it; null without any. */
+/** Returns the time of the newest cosignature, by its signer's clock; null if there is none. */
 export function cosignedAtMs(note: string): number | null {
   const times = read(note).signatures.map(({ signature }) => Number(cosignedAt(signature) ?? 0n))
   const newest = Math.max(0, ...times)
@@ -191,7 +191,7 @@ function withNewer(note: string, newer: readonly NoteSignature[]): string {
   return renderNote({ text, signatures: [...kept, ...newer] })
 }
 
-/** It was verified when it was applied. */
+/** Parses a note that was verified when it was applied. */
 function read(note: string): Note {
   const parsed = parseNote(new TextEncoder().encode(note))
   return parsed.kind === 'ok' ? parsed.value : { text: '', signatures: [] }

@@ -1,11 +1,10 @@
 /**
- * Fetches the leaves of the audit log that this node lacks since it took over a snapshot. They come from
- * any peer that holds them, in order, each portion with the proof that the log up to there begins the
- * tree behind the gap; only then is it kept. So no peer has to be believed, and a restart goes on where
- * this one ended. Of leaves that the cluster has removed the hashes come, and only of those, with
- * the few leaves that receipts show.
+ * Fetches the audit log leaves that this node skipped by installing a snapshot. Any peer can send them, in order. A
+ * portion is stored only with a consistency proof from its end to the tree after the gap. So no peer has to be trusted,
+ * and a restart resumes where the last run stopped. For pruned leaves the peer sends only hashes, plus the few leaves
+ * that receipts need.
  *
- * Nobody waits for it: it pauses between portions, and the disk belongs to the others.
+ * This is background work. It pauses between portions to leave the disk to other work.
  */
 import type { Logger } from 'pino'
 import {
@@ -34,11 +33,11 @@ import { unprovenBytesMax } from '../limits.js'
 import { Pause } from '../clock.js'
 import type { Clock, Peers } from '../ports/index.js'
 
-/** After each portion. */
+/** Pause after each portion. */
 const pauseMs = 20
-/** After nobody could help. */
+/** Delay after a pass in which no peer could help. */
 const retryMs = 1000
-/** Then the call ends: a peer serves few at a time. */
+/** A call ends after this many portions, because a peer serves only a few calls at a time. */
 const portionsOfOneCall = 256
 
 interface BackfillPorts {
@@ -63,7 +62,7 @@ export class Backfill {
     this.#pause = new Pause(ports.clock)
   }
 
-  /** There may be a gap. */
+  /** Starts fetching if the audit log has a gap. */
   start(): void {
     if (this.#isRunning || this.#stopped || this.#ports.auditLog.gap === null) return
     this.#isRunning = true
@@ -100,7 +99,7 @@ export class Backfill {
     return connected.map(({ id }) => id).filter((id) => !this.#avoided.has(id))
   }
 
-  /** Says whether the peer has brought anything. */
+  /** Returns true if the gap has shrunk. */
   async #fillFrom(peer: NodeId): Promise<boolean> {
     const { auditLog, log } = this.#ports
     const before = auditLog.gap?.from
@@ -138,7 +137,7 @@ export class Backfill {
       if (answer.kind === 'leafHashes') {
         portion.addHashes(answer.hashes)
         if (portion.bundleEnd <= machine.retention().from) continue
-        // The peer may have applied a decision that this node has yet to hear of.
+        // The peer may have applied a retention change that this node has not applied yet.
         const message = `${peer} no longer has leaf ${portion.start}, which this node must keep.`
         throw new CountersignError('FETCH_GONE', message)
       }
@@ -146,14 +145,14 @@ export class Backfill {
       const start = portion.start
       if (!(await this.#keep(start, portion.prove(answer.path)))) return
       portions += 1
-      // Another snapshot may have been installed: its gap is another one.
+      // A newly installed snapshot changes the gap.
       if (auditLog.gap?.to.size !== gap.to.size || portions === portionsOfOneCall) return
       await this.#pause.for(pauseMs)
       if (this.#stopped) return
     }
   }
 
-  /** False when this node's own store has failed: the store has reported that, and the node is stopping. */
+  /** Returns false if the local store failed. The store has reported the error, and the node is stopping. */
   async #keep(from: number, { leaves, hashes }: Proved): Promise<boolean> {
     const { auditLog } = this.#ports
     try {
@@ -174,19 +173,19 @@ async function treeBefore(auditLog: AuditLogStore, size: number): Promise<Fronti
   return frontier
 }
 
-/** With `hashes`, the leaves are those among them that are kept. */
+/** A verified portion. If `hashes` is not empty, the portion is pruned and `leaves` are the few that are kept. */
 interface Proved {
   readonly leaves: readonly FetchedLeaf[]
   readonly hashes: readonly Uint8Array[]
 }
 
-/** Leaves that have come and are not proved yet. */
+/** Buffers received leaves until their proof arrives. */
 class Portion {
   readonly #goal: { readonly size: bigint; readonly root: Uint8Array }
-  /** With the leaves that wait. */
+  /** The tree including the buffered leaves. */
   #tree: Frontier
   #leaves: FetchedLeaf[] = []
-  /** Of leaves that are gone. */
+  /** Hashes of pruned leaves. */
   #hashes: readonly Uint8Array[] = []
   #bytes = 0
 
@@ -197,12 +196,12 @@ class Portion {
     this.#goal = { size: frontier.size, root: rootOf(frontier) }
   }
 
-  /** Index of the first leaf that waits. */
+  /** Index of the first buffered leaf. */
   get start(): number {
     return Number(this.#tree.size) - (this.#hashes.length || this.#leaves.length)
   }
 
-  /** Where the bundle of the last leaf that waits will end. */
+  /** End of the bundle that holds the last buffered leaf. */
   get bundleEnd(): number {
     return Math.ceil(Number(this.#tree.size) / tileWidthMax) * tileWidthMax
   }
@@ -228,7 +227,7 @@ class Portion {
     if (!isKept) this.#tree = appendLeaf(this.#tree, hash)
   }
 
-  /** To the end of a bundle at most. */
+  /** Adds the hashes of pruned leaves, at most to the end of a bundle. */
   addHashes(tile: Uint8Array): void {
     const count = tile.length / hashBytes
     const { size } = this.#tree
@@ -243,7 +242,7 @@ class Portion {
     for (const hash of this.#hashes) this.#tree = appendLeaf(this.#tree, hash)
   }
 
-  /** What waited, when the path shows that it belongs there. */
+  /** Verifies the consistency proof, and returns and clears the buffer. */
   prove(path: readonly Uint8Array[]): Proved {
     const { size: second, root: secondRoot } = this.#goal
     const { size: first } = this.#tree

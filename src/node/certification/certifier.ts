@@ -1,6 +1,7 @@
 /**
- * The leader puts checkpoints into the log: what enough nodes, itself perhaps among them, have signed of the tree
- * that it has applied. Neither commands nor receipts wait for that (cosigned-trees.ts), so one entry serves much.
+ * Appends checkpoints while this node leads. A checkpoint is the leader's audit tree, cosigned by a quorum that need
+ * not include the leader. Commands and receipts do not wait for the entry (cosigned-trees.ts), so one entry can cover
+ * many leaves.
  */
 import type { Logger } from 'pino'
 import { renderCheckpoint } from '../../audit/index.js'
@@ -16,15 +17,18 @@ import type { HandOver } from './hand-over.js'
 import { cosignAgain } from './audit-view.js'
 
 /**
- * A checkpoint follows so long after what it is for, and covers all that came since. Each costs every node a
- * signature, a sync and an entry of the log.
+ * Delay from an event to its checkpoint, which also covers all later events. Each checkpoint costs every node a
+ * signature, a sync and a log entry.
  */
 const soonMs = 250
-/** The steps of an open change wait for its end, or for somebody who asks, but no longer than this. */
+/**
+ * The longest that the steps of an open change go without a checkpoint. They get one sooner if the change closes or a
+ * reader asks.
+ */
 const openStepsMs = 60_000
 /**
- * A follower asks for a checkpoint that should have come soon. A leader whose state differs may see only open changes
- * where the others see more, and it is by the round that they find out.
+ * A follower requests a checkpoint that is this late. A leader whose state has diverged may see no need for one, and
+ * only a round of cosignatures reveals the divergence.
  */
 const remindAfterMs = 1000
 
@@ -36,20 +40,20 @@ interface CertifierPorts {
   readonly handOver: Pick<HandOver, 'votersBefore'>
   readonly clock: Clock
   readonly log: Logger
-  /** This node leads, and has applied everything that earlier leaders have committed. */
+  /** True if this node leads and has applied everything that earlier leaders committed. */
   readonly leads: () => boolean
-  /** Resolves when the entry is applied here; rejects when it may not be committed. */
+  /** Resolves when the entry is applied here. Rejects if it may not have been committed. */
   readonly propose: (command: Command) => Promise<unknown>
 }
 
 export class Certifier {
   readonly #ports: CertifierPorts
-  /** When the next round begins, if this node leads; infinite while nothing needs one. */
+  /** When the next round is due if this node leads; infinite if none is needed. */
   #dueAtMs = Number.POSITIVE_INFINITY
-  /** Leaves that the last round was for. */
+  /** Tree size of the last round. */
   #roundSize = 0
   #isBusy = false
-  /** This node has come to lead, and has not yet heard whether the others have the same tree. */
+  /** True from a change of leader until this node has compared its tree with the others'. */
   #isNew = false
   #next: { readonly atMs: number; readonly cancel: () => void } | null = null
   #cancelReminder: (() => void) | null = null
@@ -64,7 +68,7 @@ export class Certifier {
     this.#dueWithin(0)
   }
 
-  /** Of one entry. */
+  /** Called with the events of each applied entry. */
   applied(events: readonly MachineEvent[]): void {
     for (const event of events) {
       const ms = mayWaitMs(event)
@@ -74,12 +78,12 @@ export class Certifier {
     }
   }
 
-  /** Some node has asked for cosignatures of a tree of this size. */
+  /** Called when a node requests a cosignature for a tree of this size. */
   asked(size: number): void {
     if (size > this.#roundSize) this.#dueWithin(soonMs)
   }
 
-  /** Sets the timer for what is due, once this node leads. */
+  /** Sets the timer for the next round, if this node leads. */
   look(): void {
     const { clock, leads } = this.#ports
     const atMs = this.#dueAtMs
@@ -150,7 +154,7 @@ export class Certifier {
     await propose({ kind: 'checkpoint', note: new TextEncoder().encode(note) })
   }
 
-  /** The note of the first tree after a change of the nodes; undefined when too few have signed in time. */
+  /** Collects signatures for the first tree after a membership change. Returns undefined if too few sign in time. */
   async #handedOver(facts: AuditFacts, before: readonly NodeId[]): Promise<string | undefined> {
     const { cosignatures, machine } = this.#ports
     const { origin, size, root, cosignQuorum: quorum } = facts
@@ -168,8 +172,8 @@ export class Certifier {
   }
 
   /**
-   * Nodes that were told different things may each have had theirs certified, with nothing to certify
-   * since: asked for their signatures again, they find out from each other.
+   * Requests signatures for the certified tree again. Nodes with different histories may each hold a certified tree and
+   * have nothing new to certify; this round reveals that.
    */
   async #compare(facts: AuditFacts): Promise<void> {
     if (facts.certified !== null) await cosignAgain(this.#ports, facts, facts.certified)
@@ -185,7 +189,7 @@ export class Certifier {
   }
 }
 
-/** How long the leaf of an event may be without a checkpoint. */
+/** Returns how long the leaf of an event may go without a checkpoint. */
 function mayWaitMs(event: MachineEvent): number {
   switch (event.kind) {
     case 'certified':
@@ -200,7 +204,7 @@ function mayWaitMs(event: MachineEvent): number {
     case 'stateChanged':
       return event.to === 'OPEN' || event.to === 'APPROVED' ? openStepsMs : soonMs
     case 'activated':
-      // A node that is removed has to cosign before it goes.
+      // A node that is being removed must cosign before it leaves.
       return event.written.some(({ path }) => path.startsWith('/sys/nodes/')) ? 0 : soonMs
     default:
       return soonMs

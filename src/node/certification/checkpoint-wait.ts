@@ -1,11 +1,11 @@
-/** Who reads the audit log gets all that this node has applied: a checkpoint that is not made yet is asked for. */
+/** Makes readers of the audit log wait for a checkpoint that covers everything this node has applied. */
 import type { Machine } from '../../state-machine/index.js'
 import { checkpointWaitMs } from '../limits.js'
 import type { Clock } from '../ports/index.js'
 
 interface CheckpointWaitPorts {
   readonly machine: Pick<Machine, 'audit'>
-  /** For its cosignature, which makes it certify its tree. */
+  /** Requests the leader's cosignature, which prompts it to certify its tree. */
   readonly askLeader: (size: number) => void
   readonly clock: Clock
 }
@@ -18,7 +18,9 @@ interface Reader {
 export class CheckpointWait {
   readonly #ports: CheckpointWaitPorts
   readonly #readers = new Set<Reader>()
-  /** A cluster without a majority makes no checkpoint: only the first readers wait for it in vain. */
+  /**
+   * The size at which the last wait timed out. Without a majority no checkpoint comes, so later readers do not wait.
+   */
   #givenUpSize = 0
   #stopped = false
 
@@ -26,7 +28,7 @@ export class CheckpointWait {
     this.#ports = ports
   }
 
-  /** Has the leader put a checkpoint into the log, if one is missing. Returns the size of the tree then, else null. */
+  /** Asks the leader for a checkpoint if one is needed, and returns the tree size. Otherwise returns null. */
   ask(): number | null {
     const facts = this.#ports.machine.audit()
     if (facts?.wantsCheckpoint !== true) return null
@@ -34,7 +36,7 @@ export class CheckpointWait {
     return facts.size
   }
 
-  /** Resolves when the log has that checkpoint, or when it is not to be had soon. */
+  /** Resolves when the log has that checkpoint, or after a timeout. */
   wait(): Promise<void> {
     const size = this.ask()
     if (size === null || size === this.#givenUpSize || this.#stopped) return Promise.resolve()
@@ -53,7 +55,7 @@ export class CheckpointWait {
     })
   }
 
-  /** What was applied is in the audit log of this node. */
+  /** Releases the readers whose checkpoint has arrived. Called after leaves are stored. */
   look(): void {
     if (this.#readers.size === 0) return
     const certified = this.#ports.machine.audit()?.certified?.size ?? 0

@@ -1,7 +1,7 @@
 /**
- * This node as a cosigner of the audit log. Asked for a size, it signs the root that it has made itself,
- * whatever the asking node has; never a smaller tree than the last one, and never a second root at one
- * size. What it has signed is durable before the signature leaves.
+ * Cosigns the audit log. For a requested size, the node signs the root that it computed itself, whatever root the
+ * requester has. It never signs a smaller tree than the last one, or a second root for the same size. The signed tree
+ * is durable before the signature is sent.
  */
 import type { Logger } from 'pino'
 import {
@@ -27,26 +27,26 @@ import type { Clock, SignedRoot } from '../ports/index.js'
 
 interface CosignerPorts {
   readonly nodeId: NodeId
-  /** Null: this node has none, and signs nothing. */
+  /** Null if this node has no audit keys. It then signs nothing. */
   readonly keys: AuditKeys | null
   readonly machine: Pick<Machine, 'audit'>
   readonly auditLog: Pick<AuditLogStore, 'size' | 'rootAt'>
   readonly signedTrees: SignedTreeStore
   readonly clock: Pick<Clock, 'wallMs'>
   readonly log: Logger
-  /** `isNew`: this node had not signed that tree before. */
+  /** `isNew` is true if this node had not signed that tree before. */
   readonly answer: (to: NodeId, signed: SignedRoot, isNew: boolean) => void
-  /** What was signed could not be written down. */
+  /** Called if the signed tree could not be stored. */
   readonly failed: (thrown: unknown) => void
 }
 
 export class Cosigner {
   readonly #ports: CosignerPorts
-  /** A node asks for another size only when it has given the last one up. */
+  /** The requested size of each node. A new request replaces the old one, which the node has given up. */
   readonly #waiting = new Map<NodeId, number>()
   #isAnswering = false
   #answeredSize = 0
-  /** One signature after the other: each is written down before the next. */
+  /** Serializes signing, so that each signed tree is stored before the next. */
   #turn: Promise<unknown> = Promise.resolve()
   #stopped = false
 
@@ -54,7 +54,7 @@ export class Cosigner {
     this.#ports = ports
   }
 
-  /** Answered as soon as this node has a tree of that size, or not at all. */
+  /** Queues a request. It is answered once this node has a tree of that size, if it may sign it. */
   requested(from: NodeId, size: number): void {
     if (this.#ports.keys === null) return
     this.#waiting.set(from, size)
@@ -67,8 +67,8 @@ export class Cosigner {
   }
 
   /**
-   * Null when it must not: this node has signed a larger tree, has no key that counts, or relies on the word
-   * of one other node for its state.
+   * Returns null if this node must not sign: it has signed a larger tree, has no valid key, or its state comes from a
+   * snapshot that only one other node has confirmed.
    */
   sign(size: number): Promise<SignedRoot | null> {
     const turn = this.#turn.then(() => this.#sign(size))
@@ -98,7 +98,7 @@ export class Cosigner {
     }
   }
 
-  /** The smallest first: after a larger one it would be refused. */
+  /** Returns the smallest request if it can be served. After a larger one it would be refused. */
   #ready(): readonly [NodeId, number] | undefined {
     const [smallest] = [...this.#waiting].sort(([, a], [, b]) => a - b)
     return smallest !== undefined && smallest[1] <= this.#ports.auditLog.size ? smallest : undefined
@@ -132,9 +132,9 @@ export class Cosigner {
   }
 }
 
-/** A round without enough answers is given up after this: requests may be lost, nodes may be away. */
+/** A round without enough answers is abandoned after this time. Requests may be lost, and nodes may be down. */
 export const roundMs = 2000
-/** So long the voters before a change of the nodes are waited for. */
+/** How long a round waits for the previous voters after a membership change. */
 const handOverMs = 5000
 
 interface OpenRound {
@@ -144,7 +144,7 @@ interface OpenRound {
 
 interface CosignaturesPorts {
   readonly clock: Clock
-  /** This node too. */
+  /** Sends a request to a node, which may be this one. */
   readonly request: (to: NodeId, size: number) => void
 }
 
@@ -158,7 +158,7 @@ export class Cosignatures {
     this.#ports = ports
   }
 
-  /** Null when they were not enough in time. */
+  /** Returns null if too few sign in time. */
   collect(rules: CosignRules): Promise<readonly NoteSignature[] | null> {
     if (this.#stopped) return Promise.resolve(null)
     const { clock, request } = this.#ports
@@ -191,36 +191,36 @@ export class Cosignatures {
 }
 
 interface CosignRules {
-  /** As this node has it. */
+  /** The tree as this node computed it. */
   readonly tree: Checkpoint
   readonly voters: ReadonlyMap<NodeId, VerifierKey>
-  /** Voters that must cosign. */
+  /** The number of voters that must cosign. */
   readonly quorum: number
   /**
-   * The voters before the last change of the nodes, while no checkpoint covers it; else none. A verifier that
-   * knows only them can follow the change when a majority of them has cosigned too.
+   * The voters before the last membership change; empty once a checkpoint covers it. A verifier that knows only those
+   * nodes can follow the change if a majority of them cosigns too.
    */
   readonly votersBefore: ReadonlyMap<NodeId, VerifierKey>
-  /** With which the nodes sign as the log: a voter must have. Null: the tree has such a signature. */
+  /** The keys with which nodes sign as the log. One voter must do so. Null if the tree already has such a signature. */
   readonly logKeys: ReadonlyMap<NodeId, VerifierKey> | null
 }
 
 /**
- * One round of collecting signatures for one tree: which of them count, and whether they are enough. Each
- * node signs as the log, too. So it does not matter who leads: a leader that is being replaced, or has no
- * keys, certifies like any other; and who knows the log by the keys of some nodes finds one of them.
+ * Counts the valid signatures for one tree. Every node signs both as a cosigner and as the log. So it does not matter
+ * which node leads: a leader that is being replaced, or has no keys, can certify too. A verifier that knows the log
+ * keys of only some nodes also finds one of them.
  */
 export class CosignRound {
   readonly #rules: CosignRules
   readonly #cosigned = new Map<NodeId, NoteSignature>()
-  /** As the log. */
+  /** Signatures made with log keys. */
   readonly #signed = new Map<NodeId, NoteSignature>()
 
   constructor(rules: CosignRules) {
     this.#rules = rules
   }
 
-  /** The nodes that are asked, perhaps including this one. */
+  /** The nodes to ask, which may include this one. */
   get nodes(): readonly NodeId[] {
     const { voters, votersBefore } = this.#rules
     return [...new Set([...voters.keys(), ...votersBefore.keys()])]
@@ -230,7 +230,7 @@ export class CosignRound {
     return Number(this.#rules.tree.size)
   }
 
-  /** Counts what a node that was asked has signed of this very tree. */
+  /** Counts a signature if it is valid, for this tree, and from a node that was asked. */
   take(from: NodeId, { root, signature, logSignature }: SignedRoot): void {
     const { tree, voters, votersBefore, logKeys } = this.#rules
     const key = voters.get(from) ?? votersBefore.get(from)
@@ -251,13 +251,13 @@ export class CosignRound {
     return isSigned && countOf(this.#cosigned, voters) >= quorum
   }
 
-  /** A majority of those who voted before has cosigned. */
+  /** True if a majority of the previous voters has cosigned, or none are needed. */
   get isHandedOver(): boolean {
     const { votersBefore } = this.#rules
     return votersBefore.size === 0 || countOf(this.#cosigned, votersBefore) > votersBefore.size / 2
   }
 
-  /** Those of the log first, each by node. */
+  /** Returns the log signatures, then the cosignatures, each sorted by node. */
   signatures(): readonly NoteSignature[] {
     return [...byNode(this.#signed), ...byNode(this.#cosigned)]
   }
@@ -275,7 +275,7 @@ function byNode(signatures: Signatures): readonly NoteSignature[] {
 
 type Keys = Pick<AuditFacts, 'origin' | 'keys'>
 
-/** The keys of the nodes, as verifiers, that count for a tree of this size. */
+/** Returns the node keys that are valid for a tree of this size. */
 export function countingKeys(
   { keys }: Pick<AuditFacts, 'keys'>,
   size: number,
@@ -285,7 +285,7 @@ export function countingKeys(
   )
 }
 
-/** Of the present voters, where they count for a tree of this size. */
+/** Returns the current voters' cosigner keys that are valid for a tree of this size. */
 export function voterKeys(
   { origin, keys }: Keys,
   machine: Pick<Machine, 'membership'>,
@@ -298,7 +298,7 @@ export function voterKeys(
   )
 }
 
-/** Of these nodes, whether they still are any. */
+/** Returns the cosigner keys of these nodes, including former members. */
 export function keysOf(
   { origin, keys }: Keys,
   nodes: readonly NodeId[],
@@ -307,7 +307,7 @@ export function keysOf(
   return new Map(wanted.map((each) => [each.node, keyOf(origin, each)]))
 }
 
-/** With which each node signs as the log, whether it still is one. */
+/** Returns the log key of each node, including former members. */
 export function logKeysOf({ origin, keys }: Keys): ReadonlyMap<NodeId, VerifierKey> {
   const keyOfLog = ({ logKey }: NodeLogKeys) => verifierKey(origin, noteKeyTypes.ed25519, logKey)
   return new Map(keys.map((each) => [each.node, keyOfLog(each)]))
@@ -321,9 +321,7 @@ function keyOf(origin: string, { node, cosignerKey }: NodeLogKeys): VerifierKey 
   return verifierKey(cosignerName(origin, node), noteKeyTypes.cosignature, cosignerKey)
 }
 
-/**
- * The root of this node's own tree at a size. Null for a tree whose leaves this node does not hold, or not soundly.
- */
+/** Returns the root of this node's tree at a size; null if its leaves are missing or damaged. */
 export async function ownRootAt(
   { auditLog, log }: { readonly auditLog: Pick<AuditLogStore, 'rootAt'>; readonly log: Logger },
   size: number,

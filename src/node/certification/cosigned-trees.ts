@@ -1,10 +1,9 @@
 /**
- * Trees that a majority has cosigned, before an entry of the log says so. Their signatures are the proof, so a node
- * that needs one asks the voters itself and waits for no round of consensus
- * (docs/decisions/029-certified-checkpoints.md).
+ * Collects cosigned trees before a log entry records them. The signatures are the proof, so a node that needs one asks
+ * the voters directly instead of waiting for consensus (docs/decisions/029-certified-checkpoints.md).
  *
- * A voter signs no tree below its last one, so of requests that cross only the largest is sure to be answered. That
- * is enough: each new cosignature goes to all nodes, and a larger tree serves whoever asked for a smaller one.
+ * A voter signs no tree smaller than its last, so of concurrent requests only the largest is sure to be answered. That
+ * is enough: each new cosignature goes to all nodes, and a larger tree also serves requests for a smaller one.
  */
 import type { Logger } from 'pino'
 import { renderCheckpoint } from '../../audit/index.js'
@@ -16,7 +15,7 @@ import type { Clock, SignedRoot } from '../ports/index.js'
 import { CosignRound, logKeysOf, ownRootAt, roundMs, voterKeys } from './cosignatures.js'
 import type { HandOver } from './hand-over.js'
 
-/** Of each voter. Each node has one request open at a time, so few sizes are under way. */
+/** Signatures kept per voter. Each node has one open request at a time, so few sizes are in use. */
 const heardMax = 16
 
 interface CosignedTreesPorts {
@@ -25,7 +24,7 @@ interface CosignedTreesPorts {
   readonly handOver: Pick<HandOver, 'votersBefore'>
   readonly clock: Clock
   readonly log: Logger
-  /** This node too. */
+  /** Sends a request to a node, which may be this one. */
   readonly request: (to: NodeId, size: number) => void
   readonly failed: (thrown: unknown) => void
 }
@@ -37,7 +36,7 @@ interface Waiting {
 
 export class CosignedTrees {
   readonly #ports: CosignedTreesPorts
-  /** The latest first. They are verified when somebody waits for them. */
+  /** Each voter's recent signatures, newest first. They are verified only when needed. */
   readonly #heard = new Map<NodeId, readonly SignedRoot[]>()
   readonly #waiting = new Set<Waiting>()
   #latest: CertifiedCheckpoint | null = null
@@ -48,7 +47,7 @@ export class CosignedTrees {
     this.#ports = ports
   }
 
-  /** A tree of at least so many leaves; null when too few voters have signed one in time. */
+  /** Resolves with a cosigned tree of at least `size` leaves; null if too few voters sign in time. */
   covering(size: number): Promise<CertifiedCheckpoint | null> {
     if (this.#stopped) return Promise.resolve(null)
     if (this.#latest !== null && this.#latest.size >= size) return Promise.resolve(this.#latest)
@@ -69,8 +68,8 @@ export class CosignedTrees {
   }
 
   /**
-   * A tree that a quorum has signed and that is larger than this node's. Those voters sign its own no more. Either
-   * it is behind in applying, or it makes fewer leaves of the same entries: the checkpoint in the log shows which.
+   * Returns a tree larger than this node's that a quorum has signed. Those voters will not sign this node's tree.
+   * Either this node lags, or it produces fewer leaves from the same entries; appending the checkpoint shows which.
    */
   ahead(facts: AuditFacts): CertifiedCheckpoint | null {
     for (const [latest] of this.#heard.values()) {
@@ -85,7 +84,7 @@ export class CosignedTrees {
     this.look()
   }
 
-  /** The audit log of this node has grown. */
+  /** Tries to serve the waiting callers, for example after the audit log has grown. */
   look(): void {
     if (this.#waiting.size > 0) this.#serve().catch(this.#ports.failed)
   }
@@ -100,7 +99,7 @@ export class CosignedTrees {
     const facts = machine.audit()
     if (facts === null) return
     if (facts.certified !== null) this.#take(facts.certified)
-    // The first tree after a change of the nodes is for the leader to collect: the voters before it sign, too.
+    // The leader collects the first tree after a membership change, because the previous voters must sign too.
     if ((await handOver.votersBefore(facts).catch(() => [])).length > 0) return
     for (const size of this.#sizesHeard(facts)) {
       const root = await ownRootAt(this.#ports, size)
@@ -118,7 +117,7 @@ export class CosignedTrees {
     for (const { size, end } of [...this.#waiting]) if (size <= tree.size) end(tree)
   }
 
-  /** Those that somebody waits for and that enough nodes seem to have signed, the largest first. */
+  /** Returns the sizes that would serve a caller and have enough unverified signatures, largest first. */
   #sizesHeard({ size: applied, cosignQuorum }: AuditFacts): readonly number[] {
     const least = Math.min(...this.#sizesWanted())
     const most = Math.min(applied, this.#ports.auditLog.size)
@@ -132,7 +131,7 @@ export class CosignedTrees {
     return enough.map(([size]) => size).sort((a, b) => b - a)
   }
 
-  /** Null unless a quorum of the voters has signed it. */
+  /** Returns the checkpoint if a quorum of the voters has validly signed the tree, else null. */
   #counted(facts: AuditFacts, { size, root }: SignedTree): CertifiedCheckpoint | null {
     const tree = { origin: facts.origin, size: BigInt(size), root }
     const round = new CosignRound({
@@ -151,7 +150,9 @@ export class CosignedTrees {
     return { size, root, note }
   }
 
-  /** One size at a time: a voter that lags forgets a request when the next one comes, and would never sign. */
+  /**
+   * Requests one size at a time. A voter drops a request when the next one arrives, so a lagging one would never sign.
+   */
   #ask(facts: AuditFacts): void {
     const { machine, clock, request } = this.#ports
     const nowMs = clock.monotonicMs()

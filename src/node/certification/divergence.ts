@@ -1,8 +1,8 @@
 /**
- * The audit log of this node beside what others have signed. All nodes make the same leaves, so another
- * root at the same size means that a state, a log or a program is not what it should be. If a majority has
- * signed the other root, this node is the wrong one and must not go on. If none has, nobody can tell yet:
- * it is logged, the other node is notified, and both go on.
+ * Compares this node's audit log with the roots that other nodes sign. All nodes produce the same leaves, so a
+ * different root at the same size means that some state, log or program is faulty. If a majority signed the other root,
+ * this node must stop. Otherwise it is not yet known which node is wrong: the mismatch is logged, the peer is notified,
+ * and both continue.
  */
 import type { Logger } from 'pino'
 import {
@@ -19,7 +19,7 @@ import type { AuditLogStore } from '../../storage/index.js'
 import type { Clock, DifferingNode, Peers, SignedRoot } from '../ports/index.js'
 import { keysOf, ownRootAt, voterKeys } from './cosignatures.js'
 
-/** A tree that a majority has signed, and that is not this node's. */
+/** A tree that a majority has signed, to compare with this node's. */
 export interface OtherTree {
   readonly size: number
   readonly root: Uint8Array
@@ -37,17 +37,17 @@ interface OtherTreesPorts {
   /** Asks another node for its signed root. */
   readonly ask: (to: NodeId, size: number) => void
   /**
-   * This node is the wrong one, or the others have gone back: `before` is the last tree that a majority has signed
-   * and that is this node's, too.
+   * Called when a majority has signed a different tree: this node is wrong, or the others were set back to older disks.
+   * `before` is the last certified tree that matched this node's.
    */
   readonly outvoted: (by: OtherTree, before: OtherTree | null) => void
 }
 
 export class OtherTrees {
   readonly #ports: OtherTreesPorts
-  /** The latest root of each node that has last signed another one than this node has made. */
+  /** The latest signed root of each node whose root differs from this node's. */
   readonly #differing = new Map<NodeId, SignedRoot>()
-  /** Not yet compared. */
+  /** The latest certified tree, until it is compared. */
   #certified: OtherTree | null
   #agreed: OtherTree | null = null
   #outvotedAt: number | null = null
@@ -57,24 +57,24 @@ export class OtherTrees {
     this.#certified = ports.machine.audit()?.certified ?? null
   }
 
-  /** This node alone when it is the wrong one. */
+  /** The nodes whose audit log differs. If this node is outvoted, only this node. */
   get differing(): readonly DifferingNode[] {
     if (this.#outvotedAt !== null) return [{ node: this.#ports.nodeId, size: this.#outvotedAt }]
     return [...this.#differing].map(([node, { size }]) => ({ node, size }))
   }
 
-  /** An entry was applied. A checkpoint in it is looked at once the leaves before it are stored. */
+  /** Called for each applied entry. Its checkpoint is compared once the leaves before it are stored. */
   applied(events: readonly MachineEvent[]): void {
     for (const event of events) {
       if (event.kind === 'certified') this.#certified = treeOf(event)
-      // Enough nodes have cosigned more leaves than this one has made of the same entries.
+      // A quorum has cosigned more leaves than this node produced from the same entries.
       if (event.kind === 'noise' && event.refusal.code === 'DIVERGED') {
         this.#outvoted(treeOf(event.refusal.details as unknown as CertifiedInHex))
       }
     }
   }
 
-  /** What was applied is in the audit log of this node. */
+  /** Compares the latest checkpoint. Called after leaves are stored. */
   async stored(): Promise<void> {
     const certified = this.#certified
     if (certified === null) return
@@ -108,13 +108,13 @@ export class OtherTrees {
         'a peer has a different audit log',
       )
     }
-    // Once for each size: the other one answers as well.
+    // Answer only once per size, because the peer answers too.
     if (before?.size !== size) answer(from, size)
     if (before === undefined) this.#askOthers(from, size)
     this.#count(facts, signed)
   }
 
-  /** Which of the two is wrong, only a majority can tell. */
+  /** Asks the remaining voters, because only a majority can tell which of two nodes is wrong. */
   #askOthers(than: NodeId, size: number): void {
     const { nodeId, machine, ask } = this.#ports
     for (const { id, role } of machine.membership().nodes) {
@@ -122,7 +122,7 @@ export class OtherTrees {
     }
   }
 
-  /** Has a majority signed this root? */
+  /** Reports this node as outvoted if a majority has signed this root. */
   #count(facts: AuditFacts, { size, root }: SignedRoot): void {
     const text = renderCheckpoint({ origin: facts.origin, size: BigInt(size), root })
     const signatures = [...voterKeys(facts, this.#ports.machine, size)].flatMap(([node, key]) => {
@@ -141,7 +141,7 @@ export class OtherTrees {
   }
 }
 
-/** As the state machine names it. */
+/** A certified tree as the state machine reports it, with the root in hex. */
 interface CertifiedInHex {
   readonly size: number
   readonly root: string
@@ -152,13 +152,13 @@ function treeOf({ size, root, note }: CertifiedInHex): OtherTree {
   return { size, root: fromHex(root) ?? new Uint8Array(), note }
 }
 
-/** Leaves are in base64; null where a tree ends before it. */
+/** The first leaf that differs. Leaves are in base64; `own` or `cluster` is null if that tree ends earlier. */
 interface FirstDifference {
-  /** Place in the tree, from 0. */
+  /** Leaf index, from 0. */
   readonly index: number
   readonly own: string | null
   readonly cluster: string | null
-  /** The node that gave the leaf of the cluster. */
+  /** The node that supplied the cluster's leaf. */
   readonly from: string
 }
 
@@ -169,32 +169,31 @@ export interface Divergence {
   readonly format: typeof divergenceFormat
   readonly node: string
   readonly version: string
-  /** By this node's wall clock, since the epoch. */
+  /** This node's wall time, in milliseconds since the epoch. */
   readonly timeMs: number
   /** The checkpoint that a majority of the nodes has cosigned: a signed note. */
   readonly cluster: string
-  /** The tree of that size as this node has it, cosigned by it; null when it could not sign it. */
+  /** This node's tree of that size, cosigned by it; null if it could not sign. */
   readonly own: string | null
-  /** Null when no other node could be asked in time, or leaves are missing. */
+  /** Null if no peer answered in time, or leaves are missing. */
   readonly leaf: FirstDifference | null
   /**
-   * The last tree of this node that a majority has cosigned: a signed note. When the leaf that differs is in it,
-   * the majority has signed two histories, and this node may hold the only copy of the first.
+   * The last tree of this node that a majority cosigned, as a signed note. If it contains the differing leaf, the
+   * majority has signed two histories, and this node may hold the only copy of the first.
    */
   readonly before: { readonly size: number; readonly note: string } | null
 }
 
-/** What a majority has signed. */
 interface CertifiedTree {
   readonly size: number
   readonly root: Uint8Array
 }
 
-/** This node has made another audit log than a majority: why it ends, and what it leaves as evidence. */
+/** The error that stops a node whose audit log differs from the majority's. It carries the evidence. */
 export class Diverged extends CountersignError {
   readonly tree: CertifiedTree
   readonly divergence: Divergence
-  /** Then nothing is rebuilt before a person has looked. */
+  /** If true, the node is not rebuilt until an operator has inspected it. */
   readonly mayBeOnlyCopy: boolean
   /** The message without its guess at the cause. */
   readonly finding: string
@@ -216,13 +215,13 @@ export class Diverged extends CountersignError {
   }
 }
 
-/** Has a majority signed the leaf that differs as this node has it, too? */
+/** True if a majority has also signed this node's version of the differing leaf. */
 function differsInCertifiedPart({ size }: CertifiedTree, { before, leaf }: Divergence): boolean {
   if (before === null) return false
   return before.size >= size || (leaf !== null && leaf.index < before.size)
 }
 
-/** The node is out of the cluster meanwhile, and is to come back repaired. */
+/** Limits the search, because the node is out of the cluster until it restarts and is repaired. */
 const searchMsMax = 10_000
 
 interface LocatePorts extends SearchPorts {
@@ -233,8 +232,8 @@ interface LocatePorts extends SearchPorts {
 }
 
 /**
- * The last that a node does whose audit log differs from that of the cluster: it finds out where. The same with the
- * first leaf that differs, if another node helps to find it. Never rejects.
+ * Returns the error with the first differing leaf added, if a peer helps to find it in time. This is the last thing
+ * that a diverged node does. Never rejects.
  */
 export async function locateDivergence(diverged: Diverged, ports: LocatePorts): Promise<Diverged> {
   const { clock } = ports
@@ -273,12 +272,11 @@ interface SearchPorts {
 }
 
 /**
- * The first leaf in which this node's audit log differs from that of the cluster. Two trees have one root at a size
- * exactly when their leaves are the same up to it: so halving finds the place, with one question for each level of
- * the tree.
+ * Finds the first leaf in which this node's audit log differs from the cluster's, by binary search with one request per
+ * level of the tree. Two trees have the same root at a size exactly if their leaves up to it are equal.
  *
- * Null when that peer does not have the tree of the cluster, or either log lacks leaves. Throws what the peer
- * answers, and TILES_DAMAGED.
+ * Returns null if the peer does not have the cluster's tree, or either log lacks leaves. Throws the peer's errors, and
+ * TILES_DAMAGED.
  */
 async function firstDifference(
   { auditLog, peers }: SearchPorts,

@@ -1,20 +1,19 @@
-/** A change of the nodes, as a verifier outside has to see it. */
 import { decodeLeaf } from '../../audit/index.js'
 import type { NodeId } from '../../raft/index.js'
 import type { AuditFacts, Machine } from '../../state-machine/index.js'
 import type { AuditLogStore } from '../../storage/index.js'
 
-/** What genesis wrote has this revision. */
+/** The revision of everything that genesis writes. */
 const genesisRevision = 1
 
 /**
- * Who voted when the last certified tree was made, if the nodes have changed since. A verifier that follows the cluster
- * from outside knows those, and learns of the new ones from a tree that a majority of the old ones has cosigned.
+ * Finds the voters at the last certified tree, if the membership has changed since. An external verifier knows those
+ * voters, and accepts the new ones from a tree that a majority of the old ones has cosigned.
  */
 export class HandOver {
   readonly #machine: Pick<Machine, 'membership' | 'reads'>
   readonly #auditLog: Pick<AuditLogStore, 'entry'>
-  /** Changes of the nodes up to this revision are covered by a certified tree. */
+  /** Membership changes up to this revision are covered by a certified tree. */
   #covered = genesisRevision
 
   constructor(parts: {
@@ -26,8 +25,7 @@ export class HandOver {
   }
 
   /**
-   * None when nothing has changed, or when this node does not hold the leaf that says since when.
-   * Throws TILES_DAMAGED.
+   * Returns an empty list if nothing has changed, or if this node lacks the last certified leaf. Throws TILES_DAMAGED.
    */
   async votersBefore({ certified }: Pick<AuditFacts, 'certified'>): Promise<readonly NodeId[]> {
     if (this.#membership.revision <= this.#covered) return []
@@ -52,7 +50,7 @@ export class HandOver {
     return (written.content.value as { readonly role?: string }).role === 'voter'
   }
 
-  /** Index of the entry that made this leaf. */
+  /** Returns the index of the entry that produced this leaf. */
   async #madeBy(at: number): Promise<number | null> {
     const bytes = await this.#auditLog.entry(at)
     const leaf = bytes === null ? null : decodeLeaf(bytes)

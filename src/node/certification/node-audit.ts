@@ -1,6 +1,6 @@
 /**
- * The part of a node in certifying the audit log: it cosigns, when it leads it has it certified, and it ends
- * when the others have certified another one.
+ * A node's role in certifying the audit log. It cosigns, collects checkpoints when it leads, and stops when the others
+ * certify a different log.
  */
 import { renderCheckpoint } from '../../audit/index.js'
 import type { Command, MachineEvent } from '../../state-machine/index.js'
@@ -19,7 +19,7 @@ import { SnapshotConfirmation } from '../snapshots/snapshot-trust.js'
 
 interface NodeAuditParts {
   readonly options: ClusterNodeOptions
-  /** This node leads, and has applied everything that earlier leaders have committed. */
+  /** True if this node leads and has applied everything that earlier leaders committed. */
   readonly leads: () => boolean
   readonly propose: (command: Command) => Promise<unknown>
   readonly failed: (thrown: unknown) => void
@@ -82,7 +82,7 @@ export class NodeAudit {
     })
   }
 
-  /** Nodes whose audit log is not the one of this node. */
+  /** Nodes whose audit log differs from this node's. */
   get differing(): readonly DifferingNode[] {
     return this.#otherTrees.differing
   }
@@ -115,7 +115,7 @@ export class NodeAudit {
     this.#certifier.applied(events)
   }
 
-  /** What was applied is in the audit log of this node. */
+  /** Called when the leaves of applied entries are in the audit log. */
   stored(): void {
     this.#cosigner.leavesStored()
     this.cosigned.look()
@@ -135,7 +135,7 @@ export class NodeAudit {
     this.#otherTrees.heard(from, signed).catch(this.#parts.failed)
   }
 
-  /** A new cosignature goes to every node: it may have taken the place of one that another has asked for. */
+  /** A new cosignature goes to every node, because it may supersede one that another node requested. */
   #answer(asker: NodeId, signed: SignedRoot, isNew: boolean): void {
     const { machine, peers, identity } = this.#parts.options
     const others = isNew ? machine.membership().nodes.map(({ id }) => id) : []
@@ -159,7 +159,7 @@ export class NodeAudit {
     })
   }
 
-  /** As this node has the tree of that size. */
+  /** Returns this node's tree of that size as a note that it has cosigned. */
   async #ownNote(size: number): Promise<string | null> {
     const { machine, identity } = this.#parts.options
     const signed = await this.#cosigner.sign(size)

@@ -1,6 +1,6 @@
 /**
- * Receipts of this node: what the state knows of an activation, with its leaf and the proofs out of the
- * audit log. A receipt waits until enough nodes, or witnesses, have cosigned a tree that holds all of it.
+ * Builds receipts: the state's record of an activation, with its leaf and proofs from the audit log. A receipt waits
+ * until enough nodes, or witnesses, have cosigned a tree that covers all of it.
  */
 import {
   leafHash,
@@ -42,18 +42,18 @@ import type { Clock, NodePort, ReceiptLevel, Subscription } from '../ports/index
 import type { CosignedTrees } from './cosigned-trees.js'
 
 interface ReceiptParts {
-  /** The latest checkpoint of this level, a signed note; null before the first. */
+  /** Returns the latest checkpoint of this level as a signed note; null before the first. */
   readonly checkpoint: (level: CosignedLevel) => string | null
-  /** Asks the voters, and with that the leader for a checkpoint. */
+  /** Requests cosignatures from the voters, which also prompts the leader to append a checkpoint. */
   readonly cosigned: Pick<CosignedTrees, 'covering'>
   readonly auditLog: Pick<AuditLogStore, 'entry' | 'entriesFrom' | 'inclusion' | 'size'>
   readonly clock: Pick<Clock, 'monotonicMs' | 'wallMs' | 'after'>
   readonly identity: { readonly nodeId: string; readonly clusterId: string }
-  /** A thousand services that start together ask for their receipts together. */
+  /** Spreads the work over turns: a thousand services that start together request their receipts together. */
   readonly turns: Turns
   /** Signs promises. */
   readonly nodeKey: Signer
-  /** Calls after each portion of entries whose leaves are written. */
+  /** Calls `listener` after the leaves of each batch are written. */
   readonly onStored: (listener: () => void) => Subscription
 }
 
@@ -63,7 +63,7 @@ interface ServedReceiptParts extends ReceiptParts {
   readonly auditLog: AuditLogStore
 }
 
-/** As {@link NodePort.receipt}: of an activation, or of what stood already when the cluster was restored. */
+/** Implements {@link NodePort.receipt}, for activations and for values that predate a disaster restore. */
 export function serveReceipts(parts: ServedReceiptParts): NodePort['receipt'] {
   const { machine, read, auditLog, turns } = parts
   const receipts = new Receipts(parts)
@@ -87,7 +87,7 @@ interface Signed {
 
 export class Receipts {
   readonly #parts: ReceiptParts
-  /** By the index of a leaf, the first checkpoint in the log that covers it. */
+  /** Caches the first checkpoint in the log that covers a leaf, by leaf index. */
   readonly #covering = new Map<number, Signed>()
 
   constructor(parts: ReceiptParts) {
@@ -127,8 +127,8 @@ export class Receipts {
   }
 
   /**
-   * Checkpoints change nothing in the state. When the last leaf of the tree names it too, the receipt shows that
-   * nothing has happened since, up to the moment at which the nodes cosigned.
+   * Prefers the tree's last leaf if it names the same state (checkpoints do not change the state). The receipt then
+   * shows that nothing happened up to the time of the cosignatures.
    */
   async #lastWithState(index: number, { checkpoint }: Signed): Promise<number> {
     const last = Number(checkpoint.size) - 1
@@ -164,7 +164,7 @@ export class Receipts {
     return new TextEncoder().encode(text)
   }
 
-  /** The latest checkpoint if it covers so many leaves, else the first tree that does. */
+  /** Resolves with the latest checkpoint if it covers `size` leaves, else with the first tree that does. */
   #covered(size: number, level: CosignedLevel): Promise<Signed> {
     const { clock, onStored, checkpoint, cosigned } = this.#parts
     const known = this.#usable(checkpoint(level), size)
@@ -178,7 +178,7 @@ export class Receipts {
         if (isOver) return
         cancel()
         const signed = this.#usable(collected ?? checkpoint(level), size)
-        // Nodes are heard of as they answer, or with what is applied; witnesses answer whenever they like.
+        // Cosignatures of nodes trigger a check when they arrive. Those of witnesses have to be polled.
         if (signed === null && clock.monotonicMs() < until) {
           cancel = clock.after(receiptLookMs, look)
           return
@@ -197,7 +197,7 @@ export class Receipts {
     })
   }
 
-  /** Null unless the tree of this note has so many leaves, and this node has all of it. */
+  /** Returns null unless the note's tree has at least `size` leaves and this node has all of them. */
   #usable(note: string | null, size: number): Signed | null {
     const signed = note === null ? null : signedIn(note)
     const covered = Number(signed?.checkpoint.size ?? 0n)
@@ -205,7 +205,7 @@ export class Receipts {
   }
 
   #tooEarly(size: number, level: CosignedLevel): CountersignError {
-    // What the nodes have not cosigned no witness was asked for.
+    // Witnesses are asked only for trees that the nodes have cosigned.
     if (level === 'witnessed' && this.#usable(this.#parts.checkpoint('certified'), size) !== null) {
       const message = `Not enough external witnesses have cosigned the audit log up to leaf ${size}.`
       return new CountersignError('UNWITNESSED', message, { details: { size } })
@@ -223,7 +223,7 @@ export class Receipts {
     return { leaf, proof, revision, parts }
   }
 
-  /** A verifier that knows the previous nodes needs the first checkpoint after they changed. */
+  /** A verifier that knows the previous nodes needs the first checkpoint after the membership change. */
   async #firstCovering(leaf: number): Promise<Signed> {
     const known = this.#covering.get(leaf)
     if (known !== undefined) return known
@@ -232,7 +232,7 @@ export class Receipts {
     return signed
   }
 
-  /** Tiles may be damaged since they were last checked: nobody is handed a proof that proves nothing. */
+  /** Returns a leaf and its inclusion proof. The proof is verified first, because tiles may be damaged on disk. */
   async #proven(
     index: number,
     { checkpoint }: Signed,
@@ -262,10 +262,10 @@ function signedIn(text: string): Signed {
   return { note: note.value, checkpoint: checkpoint.value }
 }
 
-/** Proofs of what stood when the cluster was restored, out of the first leaves of its log. */
+/** Builds proofs of the values that existed at a disaster restore, from the first leaves of the new audit log. */
 export class PreviousValues {
   readonly #auditLog: Pick<AuditLogStore, 'entry' | 'entriesFrom' | 'resource' | 'size'>
-  /** Made when it is asked for first. */
+  /** Read on first use. */
   #state: Promise<StoodState> | null = null
 
   constructor(auditLog: Pick<AuditLogStore, 'entry' | 'entriesFrom' | 'resource' | 'size'>) {
@@ -304,7 +304,7 @@ export class PreviousValues {
 
 type Leaves = Pick<AuditLogStore, 'entry' | 'entriesFrom' | 'size'>
 
-/** Of the own audit log. Throws UNKNOWN_TILE. */
+/** Reads a leaf from the local audit log. Throws UNKNOWN_TILE. */
 async function readLeaf(auditLog: Leaves, index: number): Promise<JsonObject> {
   const bytes = await auditLog.entry(index)
   if (bytes === null) throw lackingLeaf(auditLog, index)
@@ -313,7 +313,7 @@ async function readLeaf(auditLog: Leaves, index: number): Promise<JsonObject> {
   return decoded.value as JsonObject
 }
 
-/** The first leaf with a checkpoint that covers this one. Throws UNKNOWN_TILE when there is none. */
+/** Returns the first checkpoint leaf that covers `leaf`. Throws UNKNOWN_TILE if there is none. */
 export async function firstCovering(
   auditLog: Leaves,
   leaf: number,

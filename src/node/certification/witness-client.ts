@@ -1,7 +1,7 @@
 /**
- * One external witness, asked by this node to cosign what the cluster has certified. It has seen the log
- * only grow, so what it refuses may mean that this cluster was set back to an older state, which nobody
- * inside can notice: that is an alarm, and never a reason to give the witness something that fits.
+ * Submits certified checkpoints to one external witness. A witness only accepts a log that grows, so its refusal may
+ * mean that the whole cluster was set back to an older state, which no node can detect by itself. That raises an alarm.
+ * The client never works around it by submitting something that fits.
  */
 import type { Logger } from 'pino'
 import {
@@ -26,21 +26,21 @@ import { reasonOf } from '../http-answers.js'
 import type { Clock, WitnessAlarm, WitnessFacts } from '../ports/index.js'
 import type { WitnessLink } from './witness-link.js'
 
-/** A cosignature says what was the largest tree at its time; policies may ask for one of five minutes. */
+/** A cosignature states the largest tree at its time, and policies may require one under five minutes old. */
 const renewAfterMs = 4 * 60_000
 const firstPauseMs = 1000
 const longestPauseMs = 60_000
-/** Sizes that others have submitted meanwhile, before this node lets them go first. */
+/** Retries when other nodes keep submitting other sizes first. After that this node backs off. */
 const attemptsMax = 4
 
-/** What a client of witnesses asks of its node. */
+/** The parts of the node that a witness client uses. */
 export interface WitnessedNode {
   /** The latest certified checkpoint, with the newest cosignatures of the nodes. */
   certified(): CertifiedCheckpoint | null
-  /** Leaves of the tree up to what is applied. */
+  /** Size of the tree at the applied index. */
   treeSize(): number
   readonly leaves: Pick<AuditLogStore, 'consistency' | 'rootAt'>
-  /** Resolves when everything is applied that was committed at the call; rejects without a majority. */
+  /** Resolves when everything committed before the call is applied. Rejects without a majority. */
   catchUp(): Promise<void>
   leads(): boolean
 }
@@ -50,11 +50,11 @@ export interface WitnessClientOptions {
   readonly node: WitnessedNode
   readonly clock: Clock
   readonly log: Pick<Logger, 'debug' | 'info' | 'warn' | 'error'>
-  /** Its key has been verified. */
+  /** Called with each verified cosignature. */
   readonly cosigned: (text: string, cosignature: NoteSignature) => void
 }
 
-/** The latest that a witness has cosigned, as it shows it. */
+/** The latest checkpoint that a witness says it has cosigned. */
 interface SeenCheckpoint {
   readonly note: string
   readonly checkpoint: Checkpoint
@@ -65,7 +65,7 @@ export class WitnessClient {
   readonly #stop = new AbortController()
   #asking: Promise<void> | null = null
   #last: { readonly size: number; readonly atMs: number; readonly seconds: number } | null = null
-  /** It has cosigned a larger tree than the last one that it was asked for. */
+  /** The witness has cosigned a tree of this size, so smaller ones are not submitted. */
   #seenSize = 0n
   #problem: string | null = null
   #alarm: WitnessAlarm | null = null
@@ -76,7 +76,7 @@ export class WitnessClient {
     this.#options = options
   }
 
-  /** Asks for a cosignature of this one, unless there is one, or an answer is awaited. */
+  /** Requests a cosignature, unless a fresh one exists or a request is in flight. */
   want(checkpoint: SubmittedCheckpoint): void {
     const now = this.#options.clock.monotonicMs()
     const isFresh = this.#last !== null && now - this.#last.atMs < renewAfterMs
@@ -138,7 +138,7 @@ export class WitnessClient {
     this.#failed('other nodes are submitting to it at the same time')
   }
 
-  /** Verified, so that a tile that has rotted here does not pass for a second history. */
+  /** Returns a verified consistency proof, so that a locally damaged tile is not mistaken for a second history. */
   async #pathFrom(
     old: number,
     { size, root }: SubmittedCheckpoint,
@@ -180,9 +180,9 @@ export class WitnessClient {
   }
 
   /**
-   * Another node may have submitted a checkpoint that is not applied here yet. Only certified ones are
-   * submitted, so after everything that is committed by now this tree is at least as large, and has the
-   * same root at that size: a cluster that was set back may have grown again meanwhile.
+   * Handles a witness that has seen a larger tree. Another node may have submitted a checkpoint that is not applied
+   * here yet. Only certified checkpoints are submitted, so after catching up, this node's tree must be at least as
+   * large. Its root must match too, because a cluster that was set back may have grown again.
    */
   async #heardOfMore(checkpoint: SubmittedCheckpoint, size: bigint): Promise<void> {
     const { node } = this.#options
@@ -202,7 +202,7 @@ export class WitnessClient {
     else this.#seenSize = size
   }
 
-  /** What the witness shows as its latest is no larger than the tree of this node, and not part of it. */
+  /** True if this node's tree has a different root at the size of the witness's latest checkpoint. */
   async #hasSeenAnother(checkpoint: SubmittedCheckpoint): Promise<boolean> {
     const seen = await this.#latestOf(checkpoint)
     if (seen === null) return false
@@ -230,8 +230,8 @@ export class WitnessClient {
   }
 
   /**
-   * What the witness has cosigned: with the signature of the log on it, it is no longer the word of the
-   * witness alone. That one is for others to verify: its key may be younger than this state.
+   * Fetches the witness's latest checkpoint as evidence. Only its cosignature is verified here. The log's signature is
+   * left to other verifiers, because its key may be newer than this node's state.
    */
   async #latestOf({ text }: SubmittedCheckpoint): Promise<SeenCheckpoint | null> {
     const { link } = this.#options
@@ -261,40 +261,43 @@ export class WitnessClient {
 }
 
 export interface SubmittedCheckpoint extends CertifiedCheckpoint {
-  /** What is signed of the note. */
+  /** The signed text of the note. */
   readonly text: string
 }
 
-/** The text of a note that is known to be one. */
+/** Returns the signed text of a well-formed note. */
 export function textOf(note: string): string {
   return note.slice(0, note.lastIndexOf('\n\n') + 1)
 }
 
 interface Submitted extends SubmittedCheckpoint {
-  /** By the name of the witness. */
+  /** Keyed by witness name. */
   readonly cosignatures: Map<string, NoteSignature>
 }
 
-/** A slow witness answers for one of these; at one a second no answer comes later. */
+/**
+ * Checkpoints kept for late answers. At one submission per second, every request times out before its checkpoint is
+ * dropped.
+ */
 const keptMax = 16
 
 /**
- * What the external witnesses have cosigned of the checkpoints that were put before them lately, joined
- * to the notes that this node hands out.
+ * Keeps the witnesses' cosignatures of recently submitted checkpoints, and adds them to the notes that this node
+ * serves.
  */
 export class WitnessedCheckpoints {
   readonly #needed: number
-  /** In the order of their sizes. */
+  /** In ascending order of size. */
   #kept: readonly Submitted[] = []
-  /** The largest that enough witnesses have cosigned. */
+  /** The largest checkpoint that enough witnesses have cosigned. */
   #witnessed: Submitted | null = null
 
-  /** A majority of the witnesses makes a checkpoint a witnessed one: any one that is away may be. */
+  /** A checkpoint is witnessed once a majority of the witnesses has cosigned it, so a minority may be down. */
   constructor(witnesses: number) {
     this.#needed = Math.floor(witnesses / 2) + 1
   }
 
-  /** Of the same text again: its nodes may have cosigned it again. */
+  /** Records a submission. A repeat of the same text, with renewed node signatures, keeps its witness cosignatures. */
   submitted(checkpoint: SubmittedCheckpoint): void {
     const known = this.#find(checkpoint.text)
     const others = this.#kept.filter((each) => each !== known)
@@ -311,13 +314,13 @@ export class WitnessedCheckpoints {
     if (submitted.size >= (this.#witnessed?.size ?? 0)) this.#witnessed = submitted
   }
 
-  /** The note with the cosignatures that there are; itself without any. */
+  /** Returns the note with the known witness cosignatures appended. */
   joined(note: string): string {
     const cosignatures = this.#find(textOf(note))?.cosignatures.values() ?? []
     return note + [...cosignatures].map(renderSignatureLine).join('')
   }
 
-  /** The latest that a majority of the witnesses has cosigned; null before the first. */
+  /** Returns the latest checkpoint that a majority of the witnesses has cosigned; null before the first. */
   latest(): string | null {
     return this.#witnessed && this.joined(this.#witnessed.note)
   }

@@ -1,4 +1,4 @@
-/** An external witness over HTTP, C2SP tlog-witness. Nothing that it answers is believed here. */
+/** HTTP client for an external witness (C2SP tlog-witness). The caller verifies the answers. */
 import { CountersignError } from '../../base/errors.js'
 import { withTimeout } from '../../base/with-timeout.js'
 import {
@@ -11,9 +11,9 @@ import {
 import type { NodeConfig } from '../config/index.js'
 import { readBounded } from '../http-answers.js'
 
-/** An answer is some signature lines; the latest checkpoint is a note with those of a log. */
+/** An answer is a few signature lines, or a checkpoint note. */
 const answerBytesMax = 64 * 1024
-/** From the request to the last byte. The witness syncs its state to disk meanwhile. */
+/** Time from the request to the last byte. It includes the witness's disk sync. */
 const answerTimeoutMs = 10_000
 
 interface WitnessAnswer {
@@ -22,13 +22,13 @@ interface WitnessAnswer {
 }
 
 export interface WitnessLink {
-  /** Of type 0x04. */
+  /** A cosignature key (type 0x04). */
   readonly key: VerifierKey
-  /** What its addresses begin with, without a slash at the end. */
+  /** Base URL, without a trailing slash. */
   readonly url: string
-  /** Sends an add-checkpoint request. Rejects when there is no whole answer. */
+  /** Sends an add-checkpoint request. Rejects if no complete answer arrives. */
   submit(question: string, signal: AbortSignal): Promise<WitnessAnswer>
-  /** Asks for the checkpoint that it has cosigned last of this log; not every witness tells. */
+  /** Fetches the last checkpoint that the witness cosigned for this log. Not every witness supports this. */
   latest(origin: string, signal: AbortSignal): Promise<WitnessAnswer>
 }
 
@@ -52,10 +52,7 @@ export function httpWitness(key: VerifierKey, url: string): WitnessLink {
   }
 }
 
-/**
- * The external witnesses that the configuration of a node names. Throws CONFIG_INVALID for what is no key of a
- * witness, and for a key that is there twice.
- */
+/** Returns the external witnesses in a node's configuration. Throws CONFIG_INVALID for an invalid or duplicate key. */
 export function configuredWitnesses({
   witnesses,
 }: Pick<NodeConfig, 'witnesses'>): readonly WitnessLink[] {
@@ -66,7 +63,7 @@ export function configuredWitnesses({
     if (key.value.type !== noteKeyTypes.cosignature) {
       throw invalid(text, 'a witness key must have type 0x04 (Ed25519 cosignature)')
     }
-    // Cosignatures are kept by name, and one key under two names is one witness.
+    // Cosignatures are kept by name, and one key under two names must not count as two witnesses.
     for (const one of [key.value.name, toHex(key.value.publicKey)]) {
       if (known.has(one)) throw invalid(text, 'this name or key is listed twice')
       known.add(one)

@@ -1,7 +1,7 @@
 /**
- * Has the certified checkpoints of the cluster cosigned by its external witnesses. Every node asks for
- * itself, since a witness signs the same checkpoint for any sender; the leader goes first and the
- * others follow, so that mostly one of them has to prove anything, and takes over when it is gone.
+ * Has the external witnesses cosign certified checkpoints. Every node submits for itself, since a witness signs the
+ * same checkpoint for any sender. The leader goes first, so usually only it has to send a consistency proof. If it is
+ * down, a follower does.
  */
 import type { Clock, WitnessFacts } from '../ports/index.js'
 import {
@@ -15,9 +15,9 @@ import {
 import type { WitnessLink } from './witness-link.js'
 
 const lookEveryMs = 200
-/** From one checkpoint to the next: those in between are never submitted. */
+/** The shortest interval between submissions. Checkpoints in between are skipped. */
 const paceMs = 1000
-/** How long a checkpoint has been there before a node that does not lead submits it. */
+/** How long a follower waits before it submits a checkpoint. */
 const patienceMs = 3000
 
 interface WitnessesOptions {
@@ -33,7 +33,7 @@ export class Witnesses {
   readonly #clients: readonly WitnessClient[]
   #submitted: SubmittedCheckpoint | null = null
   #submittedAtMs = Number.NEGATIVE_INFINITY
-  /** Since when there is a checkpoint beyond the submitted one; null: there is none. */
+  /** When a checkpoint newer than the submitted one was first seen; null if there is none. */
   #waitingSinceMs: number | null = null
   #cancel: () => void = () => undefined
 
@@ -60,12 +60,12 @@ export class Witnesses {
     await Promise.all(this.#clients.map((client) => client.stop()))
   }
 
-  /** A note of the cluster, with what witnesses have cosigned of it. */
+  /** Returns the note with the known witness cosignatures appended. */
   joined(note: string): string {
     return this.#checkpoints.joined(note)
   }
 
-  /** The latest checkpoint that a majority of the witnesses has cosigned; null before the first. */
+  /** Returns the latest checkpoint that a majority of the witnesses has cosigned; null before the first. */
   latest(): string | null {
     return this.#checkpoints.latest()
   }
@@ -80,7 +80,7 @@ export class Witnesses {
     for (const client of this.#clients) client.want(this.#submitted)
   }
 
-  /** All witnesses are sent the same ones, so that one checkpoint has the cosignatures of all. */
+  /** All witnesses get the same checkpoint, so that it collects all their cosignatures. */
   #takeNext(): void {
     const { node, clock } = this.#options
     const certified = node.certified()

@@ -1,6 +1,6 @@
 /**
- * Checks a value against the few keywords of JSON Schema that the configuration uses. A library compiles a schema
- * before it checks anything, which took a sixth of a node's start. A test holds this to what ajv finds.
+ * Validates a value against the few JSON Schema keywords that the configuration uses. A library would have to compile
+ * the schema first, which costs a sixth of a node's startup time. A test compares the results with ajv's.
  */
 
 export interface Schema {
@@ -22,7 +22,7 @@ export interface Fault {
   /** Keys and indexes that lead to the value. */
   readonly at: readonly string[]
   readonly rule: string
-  /** The value does not match this. */
+  /** Set if the value does not match a pattern. */
   readonly mismatch?: { readonly pattern: string; readonly value: string }
 }
 

@@ -1,6 +1,6 @@
 /**
- * The only reader of configuration: defaults < file < environment < flags. The result is checked
- * as a whole, with paths made absolute, and frozen.
+ * Loads a node's configuration. Precedence: defaults < file < environment < flags. The result has absolute paths, is
+ * validated as a whole, and is frozen.
  */
 import { readFile } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
@@ -20,21 +20,21 @@ import {
 import type { NodeConfig } from './types.js'
 
 interface ConfigSources {
-  /** JSON file; relative paths in it are relative to it. */
+  /** The JSON file. Relative paths in it are resolved against its folder. */
   readonly file: string
   readonly environment?: Readonly<Record<string, string | undefined>>
-  /** By dotted key, as text: `{'raft.tickMs': '5'}`. */
+  /** Values as text, by dotted key: `{'raft.tickMs': '5'}`. */
   readonly flags?: Readonly<Record<string, string>>
 }
 
-/** Throws CONFIG_INVALID with the key and what to do about it. */
+/** Throws CONFIG_INVALID, naming the key and the fix. */
 export async function loadNodeConfig(sources: ConfigSources): Promise<NodeConfig> {
   const environment = sources.environment ?? {}
   const given = await readValues(sources.file)
   const environmentNames = new Map(settingKeys.map((key) => [environmentName(key), key]))
   for (const [name, text] of Object.entries(environment)) {
     const key = environmentNames.get(name)
-    // A file of variables that Windows saved leaves a carriage return at each end.
+    // An environment file saved on Windows leaves a carriage return at the end of each value.
     if (key !== undefined && text !== undefined) given.set(key, parse(key, text.trim(), name))
     else refuseMisspelt(name, [...environmentNames.keys()])
   }
@@ -103,7 +103,10 @@ function knownKey(path: string): SettingKey {
   })
 }
 
-/** A variable of another program part (COUNTERSIGN_DIR) is none of ours; a near miss is. */
+/**
+ * Refuses an unknown variable with the prefix of a section. Others, such as COUNTERSIGN_DIR, belong to other parts of
+ * the program.
+ */
 function refuseMisspelt(name: string, known: readonly string[]): void {
   if (!name.startsWith('COUNTERSIGN_')) return
   const sections = new Set(settingKeys.filter((key) => key.includes('.')).map(sectionPrefix))
@@ -121,12 +124,12 @@ function sectionPrefix(key: string): string {
 }
 
 /**
- * Test options ship in the real build, so that tests run what ships. This second switch keeps them from being one line
- * of configuration away in production. No test option may ever change how an entry is applied.
+ * Test options ship in the real build, so that tests run what ships. They also need this variable, so that one line of
+ * configuration cannot enable them in production. No test option may change how an entry is applied.
  */
 const testSwitch = 'COUNTERSIGN_TEST_OPTIONS'
 
-/** What Kubernetes sets for each Service of a namespace, e.g. for one with the name countersign-http. */
+/** Variables that Kubernetes sets for each Service in a namespace, such as one named countersign-http. */
 const serviceLink = /_SERVICE_(HOST|PORT(_\w+)?)$|_PORT(_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?)?$/
 
 function parse(key: SettingKey, text: string, source: string): unknown {
@@ -189,7 +192,7 @@ function finish(
   return deepFreeze(config)
 }
 
-/** Relative to the file, wherever a path stands. */
+/** Resolves paths against the folder of the configuration file, including each `secretFile` in a list. */
 function withPaths(setting: Setting, value: unknown, base: string): unknown {
   if (setting.isPath && typeof value === 'string') return resolve(base, value)
   if (!withSecrets.has(setting.type) || !Array.isArray(value)) return value

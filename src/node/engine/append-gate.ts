@@ -1,4 +1,4 @@
-/** Keeps commands in their order while the first of them waits for entries that are not applied yet. */
+/** Keeps commands in order while the first one waits for earlier entries to be applied. */
 
 interface Turn {
   readonly isReady: () => boolean
@@ -12,7 +12,7 @@ export class AppendGate {
     return this.#turns.length
   }
 
-  /** Calls `run` in the very turn in which `isReady` holds, and at once if nobody waits. */
+  /** Calls `run` in the same turn in which `isReady` becomes true; immediately if it is true and the queue is empty. */
   pass<Result>(
     isReady: () => boolean,
     run: (hasWaited: boolean) => Promise<Result>,
@@ -23,7 +23,7 @@ export class AppendGate {
     })
   }
 
-  /** To be called when the first one may have become ready. */
+  /** Runs the queued commands that have become ready. */
   look(): void {
     while (this.#turns[0]?.isReady() === true) this.#turns.shift()?.go()
   }

@@ -1,6 +1,6 @@
 /**
- * Who hears of applied entries: the callers that wait for them, watchers of the configuration, and
- * the live views. Everything in log order, as soon as the machine has applied it.
+ * Reports applied entries to waiting callers, configuration watchers and live views. Reports come in log order, as soon
+ * as the state machine has applied the entry.
  */
 import type { Logger } from 'pino'
 import type { Entry, SnapshotMeta } from '../../raft/index.js'
@@ -17,7 +17,7 @@ import type { Submissions } from './submissions.js'
 import type { WatchHub } from './watch-hub.js'
 
 interface AppliedFeedParts {
-  /** What is applied at the start. */
+  /** The applied index at startup. */
   readonly appliedIndex: number
   readonly submissions: Submissions
   readonly latencies: Latencies
@@ -45,7 +45,7 @@ export class AppliedFeed {
     return { close: () => this.#listeners.delete(listener) }
   }
 
-  /** Calls after each batch whose leaves are written. */
+  /** Calls `listener` after the leaves of each batch are written to the audit log. */
   onStored(listener: () => void): Subscription {
     this.#storedListeners.add(listener)
     return { close: () => this.#storedListeners.delete(listener) }
@@ -61,7 +61,7 @@ export class AppliedFeed {
     this.#appliedIndex = index
     latencies.applied(entry)
     const batches = batchesOf(events)
-    // A hash for each entry, only for lines that are written.
+    // Lazy, because the request id costs a hash and most entries log nothing.
     const requestId = () =>
       command?.kind === 'submit' ? { requestId: requestIdOf(command.envelope) } : {}
     for (const event of events) logEvent(log, { index, term, requestId }, event)
@@ -73,14 +73,14 @@ export class AppliedFeed {
     for (const listener of [...this.#listeners]) listener({ index, events })
   }
 
-  /** Watchers had everything up to what was applied before; the rest is in the new state. */
+  /** Moves to the snapshot's index. Watchers catch up on the skipped entries from the new state. */
   restored({ index }: SnapshotMeta): void {
     const deliveredTo = this.#appliedIndex
     this.#appliedIndex = index
     this.#parts.watches.restored(deliveredTo)
   }
 
-  /** After everything else of a restore is done. */
+  /** Notifies the listeners. Must be the last step of a restore. */
   notifyRestored({ index }: SnapshotMeta): void {
     for (const listener of [...this.#listeners]) listener({ index, events: [] })
     this.stored()
@@ -88,15 +88,15 @@ export class AppliedFeed {
 }
 
 /**
- * What the state machine did, for the log of the node: one line an event that somebody may look for
- * later. Who, which change and why; never a value, and no path, which may say as much.
+ * Logs an event of the state machine that an operator may search for later. Never logs a value, or a path, which can
+ * reveal as much.
  */
 export function logEvent(
   log: Logger,
   entry: {
     readonly index: number
     readonly term: number
-    /** Of the message in it; nothing where time did it. */
+    /** The request id of the entry's signed message. Empty for a Tick. */
     readonly requestId: () => { readonly requestId?: string }
   },
   event: MachineEvent,
@@ -123,7 +123,7 @@ export function logEvent(
       log.info({ index, changeId: event.changeId, ...entry.requestId() }, 'a rollout was resumed')
       return
     case 'stateChanged': {
-      // With a code the cluster decided it and not a person: STALE, EXPIRED, VOIDED.
+      // Only transitions that the cluster decides have a code: STALE, EXPIRED, VOIDED.
       if (event.code === undefined) return
       const { changeId, from, to, code } = event
       log.info(

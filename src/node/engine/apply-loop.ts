@@ -1,12 +1,12 @@
 /**
- * What is committed, applied: decode, machine, audit log, in log order, in batches between which
- * heartbeats pass. What the leader's pre-check found out about a command is not worked out again.
+ * Applies committed entries in log order, in batches that leave room for heartbeats between them. The results of the
+ * leader's pre-check of a command are reused.
  *
- * Callers and watchers hear of an entry as soon as the machine has applied it. Then its leaves go to the
- * audit log. Its records are written behind, by state-writer.ts.
+ * Callers and watchers are notified as soon as the state machine has applied an entry. Its leaves then go to the audit
+ * log, and state-writer.ts stores its records in the background.
  *
- * A snapshot takes its turn in the same queue: what was committed before it is applied before it,
- * what comes after it is applied to its state.
+ * Snapshots go through the same queue, so entries committed before a snapshot are applied before it and later entries
+ * are applied to its state.
  */
 import { CountersignError } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
@@ -33,13 +33,15 @@ import type { Clock, Defer } from '../ports/index.js'
 import { replaceStore, sourceIn } from '../recovery/fill-store.js'
 import { StateWriter, type StateWriterPorts } from './state-writer.js'
 
-/** Of one batch: enough to share a write, few enough not to hold up heartbeats. */
+/** Entries per batch: enough to share a write, few enough not to delay heartbeats. */
 const batchEntriesMax = 64
-/** A batch also ends at one of these. It does not draw on the budget of `turns`: readers would starve it, or it them. */
+/**
+ * A batch also ends at this size or after `batchMs`. It does not use the time budget of `turns`, because readers and
+ * the loop would starve each other.
+ */
 const batchBytesMax = 512 * 1024
 const batchMs = 10
 
-/** What the loop needs of the state machine. */
 type ApplyingMachine = Pick<Machine, 'apply' | 'skip' | 'replaceState' | 'audit' | 'unsaved'>
 
 interface ApplyPorts extends StateWriterPorts {
@@ -48,19 +50,19 @@ interface ApplyPorts extends StateWriterPorts {
   readonly auditLog: AuditLogStore
   readonly snapshotStore: SnapshotStore
   readonly verify: Verify
-  /** The command in the payload of an entry. */
+  /** Decodes the payload of an entry. */
   readonly commandIn: (payload: Uint8Array) => Command
-  /** The committed configuration as of what is applied at the start. */
+  /** The committed configuration at the applied index, at startup. */
   readonly configuration: ConfigurationInForce
-  /** `command`: null for an entry of the consensus core. */
+  /** `command` is null for Raft's own entries. */
   readonly entryApplied: (entry: Entry, applied: Applied, command: Command | null) => void
-  /** A batch is applied up to here. */
+  /** Called after each batch, with its last index. */
   readonly batchApplied: (index: number) => void
-  /** Its leaves are in the audit log. */
+  /** Called when the leaves of a batch are in the audit log. */
   readonly leavesWritten: () => void
-  /** The state store is about to be emptied; resolves when nobody reads it. */
+  /** Called before the state store is emptied. Resolves when the store has no readers. */
   readonly restoring: () => Promise<void>
-  /** The whole state is now that of this snapshot. */
+  /** Called when the snapshot has replaced the state. */
   readonly restored: (snapshot: SnapshotMeta) => Promise<void>
   readonly clock: Pick<Clock, 'after' | 'monotonicMs'>
   readonly defer: Defer
@@ -74,7 +76,7 @@ export class ApplyLoop {
   readonly #ports: ApplyPorts
   readonly #writer: StateWriter
   #queue: Item[] = []
-  /** The work on the first entry of the queue. */
+  /** Set while the first entry of the queue needs another turn. */
   #unfinished: { readonly command: Command; readonly attempts: Steps<Applied> } | null = null
   #isRunning = false
   #run: Promise<void> = Promise.resolve()
@@ -89,24 +91,24 @@ export class ApplyLoop {
 
   add(entries: readonly Entry[]): void {
     if (this.#stopped) return
-    // One by one: entries may be too many for the arguments of one call.
+    // A spread could exceed the limit on arguments.
     for (const entry of entries) this.#queue.push({ kind: 'entry', entry })
     this.#start()
   }
 
-  /** The snapshot stands in the snapshot store. */
+  /** Queues the restore of a snapshot that is already in the snapshot store. */
   restore(snapshot: SnapshotMeta): void {
     if (this.#stopped) return
     this.#queue.push({ kind: 'restore', snapshot })
     this.#start()
   }
 
-  /** Has `batchStored` called soon, also when no entry comes. */
+  /** Has `batchStored` called soon, even if no entry arrives. */
   repeatStored(): void {
     if (!this.#stopped) this.#writer.repeatStored()
   }
 
-  /** Takes nothing in any more; resolves when all that was applied is stored. */
+  /** Drops the queue. Resolves when everything applied is stored. */
   async stop(): Promise<void> {
     this.#stopped = true
     this.#queue = []
@@ -129,7 +131,7 @@ export class ApplyLoop {
   async #applyAll(): Promise<void> {
     try {
       while (this.#queue.length > 0) {
-        // What the core has just sent reaches its sockets first, and heartbeats pass between two batches.
+        // Yield, so that Raft's messages reach the sockets and heartbeats pass between batches.
         await this.#nextTurn()
         const [next] = this.#queue
         if (next?.kind === 'restore') {
@@ -153,7 +155,7 @@ export class ApplyLoop {
     })
   }
 
-  /** Gives each entry after the one before was applied, so that the time which they take can end the batch. */
+  /** Yields entries lazily, so that the time spent applying them can end the batch. */
   *#nextBatch(): Generator<Entry, void, undefined> {
     const { clock, rare } = this.#ports
     const entriesMax = rare?.('apply-loop: a portion is one entry') === true ? 1 : batchEntriesMax
@@ -206,7 +208,9 @@ export class ApplyLoop {
     await hasRoom
   }
 
-  /** Null when the entry has more to read than fits into one turn: it stays in the queue, and begins the next batch. */
+  /**
+   * Returns null if the entry needs more reads than fit into one turn. It then stays queued and starts the next batch.
+   */
   #apply(entry: Entry): { readonly applied: Applied; readonly command: Command | null } | null {
     if (entry.kind !== 'command') return { applied: this.#skip(entry), command: null }
     const { machine, verify, commandIn } = this.#ports
@@ -219,7 +223,7 @@ export class ApplyLoop {
     return attempt.done === true ? { applied: attempt.value, command } : null
   }
 
-  /** Resolves with the number of all leaves. */
+  /** Resolves with the size of the audit log. */
   async #writeLeaves(leaves: readonly AuditLeaf[]): Promise<number> {
     const { auditLog, leavesWritten, rare } = this.#ports
     if (rare?.('apply-loop: a portion is stored late') === true) await this.#nextTurn()
@@ -228,7 +232,7 @@ export class ApplyLoop {
     return auditLog.size
   }
 
-  /** An entry of the consensus core: the state machine only counts it. */
+  /** Handles one of Raft's own entries, which only advances the state machine's index. */
   #skip({ index, term, kind, payload }: Entry): Applied {
     if (kind === 'configuration') {
       const configuration = decodeConfiguration(payload)
@@ -251,7 +255,7 @@ export class ApplyLoop {
       )
     }
     const digest = info.stateDigest
-    // Meanwhile the machine answers from what the store held before.
+    // Until the replacement is done, the state machine answers from the store's previous content.
     await replaceStore(stateStore, snapshotStore.records(index), { index, term, digest }, turns)
     machine.replaceState(sourceIn(stateStore), { index, digest })
     await auditLog.startAt(treeOf(machine))
@@ -263,7 +267,7 @@ export class ApplyLoop {
   }
 }
 
-/** The tree of the audit log as the state has it, for the store of its leaves; the empty one below the feature level that has the log. */
+/** Returns the audit log's tree according to the state. It is empty below the feature level that adds the audit log. */
 export function treeOf(machine: Pick<Machine, 'audit'>): TreePoint {
   const facts = machine.audit()
   return facts === null ? { size: 0, frontier: [] } : { size: facts.size, frontier: facts.frontier }

@@ -1,15 +1,14 @@
 /**
- * The time that a node believes. It follows the wall clock, which people, time servers and
- * hypervisors set; but a wall clock that jumps ahead is held against the time that the machine has
- * been up since. Up to ten seconds are believed at once. A longer jump has to last for as long as it
- * is long, an hour at most: until then time goes on from what was believed before, so that clocks
- * which were wrong for a moment leave nothing behind in the log, where time never goes back.
+ * A wall clock that ignores sudden forward jumps. Log time never goes back, so a clock that is wrong for a moment must
+ * not leave its time in the log.
  *
- * So while clocks are wrong, believed time is ahead by no more than ten seconds and the time that
- * they have been wrong for; after an hour they are taken for right.
+ * Jumps are detected by comparing the wall clock with the machine's uptime. A jump of up to ten seconds is accepted at
+ * once. A longer one is accepted when it has lasted as long as its size, or for an hour. Until then, time continues
+ * from the last accepted value. So a wrong clock puts this one ahead by at most ten seconds plus the time for which it
+ * has been wrong.
  *
- * A clock that is set back is followed at once: a node that says too little only waits. But that it
- * was ahead is forgotten by the same rule, so a clock that comes back after a moment has its word.
+ * A backward jump is followed at once, because a node whose time is too early only delays things. The accepted offset
+ * follows by the rule above, so a clock that soon returns to its earlier value is trusted at once.
  */
 import { uptime } from 'node:os'
 import type { Logger } from 'pino'
@@ -17,11 +16,11 @@ import { inRounds, systemClock } from '../clock.js'
 import type { Clock, ClockTrust, OwnClockFacts } from '../ports/index.js'
 
 interface MachineClocks extends Clock {
-  /** Since the machine was started, its sleep included. Nobody sets it; asking costs a file. */
+  /** Time since boot, including sleep. It cannot be set. Each call reads a file. */
   uptimeMs(): number
 }
 
-/** A moment of the present boot whose time was believed. */
+/** An accepted time and the uptime at that moment. Valid only for the current boot. */
 export interface BelievedMoment {
   readonly uptimeMs: number
   readonly timeMs: number
@@ -29,36 +28,38 @@ export interface BelievedMoment {
 
 export type ClockNews =
   | { readonly kind: 'held back'; readonly aheadMs: number }
-  /** The jump has lasted, or the other nodes say the same. */
+  /** The jump has lasted long enough, or the other nodes confirm it. */
   | { readonly kind: 'believed' }
   | { readonly kind: 'right again' }
 
 interface BelievedClockOptions {
-  /** Null: nothing is known of this boot, and the wall clock is believed as it is. */
+  /** The anchor saved earlier in this boot. If null, the wall clock is accepted as it is. */
   readonly known: BelievedMoment | null
   readonly report?: (news: ClockNews) => void
-  /** The longest that a jump has to last. */
+  /** The longest time a jump must last to be accepted. */
   readonly patienceMs?: number
-  /** For so long after the machine was started its time service may still set the clock: it is believed at once. */
+  /**
+   * Jumps within this time after boot are accepted at once, because the time service may still be setting the clock.
+   */
   readonly settlesWithinMs?: number
 }
 
-/** A jump up to here makes no difference to anybody who waits for log time. */
+/** Jumps up to this size are accepted at once. They are too small to matter for deadlines in log time. */
 export const smallJumpMs = 10_000
 export const patienceMsDefault = 60 * 60 * 1000
-/** Clocks that differ by less agree: some machines count whole seconds of their uptime. */
+/** Smaller differences are ignored, because some machines report uptime in whole seconds. */
 const sameMs = 1000
-/** Both clocks are looked at this often, and whenever the wall clock has moved. */
+/** Interval between comparisons of wall clock and uptime. They are also compared whenever the wall clock jumps. */
 export const lookEveryMs = 1000
-/** A process that stood still has not seen what the clock showed meanwhile. */
+/** The most that one sample adds to a jump's duration. A paused process cannot know what the clock showed meanwhile. */
 const seenMsMax = 5 * lookEveryMs
 
-/** The wall clock is on one side of what is believed. Offsets are those to the uptime. */
+/** A jump that is not accepted yet: forward (`side` 1) or backward (-1). An offset is wall time minus uptime. */
 interface Doubt {
   readonly side: 1 | -1
-  /** What it has shown since that is nearest to the believed offset. */
+  /** The offset closest to the accepted one that was seen since the jump. */
   readonly nearest: number
-  /** For how long it was seen there. */
+  /** How long the jump has been observed. */
   readonly seenMs: number
 }
 
@@ -73,7 +74,7 @@ export class BelievedClock implements Clock, ClockTrust {
   readonly #report: (news: ClockNews) => void
   readonly #patienceMs: number
   readonly #settlesWithinMs: number
-  /** Believed time less the uptime. */
+  /** Accepted time minus uptime. */
   #offset: number
   #doubt: Doubt | null = null
   #heldBackSince: number | null = null
@@ -102,7 +103,7 @@ export class BelievedClock implements Clock, ClockTrust {
     return this.#clocks.after(ms, callback)
   }
 
-  /** The time that is believed. */
+  /** Returns the wall time, without any jump that is not accepted yet. */
   wallMs(): number {
     const wallMs = this.#clocks.wallMs()
     const passedMs = this.#clocks.monotonicMs() - this.#last.monotonicMs
@@ -114,7 +115,7 @@ export class BelievedClock implements Clock, ClockTrust {
     return this.#believed({ ...this.#last, wallMs, uptimeMs: this.#last.uptimeMs + passedMs })
   }
 
-  /** To be called every {@link lookEveryMs}: nobody else may ask for the time. */
+  /** Compares the clocks. Must be called every {@link sampleEveryMs}, because `wallMs` may go uncalled for long. */
   look(): void {
     const before = this.#last
     this.#last = this.#read()
@@ -122,15 +123,14 @@ export class BelievedClock implements Clock, ClockTrust {
   }
 
   /**
-   * Log time has come so far: a majority of the nodes says that it is so late. A machine that was
-   * suspended, or a node that is alone with its doubt, need not wait; beyond its own wall clock it
-   * follows nobody.
+   * Accepts a jump up to `ms`, a log time that a majority of the nodes has signed. This spares the wait after a
+   * suspend, or when only this node saw a jump. A time beyond the own wall clock is ignored.
    */
   attested(ms: number): void {
     if (this.#heldBackSince === null) return
     this.look()
     const { wallMs, uptimeMs } = this.#last
-    // What is within the noise of two clocks is left: else all would push each other on.
+    // Ignore differences within clock noise, or the nodes would keep pushing each other forward.
     if (ms > wallMs || ms <= uptimeMs + this.#offset + sameMs) return
     this.#offset = ms - uptimeMs
     this.#doubt = null
@@ -143,13 +143,13 @@ export class BelievedClock implements Clock, ClockTrust {
     return { wallAheadMs: heldBackSince === null ? 0 : Math.round(this.#aheadMs), heldBackSince }
   }
 
-  /** What the next process of this boot is to know. */
+  /** Returns the anchor to save for the next process of this boot. */
   moment(): BelievedMoment {
     const { uptimeMs } = this.#last
     return { uptimeMs, timeMs: uptimeMs + this.#offset }
   }
 
-  /** The uptime first: a process that stands still in between takes its clock for ahead, not itself. */
+  /** Reads the uptime first, so that a pause between the reads looks like a forward jump, which is the safe error. */
   #read(): Look {
     const uptimeMs = this.#clocks.uptimeMs()
     const monotonicMs = this.#clocks.monotonicMs()
@@ -161,12 +161,12 @@ export class BelievedClock implements Clock, ClockTrust {
     return now.wallMs - believedMs > smallJumpMs ? Math.floor(believedMs) : now.wallMs
   }
 
-  /** Of the wall clock. */
+  /** How far the wall clock is ahead of the accepted time. */
   get #aheadMs(): number {
     return offsetOf(this.#last) - this.#offset
   }
 
-  /** `seenMs`: for how long the clocks have been as they are now, as far as anybody saw. */
+  /** `seenMs` is the observed time since the previous sample. */
   #compare(seenMs: number): void {
     const aheadMs = this.#aheadMs
     const doubt =
@@ -182,7 +182,9 @@ export class BelievedClock implements Clock, ClockTrust {
     this.#noteJump(hasLasted)
   }
 
-  /** `isBelieved`: what is believed has moved, not the wall clock. */
+  /**
+   * Reports the start or end of a jump. `isAccepted` is true if the accepted offset moved, false if the wall clock did.
+   */
   #noteJump(isBelieved: boolean): void {
     const isHeldBack = this.#aheadMs > smallJumpMs
     if (isHeldBack === (this.#heldBackSince !== null)) return
@@ -205,7 +207,7 @@ function continued(
   return { side, nearest, seenMs: doubt.seenMs + seenMs }
 }
 
-/** What the next process of the same boot of this machine finds. */
+/** Keeps the anchor for the next process of the same boot. */
 export interface ClockMemory {
   read(): Promise<BelievedMoment | null>
   write(moment: BelievedMoment): Promise<void>
@@ -213,18 +215,18 @@ export interface ClockMemory {
 
 interface OwnClock {
   readonly clock: BelievedClock
-  /** Resolves when nothing is written any more. */
+  /** Resolves when the last write has finished. */
   stop(): Promise<void>
 }
 
-/** Time services correct a clock that ran without power within a minute or two. */
+/** After a boot, time services correct the clock within a minute or two. */
 const settlesWithinMs = 3 * 60 * 1000
-/** Written again when what is believed has moved by so much. */
+/** The anchor is saved again when the accepted offset has moved this much. */
 const movedMs = 1000
 
 const machineClocks: MachineClocks = { ...systemClock, uptimeMs: () => uptime() * 1000 }
 
-/** The clock of a node that runs: it looks at itself, says what it holds back, and is remembered. */
+/** Starts the clock of a running node. It samples periodically, logs jumps and saves its anchor. */
 export async function startOwnClock(memory: ClockMemory, log: Logger): Promise<OwnClock> {
   const known = await memory.read()
   const clock = new BelievedClock(machineClocks, {

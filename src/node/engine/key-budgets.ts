@@ -1,6 +1,6 @@
 /**
- * How much each key can add to the log through this leader. The log is kept for good, so without a budget one key
- * could fill every disk. Budgets refill evenly over a day and are kept in memory only.
+ * Limits the bytes that each key can add to the log through this leader. The log is kept forever, so without a budget
+ * one key could fill every disk. Budgets refill evenly over a day and are kept in memory only.
  */
 import { CountersignError } from '../../base/errors.js'
 import { RateLimit } from '../../base/rate-limit.js'
@@ -13,7 +13,7 @@ type Submit = Extract<Command, { kind: 'submit' }>
 const daySeconds = 24 * 60 * 60
 
 interface Log {
-  /** The refusal that the command would get now, without an entry; null if it would be accepted. */
+  /** Returns the refusal that the command would get now, without appending it; null if it would be accepted. */
   readonly dryRun: () => CommandResult | null
   readonly append: () => Promise<CommandResult>
 }
@@ -21,7 +21,7 @@ interface Log {
 export class KeyBudgets {
   readonly #accepted: RateLimit
   readonly #refused: RateLimit
-  /** By key: settles when all its commands so far have their answers. */
+  /** For each key, a promise that settles when all its commands so far are answered. */
   readonly #answered = new Map<string, Promise<unknown>>()
 
   constructor(nowMs: () => number, bytesPerDay = keyBytesPerDayDefault) {
@@ -35,7 +35,7 @@ export class KeyBudgets {
    * Appends a command whose signature is verified. Throws RATE_LIMITED when its key has written too much.
    *
    * Refused commands have a small budget of their own. Beyond it they get the same answer but no entry, and valid
-   * ones still pass: so replaying a key's refused messages cannot lock its owner out.
+   * commands still pass. So replaying a key's refused messages cannot lock its owner out.
    */
   spend(command: Submit, log: Log): Promise<CommandResult> {
     const { keyId, body, signature } = command.envelope

@@ -1,7 +1,8 @@
 /**
- * How long the stages of a command take on this node, in milliseconds of its monotonic clock: `persist` a write of
- * the log until it is durable, `commit` from the log of the leader until a majority holds it, `apply` from there
- * until the state machine has it. For the metrics, and for each signed message while tracing is on.
+ * Measures the stages of a command on this node, for metrics and tracing, in monotonic milliseconds:
+ * - `persist`: a log write, until it is durable
+ * - `commit`: from the leader's append until a majority has the entry
+ * - `apply`: from the commit until the state machine has applied the entry
  */
 import type { Entry } from '../../raft/index.js'
 import type { Command } from '../../state-machine/index.js'
@@ -10,14 +11,14 @@ import type { Clock, LatencyListener, LatencyStage, Subscription, Tracing } from
 
 export class Latencies {
   readonly #clock: Clock
-  /** Null: tracing is off. */
+  /** Null when tracing is off. */
   readonly #tracing: Tracing | null
   readonly #listeners = new Set<LatencyListener>()
-  /** When this leader put an entry into its log, by index. */
+  /** When this leader appended each entry, by index. */
   readonly #appended = new Map<number, number>()
-  /** When an entry was handed out to apply, by index. */
+  /** When each entry was passed to the apply loop, by index. */
   readonly #committed = new Map<number, number>()
-  /** Of the signed message in a payload; null: there is none. */
+  /** The request id of each payload; null if it holds no signed message. */
   readonly #requestIds = new WeakMap<Uint8Array, string | null>()
 
   constructor(clock: Clock, tracing: Tracing | null) {
@@ -30,7 +31,7 @@ export class Latencies {
     return { close: () => this.#listeners.delete(listener) }
   }
 
-  /** A command that came at `fromMs` is about to be handed to the log. */
+  /** Traces the time from a command's arrival (`fromMs`) until it is proposed. */
   admitted(command: Command, fromMs: number): void {
     if (this.#tracing === null || command.kind !== 'submit') return
     const requestId = requestIdOf(command.envelope)
@@ -76,7 +77,7 @@ export class Latencies {
     if (appendedMs !== undefined) this.#trace(entry, 'commit', appendedMs, toMs)
   }
 
-  /** What was appended may be replaced by the next leader: its way ends in no number. */
+  /** Forgets the appended entries, which the next leader may overwrite. */
   leadershipLost(): void {
     this.#appended.clear()
   }
@@ -110,14 +111,14 @@ export class Latencies {
   }
 }
 
-/** Of so many writes the middle one, as long as they are not older than this. */
+/** The typical write time is the median of this many writes, ignoring those older than `writeCountsForMs`. */
 const writesKept = 7
 const writeCountsForMs = 120_000
 
-/** How long writes of the log take on this node, usually. */
+/** Tracks the typical duration of a log write on this node. */
 export class DiskWatch {
   readonly #clock: Pick<Clock, 'monotonicMs'>
-  /** Of the write under way; 0 when there is none. */
+  /** Duration of the write in progress; 0 if there is none. */
   readonly #writingForMs: () => number
   #writes: readonly { readonly atMs: number; readonly ms: number }[] = []
 
@@ -130,7 +131,7 @@ export class DiskWatch {
     this.#writes = [...this.#writes.slice(1 - writesKept), { atMs: this.#clock.monotonicMs(), ms }]
   }
 
-  /** Null: nothing was written lately. A write that does not come back counts while it lasts. */
+  /** Returns null if there were no recent writes. A write in progress counts if it has taken longer than the median. */
   usualMs(): number | null {
     const sinceMs = this.#clock.monotonicMs() - writeCountsForMs
     const recent = this.#writes.filter(({ atMs }) => atMs > sinceMs).map(({ ms }) => ms)

@@ -1,17 +1,16 @@
-/** Who leads, as the consensus core last said, and since which entry when it is this node. */
+/** Tracks the current leader, holds requests during an election, and redirects clients. */
 import { CountersignError } from '../../base/errors.js'
 import type { Leadership, NodeId, Term } from '../../raft/index.js'
 import type { ClusterNodeOptions } from '../cluster-node-options.js'
 import { leaderWaitMs, successorWaitMs } from '../limits.js'
 import type { Clock, PeerHello } from '../ports/index.js'
 
-/** What a change of leadership means for this node. */
 interface LeadershipStep {
   readonly before: Leadership
   readonly now: Leadership
-  /** This node led, and does not lead that term any more. */
+  /** This node has stopped leading the previous term. */
   readonly lost: boolean
-  /** This node leads a term that it did not lead before. */
+  /** This node has started leading a new term. */
   readonly won: boolean
 }
 
@@ -36,12 +35,12 @@ export class LeadershipRecord {
     return this.#now.role === 'leader'
   }
 
-  /** Index of the no-op of the term in which this node leads, or led last. */
+  /** Index of the no-op entry of the latest term that this node led. */
   get termStart(): number {
     return this.#termStart
   }
 
-  /** `termStart`: asked only when this node begins to lead. */
+  /** `termStart` is called only if this node becomes leader. */
   changed(now: Leadership, termStart: () => number): LeadershipStep {
     const before = this.#now
     this.#now = now
@@ -54,8 +53,8 @@ export class LeadershipRecord {
   }
 
   /**
-   * Resolves true as soon as `holds`, which is looked at now and at each change; false when the
-   * time that `after` sets is up.
+   * Resolves true as soon as `holds`, which is checked now and on each change. Resolves false when the timer set by
+   * `after` fires.
    */
   until(
     holds: (record: LeadershipRecord) => boolean,
@@ -80,9 +79,9 @@ export class LeadershipRecord {
 }
 
 /**
- * Between two leaders a command is held for a moment instead of being refused: an election after a
- * refused redial takes a few round trips and syncs, less than a client needs to try the others,
- * and a request that waits here adds no load while the others vote.
+ * Holds requests briefly while there is no leader, instead of refusing them. Once peers see the old leader refuse
+ * connections, an election takes a few round trips and syncs. That is less than a client needs to try the other nodes,
+ * and a held request adds no load during the vote.
  */
 export class LeaderWait {
   readonly #leadership: LeadershipRecord
@@ -95,10 +94,10 @@ export class LeaderWait {
   constructor(options: {
     readonly leadership: LeadershipRecord
     readonly clock: Pick<Clock, 'after'>
-    /** As many may wait at a time; who comes on top is not held. */
+    /** The most requests held at a time. Further ones are not held. */
     readonly heldMax: number
     readonly isStopping: () => boolean
-    /** A client needs the leader, and that is another node. */
+    /** Called when a client needs the leader and this node is not it. */
     readonly wanted: () => void
   }) {
     this.#leadership = options.leadership
@@ -109,8 +108,8 @@ export class LeaderWait {
   }
 
   /**
-   * Resolves as soon as a leader is known, and without one when it has taken too long. Rejects with NODE_STOPPING,
-   * also when this node was told to stop meanwhile.
+   * Resolves when a leader is known, or after a timeout. Rejects with NODE_STOPPING if the node is stopping before or
+   * after the wait.
    */
   async untilKnown(): Promise<void> {
     if (this.#isStopping()) throw nodeStopping()
@@ -123,7 +122,7 @@ export class LeaderWait {
     if (this.#isStopping()) throw nodeStopping()
   }
 
-  /** A client hears nothing from a node. Resolves as soon as another one leads, or after a while. */
+  /** For a client whose leader does not respond. Resolves when another node leads, or after a timeout. */
   async untilOther(isSilent: (leader: NodeId) => boolean): Promise<void> {
     if (this.#isStopping()) return
     this.#wanted()
@@ -138,10 +137,10 @@ export class LeaderWait {
   }
 }
 
-/** Where clients find the leader: each node tells its own client address in its Hello. */
+/** Redirects clients to the leader. Each peer announces its client address in its Hello. */
 export class LeaderHint {
   readonly #options: Pick<ClusterNodeOptions, 'identity' | 'clientAddress' | 'raft' | 'peers'>
-  /** The last word of each peer, kept when its stream breaks. */
+  /** The last address that each peer announced. Kept when its stream breaks. */
   readonly #heard = new Map<NodeId, string>()
 
   constructor(options: Pick<ClusterNodeOptions, 'identity' | 'clientAddress' | 'raft' | 'peers'>) {
@@ -164,7 +163,7 @@ export class LeaderHint {
     return this.#refusal('NOT_LEADER', 'is not the leader')
   }
 
-  /** The answer to every client of an isolated node. */
+  /** The error that an isolated node returns to every client. */
   isolated(): CountersignError {
     return this.#refusal('NODE_ISOLATED', 'is isolated and serves no clients')
   }

@@ -1,8 +1,9 @@
 /**
- * Log time, outside of apply. The leader collects signed stamps of exactly a majority (its own
- * among them) and proposes them as a Tick: at the next deadline, soon after a command that a timer
- * may follow from, and before the first command after an idle spell. Waiting itself writes nothing.
- * Every node signs stamps on request; followers watch that the leader does not hold time back.
+ * Advances log time. The leader collects signed timestamps ("stamps") from exactly a majority of the voters, including
+ * itself, and proposes them as a Tick entry. It does so at the next deadline, soon after a command that may start a
+ * timer, and before the first command after an idle period. Nothing is written while merely waiting.
+ *
+ * Every node signs stamps on request. Followers check that the leader does not hold log time back.
  */
 import type { Command, MachineEvent, TimedPending } from '../../state-machine/index.js'
 import type { Leadership, NodeId } from '../../raft/index.js'
@@ -11,36 +12,38 @@ import type { Clock } from '../ports/index.js'
 import type { FaultPoint } from './rare-sites.js'
 import { StampRound } from './stamps.js'
 
-/** A Tick that is owed comes at most this long after the one before. */
+/** The longest interval between Ticks while one is needed. */
 const tickEveryMs = 10_000
 /**
- * The same while changes only wait for people, whose next command brings its own Tick. It leaves room for a second
- * try within {@link stallMs}.
+ * Replaces `tickEveryMs` while changes wait only for people, whose next command brings its own Tick. Leaves room for a
+ * retry within {@link stallMs}.
  */
 const unhurriedTickMs = 20_000
 const unhurriedRetryMs = 3000
-/** While something is pending the clock is read this often: it may be set, or the machine suspended. */
+/** How often the clock is read while something is pending. The clock may be set, or the machine suspended. */
 const watchEveryMs = 5000
-/** What is pending is looked up no more often: that takes time for each open change. */
+/** The shortest interval between scans for pending deadlines. A scan visits every open change. */
 const lookGapMs = 200
-/** Starts that wait for a Tick (a key's age, a deadline) should not keep people waiting. */
+/**
+ * The Tick interval while a timer (a key's age, a deadline) needs a Tick to start. Short, because people are waiting.
+ */
 const startTickMs = 1000
-/** Log time older than this is idle: the next command brings a Tick along. */
+/** If log time is older than this, the next command is preceded by a Tick. */
 const idleAfterMs = 10_000
-/** A deadline that a round just missed is tried again after this. */
+/** The shortest interval between rounds, for a deadline that the last round just missed. */
 const roundGapMs = 200
-/** A round without enough answers is given up after this. */
+/** A round without enough answers is abandoned after this time. */
 const roundTimeoutMs = 500
 /** Commands wait for stamps until rounds have failed for this long. A leader without a majority steps down sooner. */
 const stampWaitMs = 3000
-/** A Tick that was proposed and not applied for this long is taken for lost. */
+/** A proposed Tick that is not applied within this time is considered lost. */
 const tickLostAfterMs = 2000
-/** Time held back for longer than this by the leader is stalling. */
+/** A leader that holds log time back for longer than this is considered to be stalling it. */
 const stallMs = 30_000
-/** A stamp serves the Tick at hand only. */
+/** A stamp expires soon, because it is meant for one Tick only. */
 const stampLifeMs = 60_000
 
-/** What log time needs of the state machine. */
+/** The part of the state machine that {@link LogClock} reads. */
 export interface TimedMachine {
   readonly logTime: number
   readonly lastTickIndex: number
@@ -53,20 +56,24 @@ interface LogClockPorts {
   readonly nodeId: NodeId
   readonly clusterId: string
   readonly signer: Signer
-  /** Raw public node keys of the voters of the applied state: whose stamps a Tick may carry. */
+  /** Raw public node keys of the voters in the applied state. Only their stamps count in a Tick. */
   readonly nodeKeys: () => ReadonlyMap<NodeId, Uint8Array>
   readonly requestStamp: (to: NodeId, request: { id: number; lastIndex: number }) => void
   readonly sendStamp: (to: NodeId, stamp: { id: number; envelope: Envelope }) => void
   /** Index of the last entry of this node's log. */
   readonly lastIndex: () => number
-  /** Everything that is known to be committed has been applied here. */
+  /** True if this node has applied everything it knows to be committed. */
   readonly isCaughtUp: () => boolean
-  /** As leader: the entries of earlier terms are applied. One of them may be a Tick that outdates all stamps. */
+  /**
+   * True if this leader has applied the entries of earlier terms. One of them may be a Tick that outdates all stamps.
+   */
   readonly hasAppliedInherited: () => boolean
-  /** A member runs a build that deposes a leader after thirty seconds without a Tick while anything is pending. */
+  /**
+   * True if a member runs an older build, which deposes the leader after 30 s without a Tick while anything is pending.
+   */
   readonly hasImpatientPeer: () => boolean
   readonly machine: TimedMachine
-  /** A majority of the nodes has said that it is so late. */
+  /** Called with each new log time, which a majority of the nodes has signed. */
   readonly attested?: (ms: number) => void
   readonly rare?: FaultPoint
   readonly propose: (tick: Command) => void
@@ -80,17 +87,17 @@ export class LogClock {
   #lastRoundId = 0
   #roundWaiters: (() => void)[] = []
   #lastRoundAtMs = Number.NEGATIVE_INFINITY
-  /** Own clock when a Tick was last applied, or when the wait for one began. */
+  /** Monotonic time of the last applied Tick, or of the start of the wait for one. */
   #quietSinceMs: number
   #behindSinceMs: number | null = null
-  /** What a follower has against its leader, and the stamps that would prove it. */
+  /** A follower's suspicion that the leader stalls log time, and the round of stamps that would confirm it. */
   #doubt: { readonly why: string; readonly round: StampRound } | null = null
   #seenTickIndex = 0
-  /** Something has happened with or since the last Tick, so the next one may have an effect. */
+  /** True if the last Tick or a later entry changed something, so the next Tick may have an effect. */
   #hasNews = false
-  /** Stamps for the next Tick must be made after this one, so it has to be applied first. */
+  /** The Tick in flight. It must be applied before the next round, whose stamps have to be made after it. */
   #proposed: { readonly afterTickIndex: number; readonly atMs: number } | null = null
-  /** When the first of the latest rounds began that brought no Tick. */
+  /** Start of the current run of rounds that produced no Tick. */
   #fruitlessSinceMs: number | null = null
   #lookedAtMs = Number.NEGATIVE_INFINITY
   #cancelLook: (() => void) | null = null
@@ -121,16 +128,16 @@ export class LogClock {
     }
   }
 
-  /** A snapshot has replaced the state, and may hold the Tick that was owed. */
+  /** Called when a snapshot has replaced the state. The snapshot may include the Tick that was needed. */
   restored(): void {
     this.#hasNews = false
   }
 
-  /** After each portion that was applied. */
+  /** Called after each applied batch. */
   applied(): void {
     const { machine, clock, attested } = this.#ports
     const { lastTickIndex } = machine
-    // Commands that waited for the inherited entries ask again.
+    // Wake the commands that waited for the entries of earlier terms.
     if (this.#round === null) this.#endRound()
     if (lastTickIndex !== this.#seenTickIndex) {
       attested?.(machine.logTime)
@@ -146,8 +153,8 @@ export class LogClock {
   }
 
   /**
-   * Resolves when a command may be proposed: at once, unless log time is old and we lead. Without stamps it gives
-   * up after a while, for it takes commands to replace dead voters.
+   * Resolves when a command may be proposed. A leader whose log time is old proposes a Tick first. Without stamps it
+   * gives up after a while, because replacing dead voters requires commands.
    */
   async beforeCommand(): Promise<void> {
     while (this.#needsTick()) {
@@ -204,7 +211,7 @@ export class LogClock {
     return this.#leadership?.role === 'leader'
   }
 
-  /** A Tick has to come soon, whatever the deadlines are. */
+  /** True if a Tick is needed soon, regardless of deadlines. */
   #isOwed({ pending, startsWait, isUnhurried }: TimedPending): boolean {
     return startsWait || (pending && this.#hasNews && isUnhurried !== true)
   }
@@ -241,7 +248,7 @@ export class LogClock {
     this.#arm()
   }
 
-  /** Asks the other voters for stamps that are later than this. */
+  /** Asks the other voters for stamps later than `logTime`. */
   #ask(logTime: number): StampRound {
     const { nodeId, clusterId, requestStamp, machine } = this.#ports
     const nodeKeys = this.#ports.nodeKeys()
@@ -249,7 +256,7 @@ export class LogClock {
     const { featureLevel } = machine.status()
     this.#lastRoundId += 1
     const others = [...nodeKeys.keys()].filter((id) => id !== nodeId)
-    // With the own stamp a majority; who is no voter, or none any more, has none that counts.
+    // This node's own stamp completes the majority, but only if it is a voter.
     const needed = Math.floor(nodeKeys.size / 2) + (nodeKeys.has(nodeId) ? 0 : 1)
     const rules = { clusterId, nodeKeys, featureLevel, logTime, lastTickIndex }
     const round = new StampRound(this.#lastRoundId, needed, rules)
@@ -259,7 +266,7 @@ export class LogClock {
 
   #finish(round: StampRound): void {
     const { logTime, lastTickIndex } = this.#ports.machine
-    // The own stamp last: it is the freshest, and the smallest one counts.
+    // The own stamp is made last, so it is the newest. The oldest stamp sets the log time.
     if (this.#ports.clock.wallMs() > logTime) {
       this.#proposed = { afterTickIndex: lastTickIndex, atMs: this.#ports.clock.monotonicMs() }
       const own = this.#ports.nodeKeys().has(this.#ports.nodeId) ? [this.#ownStamp()] : []
@@ -294,14 +301,14 @@ export class LogClock {
     )
   }
 
-  /** Sets the one timer for whatever is due next. */
+  /** Sets the single timer for the next thing due. */
   #arm(pending = this.#ports.machine.timedPending()): void {
     this.#cancel()
     this.#cancel = () => undefined
     if (this.#stopped || this.#leadership === null) return
     if (!pending.pending && this.#round === null) return
     const delayMs = this.#leads() ? this.#leaderDelayMs(pending) : watchEveryMs
-    // Timers may fire a little early, so a round that is due by the timer is not asked about again.
+    // Timers may fire slightly early, so decide now whether this one starts a round.
     const isForRound = delayMs <= watchEveryMs
     this.#cancel = this.#ports.clock.after(Math.min(delayMs, watchEveryMs), () => {
       if (isForRound) this.#wake()
@@ -353,7 +360,7 @@ export class LogClock {
     const now = clock.monotonicMs()
     const pending = machine.timedPending()
     const { raiseAt, next = 0 } = pending
-    // A leader may have to hold the Tick back that would raise the feature level (submissions.ts).
+    // The leader may have to hold back a Tick that would raise the feature level (submissions.ts).
     const mayHoldBack = raiseAt !== undefined && raiseAt <= clock.wallMs()
     if (
       !this.#isDue(pending) ||
@@ -376,7 +383,7 @@ export class LogClock {
       quietMs > stallMs
         ? 'the leader does not advance log time although a deadline is pending'
         : 'the leader keeps log time behind the clocks of a majority'
-    // That a deadline has passed, only the clocks of the others can confirm.
+    // This node's clock may be wrong, so a majority must confirm that the time has passed.
     const laterThanMs = this.#isOwed(pending)
       ? machine.logTime + (quietMs > stallMs ? 0 : stallMs)
       : next + tickEveryMs
@@ -386,8 +393,8 @@ export class LogClock {
   }
 
   /**
-   * A leader that could have a later Tick holds time back. If a majority has no stamps for it,
-   * another leader would do no better: then it is this clock that is wrong, or most are.
+   * Distrusts the leader once a majority has stamps for a later Tick. Without such a majority another leader would do
+   * no better: either this node's clock is wrong, or most clocks are.
    */
   #checkLeader(): void {
     if (this.#doubt?.round.isComplete !== true) return

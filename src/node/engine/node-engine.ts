@@ -1,7 +1,4 @@
-/**
- * What happens inside of a node when something happens to it: the loop of the consensus core, and
- * everything that follows from what the core decides. cluster-node.ts is its outside.
- */
+/** Connects the Raft loop to the parts that act on its output. cluster-node.ts is the node's outer interface. */
 import { hasFeature } from '../../approval/index.js'
 import {
   InvariantChecker,
@@ -36,11 +33,11 @@ import { WatchHub } from './watch-hub.js'
 
 interface NodeEngineParts {
   readonly options: ClusterNodeOptions
-  /** Judges the time of day; that of the options is for consensus and log time. */
+  /** The time of day by the majority's clocks. `options.clock` is for Raft and log time. */
   readonly clock: Clock
-  /** Nothing new is taken in. */
+  /** True once the node accepts no new requests. */
   readonly isStopping: () => boolean
-  /** Nothing is stepped, written or answered any more. */
+  /** Called on a fatal error. After it nothing is stepped, written or answered. */
   readonly failed: (thrown: unknown) => void
 }
 
@@ -126,7 +123,8 @@ export class NodeEngine {
       },
       push: (event) => {
         push(event)
-        // Whoever fetches it may find no second node to vouch for leaves without a checkpoint.
+        // Request a checkpoint. Without one, a node that fetches the snapshot needs a second node to confirm its
+        // leaves.
         if (event.kind === 'snapshotSaved') this.audit.checkpointWait.ask()
       },
       fed: () => raft.status().peers.flatMap(({ fedIndex }) => fedIndex ?? []),
@@ -144,11 +142,11 @@ export class NodeEngine {
     })
   }
 
-  /** This node leads, and has applied everything that earlier leaders have committed. */
+  /** True if this node leads and has applied everything that earlier leaders committed. */
   readonly leads = (): boolean =>
     this.leadership.leads && this.feed.appliedIndex >= this.leadership.termStart
 
-  /** For peers. */
+  /** The audit log as it is served to peers. */
   get heldAuditLog(): HeldAuditLog {
     const { auditLog, machine, raft, identity } = this.#options
     return {
@@ -161,7 +159,7 @@ export class NodeEngine {
     }
   }
 
-  /** Lets time run. `stood`: the event loop stood still for so long. */
+  /** Starts the Raft timer. `paused` is called with the duration of each stall of the event loop. */
   start(stood: (ms: number) => void): void {
     const due = (): void => {
       this.loop.push({ kind: 'tick', ticks: 0 })
@@ -180,7 +178,7 @@ export class NodeEngine {
     this.watches.close()
   }
 
-  /** Resolves when what was handed to the disk is durable, and what is applied is stored. */
+  /** Resolves when pending log writes are durable and the applied state is stored. */
   async stop(): Promise<void> {
     await this.loop.stop()
     await this.#applyLoop.stop()
@@ -210,7 +208,7 @@ export class NodeEngine {
       report: (output) => {
         this.#report(output)
       },
-      // About 3 us a step with a log of 5,000 entries: it stays on in production.
+      // The check costs about 3 us a step with a log of 5,000 entries, so it stays on in production.
       stepped: (event) => {
         checker.check(raft.facts())
         if (event.kind === 'read') this.reads.roundBegan()
@@ -294,7 +292,10 @@ export class NodeEngine {
   }
 }
 
-/** Watchers on any node wait for new values and for the checkpoint that proves them, members for the entries of the core. */
+/**
+ * True if followers should learn of this commit at once. Watchers wait for new values and for the checkpoint that
+ * proves them; members wait for Raft's own entries.
+ */
 function isAwaitedEverywhere({ events }: Applied, command: Command | null): boolean {
   return command === null || command.kind === 'checkpoint' || batchesOf(events).length > 0
 }
@@ -307,7 +308,6 @@ interface NodeLogClockParts {
   readonly push: (event: Event) => void
 }
 
-/** Log time of one node: the stamp rounds, joined to its core, its machine and its peers. */
 function createNodeLogClock(parts: NodeLogClockParts): LogClock {
   const { leadership, appliedIndex, propose, push } = parts
   const { identity, clock, clockTrust, nodeKey, peers, raft, machine, log, rare } = parts.options

@@ -1,4 +1,4 @@
-/** What a node says of itself: its parts, asked one after the other, none of them kept. */
+/** Assembles the status of a node from its parts. Nothing is cached. */
 import type { AuditView } from '../certification/audit-view.js'
 import type { ClusterNodeOptions } from '../cluster-node-options.js'
 import type { ClockWatch } from '../health/clock-watch.js'
@@ -19,7 +19,7 @@ interface NodeStatusParts {
   readonly isStopping: boolean
 }
 
-/** Costs a small part of the whole status. */
+/** Much cheaper than the whole {@link nodeStatus}. */
 export function isReady(
   parts: Pick<NodeStatusParts, 'options' | 'engine' | 'isStopping'>,
 ): boolean {
@@ -48,7 +48,7 @@ export function nodeStatus(parts: NodeStatusParts): NodeStatus {
     isolated,
     clientAddress: options.clientAddress,
     leaderClientAddress: engine.hint.addressOf(raftStatus.leader),
-    // The core counts rounds, which many reads share.
+    // Raft counts ReadIndex rounds, and many reads share one round.
     raft: { ...raftStatus, pendingReads: engine.reads.waiting },
     machine: machine.status(),
     links,

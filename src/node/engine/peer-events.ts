@@ -1,4 +1,4 @@
-/** What the peers say, handed to the parts of the node that it concerns. */
+/** Routes events from peers to the parts of the node that handle them. */
 import type { Message, NodeId } from '../../raft/index.js'
 import type { Consumers } from '../analysis/consumers.js'
 import type { ClusterNodeOptions } from '../cluster-node-options.js'
@@ -18,7 +18,7 @@ interface PeerEventsParts {
   readonly identities: IdentityWatch
   readonly consumers: Consumers
   readonly relay: StatementRelay
-  /** By the clock of the majority, as it is known now. */
+  /** This node's start time, by the current estimate of the majority's clock. */
   readonly startedAt: () => number
   readonly transferAsked: PeerEvents['transferAsked']
 }
@@ -74,7 +74,10 @@ export function createPeerEvents(parts: PeerEventsParts): PeerEvents {
   }
 }
 
-/** To the core, unless this node may not hear them or they would replace what is committed. */
+/**
+ * Passes messages to Raft, except those that the identity watch drops. Fails the node if one would overwrite committed
+ * entries.
+ */
 function takeMessages(
   { options, engine, health, identities }: PeerEventsParts,
   from: NodeId,

@@ -1,16 +1,16 @@
 /**
- * Hands the messages of the core to the peers, those for one peer together.
+ * Sends Raft's messages, batched by peer, and coalesces commit notices.
  *
- * The core tells the followers of each commit at once. That costs a message and an answer, and each follower then
- * applies one entry while the next one waits for its disk. So of commits that follow each other closely they hear
- * together, a little later. This is safe: Raft allows any message to be late, and a commit index to be old.
+ * Raft notifies the followers of every commit at once. That costs a message and a reply, and each follower then applies
+ * one entry while the next waits for its disk. So commits that follow each other closely are announced together,
+ * slightly later. This is safe: Raft allows any message to be late and a commit index to be stale.
  */
 import { logIndex, type Append, type Message, type NodeId } from '../../raft/index.js'
 import type { Clock, Peers } from '../ports/index.js'
 
-/** Between two notices of a commit that nobody waits for. */
+/** The shortest interval between two commit notices that are not urgent. */
 export const noticeGapMs = 40
-/** Of so many entries the followers hear at once: they apply them while the leader does. */
+/** This many new commits are announced at once, so that the followers apply them in parallel with the leader. */
 export const noticeEntries = 8
 
 interface PeerSenderPorts {
@@ -20,9 +20,9 @@ interface PeerSenderPorts {
 
 export class PeerSender {
   readonly #ports: PeerSenderPorts
-  /** The latest append for each peer that has not heard of its commit index. */
+  /** The latest append for each peer that has not been sent its commit index. */
   readonly #untold = new Map<NodeId, Append>()
-  /** The commit index that appends carry meanwhile. */
+  /** The commit index last announced. Appends carry it until the next notice. */
   #told = logIndex(0)
   #toldAtMs = Number.NEGATIVE_INFINITY
   #cancelWait: (() => void) | null = null
@@ -45,7 +45,7 @@ export class PeerSender {
     for (const [peer, queue] of byPeer) this.#ports.peers.send(peer, queue)
   }
 
-  /** Tells every peer what it has not heard yet. */
+  /** Sends all delayed commit notices. */
   readonly tellCommit = (): void => {
     const untold = [...this.#untold.values()]
     this.stop()
@@ -55,13 +55,13 @@ export class PeerSender {
     }
   }
 
-  /** What is untold stays so. */
+  /** Drops the delayed notices. */
   stop(): void {
     this.#untold.clear()
     this.#stopWaiting()
   }
 
-  /** Null: it says nothing but the commit index, and that can wait. */
+  /** Returns null for an append that carries only a commit index that can wait. */
   #paced(append: Append): Append | null {
     const { clock } = this.#ports
     const news = append.commit - this.#told
@@ -88,7 +88,7 @@ export class PeerSender {
   }
 }
 
-/** The append without entries that would follow this one. */
+/** Returns the empty append that would follow this one. */
 function noticeAfter(append: Append): Append {
   const last = append.entries.at(-1)
   if (last === undefined) return append

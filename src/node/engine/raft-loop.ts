@@ -1,24 +1,22 @@
 /**
- * The loop that carries out what the consensus core decides. This is the contract; breaking it
- * loses acknowledged data.
+ * Carries out the output of the Raft core. Breaking the following contract loses acknowledged data.
  *
- * 1. One inbox. A drain steps every event that has gathered through the core, then takes one
- *    output. Nobody else touches the core.
- * 2. `send` leaves at once, before and beside the disk: these messages promise nothing about it.
- *    So a leader sends while it writes. Only the news of a commit may wait (peer-sender.ts).
- * 3. `persist` goes to the one writer, first in, first out: one synced batch, then the guard
- *    record. No write overtakes another.
- * 4. `thenSend` leaves only after its write, and every write before it, is durable. These are the
- *    votes and acknowledgements of this node; their type fits nowhere else. The core hears of the
- *    durable write after they left, as one more event.
- * 5. `restore`, then `apply`: what is committed *and* durable here, in log order. The core hears
- *    how far it came. A snapshot is fetched outside the core, which hears when it is synced.
- * 6. What was handed out to be applied is never truncated, whatever the core says: its leaves are in
- *    the audit log for ever. The node halts before such a write.
- * 7. Whatever throws ends the node: a broken invariant, a failed write. After that nothing is
- *    stepped, written, sent or answered; `failed` is called once.
+ * 1. There is one inbox. A drain steps all queued events through the core, then takes one output. No other code
+ *    touches the core.
+ * 2. `send` goes out at once, in parallel with the disk write: these messages promise nothing about the disk. So a
+ *    leader sends while it writes. Only commit notices may be delayed (peer-sender.ts).
+ * 3. `persist` goes to the single writer, first in, first out: one synced batch, then the guard record. No write
+ *    overtakes another.
+ * 4. `thenSend` goes out only after its write and all earlier writes are durable. It holds this node's votes and
+ *    acknowledgements, whose type fits no other field. After they are sent, the core gets a `persisted` event.
+ * 5. `restore`, then `apply`, get what is committed *and* durable here, in log order, and report their progress to
+ *    the core. A snapshot is fetched outside the core, which gets an event once it is synced.
+ * 6. An entry passed to `apply` is never truncated, even if the core asks for it: its leaves are in the audit log
+ *    forever. The node halts before such a write.
+ * 7. Any exception, such as a broken invariant or a failed write, stops the node. After that nothing is stepped,
+ *    written, sent or answered, and `failed` is called once.
  *
- * Written against ports, so that a simulator can run it with its own disk, network and clock.
+ * The loop uses ports, so that the simulator can run it with its own disk, network and clock.
  */
 import { CountersignError } from '../../base/errors.js'
 import type {
@@ -36,26 +34,26 @@ import { PeerSender } from './peer-sender.js'
 import type { FaultPoint } from './rare-sites.js'
 
 interface RaftLoopPorts {
-  /** `Raft`, or a test's stand-in. */
+  /** `Raft`, or a test double. */
   readonly core: Pick<Raft, 'step' | 'takeOutput'>
   readonly logStore: Pick<LogStore, 'write'>
-  /** Takes the messages of one drain to one peer, in order. */
+  /** Sends the messages of one drain to one peer, in order. */
   readonly peers: Pick<Peers, 'send'>
   readonly clock: Pick<Clock, 'monotonicMs' | 'after'>
   readonly defer: Defer
-  /** Index of the last entry that an earlier life has applied. */
+  /** Index of the last entry applied before this start. */
   readonly applied: number
-  /** So long a write of these entries took until it was durable. */
+  /** Called with the time that a write took to become durable. */
   readonly written?: (entries: readonly Entry[], ms: number) => void
-  /** The state is replaced by this snapshot of the store; reports back as `apply` does. */
+  /** Replaces the state by a snapshot from the store. Reports back with an `applied` event. */
   readonly restore: (snapshot: SnapshotMeta) => void
-  /** Reports back with a `snapshotFetched` event, or not at all. */
+  /** Reports back with a `snapshotFetched` event if the fetch succeeds. */
   readonly fetchSnapshot: (wish: { from: NodeId; snapshot: SnapshotMeta }) => void
-  /** Committed and durable entries, in order; reports back with an `applied` event. */
+  /** Applies committed and durable entries, in order. Reports back with an `applied` event. */
   readonly apply: (entries: readonly Entry[]) => void
-  /** Outcomes, leadership, configuration and trace of one drain; called last. */
+  /** Gets the outcomes, leadership, configuration and trace of a drain. Called last. */
   readonly report: (output: Output) => void
-  /** After each step; for checks that may throw. */
+  /** Called after each step, for checks that may throw. */
   readonly stepped?: (event: Event) => void
   readonly rare?: FaultPoint
   readonly failed: (thrown: unknown) => void
@@ -82,7 +80,7 @@ export class RaftLoop {
     })
   }
 
-  /** One event for the core. What gathers until the next drain is written and sent together. */
+  /** Queues an event for the core. Events queued before the next drain are written and sent together. */
   readonly push = (event: Event): void => {
     if (this.#stopped) return
     this.#inbox.push(event)
@@ -93,25 +91,25 @@ export class RaftLoop {
     })
   }
 
-  /** Somebody waits for the followers to apply what is committed. */
+  /** Sends delayed commit notices now, because a client waits for the followers to apply the entry. */
   tellCommit(): void {
     this.#sender.tellCommit()
   }
 
-  /** Ends the loop for a fault of this process; the first one counts. */
+  /** Stops the loop after a fatal error. Only the first error is reported. */
   readonly fail = (thrown: unknown): void => {
     if (this.#stopped) return
     this.#halt()
     this.#ports.failed(thrown)
   }
 
-  /** Takes nothing in any more; resolves when what was handed to the disk is durable. */
+  /** Stops accepting events. Resolves when the pending writes are durable. */
   async stop(): Promise<void> {
     this.#halt()
     await this.#writer.idle()
   }
 
-  /** For how long the write under way has been; 0 when there is none. */
+  /** Duration of the write in progress; 0 if there is none. */
   get writingForMs(): number {
     return this.#writer.writingForMs
   }
@@ -161,9 +159,9 @@ export class RaftLoop {
 }
 
 /**
- * The single writer of the log. Effects leave in the order in which they came; those that gather while a write is
- * under way become one write, as long as none of them truncates or installs a snapshot. Purging may wait for the end
- * of the group: it takes away what nobody needs.
+ * The single writer of the log. Effects complete in order. Those that queue up during a write are merged into one
+ * write, and an effect that truncates or installs a snapshot starts a new group. A purge can wait for the end of its
+ * group, because it removes only entries that are no longer needed.
  */
 class LogWriter {
   readonly #ports: RaftLoopPorts
@@ -222,7 +220,7 @@ class LogWriter {
         for (const effect of group) this.#durable(effect)
       }
     } catch (thrown) {
-      // What a failed write left behind is unknown: nothing is acknowledged from here on.
+      // The state of the disk after a failed write is unknown, so nothing more is acknowledged.
       this.#dead = true
       this.#queue = []
       this.#failed(thrown)
@@ -270,18 +268,18 @@ function merge(group: readonly PersistEffect[]): LogBatch {
 }
 
 /**
- * Watches over what leaves the consensus core: no write may truncate what was handed out to be applied.
- * The core has that as an invariant of its own; this one does not rest on anything inside of it.
+ * Checks that no write truncates an entry that was passed to `apply`. The core has the same invariant; this check is
+ * independent of the core's state.
  */
 export class AppliedGuard {
   #applied: number
 
-  /** Index of the last entry that was applied before. */
+  /** `applied` is the index of the last entry applied so far. */
   constructor(applied: number) {
     this.#applied = applied
   }
 
-  /** Throws RAFT_SAFETY_VIOLATION with the evidence. */
+  /** Throws RAFT_SAFETY_VIOLATION if the output would truncate an applied entry. */
   check({ persist, apply, restore }: Pick<Output, 'persist' | 'apply' | 'restore'>): void {
     const after = persist?.truncateAfter ?? null
     if (after !== null && after < this.#applied) {

@@ -1,40 +1,38 @@
 /**
- * Places in the node where something legal and unlikely may be made to happen, after the BUGGIFY of
- * FoundationDB (Zhou et al., SIGMOD 2021, section 4.2). A simulator hands in {@link FaultPoint} and so
- * reaches orders of events that healthy hardware shows once in years; its campaign fails when a
- * site was never reached. Production hands in nothing, and a site costs one comparison.
+ * Points in the node where a legal but unlikely event can be forced, like BUGGIFY in FoundationDB (Zhou et al., SIGMOD
+ * 2021, section 4.2). The simulator passes a {@link FaultPoint} to reach orderings that real hardware shows once in
+ * years, and its campaign fails if a site is never reached. Production passes none, so a site costs one comparison.
  *
- * A site may do what the contract of its place allows: be late, do less at once, give up early, ask
- * again. It never does wrong.
+ * A site may only do what the surrounding contract allows: be late, do less at once, give up early, or retry.
  */
 export const rareSites = [
-  /** What gathered is not stepped together: an output is taken after each event. */
+  /** An output is taken after each event, instead of after all queued events. */
   'drive: each event is a drain of its own',
-  /** Effects that gathered are written one by one, not as a group. */
+  /** Queued effects are written one by one, not as a group. */
   'log-writer: a group is written one by one',
-  /** Acknowledgements leave, and the core hears of a durable write, a turn of the loop later. */
+  /** Acknowledgements and the `persisted` event are delayed by one turn of the event loop. */
   'log-writer: a durable write is told late',
-  /** A portion ends after one entry, so heartbeats pass between. */
+  /** An apply batch ends after one entry, so heartbeats pass between entries. */
   'apply-loop: a portion is one entry',
-  /** Other work gets a turn between applying a portion and storing it. */
+  /** Other work gets a turn between applying a batch and storing it. */
   'apply-loop: a portion is stored late',
-  /** The state store is written without waiting for more. */
+  /** The state store is written without waiting for more batches. */
   'state-writer: a portion is stored at once',
-  /** A snapshot is made although it is not due yet. */
+  /** A snapshot is made before it is due. */
   'snapshot-maker: a snapshot is due early',
-  /** A finished snapshot is told to the core late: the log may have moved on. */
+  /** A finished snapshot is reported to the core late, when the log may have moved on. */
   'snapshot-maker: a snapshot is told late',
-  /** A fetch is given up after a part; the next one goes on where it ended. */
+  /** A fetch is abandoned after one part. The next fetch resumes there. */
   'snapshot-fetcher: a fetch is given up after a part',
-  /** The same change of members is asked for twice; the core must refuse one. */
+  /** The same membership change is requested twice. The core must refuse one. */
   'membership-driver: a change is asked for twice',
-  /** What the governed nodes say is acted upon at a later check. */
+  /** A membership change that the state asks for is postponed to a later check. */
   'membership-driver: a change waits for a later check',
-  /** A round of stamps ends without a Tick, as if nobody had answered. */
+  /** A round of stamps ends without a Tick, as if no peer had answered. */
   'log-clock: a round is given up',
 ] as const
 
 type RareSite = (typeof rareSites)[number]
 
-/** Should the rare thing happen here, now? */
+/** Returns true to force the rare event at this site now. */
 export type FaultPoint = (site: RareSite) => boolean

@@ -1,4 +1,4 @@
-/** What clients read and watch on this node, and when they get nothing. */
+/** Serves reads and watches on this node, or refuses them. */
 import { CountersignError } from '../../base/errors.js'
 import type { Event, ReadOutcome } from '../../raft/index.js'
 import type { MachineReads } from '../../state-machine/index.js'
@@ -27,7 +27,7 @@ interface ReadsParts {
 class Round {
   readonly id: number
   readers = 0
-  /** Resolves when the applied state is at least as new as the beginning of the round. */
+  /** Resolves when the applied state is at least as new as the start of the round. */
   readonly ended: Promise<void>
   end: (error?: CountersignError) => void = () => undefined
 
@@ -42,9 +42,9 @@ class Round {
 export class Reads {
   readonly present: PresentState
   readonly #parts: ReadsParts
-  /** The core has begun it: it proves nothing to a read that comes later. */
+  /** The round that the core has started. A read that arrives later cannot join it. */
   #underWay: Round | null = null
-  /** It gathers reads until the one under way is over, and the core begins it. */
+  /** Collects reads until the current round ends and the core starts this one. */
   #next: Round | null = null
   #lastId = 0
 
@@ -60,7 +60,7 @@ export class Reads {
     }
   }
 
-  /** As {@link NodePort.read}. */
+  /** Implements {@link NodePort.read}. */
   readonly read = async <T>(
     consistency: Consistency,
     query: (reads: ConfigReads) => T,
@@ -75,7 +75,7 @@ export class Reads {
     return { value: query(options.machine.reads), revision: appliedIndex() }
   }
 
-  /** As {@link NodePort.watch}. */
+  /** Implements {@link NodePort.watch}. */
   readonly watch: NodePort['watch'] = (request, next) => {
     const { options, watches, isStopping } = this.#parts
     if (isStopping()) throw nodeStopping()
@@ -83,24 +83,24 @@ export class Reads {
     return watches.watch(request, next)
   }
 
-  /** As {@link NodePort.refuseClients}. */
+  /** Implements {@link NodePort.refuseClients}. */
   readonly refuseClients = (): void => {
     const { options, hint } = this.#parts
     if (options.machine.reads.isolated().includes(options.identity.nodeId)) throw hint.isolated()
   }
 
-  /** Linearizable reads that have no answer yet. */
+  /** The number of unanswered linearizable reads. */
   get waiting(): number {
     return (this.#underWay?.readers ?? 0) + (this.#next?.readers ?? 0)
   }
 
-  /** The core has been given the `read` event. */
+  /** Called when the core has been given the `read` event. */
   roundBegan(): void {
     this.#underWay = this.#next
     this.#next = null
   }
 
-  /** What came of a ReadIndex round. */
+  /** Ends the current ReadIndex round, and starts the next one if reads are waiting. */
   outcome(outcome: ReadOutcome): void {
     const round = this.#underWay
     if (round?.id !== outcome.id) return
@@ -130,8 +130,8 @@ export class Reads {
 }
 
 /**
- * A client that saw a revision undone by a restore must read everything again. So must one that wants
- * proof of what happened before: the log that proves it has ended. Throws COMPACTED.
+ * Throws COMPACTED if the client must read everything again after a disaster restore. That is the case if it saw a
+ * revision that was lost, or if it wants proofs from before the restore, whose audit log has ended.
  */
 export function refuseLost(
   lost: ReturnType<MachineReads['lost']>,

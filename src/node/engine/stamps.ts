@@ -1,4 +1,4 @@
-/** One round of collecting signed stamps: this node's own and those of enough others. */
+/** Collects signed stamps for a Tick, and reads the time of the oldest Tick in the log. */
 import { decodeBody, type StampBody } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { logIndex, type Raft } from '../../raft/index.js'
@@ -11,7 +11,7 @@ interface StampRules {
   /** Raw public node keys of the voters. */
   readonly nodeKeys: ReadonlyMap<string, Uint8Array>
   readonly featureLevel: number
-  /** A stamp must exceed log time and be made after the last Tick, else it would be refused. */
+  /** A stamp must be later than this log time and made after the last Tick, or the Tick would be refused. */
   readonly logTime: number
   readonly lastTickIndex: number
 }
@@ -22,14 +22,14 @@ export class StampRound {
   readonly #needed: number
   readonly #stamps = new Map<string, Envelope>()
 
-  /** `needed`: stamps of others, so that with the own one they are exactly a majority. */
+  /** `needed` is the number of stamps from other nodes that, with this node's own, make exactly a majority. */
   constructor(id: number, needed: number, rules: StampRules) {
     this.id = id
     this.#needed = needed
     this.#rules = rules
   }
 
-  /** Takes a usable stamp; false for any other, which is as good as none. */
+  /** Adds a valid stamp. Returns false for an invalid one, or if the round is complete. */
   take(from: string, envelope: Envelope): boolean {
     if (this.isComplete || readStamp(from, envelope, this.#rules) === null) return false
     this.#stamps.set(from, envelope)
@@ -40,7 +40,7 @@ export class StampRound {
     return this.#stamps.size >= this.#needed
   }
 
-  /** The stamps of the others, by node. */
+  /** Returns the stamps of the other nodes. */
   stamps(): readonly Envelope[] {
     return [...this.#stamps.values()]
   }
@@ -61,11 +61,11 @@ function readStamp(from: string, envelope: Envelope, rules: StampRules): StampBo
   return isUsable ? stamp : null
 }
 
-/** A Tick further from the beginning says little about it, and looking costs. */
+/** Limits of the search. A Tick further into the log says little about the age of its start. */
 const entriesLookedAt = 256
 const bytesLookedAt = 256 * 1024
 
-/** How far back in time the kept log reaches: entries carry no time, the stamps of Ticks do. */
+/** Finds the age of the retained log. Entries have no timestamps, but Ticks do. */
 export class OldestTick {
   readonly #raft: Pick<Raft, 'status' | 'durableEntries'>
   #lookedAt = ''
@@ -75,7 +75,7 @@ export class OldestTick {
     this.#raft = raft
   }
 
-  /** Milliseconds since the epoch; null when no Tick is near the beginning of the kept log. */
+  /** Returns milliseconds since the epoch; null if no Tick is near the start of the retained log. */
   ms(): number | null {
     const { firstIndex, durableIndex } = this.#raft.status()
     const last = Math.min(durableIndex, firstIndex + entriesLookedAt - 1)
@@ -86,7 +86,7 @@ export class OldestTick {
     return this.#ms
   }
 
-  /** They are read from the disk. A status must not fail for damage there: the scrub reports it. */
+  /** Reads from disk. Damage there must not fail a status request; the scrub reports it. */
   #entriesFrom(firstIndex: number): ReturnType<Raft['durableEntries']> {
     try {
       return this.#raft.durableEntries(logIndex(firstIndex), bytesLookedAt)

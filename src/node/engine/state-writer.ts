@@ -1,6 +1,6 @@
 /**
- * Writes what was applied to the state store, behind the apply loop. The store is not synced and replay makes it
- * again, so nothing waits for it: many batches become one write, and a record that each entry changes is written once.
+ * Writes applied state to the state store in the background. The store is not synced and replay rebuilds it, so nothing
+ * waits for it. Many batches are merged into one write, and a record that every entry changes is written once.
  */
 import type { Turns } from '../../base/turns.js'
 import type { ConfigurationInForce } from '../../raft/index.js'
@@ -9,37 +9,43 @@ import type { AppliedPoint, StateStore, StateWrite } from '../../storage/index.j
 import type { Clock } from '../ports/index.js'
 import type { FaultPoint } from './rare-sites.js'
 
-/** So long, and so much, is gathered at most: one turn encodes its pages, and a start after a kill applies it again. */
+/**
+ * Limits on time, entries and bytes per write. Its pages are encoded in one turn, and a restart after a crash applies
+ * it again.
+ */
 export const gatherMs = 250
 const gatheredEntriesMax = 256
 const gatheredBytesMax = 1024 * 1024
-/** About, with the pages. */
+/** Approximate size of one record's write, including its pages. */
 const bytesOfWrite = 1024
 
 export interface StoredBatch {
   readonly entries: number
-  /** Of their payloads. */
+  /** Total size of the entries' payloads. */
   readonly bytes: number
-  /** Leaves of the audit log after them. */
+  /** Size of the audit log after the batch. */
   readonly leaves: number
-  /** The committed configuration as of the last of them. */
+  /** The committed configuration at the batch's last entry. */
   readonly configuration: ConfigurationInForce
 }
 
 interface AppliedBatch extends Omit<StoredBatch, 'leaves'> {
   readonly point: AppliedPoint
-  /** Resolves when its leaves are written, with the number of all: a state without them would not make them again. */
+  /**
+   * Resolves with the size of the audit log once the batch's leaves are written. The state must not be stored earlier,
+   * or a restart would not produce the missing leaves again.
+   */
   readonly leaves: Promise<number>
-  /** In the order in which they were made. */
+  /** The record changes, oldest first. */
   readonly writes: readonly StateWrite[]
 }
 
 export interface StateWriterPorts {
   readonly machine: Pick<Machine, 'unsaved'>
   readonly stateStore: Pick<StateStore, 'write'>
-  /** It is in the state store, which is not written again before this resolves. */
+  /** Called when a batch is in the state store. The next write waits for the result. */
   readonly batchStored: (batch: StoredBatch) => Promise<void>
-  /** A snapshot is begun behind a write, so no more is gathered than lies between two. */
+  /** Snapshots start only after a write, so a write must not span more than one snapshot interval. */
   readonly snapshots: { readonly snapshotEntries: number; readonly snapshotBytes: number }
   readonly clock: Pick<Clock, 'after'>
   readonly turns: Turns
@@ -49,14 +55,14 @@ export interface StateWriterPorts {
 
 export class StateWriter {
   readonly #ports: StateWriterPorts
-  /** Each record as it ends up. */
+  /** The latest write of each record. */
   #writes = new Map<string, StateWrite>()
   #entries = 0
   #bytes = 0
   #latest: AppliedBatch | null = null
   #lastStored: StoredBatch | null = null
   #cancelWait: (() => void) | null = null
-  /** The last piece of work on the store. It never rejects. */
+  /** The last queued operation on the store. Never rejects. */
   #turn: Promise<void> = Promise.resolve()
   #hasFailed = false
 
@@ -65,8 +71,8 @@ export class StateWriter {
   }
 
   /**
-   * In the same turn in which the machine has applied it. Resolves when there is room for the next: a store that is
-   * slower than the machine holds the machine up.
+   * Must be called in the turn in which the batch was applied. Resolves when there is room for the next batch, so a
+   * slow store applies backpressure.
    */
   async add(batch: AppliedBatch): Promise<void> {
     const { clock, rare, snapshots } = this.#ports
@@ -86,14 +92,14 @@ export class StateWriter {
     await underWay
   }
 
-  /** Resolves when all that was added is stored, or `failed` was called. */
+  /** Resolves when everything added is stored, or `failed` was called. */
   flush(): Promise<void> {
     this.#cancelWait?.()
     this.#cancelWait = null
     return this.#inTurn(() => this.#storeGathered())
   }
 
-  /** Calls `batchStored` soon: for what is gathered, else for an empty batch. */
+  /** Calls `batchStored` soon, with an empty batch if nothing is waiting to be written. */
   repeatStored(): void {
     if (this.#latest !== null) {
       void this.flush()
@@ -105,7 +111,7 @@ export class StateWriter {
     })
   }
 
-  /** Resolves when the store may be given other content: it is left alone until the next `add`. */
+  /** Resolves when the store's content may be replaced. The writer does not touch it until the next `add`. */
   async release(): Promise<void> {
     await this.flush()
     this.#lastStored = null
@@ -124,7 +130,7 @@ export class StateWriter {
     return this.#turn
   }
 
-  /** Until the first `await` the machine stands exactly at the point that is written. */
+  /** Until the first `await`, the state machine is exactly at the index being written. */
   async #storeGathered(): Promise<void> {
     if (this.#latest === null) return
     const { point, leaves: leavesWritten, configuration } = this.#latest

@@ -1,10 +1,11 @@
 /**
- * A command from the call to its answer. What can be answered without an entry is answered first: the leader's
- * pre-check refuses what every node would refuse, and finds what has been said before. The rest goes into the log, and
- * is answered by the entry of its own index *and* term. Whatever else happens to it is an unknown outcome, and the
- * caller sends the same bytes again (they are applied once).
+ * Takes a command from the call to its answer. The leader's pre-check answers duplicates, and refuses what every node
+ * would refuse, without a log entry. Other commands are appended, and answered when the entry with their index *and*
+ * term is applied. In every other case the outcome is unknown and the caller resends the same bytes, which are applied
+ * only once.
  *
- * Noise in the log accuses the leader, so an honest one appends nothing whose check an unapplied entry could overturn.
+ * An entry that fails the pre-check when applied ("noise") is evidence against the leader. So the leader appends
+ * nothing whose check an unapplied entry could overturn.
  */
 import { hasFeature } from '../../approval/index.js'
 import { CountersignError, type ErrorCode, type Refusal } from '../../base/errors.js'
@@ -29,7 +30,7 @@ import {
 } from './leadership.js'
 import type { LogClock } from './log-clock.js'
 
-/** A state that lags may not know them yet, so only a leader that is caught up says them. */
+/** Refusals that a stale state can cause. Only a leader that has caught up returns them. */
 const codesOfLag: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'UNKNOWN_KEY',
   'FEATURE_LEVEL',
@@ -60,11 +61,11 @@ export class Submissions {
   readonly #proposed = new Map<number, Waiting>()
   /** In the log, not yet applied. */
   readonly #appended = new Map<number, Waiting & { readonly term: number }>()
-  /** What this node put into the log itself, by the very payload object that the log keeps. */
+  /** The commands that this node proposed, keyed by the payload object that the log keeps. */
   readonly #commands = new WeakMap<Uint8Array, Command>()
   readonly #budgets: KeyBudgets
   readonly #gate = new AppendGate()
-  /** Commands on their way through the log that could make a later Tick or checkpoint invalid. */
+  /** Commands in flight that could make a later Tick or checkpoint invalid. */
   readonly #unsettling = new Set<Command>()
   #lastId = 0
   #refused = { notLeader: 0, bytesWaiting: 0, commandsWaiting: 0 }
@@ -76,7 +77,7 @@ export class Submissions {
     this.#budgets = new KeyBudgets(() => options.clock.monotonicMs(), options.limits.keyBytesPerDay)
   }
 
-  /** As {@link NodePort.submit}. */
+  /** Implements {@link NodePort.submit}. */
   readonly submit = async (command: Command): Promise<CommandResult> => {
     const { options, leadership, leaderWait, logClock, latencies, hint } = this.#parts
     const cameMs = options.clock.monotonicMs()
@@ -97,11 +98,11 @@ export class Submissions {
     return { ...result, refusal: options.machine.reads.explained(command, result.refusal) }
   }
 
-  /** Puts it into the log as it is, unchecked. */
+  /** Proposes a command without checking it. */
   readonly propose = async (command: Command): Promise<CommandResult> => {
     const { options, push } = this.#parts
     this.#checkRoom()
-    // An entry names its level, so that an older build never applies it by the older rules.
+    // The entry carries its feature level, so that an older build never applies it by older rules.
     const { featureLevel } = options.machine
     const payload = encodeCommand(
       command,
@@ -116,7 +117,7 @@ export class Submissions {
     })
   }
 
-  /** Appends a Tick, a checkpoint or a checked message, once no unapplied entry can make it noise. */
+  /** Proposes a Tick, a checkpoint or a checked message, once no unapplied entry can turn it into noise. */
   readonly proposeInTurn = async (command: Command): Promise<CommandResult> => {
     const { options, leadership, hint } = this.#parts
     this.#checkRoom()
@@ -141,7 +142,7 @@ export class Submissions {
     )
   }
 
-  /** Nobody waits for a Tick: one that is lost is followed by the next. */
+  /** Does not wait for the result: a lost Tick is made up for by the next one. */
   proposeTick(tick: Command): void {
     this.proposeInTurn(tick).catch((error: unknown) => {
       const { code } = CountersignError.from(error)
@@ -149,12 +150,12 @@ export class Submissions {
     })
   }
 
-  /** Entries were applied, or the leadership has changed. */
+  /** Called when entries were applied or the leadership changed. */
   look(): void {
     this.#gate.look()
   }
 
-  /** What the core made of a proposal. */
+  /** Handles the core's answer to a proposal. */
   outcome(outcome: ProposalOutcome): void {
     const waiting = this.#proposed.get(outcome.id)
     if (waiting === undefined) return
@@ -169,9 +170,9 @@ export class Submissions {
   }
 
   /**
-   * The command of an entry, to be applied. A leader need not decode its own bytes again, and what its pre-check found
-   * out about the command object is still known (src/state-machine/admit.ts). It is given away once: the log outlives
-   * the command.
+   * Returns the command of an entry for applying. For the leader's own proposals this is the original object, which
+   * saves decoding and keeps the pre-check's results (src/state-machine/admit.ts). The object is then dropped, so that
+   * the log does not keep it alive.
    */
   readonly commandIn = (payload: Uint8Array): Command => {
     const command = this.#commands.get(payload)
@@ -188,7 +189,7 @@ export class Submissions {
     else waiting.reject(unknownOutcome('another leader overwrote its entry'))
   }
 
-  /** This node stepped down: what it appended may be committed by the next leader, or not. */
+  /** Fails the appended commands with UNKNOWN_OUTCOME: the next leader may or may not commit them. */
   leadershipLost(): void {
     rejectAll(this.#appended, () => unknownOutcome('this node stopped leading'))
   }
@@ -199,17 +200,17 @@ export class Submissions {
     this.#gate.look()
   }
 
-  /** Commands that wait for their answer. */
+  /** The number of unanswered commands. */
   get size(): number {
     return this.#proposed.size + this.#appended.size + this.#gate.size
   }
 
-  /** Not put into the log, by reason. */
+  /** Counts of commands that were not appended, by reason. */
   get refused(): ProposalsRefused {
     return { ...this.#refused }
   }
 
-  /** Why the latest Tick was not let into the log; null when it was. */
+  /** Why the latest Tick was held back; null if it was appended. */
   get timeHeldBack(): string | null {
     return this.#parts.leadership.leads ? this.#heldBack : null
   }
@@ -225,7 +226,7 @@ export class Submissions {
     )
   }
 
-  /** The entries of earlier leaders are applied here, or nothing will be appended anyway. */
+  /** True if the entries of earlier leaders are applied, or if this node will append nothing anyway. */
   readonly #isCurrent = (): boolean => {
     const { leadership, appliedIndex, isStopping } = this.#parts
     return isStopping() || !leadership.leads || appliedIndex() >= leadership.termStart
@@ -242,7 +243,7 @@ export class Submissions {
     return !options.machine.isBasisOpen(command)
   }
 
-  /** Throws when the command has become noise. A client then sends its message again, and is told why. */
+  /** Throws BUSY if the command has become noise. The client then resends it and gets the actual refusal. */
   #checkAgain(command: Command): void {
     const { machine, verify, log } = this.#parts.options
     const found = machine.check(command, verify, this.#builds())
@@ -252,7 +253,8 @@ export class Submissions {
       if (why !== null && why !== this.#heldBack) log.warn({ why }, 'log time has stopped')
       this.#heldBack = why
     }
-    // A majority has signed more leaves than this node has made: only the entry shows whether it has diverged.
+    // DIVERGED means that a majority signed more leaves than this node has. Only applying the entry shows whether it
+    // has really diverged.
     if (refusal !== null && refusal.code !== 'DIVERGED') throw busy()
   }
 
@@ -270,13 +272,16 @@ export class Submissions {
     })
   }
 
-  /** Null: it has to go through the log. `too early`: this leader has yet to apply what it inherited. */
+  /**
+   * Returns null if the command must go through the log, and `too early` if this leader has not yet applied the entries
+   * of earlier terms.
+   */
   #answerAtOnce(command: Command): CommandResult | 'too early' | null {
     const { options, leadership, appliedIndex, hint } = this.#parts
     const found = options.machine.check(command, options.verify, this.#builds())
     if (found.kind === 'append') return null
     if (found.kind === 'known') return found.result
-    // Who does not lead has heard what it happened to hear.
+    // A follower's knowledge of the other members' builds may be incomplete.
     if (found.refusal.code === 'LEVEL_UNSUPPORTED' && !leadership.leads) throw hint.notLeader()
     if (codesOfLag.has(found.refusal.code)) {
       if (!leadership.leads) throw hint.notLeader()
@@ -285,7 +290,7 @@ export class Submissions {
     return this.#refusedBeforeLog(command, found.refusal)
   }
 
-  /** No entry records the attempt, so the node's own log names a dead key that is still in use. */
+  /** No entry records the attempt, so the use of a revoked or inactive key is logged here. */
   #refusedBeforeLog(command: Command, refusal: Refusal): CommandResult {
     const { code } = refusal
     if (command.kind === 'submit' && (code === 'KEY_REVOKED' || code === 'PERSON_INACTIVE')) {
@@ -295,10 +300,10 @@ export class Submissions {
     return { kind: 'refused', refusal, index: 0, repeated: false }
   }
 
-  /** Of every member of the configuration in force, learners and those being left too. */
+  /** Returns the highest feature level of each member, including learners and members being removed. */
   #builds(): readonly MemberBuild[] {
     const { identity, peers, raft } = this.#parts.options
-    // A link knows what its peer said last.
+    // A link keeps the last Hello of its peer.
     const heard = new Map(
       peers.links().map(({ id, hello }) => [id, hello?.featureLevelMax ?? null]),
     )

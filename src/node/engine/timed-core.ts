@@ -1,10 +1,10 @@
 /**
- * The consensus core in real time. It is told how many ticks have passed whenever something happens to it, and one
- * timer waits for its next deadline.
+ * Runs the Raft core in real time. Before each event the core is given the ticks that have passed, and one timer waits
+ * for its next deadline.
  *
- * Time beyond a deadline is dropped: the event loop stood still (a long garbage collection, SIGSTOP), and a node must
- * not take its own pause for the silence of others. A deadline is reached only by the timer, after the sockets were
- * drained, since the word that would move it may wait unread in the kernel.
+ * Time beyond a deadline is dropped. It means that the event loop was paused (a long garbage collection, SIGSTOP), and
+ * a node must not mistake its own pause for silent peers. Only the timer reaches a deadline, and only after the sockets
+ * are drained, because the message that would extend it may be waiting in the kernel.
  */
 import type { Event, Output, Raft } from '../../raft/index.js'
 import type { Clock, Defer } from '../ports/index.js'
@@ -17,17 +17,17 @@ interface TimedCorePorts {
 }
 
 interface TimeListener {
-  /** A `tick` is to be stepped; how many ticks it stands for is worked out then. */
+  /** Asks for a `tick` event. The number of ticks is computed when the event is stepped. */
   readonly due: () => void
-  /** The event loop stood still for at least so long. */
+  /** Reports that the event loop was paused for at least `ms`. */
   readonly stood: (ms: number) => void
 }
 
 export class TimedCore {
   readonly #ports: TimedCorePorts
-  /** Less than this is no pause, and not worth moving the timer for. */
+  /** Shorter delays are not reported as pauses, and do not move the timer. */
   readonly #slackMs: number
-  /** Null while time does not run. */
+  /** Null before `start` and after `stop`. */
   #listener: TimeListener | null = null
   #countedMs = 0
   #timer: { readonly atMs: number; readonly cancel: () => void } | null = null
@@ -66,7 +66,7 @@ export class TimedCore {
     return output
   }
 
-  /** The ticks that have passed, up to `shortOf` ticks before the deadline. */
+  /** Consumes the elapsed ticks, stopping `shortOf` ticks before the deadline. */
   #count(shortOf: number): number {
     if (this.#listener === null) return 0
     const { raft, clock } = this.#ports
@@ -107,7 +107,7 @@ export class TimedCore {
     const { clock, defer, ticks } = this.#ports
     const due = (): void => this.#listener?.due()
     if (clock.monotonicMs() - atMs <= ticks.tickMs) due()
-    // Timers run before sockets in a turn of the loop; two turns later both were looked at.
+    // In a turn of the event loop, timers run before sockets. After two turns the sockets have been read.
     else defer(() => defer(due))
   }
 }

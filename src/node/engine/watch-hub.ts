@@ -1,10 +1,10 @@
 /**
- * Watches: every activation below a prefix after a revision, in log order, none twice, none left
- * out; one that goes out in stages when it reaches the reader. A subscriber first catches up from
- * the applied state in portions, then follows live. It becomes live in the very turn in which it
- * finds nothing left to catch up with, so no activation falls between the two.
+ * Delivers to each watcher every activation under its prefix after its revision: in log order, exactly once. A staged
+ * change is delivered when its rollout reaches the reader. A watcher first catches up from the applied state in steps,
+ * then follows live. It goes live in the same turn in which it finds nothing left to catch up on, so no activation
+ * falls between the two.
  *
- * Neither holds up the loop: a live watcher that is not reached within the turn gets its batches in a later one.
+ * Neither phase blocks the event loop. Live watchers that do not fit into a turn get their batches in a later one.
  */
 import type { Reader } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -13,8 +13,8 @@ import { isFor, type WrittenBatch } from '../../state-machine/index.js'
 import type { Consumer, WatchBatch, WatchRequest, WatchSubscription } from '../ports/index.js'
 
 /**
- * What a reader got after a revision below the prefix, oldest first. A step has all batches of one revision, or none.
- * The state may move on between two steps.
+ * Yields the reader's batches under the prefix after a revision, oldest first. A step never splits a revision. The
+ * state may advance between steps.
  */
 type CatchUp = (
   revision: number,
@@ -22,7 +22,7 @@ type CatchUp = (
   reader: Reader | undefined,
 ) => Iterator<readonly WatchBatch[]>
 
-/** Revisions that are kept for a live watcher. One that falls further behind catches up from the state. */
+/** Revisions queued for a live watcher. A watcher that falls further behind catches up from the state. */
 const dueMax = 64
 
 interface Watcher {
@@ -30,9 +30,9 @@ interface Watcher {
   readonly consumer: string | undefined
   readonly reader: Reader | undefined
   readonly next: (batch: WatchBatch) => void
-  /** While it catches up: everything up to this revision has been delivered. */
+  /** During catch-up, the revision up to which everything has been delivered. */
   from: number
-  /** Takes each entry's activations as they are applied. */
+  /** True if the watcher gets activations as they are applied. */
   isLive: boolean
 }
 
@@ -43,10 +43,10 @@ export class WatchHub {
   readonly #watchersMax: number
   readonly #watchers = new Set<Watcher>()
   readonly #byPrefix = new Map<string, Set<Watcher>>()
-  /** What live watchers are still to get, revision by revision. */
+  /** Undelivered batches of each live watcher, grouped by revision. */
   readonly #due = new Map<Watcher, (readonly WatchBatch[])[]>()
   #isHandingOut = false
-  /** Long catch-ups wait behind each other, so that all of them delay other work no more than one. */
+  /** Long catch-ups take turns, so that together they delay other work no more than one would. */
   #line: Promise<void> = Promise.resolve()
 
   constructor(options: {
@@ -65,7 +65,7 @@ export class WatchHub {
     return this.#watchers.size
   }
 
-  /** Those who watch here and have said their name, each with what he reads. */
+  /** Returns the name and prefix of each watcher that gave a consumer name. */
   consumers(): readonly Consumer[] {
     const found = new Map<string, Consumer>()
     for (const { consumer: name, prefix } of this.#watchers) {
@@ -97,13 +97,13 @@ export class WatchHub {
       close: () => {
         this.#remove(watcher)
       },
-      // While it catches up, more activations of the same revision may be still to come.
+      // During catch-up, more activations of the same revision may follow.
       delivered: () =>
         watcher.isLive ? this.#deliveredTo(watcher, this.#appliedIndex()) : watcher.from - 1,
     }
   }
 
-  /** What one entry hands out, right after it was applied: all of it shares a revision. */
+  /** Delivers the batches of an entry that was just applied. They all have the same revision. */
   written(batches: readonly WrittenBatch[]): void {
     for (const [prefix, below] of this.#parts(batches)) {
       for (const watcher of [...(this.#byPrefix.get(prefix) ?? [])]) {
@@ -115,8 +115,8 @@ export class WatchHub {
   }
 
   /**
-   * The state was replaced by one that is ahead of `deliveredTo`, up to which every live watcher
-   * has what it asked for. What lies between is in the new state: each catches up from there.
+   * Called when a snapshot has replaced the state. Live watchers catch up from `deliveredTo`, the applied index before
+   * the snapshot.
    */
   restored(deliveredTo: number): void {
     for (const watcher of this.#watchers) if (watcher.isLive) this.#fallBack(watcher, deliveredTo)
@@ -128,7 +128,7 @@ export class WatchHub {
     this.#due.clear()
   }
 
-  /** By watched prefix. Thousands watch the same: all of them get the same object, so that it is encoded once. */
+  /** Splits batches by watched prefix. All watchers of a prefix share one object, so that it is encoded once. */
   #parts(batches: readonly WrittenBatch[]): ReadonlyMap<string, readonly WrittenBatch[]> {
     const parts = new Map<string, WrittenBatch[]>()
     if (this.#byPrefix.size === 0) return parts
@@ -168,7 +168,7 @@ export class WatchHub {
       await this.#turns.next()
       for (const [watcher, due] of this.#due) {
         const batches = due.shift() ?? []
-        // To the end of the line, so that each has its turn.
+        // Move the watcher to the end of the queue, for fairness.
         this.#due.delete(watcher)
         if (due.length > 0) this.#due.set(watcher, due)
         this.#deliver(watcher, batches)
@@ -178,7 +178,9 @@ export class WatchHub {
     this.#isHandingOut = false
   }
 
-  /** The revision that a live watcher has reached, when everything up to `applied` was given to the hub. */
+  /**
+   * Returns the revision that a live watcher has reached, given that the hub has received everything up to `applied`.
+   */
   #deliveredTo(watcher: Watcher, applied: number): number {
     const next = this.#due.get(watcher)?.[0]?.[0]
     return Math.max(watcher.from, next === undefined ? applied : next.revision - 1)
@@ -191,7 +193,10 @@ export class WatchHub {
     void this.#bringUp(watcher)
   }
 
-  /** Nothing is looked up ahead: who reads slowly lets go after little, and comes back for the next. */
+  /**
+   * Catches a watcher up. Reads nothing ahead, because a slow reader closes its watch after a few batches and opens
+   * another.
+   */
   async #bringUp(watcher: Watcher): Promise<void> {
     await this.#turns.next()
     const steps = this.#catchUp(watcher.from, watcher.prefix, watcher.reader)
@@ -213,7 +218,7 @@ export class WatchHub {
     try {
       for (const batch of batches) if (this.#watchers.has(watcher)) watcher.next(batch)
     } catch {
-      // A subscriber that fails loses its watch; it must not take the loop with it.
+      // A failing subscriber loses its watch. It must not stop the apply loop.
       this.#remove(watcher)
     }
   }
@@ -232,13 +237,13 @@ function append<Key, Item>(lists: Map<Key, Item[]>, key: Key, item: Item): void 
   else list.push(item)
 }
 
-/** All that a watch may name to get this path: the folders above it, and the path itself. */
+/** Yields every watch prefix that covers the path: its parent folders and the path itself. */
 export function* prefixesOf(path: string): Generator<string, void, undefined> {
   for (let at = 0; at >= 0; at = path.indexOf('/', at + 1)) yield path.slice(0, at + 1)
   yield path
 }
 
-/** A path, or everything below a prefix that ends in `/`. */
+/** True if `prefix` is the path itself, or ends in `/` and contains the path. */
 export function covers(prefix: string, path: string): boolean {
   return prefix.endsWith('/') ? path.startsWith(prefix) : path === prefix
 }
