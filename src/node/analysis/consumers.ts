@@ -7,7 +7,7 @@ import type { NodeId } from '../../raft/index.js'
 import type { RiskReport, Subject } from '../../risk/index.js'
 import type { Json } from '../../signing/index.js'
 import type { Command, Machine } from '../../state-machine/index.js'
-import type { LeadershipRecord } from '../engine/leadership.js'
+import type { LeadershipTracker } from '../engine/leadership.js'
 import { covers } from '../engine/watch-hub.js'
 import type { Clock, Consumer, NodePort, Peers } from '../ports/index.js'
 
@@ -20,7 +20,7 @@ export const consumersMax = 500
 interface ConsumersOptions {
   readonly peers: Pick<Peers, 'sendConsumers'>
   readonly clock: Pick<Clock, 'monotonicMs' | 'after'>
-  readonly leadership: () => Pick<LeadershipRecord, 'leads' | 'leader'>
+  readonly leadership: () => Pick<LeadershipTracker, 'leads' | 'leader'>
   /** The named watchers on this node. */
   readonly watching: () => readonly Consumer[]
 }

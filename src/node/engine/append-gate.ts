@@ -1,15 +1,15 @@
 /** Keeps commands in order while the first one waits for earlier entries to be applied. */
 
-interface Turn {
+interface Waiter {
   readonly isReady: () => boolean
-  readonly go: () => void
+  readonly start: () => void
 }
 
 export class AppendGate {
-  readonly #turns: Turn[] = []
+  readonly #queue: Waiter[] = []
 
   get size(): number {
-    return this.#turns.length
+    return this.#queue.length
   }
 
   /** Calls `run` in the same turn in which `isReady` becomes true; immediately if it is true and the queue is empty. */
@@ -17,14 +17,14 @@ export class AppendGate {
     isReady: () => boolean,
     run: (hasWaited: boolean) => Promise<Result>,
   ): Promise<Result> {
-    if (this.#turns.length === 0 && isReady()) return run(false)
+    if (this.#queue.length === 0 && isReady()) return run(false)
     return new Promise((resolve) => {
-      this.#turns.push({ isReady, go: () => resolve(run(true)) })
+      this.#queue.push({ isReady, start: () => resolve(run(true)) })
     })
   }
 
   /** Runs the queued commands that have become ready. */
-  look(): void {
-    while (this.#turns[0]?.isReady() === true) this.#turns.shift()?.go()
+  recheck(): void {
+    while (this.#queue[0]?.isReady() === true) this.#queue.shift()?.start()
   }
 }

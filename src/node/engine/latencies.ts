@@ -39,7 +39,7 @@ export class Latencies {
   }
 
   appended(index: number): void {
-    if (this.#isWanted) this.#appended.set(index, this.#clock.monotonicMs())
+    if (this.#isEnabled) this.#appended.set(index, this.#clock.monotonicMs())
   }
 
   persisted(entries: readonly Entry[], ms: number): void {
@@ -50,7 +50,7 @@ export class Latencies {
   }
 
   committed(entries: readonly Entry[]): void {
-    if (!this.#isWanted) return
+    if (!this.#isEnabled) return
     const toMs = this.#clock.monotonicMs()
     for (const entry of entries) {
       const fromMs = this.#appended.get(entry.index)
@@ -82,7 +82,7 @@ export class Latencies {
     this.#appended.clear()
   }
 
-  get #isWanted(): boolean {
+  get #isEnabled(): boolean {
     return this.#listeners.size > 0 || this.#tracing !== null
   }
 
@@ -116,7 +116,7 @@ const writesKept = 7
 const writeCountsForMs = 120_000
 
 /** Tracks the typical duration of a log write on this node. */
-export class DiskWatch {
+export class DiskLatency {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   /** Duration of the write in progress; 0 if there is none. */
   readonly #writingForMs: () => number

@@ -14,7 +14,7 @@ interface LeadershipStep {
   readonly won: boolean
 }
 
-export class LeadershipRecord {
+export class LeadershipTracker {
   #now: Leadership
   #termStart = 0
   readonly #waiting = new Set<() => void>()
@@ -48,7 +48,7 @@ export class LeadershipRecord {
     const lost = before.role === 'leader' && (now.role !== 'leader' || !isSameTerm)
     const won = now.role === 'leader' && (before.role !== 'leader' || !isSameTerm)
     if (won) this.#termStart = termStart()
-    for (const look of [...this.#waiting]) look()
+    for (const check of [...this.#waiting]) check()
     return { before, now, lost, won }
   }
 
@@ -57,23 +57,23 @@ export class LeadershipRecord {
    * `after` fires.
    */
   until(
-    holds: (record: LeadershipRecord) => boolean,
+    holds: (record: LeadershipTracker) => boolean,
     after: (giveUp: () => void) => () => void,
   ): Promise<boolean> {
     if (holds(this)) return Promise.resolve(true)
     return new Promise((resolve) => {
       const end = (reached: boolean): void => {
-        this.#waiting.delete(look)
+        this.#waiting.delete(check)
         cancel()
         resolve(reached)
       }
-      const look = (): void => {
+      const check = (): void => {
         if (holds(this)) end(true)
       }
       const cancel = after(() => {
         end(false)
       })
-      this.#waiting.add(look)
+      this.#waiting.add(check)
     })
   }
 }
@@ -84,7 +84,7 @@ export class LeadershipRecord {
  * and a held request adds no load during the vote.
  */
 export class LeaderWait {
-  readonly #leadership: LeadershipRecord
+  readonly #leadership: LeadershipTracker
   readonly #clock: Pick<Clock, 'after'>
   readonly #heldMax: number
   readonly #isStopping: () => boolean
@@ -92,7 +92,7 @@ export class LeaderWait {
   #held = 0
 
   constructor(options: {
-    readonly leadership: LeadershipRecord
+    readonly leadership: LeadershipTracker
     readonly clock: Pick<Clock, 'after'>
     /** The most requests held at a time. Further ones are not held. */
     readonly heldMax: number
@@ -129,7 +129,7 @@ export class LeaderWait {
     await this.#hold(({ leader }) => leader !== null && !isSilent(leader), successorWaitMs)
   }
 
-  async #hold(until: (record: LeadershipRecord) => boolean, waitMs: number): Promise<void> {
+  async #hold(until: (record: LeadershipTracker) => boolean, waitMs: number): Promise<void> {
     if (this.#held >= this.#heldMax) return
     this.#held += 1
     await this.#leadership.until(until, (giveUp) => this.#clock.after(waitMs, giveUp))
@@ -141,14 +141,14 @@ export class LeaderWait {
 export class LeaderHint {
   readonly #options: Pick<ClusterNodeOptions, 'identity' | 'clientAddress' | 'raft' | 'peers'>
   /** The last address that each peer announced. Kept when its stream breaks. */
-  readonly #heard = new Map<NodeId, string>()
+  readonly #addresses = new Map<NodeId, string>()
 
   constructor(options: Pick<ClusterNodeOptions, 'identity' | 'clientAddress' | 'raft' | 'peers'>) {
     this.#options = options
   }
 
   heard(hello: PeerHello): void {
-    this.#heard.set(hello.nodeId, hello.clientAddress)
+    this.#addresses.set(hello.nodeId, hello.clientAddress)
   }
 
   addressOf(leader: NodeId | null): string | null {
@@ -156,7 +156,7 @@ export class LeaderHint {
     if (leader === null) return null
     if (leader === identity.nodeId) return clientAddress
     const link = peers.links().find(({ id }) => id === leader)
-    return link?.hello?.clientAddress ?? this.#heard.get(leader) ?? null
+    return link?.hello?.clientAddress ?? this.#addresses.get(leader) ?? null
   }
 
   notLeader(): CountersignError {

@@ -23,7 +23,7 @@ const unhurriedRetryMs = 3000
 /** How often the clock is read while something is pending. The clock may be set, or the machine suspended. */
 const watchEveryMs = 5000
 /** The shortest interval between scans for pending deadlines. A scan visits every open change. */
-const lookGapMs = 200
+const scanGapMs = 200
 /**
  * The Tick interval while a timer (a key's age, a deadline) needs a Tick to start. Short, because people are waiting.
  */
@@ -67,11 +67,11 @@ interface LogClockPorts {
   /**
    * True if this leader has applied the entries of earlier terms. One of them may be a Tick that outdates all stamps.
    */
-  readonly hasAppliedInherited: () => boolean
+  readonly hasAppliedEarlierTerms: () => boolean
   /**
    * True if a member runs an older build, which deposes the leader after 30 s without a Tick while anything is pending.
    */
-  readonly hasImpatientPeer: () => boolean
+  readonly hasLegacyPeer: () => boolean
   readonly machine: TimedMachine
   /** Called with each new log time, which a majority of the nodes has signed. */
   readonly attested?: (ms: number) => void
@@ -91,16 +91,16 @@ export class LogClock {
   #quietSinceMs: number
   #behindSinceMs: number | null = null
   /** A follower's suspicion that the leader stalls log time, and the round of stamps that would confirm it. */
-  #doubt: { readonly why: string; readonly round: StampRound } | null = null
+  #suspicion: { readonly why: string; readonly round: StampRound } | null = null
   #seenTickIndex = 0
   /** True if the last Tick or a later entry changed something, so the next Tick may have an effect. */
-  #hasNews = false
+  #hasChanged = false
   /** The Tick in flight. It must be applied before the next round, whose stamps have to be made after it. */
   #proposed: { readonly afterTickIndex: number; readonly atMs: number } | null = null
   /** Start of the current run of rounds that produced no Tick. */
-  #fruitlessSinceMs: number | null = null
-  #lookedAtMs = Number.NEGATIVE_INFINITY
-  #cancelLook: (() => void) | null = null
+  #failingSinceMs: number | null = null
+  #scannedAtMs = Number.NEGATIVE_INFINITY
+  #cancelScan: (() => void) | null = null
   #cancel: () => void = () => undefined
   #stopped = false
 
@@ -112,10 +112,10 @@ export class LogClock {
   leadershipChanged(leadership: Leadership): void {
     this.#leadership = leadership
     // A process that has just started cannot know what happened since the last Tick.
-    if (this.#leads()) this.#hasNews = true
+    if (this.#leads()) this.#hasChanged = true
     this.#proposed = null
-    this.#fruitlessSinceMs = null
-    this.#doubt = null
+    this.#failingSinceMs = null
+    this.#suspicion = null
     this.#endRound()
     this.#quietSinceMs = this.#ports.clock.monotonicMs()
     this.#behindSinceMs = null
@@ -124,13 +124,13 @@ export class LogClock {
 
   entryApplied(events: readonly MachineEvent[]): void {
     for (const { kind } of events) {
-      if (kind !== 'certified') this.#hasNews = kind !== 'timeAdvanced'
+      if (kind !== 'certified') this.#hasChanged = kind !== 'timeAdvanced'
     }
   }
 
   /** Called when a snapshot has replaced the state. The snapshot may include the Tick that was needed. */
   restored(): void {
-    this.#hasNews = false
+    this.#hasChanged = false
   }
 
   /** Called after each applied batch. */
@@ -143,12 +143,12 @@ export class LogClock {
       attested?.(machine.logTime)
       this.#seenTickIndex = lastTickIndex
       this.#quietSinceMs = clock.monotonicMs()
-      this.#fruitlessSinceMs = null
-      this.#look()
-    } else if (this.#cancelLook === null && !this.#stopped) {
-      const inMs = this.#lookedAtMs + lookGapMs - clock.monotonicMs()
-      if (inMs <= 0) this.#look()
-      else this.#cancelLook = clock.after(inMs, () => this.#look())
+      this.#failingSinceMs = null
+      this.#scan()
+    } else if (this.#cancelScan === null && !this.#stopped) {
+      const inMs = this.#scannedAtMs + scanGapMs - clock.monotonicMs()
+      if (inMs <= 0) this.#scan()
+      else this.#cancelScan = clock.after(inMs, () => this.#scan())
     }
   }
 
@@ -162,7 +162,7 @@ export class LogClock {
         this.#roundWaiters.push(resolve)
         this.#startRound()
       })
-      const sinceMs = this.#fruitlessSinceMs
+      const sinceMs = this.#failingSinceMs
       if (sinceMs !== null && this.#ports.clock.monotonicMs() - sinceMs >= stampWaitMs) return
     }
   }
@@ -175,8 +175,8 @@ export class LogClock {
 
   stampReceived(from: NodeId, stamp: { readonly id: number; readonly envelope: Envelope }): void {
     if (!this.#leads()) {
-      if (this.#doubt?.round.id !== stamp.id) return
-      this.#doubt.round.take(from, stamp.envelope)
+      if (this.#suspicion?.round.id !== stamp.id) return
+      this.#suspicion.round.take(from, stamp.envelope)
       this.#checkLeader()
       return
     }
@@ -193,17 +193,17 @@ export class LogClock {
 
   stop(): void {
     this.#stopped = true
-    this.#cancelLook?.()
+    this.#cancelScan?.()
     this.#cancel()
     this.#endRound()
   }
 
-  #look(): void {
-    this.#cancelLook?.()
-    this.#cancelLook = null
-    this.#lookedAtMs = this.#ports.clock.monotonicMs()
+  #scan(): void {
+    this.#cancelScan?.()
+    this.#cancelScan = null
+    this.#scannedAtMs = this.#ports.clock.monotonicMs()
     const pending = this.#ports.machine.timedPending()
-    if (!this.#isDue(pending)) this.#quietSinceMs = this.#lookedAtMs
+    if (!this.#isDue(pending)) this.#quietSinceMs = this.#scannedAtMs
     this.#arm(pending)
   }
 
@@ -212,13 +212,13 @@ export class LogClock {
   }
 
   /** True if a Tick is needed soon, regardless of deadlines. */
-  #isOwed({ pending, startsWait, isUnhurried }: TimedPending): boolean {
-    return startsWait || (pending && this.#hasNews && isUnhurried !== true)
+  #isTickWantedSoon({ pending, startsWait, isUnhurried }: TimedPending): boolean {
+    return startsWait || (pending && this.#hasChanged && isUnhurried !== true)
   }
 
   #isDue(pending: TimedPending): boolean {
     const { next = Number.POSITIVE_INFINITY } = pending
-    return this.#isOwed(pending) || next <= this.#ports.clock.wallMs()
+    return this.#isTickWantedSoon(pending) || next <= this.#ports.clock.wallMs()
   }
 
   #needsTick(): boolean {
@@ -237,19 +237,19 @@ export class LogClock {
   }
 
   #startRound(): void {
-    if (this.#round !== null || this.#stopped || !this.#ports.hasAppliedInherited()) return
+    if (this.#round !== null || this.#stopped || !this.#ports.hasAppliedEarlierTerms()) return
     const now = this.#ports.clock.monotonicMs()
-    if (now - this.#lastRoundAtMs > stallMs) this.#fruitlessSinceMs = null
-    this.#fruitlessSinceMs ??= now
+    if (now - this.#lastRoundAtMs > stallMs) this.#failingSinceMs = null
+    this.#failingSinceMs ??= now
     this.#lastRoundAtMs = now
-    const round = this.#ask(this.#ports.machine.logTime)
+    const round = this.#requestStamps(this.#ports.machine.logTime)
     this.#round = round
     if (round.isComplete) this.#finish(round)
     this.#arm()
   }
 
   /** Asks the other voters for stamps later than `logTime`. */
-  #ask(logTime: number): StampRound {
+  #requestStamps(logTime: number): StampRound {
     const { nodeId, clusterId, requestStamp, machine } = this.#ports
     const nodeKeys = this.#ports.nodeKeys()
     const { lastTickIndex } = machine
@@ -317,13 +317,13 @@ export class LogClock {
   }
 
   #leaderDelayMs(pending: TimedPending): number {
-    const { clock, machine, hasAppliedInherited, hasImpatientPeer } = this.#ports
+    const { clock, machine, hasAppliedEarlierTerms, hasLegacyPeer } = this.#ports
     const now = clock.monotonicMs()
     if (this.#round !== null) return Math.max(0, this.#lastRoundAtMs + roundTimeoutMs - now)
-    if (!hasAppliedInherited()) return Number.POSITIVE_INFINITY
+    if (!hasAppliedEarlierTerms()) return Number.POSITIVE_INFINITY
     if (this.#isTickInFlight()) return tickLostAfterMs
     const untilRegular =
-      this.#isOwed(pending) || hasImpatientPeer()
+      this.#isTickWantedSoon(pending) || hasLegacyPeer()
         ? this.#lastRoundAtMs + this.#regularMs(pending) - now
         : Number.POSITIVE_INFINITY
     const untilDeadline =
@@ -335,7 +335,7 @@ export class LogClock {
   }
 
   #regularMs({ isUnhurried, startsWait }: TimedPending): number {
-    if (isUnhurried) return this.#fruitlessSinceMs === null ? unhurriedTickMs : unhurriedRetryMs
+    if (isUnhurried) return this.#failingSinceMs === null ? unhurriedTickMs : unhurriedRetryMs
     return startsWait ? startTickMs : tickEveryMs
   }
 
@@ -356,7 +356,7 @@ export class LogClock {
 
   #checkStall(): void {
     const { clock, machine, isCaughtUp } = this.#ports
-    this.#doubt = null
+    this.#suspicion = null
     const now = clock.monotonicMs()
     const pending = machine.timedPending()
     const { raiseAt, next = 0 } = pending
@@ -384,11 +384,11 @@ export class LogClock {
         ? 'the leader does not advance log time although a deadline is pending'
         : 'the leader keeps log time behind the clocks of a majority'
     // This node's clock may be wrong, so a majority must confirm that the time has passed.
-    const laterThanMs = this.#isOwed(pending)
+    const laterThanMs = this.#isTickWantedSoon(pending)
       ? machine.logTime + (quietMs > stallMs ? 0 : stallMs)
       : next + tickEveryMs
     if (clock.wallMs() <= laterThanMs) return
-    this.#doubt = { why, round: this.#ask(laterThanMs) }
+    this.#suspicion = { why, round: this.#requestStamps(laterThanMs) }
     this.#checkLeader()
   }
 
@@ -397,9 +397,9 @@ export class LogClock {
    * no better: either this node's clock is wrong, or most clocks are.
    */
   #checkLeader(): void {
-    if (this.#doubt?.round.isComplete !== true) return
-    const { why } = this.#doubt
-    this.#doubt = null
+    if (this.#suspicion?.round.isComplete !== true) return
+    const { why } = this.#suspicion
+    this.#suspicion = null
     this.#ports.distrustLeader(why)
   }
 }

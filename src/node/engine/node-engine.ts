@@ -21,8 +21,8 @@ import type { Clock } from '../ports/index.js'
 import { Snapshots } from '../snapshots/snapshots.js'
 import { AppliedFeed } from './applied-feed.js'
 import { ApplyLoop } from './apply-loop.js'
-import { DiskWatch, Latencies } from './latencies.js'
-import { LeaderHint, LeadershipRecord, LeaderWait } from './leadership.js'
+import { DiskLatency, Latencies } from './latencies.js'
+import { LeaderHint, LeadershipTracker, LeaderWait } from './leadership.js'
 import { LogClock } from './log-clock.js'
 import { OldestTick } from './stamps.js'
 import { RaftLoop } from './raft-loop.js'
@@ -47,12 +47,12 @@ export class NodeEngine {
   readonly reads: Reads
   readonly watches: WatchHub
   readonly feed: AppliedFeed
-  readonly leadership: LeadershipRecord
+  readonly leadership: LeadershipTracker
   readonly hint: LeaderHint
   readonly leaderWait: LeaderWait
   readonly readiness = new Readiness()
   readonly latencies: Latencies
-  readonly disk: DiskWatch
+  readonly disk: DiskLatency
   readonly snapshots: Snapshots
   readonly backfill: Backfill
   readonly membership: GovernedMembership
@@ -66,10 +66,10 @@ export class NodeEngine {
   constructor({ options, clock, isStopping, failed }: NodeEngineParts) {
     const { raft, identity, limits, machine, log } = options
     this.#options = options
-    this.leadership = new LeadershipRecord(raft.status())
+    this.leadership = new LeadershipTracker(raft.status())
     this.hint = new LeaderHint(options)
     this.latencies = new Latencies(options.clock, options.tracing ?? null)
-    this.disk = new DiskWatch(options.clock, () => this.loop.writingForMs)
+    this.disk = new DiskLatency(options.clock, () => this.loop.writingForMs)
     this.oldestTick = new OldestTick(raft)
     this.#core = new TimedCore(options)
     this.loop = this.#createLoop(failed)
@@ -92,9 +92,9 @@ export class NodeEngine {
       wanted: () => push({ kind: 'leaderWanted' }),
     })
     this.leaderWait = leaderWait
-    const asked = { options, leaderWait, hint: this.hint, appliedIndex, isStopping, push }
+    const shared = { options, leaderWait, hint: this.hint, appliedIndex, isStopping, push }
     this.submissions = new Submissions({
-      ...asked,
+      ...shared,
       leadership: this.leadership,
       logClock: this.logClock,
       latencies: this.latencies,
@@ -105,7 +105,7 @@ export class NodeEngine {
       turns: options.turns,
       watchersMax: limits.watchersMax,
     })
-    this.reads = new Reads({ ...asked, watches: this.watches })
+    this.reads = new Reads({ ...shared, watches: this.watches })
     this.feed = new AppliedFeed({
       appliedIndex: machine.status().appliedIndex,
       submissions: this.submissions,
@@ -137,7 +137,7 @@ export class NodeEngine {
     this.audit = new NodeAudit({
       options: { ...options, clock },
       leads: this.leads,
-      propose: this.submissions.proposeInTurn,
+      propose: this.submissions.proposeWhenSafe,
       failed: fail,
     })
   }
@@ -160,12 +160,12 @@ export class NodeEngine {
   }
 
   /** Starts the Raft timer. `paused` is called with the duration of each stall of the event loop. */
-  start(stood: (ms: number) => void): void {
+  start(paused: (ms: number) => void): void {
     const due = (): void => {
       this.loop.push({ kind: 'tick', ticks: 0 })
       this.membership.ticked()
     }
-    this.#core.start({ due, stood })
+    this.#core.start({ due, paused })
   }
 
   /** Fails all waiting requests, and starts nothing new. */
@@ -198,8 +198,8 @@ export class NodeEngine {
       restore: (snapshot) => {
         this.#applyLoop.restore(snapshot)
       },
-      fetchSnapshot: (wish) => {
-        this.snapshots.fetch(wish)
+      fetchSnapshot: (request) => {
+        this.snapshots.fetch(request)
       },
       apply: (entries) => {
         this.latencies.committed(entries)
@@ -226,7 +226,7 @@ export class NodeEngine {
         this.audit.entryApplied(applied.events)
         this.logClock.entryApplied(applied.events)
         this.feed.entryApplied(entry, applied, command)
-        if (isAwaitedEverywhere(applied, command)) this.loop.tellCommit()
+        if (isAwaitedEverywhere(applied, command)) this.loop.announceCommit()
       },
       batchApplied: (index) => {
         this.#appliedUpTo(index)
@@ -265,7 +265,7 @@ export class NodeEngine {
     if (won) {
       this.readiness.becameLeader({ id: identity.nodeId, term, index: this.leadership.termStart })
     }
-    this.submissions.look()
+    this.submissions.recheck()
     this.membership.leadershipChanged(next)
     this.logClock.leadershipChanged(next)
     this.audit.leadershipChanged()
@@ -275,7 +275,7 @@ export class NodeEngine {
 
   #appliedUpTo(index: number): void {
     this.loop.push({ kind: 'applied', index: logIndex(index) })
-    this.submissions.look()
+    this.submissions.recheck()
     this.logClock.applied()
     this.audit.applied()
     this.membership.applied()
@@ -302,7 +302,7 @@ function isAwaitedEverywhere({ events }: Applied, command: Command | null): bool
 
 interface NodeLogClockParts {
   readonly options: ClusterNodeOptions
-  readonly leadership: LeadershipRecord
+  readonly leadership: LeadershipTracker
   readonly appliedIndex: () => number
   readonly propose: (tick: Command) => void
   readonly push: (event: Event) => void
@@ -325,8 +325,8 @@ function createNodeLogClock(parts: NodeLogClockParts): LogClock {
     },
     lastIndex: () => raft.status().lastIndex,
     isCaughtUp: () => appliedIndex() >= raft.status().commitIndex,
-    hasAppliedInherited: () => appliedIndex() >= leadership.termStart,
-    hasImpatientPeer: () =>
+    hasAppliedEarlierTerms: () => appliedIndex() >= leadership.termStart,
+    hasLegacyPeer: () =>
       peers
         .links()
         .some(({ hello }) => hello !== null && !hasFeature(hello.featureLevelMax, 'safeguards')),

@@ -36,7 +36,7 @@ export function createPeerEvents(parts: PeerEventsParts): PeerEvents {
   })
   return {
     frame: (from, frame) => {
-      if (frame.kind === 'messages') takeMessages(parts, from, frame.messages)
+      if (frame.kind === 'messages') receiveMessages(parts, from, frame.messages)
       else handleControlFrame(parts, from, frame)
     },
     connected: (peer, hello) => {
@@ -78,7 +78,7 @@ export function createPeerEvents(parts: PeerEventsParts): PeerEvents {
  * Passes messages to Raft, except those that the identity watch drops. Fails the node if one would overwrite committed
  * entries.
  */
-function takeMessages(
+function receiveMessages(
   { options, engine, health, identities }: PeerEventsParts,
   from: NodeId,
   messages: readonly Message[],
@@ -90,7 +90,7 @@ function takeMessages(
       engine.loop.fail(other)
       return
     }
-    if (message.kind === 'append') engine.readiness.appendHeard(message)
+    if (message.kind === 'append') engine.readiness.appendReceived(message)
     engine.loop.push({ kind: 'receive', message })
   }
 }
@@ -121,10 +121,10 @@ function handleControlFrame(
       relay.received(from, frame)
       return
     case 'vitals':
-      health.vitalsHeard(from, frame.told)
+      health.vitalsReceived(from, frame.told)
       return
     case 'stand':
-      identities.standHeard(from, frame.stand)
+      identities.diskReportReceived(from, frame.stand)
       return
   }
 }

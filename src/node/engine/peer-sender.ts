@@ -21,10 +21,10 @@ interface PeerSenderPorts {
 export class PeerSender {
   readonly #ports: PeerSenderPorts
   /** The latest append for each peer that has not been sent its commit index. */
-  readonly #untold = new Map<NodeId, Append>()
+  readonly #delayed = new Map<NodeId, Append>()
   /** The commit index last announced. Appends carry it until the next notice. */
-  #told = logIndex(0)
-  #toldAtMs = Number.NEGATIVE_INFINITY
+  #announced = logIndex(0)
+  #announcedAtMs = Number.NEGATIVE_INFINITY
   #cancelWait: (() => void) | null = null
 
   constructor(ports: PeerSenderPorts) {
@@ -41,45 +41,45 @@ export class PeerSender {
       if (queue === undefined) byPeer.set(message.to, [message])
       else queue.push(message)
     }
-    if (this.#untold.size === 0) this.#stopWaiting()
+    if (this.#delayed.size === 0) this.#stopWaiting()
     for (const [peer, queue] of byPeer) this.#ports.peers.send(peer, queue)
   }
 
   /** Sends all delayed commit notices. */
-  readonly tellCommit = (): void => {
-    const untold = [...this.#untold.values()]
+  readonly announceCommit = (): void => {
+    const delayed = [...this.#delayed.values()]
     this.stop()
-    for (const append of untold) {
-      this.#tell(append)
+    for (const append of delayed) {
+      this.#markAnnounced(append)
       this.#ports.peers.send(append.to, [noticeAfter(append)])
     }
   }
 
   /** Drops the delayed notices. */
   stop(): void {
-    this.#untold.clear()
+    this.#delayed.clear()
     this.#stopWaiting()
   }
 
   /** Returns null for an append that carries only a commit index that can wait. */
   #paced(append: Append): Append | null {
     const { clock } = this.#ports
-    const news = append.commit - this.#told
-    const waitMs = this.#toldAtMs + noticeGapMs - clock.monotonicMs()
-    if (news <= 0 || news >= noticeEntries || waitMs <= 0) {
-      this.#untold.delete(append.to)
-      this.#tell(append)
+    const newCommits = append.commit - this.#announced
+    const waitMs = this.#announcedAtMs + noticeGapMs - clock.monotonicMs()
+    if (newCommits <= 0 || newCommits >= noticeEntries || waitMs <= 0) {
+      this.#delayed.delete(append.to)
+      this.#markAnnounced(append)
       return append
     }
-    this.#untold.set(append.to, append)
-    this.#cancelWait ??= clock.after(Math.ceil(waitMs), this.tellCommit)
-    return append.entries.length === 0 ? null : { ...append, commit: this.#told }
+    this.#delayed.set(append.to, append)
+    this.#cancelWait ??= clock.after(Math.ceil(waitMs), this.announceCommit)
+    return append.entries.length === 0 ? null : { ...append, commit: this.#announced }
   }
 
-  #tell({ commit }: Append): void {
-    if (commit <= this.#told) return
-    this.#told = commit
-    this.#toldAtMs = this.#ports.clock.monotonicMs()
+  #markAnnounced({ commit }: Append): void {
+    if (commit <= this.#announced) return
+    this.#announced = commit
+    this.#announcedAtMs = this.#ports.clock.monotonicMs()
   }
 
   #stopWaiting(): void {

@@ -48,7 +48,7 @@ interface RaftLoopPorts {
   /** Replaces the state by a snapshot from the store. Reports back with an `applied` event. */
   readonly restore: (snapshot: SnapshotMeta) => void
   /** Reports back with a `snapshotFetched` event if the fetch succeeds. */
-  readonly fetchSnapshot: (wish: { from: NodeId; snapshot: SnapshotMeta }) => void
+  readonly fetchSnapshot: (request: { from: NodeId; snapshot: SnapshotMeta }) => void
   /** Applies committed and durable entries, in order. Reports back with an `applied` event. */
   readonly apply: (entries: readonly Entry[]) => void
   /** Gets the outcomes, leadership, configuration and trace of a drain. Called last. */
@@ -92,8 +92,8 @@ export class RaftLoop {
   }
 
   /** Sends delayed commit notices now, because a client waits for the followers to apply the entry. */
-  tellCommit(): void {
-    this.#sender.tellCommit()
+  announceCommit(): void {
+    this.#sender.announceCommit()
   }
 
   /** Stops the loop after a fatal error. Only the first error is reported. */

@@ -43,7 +43,7 @@ export class Reads {
   readonly present: PresentState
   readonly #parts: ReadsParts
   /** The round that the core has started. A read that arrives later cannot join it. */
-  #underWay: Round | null = null
+  #current: Round | null = null
   /** Collects reads until the current round ends and the core starts this one. */
   #next: Round | null = null
   #lastId = 0
@@ -91,29 +91,29 @@ export class Reads {
 
   /** The number of unanswered linearizable reads. */
   get waiting(): number {
-    return (this.#underWay?.readers ?? 0) + (this.#next?.readers ?? 0)
+    return (this.#current?.readers ?? 0) + (this.#next?.readers ?? 0)
   }
 
   /** Called when the core has been given the `read` event. */
   roundBegan(): void {
-    this.#underWay = this.#next
+    this.#current = this.#next
     this.#next = null
   }
 
   /** Ends the current ReadIndex round, and starts the next one if reads are waiting. */
   outcome(outcome: ReadOutcome): void {
-    const round = this.#underWay
+    const round = this.#current
     if (round?.id !== outcome.id) return
-    this.#underWay = null
+    this.#current = null
     if (outcome.kind === 'ready') round.end()
     else round.end(outcome.leader === null ? noQuorum() : this.#parts.hint.notLeader())
     if (this.#next !== null) this.#parts.push({ kind: 'read', id: this.#next.id })
   }
 
   close(): void {
-    this.#underWay?.end(nodeStopping())
+    this.#current?.end(nodeStopping())
     this.#next?.end(nodeStopping())
-    this.#underWay = null
+    this.#current = null
     this.#next = null
   }
 
@@ -122,7 +122,7 @@ export class Reads {
     if (this.#next === null) {
       this.#lastId += 1
       this.#next = new Round(this.#lastId)
-      if (this.#underWay === null) this.#parts.push({ kind: 'read', id: this.#lastId })
+      if (this.#current === null) this.#parts.push({ kind: 'read', id: this.#lastId })
     }
     this.#next.readers += 1
     return this.#next.ended

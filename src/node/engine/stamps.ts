@@ -62,13 +62,13 @@ function readStamp(from: string, envelope: Envelope, rules: StampRules): StampBo
 }
 
 /** Limits of the search. A Tick further into the log says little about the age of its start. */
-const entriesLookedAt = 256
-const bytesLookedAt = 256 * 1024
+const searchEntriesMax = 256
+const searchBytesMax = 256 * 1024
 
 /** Finds the age of the retained log. Entries have no timestamps, but Ticks do. */
 export class OldestTick {
   readonly #raft: Pick<Raft, 'status' | 'durableEntries'>
-  #lookedAt = ''
+  #searched = ''
   #ms: number | null = null
 
   constructor(raft: Pick<Raft, 'status' | 'durableEntries'>) {
@@ -78,18 +78,18 @@ export class OldestTick {
   /** Returns milliseconds since the epoch; null if no Tick is near the start of the retained log. */
   ms(): number | null {
     const { firstIndex, durableIndex } = this.#raft.status()
-    const last = Math.min(durableIndex, firstIndex + entriesLookedAt - 1)
+    const last = Math.min(durableIndex, firstIndex + searchEntriesMax - 1)
     const range = `${firstIndex}-${this.#ms === null ? String(last) : ''}`
-    if (range === this.#lookedAt) return this.#ms
+    if (range === this.#searched) return this.#ms
     this.#ms = this.#find(firstIndex)
-    this.#lookedAt = `${firstIndex}-${this.#ms === null ? String(last) : ''}`
+    this.#searched = `${firstIndex}-${this.#ms === null ? String(last) : ''}`
     return this.#ms
   }
 
   /** Reads from disk. Damage there must not fail a status request; the scrub reports it. */
   #entriesFrom(firstIndex: number): ReturnType<Raft['durableEntries']> {
     try {
-      return this.#raft.durableEntries(logIndex(firstIndex), bytesLookedAt)
+      return this.#raft.durableEntries(logIndex(firstIndex), searchBytesMax)
     } catch (thrown) {
       if (thrown instanceof CountersignError) return []
       throw thrown
@@ -97,7 +97,7 @@ export class OldestTick {
   }
 
   #find(firstIndex: number): number | null {
-    for (const { kind, payload } of this.#entriesFrom(firstIndex).slice(0, entriesLookedAt)) {
+    for (const { kind, payload } of this.#entriesFrom(firstIndex).slice(0, searchEntriesMax)) {
       const command = kind === 'command' ? decodeCommand(payload) : null
       if (command?.kind !== 'tick') continue
       const times = command.stamps.flatMap((stamp) => {

@@ -25,13 +25,13 @@ import type { Latencies } from './latencies.js'
 import {
   nodeStopping,
   type LeaderHint,
-  type LeadershipRecord,
+  type LeadershipTracker,
   type LeaderWait,
 } from './leadership.js'
 import type { LogClock } from './log-clock.js'
 
 /** Refusals that a stale state can cause. Only a leader that has caught up returns them. */
-const codesOfLag: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+const staleStateCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'UNKNOWN_KEY',
   'FEATURE_LEVEL',
   'PERSON_INACTIVE',
@@ -40,7 +40,7 @@ const codesOfLag: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 
 interface SubmissionsParts {
   readonly options: ClusterNodeOptions
-  readonly leadership: LeadershipRecord
+  readonly leadership: LeadershipTracker
   readonly leaderWait: LeaderWait
   readonly hint: LeaderHint
   readonly logClock: Pick<LogClock, 'beforeCommand'>
@@ -50,7 +50,7 @@ interface SubmissionsParts {
   readonly push: (event: Event) => void
 }
 
-interface Waiting {
+interface PendingCommand {
   readonly resolve: (result: CommandResult) => void
   readonly reject: (error: CountersignError) => void
 }
@@ -58,15 +58,15 @@ interface Waiting {
 export class Submissions {
   readonly #parts: SubmissionsParts
   /** Proposed, not yet in the log. */
-  readonly #proposed = new Map<number, Waiting>()
+  readonly #proposed = new Map<number, PendingCommand>()
   /** In the log, not yet applied. */
-  readonly #appended = new Map<number, Waiting & { readonly term: number }>()
+  readonly #appended = new Map<number, PendingCommand & { readonly term: number }>()
   /** The commands that this node proposed, keyed by the payload object that the log keeps. */
   readonly #commands = new WeakMap<Uint8Array, Command>()
   readonly #budgets: KeyBudgets
   readonly #gate = new AppendGate()
   /** Commands in flight that could make a later Tick or checkpoint invalid. */
-  readonly #unsettling = new Set<Command>()
+  readonly #invalidating = new Set<Command>()
   #lastId = 0
   #refused = { notLeader: 0, bytesWaiting: 0, commandsWaiting: 0 }
   #heldBack: string | null = null
@@ -80,18 +80,18 @@ export class Submissions {
   /** Implements {@link NodePort.submit}. */
   readonly submit = async (command: Command): Promise<CommandResult> => {
     const { options, leadership, leaderWait, logClock, latencies, hint } = this.#parts
-    const cameMs = options.clock.monotonicMs()
+    const arrivedMs = options.clock.monotonicMs()
     await leaderWait.untilKnown()
-    let result = options.admitForged ? null : this.#answerAtOnce(command)
+    let result = options.admitForged ? null : this.#precheck(command)
     while (result === 'too early') {
       this.#checkRoom()
       await this.#gate.pass(this.#isCurrent, () => Promise.resolve())
-      result = this.#answerAtOnce(command)
+      result = this.#precheck(command)
     }
     if (result === null) {
       if (!leadership.leads) throw hint.notLeader()
       await logClock.beforeCommand()
-      latencies.admitted(command, cameMs)
+      latencies.admitted(command, arrivedMs)
       result = await this.#proposeWithinBudget(command)
     }
     if (result.kind === 'accepted') return result
@@ -118,7 +118,7 @@ export class Submissions {
   }
 
   /** Proposes a Tick, a checkpoint or a checked message, once no unapplied entry can turn it into noise. */
-  readonly proposeInTurn = async (command: Command): Promise<CommandResult> => {
+  readonly proposeWhenSafe = async (command: Command): Promise<CommandResult> => {
     const { options, leadership, hint } = this.#parts
     this.#checkRoom()
     return this.#gate.pass(
@@ -130,13 +130,13 @@ export class Submissions {
         }
         if (command.kind !== 'submit' || hasWaited) this.#checkAgain(command)
         if (command.kind === 'tick' || options.machine.mayChangeNodes(command)) {
-          this.#unsettling.add(command)
+          this.#invalidating.add(command)
         }
         try {
           return await this.propose(command)
         } finally {
-          this.#unsettling.delete(command)
-          this.#gate.look()
+          this.#invalidating.delete(command)
+          this.#gate.recheck()
         }
       },
     )
@@ -144,15 +144,15 @@ export class Submissions {
 
   /** Does not wait for the result: a lost Tick is made up for by the next one. */
   proposeTick(tick: Command): void {
-    this.proposeInTurn(tick).catch((error: unknown) => {
+    this.proposeWhenSafe(tick).catch((error: unknown) => {
       const { code } = CountersignError.from(error)
       this.#parts.options.log.debug({ code }, 'tick not committed')
     })
   }
 
   /** Called when entries were applied or the leadership changed. */
-  look(): void {
-    this.#gate.look()
+  recheck(): void {
+    this.#gate.recheck()
   }
 
   /** Handles the core's answer to a proposal. */
@@ -197,7 +197,7 @@ export class Submissions {
   close(): void {
     rejectAll(this.#proposed, nodeStopping)
     rejectAll(this.#appended, () => unknownOutcome('this node stopped'))
-    this.#gate.look()
+    this.#gate.recheck()
   }
 
   /** The number of unanswered commands. */
@@ -239,7 +239,7 @@ export class Submissions {
     if (this.#proposed.size + this.#appended.size === 0) return true
     const isExposed = (earlier: Command): boolean =>
       earlier.kind === 'submit' || command.kind === 'tick'
-    if (command.kind !== 'submit' && [...this.#unsettling].some(isExposed)) return false
+    if (command.kind !== 'submit' && [...this.#invalidating].some(isExposed)) return false
     return !options.machine.isBasisOpen(command)
   }
 
@@ -262,7 +262,7 @@ export class Submissions {
     const { options, leadership, appliedIndex } = this.#parts
     if (command.kind !== 'submit' || options.admitForged) return this.propose(command)
     return this.#budgets.spend(command, {
-      append: () => this.proposeInTurn(command),
+      append: () => this.proposeWhenSafe(command),
       dryRun: () => {
         const refusal = options.machine.dryRun(command, options.verify)
         if (refusal === null) return null
@@ -276,14 +276,14 @@ export class Submissions {
    * Returns null if the command must go through the log, and `too early` if this leader has not yet applied the entries
    * of earlier terms.
    */
-  #answerAtOnce(command: Command): CommandResult | 'too early' | null {
+  #precheck(command: Command): CommandResult | 'too early' | null {
     const { options, leadership, appliedIndex, hint } = this.#parts
     const found = options.machine.check(command, options.verify, this.#builds())
     if (found.kind === 'append') return null
     if (found.kind === 'known') return found.result
     // A follower's knowledge of the other members' builds may be incomplete.
     if (found.refusal.code === 'LEVEL_UNSUPPORTED' && !leadership.leads) throw hint.notLeader()
-    if (codesOfLag.has(found.refusal.code)) {
+    if (staleStateCodes.has(found.refusal.code)) {
       if (!leadership.leads) throw hint.notLeader()
       if (appliedIndex() < leadership.termStart) return 'too early'
     }
@@ -304,17 +304,17 @@ export class Submissions {
   #builds(): readonly MemberBuild[] {
     const { identity, peers, raft } = this.#parts.options
     // A link keeps the last Hello of its peer.
-    const heard = new Map(
+    const levels = new Map(
       peers.links().map(({ id, hello }) => [id, hello?.featureLevelMax ?? null]),
     )
     return membersOf(raft.status().configuration).map((id) => ({
       id,
-      featureLevelMax: id === identity.nodeId ? featureLevelMax : (heard.get(id) ?? null),
+      featureLevelMax: id === identity.nodeId ? featureLevelMax : (levels.get(id) ?? null),
     }))
   }
 }
 
-function rejectAll(waiting: Map<number, Waiting>, error: () => CountersignError): void {
+function rejectAll(waiting: Map<number, PendingCommand>, error: () => CountersignError): void {
   const all = [...waiting.values()]
   waiting.clear()
   for (const { reject } of all) reject(error())

@@ -20,7 +20,7 @@ interface TimeListener {
   /** Asks for a `tick` event. The number of ticks is computed when the event is stepped. */
   readonly due: () => void
   /** Reports that the event loop was paused for at least `ms`. */
-  readonly stood: (ms: number) => void
+  readonly paused: (ms: number) => void
 }
 
 export class TimedCore {
@@ -75,7 +75,7 @@ export class TimedCore {
     if (passed <= 0) return 0
     const untilDue = raft.ticksUntilDue()
     const droppedMs = Math.max(0, passed - untilDue) * tickMs
-    if (droppedMs > this.#slackMs) this.#listener.stood(droppedMs)
+    if (droppedMs > this.#slackMs) this.#listener.paused(droppedMs)
     const ticks = Math.max(0, Math.min(passed, untilDue - shortOf))
     this.#countedMs += droppedMs + ticks * tickMs
     return ticks

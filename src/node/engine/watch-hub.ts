@@ -23,7 +23,7 @@ type CatchUp = (
 ) => Iterator<readonly WatchBatch[]>
 
 /** Revisions queued for a live watcher. A watcher that falls further behind catches up from the state. */
-const dueMax = 64
+const queuedMax = 64
 
 interface Watcher {
   readonly prefix: string
@@ -44,10 +44,10 @@ export class WatchHub {
   readonly #watchers = new Set<Watcher>()
   readonly #byPrefix = new Map<string, Set<Watcher>>()
   /** Undelivered batches of each live watcher, grouped by revision. */
-  readonly #due = new Map<Watcher, (readonly WatchBatch[])[]>()
-  #isHandingOut = false
+  readonly #queued = new Map<Watcher, (readonly WatchBatch[])[]>()
+  #isDraining = false
   /** Long catch-ups take turns, so that together they delay other work no more than one would. */
-  #line: Promise<void> = Promise.resolve()
+  #catchUpQueue: Promise<void> = Promise.resolve()
 
   constructor(options: {
     readonly catchUp: CatchUp
@@ -92,7 +92,7 @@ export class WatchHub {
     this.#watchers.add(watcher)
     const alike = this.#byPrefix.get(watcher.prefix) ?? new Set()
     this.#byPrefix.set(watcher.prefix, alike.add(watcher))
-    void this.#bringUp(watcher)
+    void this.#runCatchUp(watcher)
     return {
       close: () => {
         this.#remove(watcher)
@@ -105,7 +105,7 @@ export class WatchHub {
 
   /** Delivers the batches of an entry that was just applied. They all have the same revision. */
   written(batches: readonly WrittenBatch[]): void {
-    for (const [prefix, below] of this.#parts(batches)) {
+    for (const [prefix, below] of this.#splitByPrefix(batches)) {
       for (const watcher of [...(this.#byPrefix.get(prefix) ?? [])]) {
         if (!watcher.isLive || !this.#watchers.has(watcher)) continue
         const own = below.filter((one) => one.revision > watcher.from && isFor(one, watcher.reader))
@@ -125,11 +125,11 @@ export class WatchHub {
   close(): void {
     this.#watchers.clear()
     this.#byPrefix.clear()
-    this.#due.clear()
+    this.#queued.clear()
   }
 
   /** Splits batches by watched prefix. All watchers of a prefix share one object, so that it is encoded once. */
-  #parts(batches: readonly WrittenBatch[]): ReadonlyMap<string, readonly WrittenBatch[]> {
+  #splitByPrefix(batches: readonly WrittenBatch[]): ReadonlyMap<string, readonly WrittenBatch[]> {
     const parts = new Map<string, WrittenBatch[]>()
     if (this.#byPrefix.size === 0) return parts
     for (const batch of batches) {
@@ -151,53 +151,53 @@ export class WatchHub {
   }
 
   #give(watcher: Watcher, batches: readonly WatchBatch[]): void {
-    const waiting = this.#due.get(watcher)?.length ?? 0
+    const waiting = this.#queued.get(watcher)?.length ?? 0
     if (waiting === 0 && !this.#turns.isSpent()) {
       this.#deliver(watcher, batches)
-    } else if (waiting === dueMax) {
+    } else if (waiting === queuedMax) {
       this.#fallBack(watcher, 0)
     } else {
-      append(this.#due, watcher, batches)
-      if (!this.#isHandingOut) void this.#handOut()
+      append(this.#queued, watcher, batches)
+      if (!this.#isDraining) void this.#drainQueues()
     }
   }
 
-  async #handOut(): Promise<void> {
-    this.#isHandingOut = true
-    while (this.#due.size > 0) {
+  async #drainQueues(): Promise<void> {
+    this.#isDraining = true
+    while (this.#queued.size > 0) {
       await this.#turns.next()
-      for (const [watcher, due] of this.#due) {
+      for (const [watcher, due] of this.#queued) {
         const batches = due.shift() ?? []
         // Move the watcher to the end of the queue, for fairness.
-        this.#due.delete(watcher)
-        if (due.length > 0) this.#due.set(watcher, due)
+        this.#queued.delete(watcher)
+        if (due.length > 0) this.#queued.set(watcher, due)
         this.#deliver(watcher, batches)
         if (this.#turns.isSpent()) break
       }
     }
-    this.#isHandingOut = false
+    this.#isDraining = false
   }
 
   /**
    * Returns the revision that a live watcher has reached, given that the hub has received everything up to `applied`.
    */
   #deliveredTo(watcher: Watcher, applied: number): number {
-    const next = this.#due.get(watcher)?.[0]?.[0]
+    const next = this.#queued.get(watcher)?.[0]?.[0]
     return Math.max(watcher.from, next === undefined ? applied : next.revision - 1)
   }
 
   #fallBack(watcher: Watcher, applied: number): void {
     watcher.from = this.#deliveredTo(watcher, applied)
     watcher.isLive = false
-    this.#due.delete(watcher)
-    void this.#bringUp(watcher)
+    this.#queued.delete(watcher)
+    void this.#runCatchUp(watcher)
   }
 
   /**
    * Catches a watcher up. Reads nothing ahead, because a slow reader closes its watch after a few batches and opens
    * another.
    */
-  async #bringUp(watcher: Watcher): Promise<void> {
+  async #runCatchUp(watcher: Watcher): Promise<void> {
     await this.#turns.next()
     const steps = this.#catchUp(watcher.from, watcher.prefix, watcher.reader)
     while (this.#watchers.has(watcher)) {
@@ -209,8 +209,8 @@ export class WatchHub {
       this.#deliver(watcher, step.value)
       watcher.from = step.value.at(-1)?.revision ?? watcher.from
       if (!this.#turns.isSpent()) continue
-      this.#line = this.#line.then(() => this.#turns.next())
-      await this.#line
+      this.#catchUpQueue = this.#catchUpQueue.then(() => this.#turns.next())
+      await this.#catchUpQueue
     }
   }
 
@@ -225,7 +225,7 @@ export class WatchHub {
 
   #remove(watcher: Watcher): void {
     this.#watchers.delete(watcher)
-    this.#due.delete(watcher)
+    this.#queued.delete(watcher)
     const alike = this.#byPrefix.get(watcher.prefix)
     if (alike?.delete(watcher) === true && alike.size === 0) this.#byPrefix.delete(watcher.prefix)
   }

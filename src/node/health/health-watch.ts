@@ -19,7 +19,7 @@ import {
 import type { Append, Event, Message, NodeId, RaftStatus, Term } from '../../raft/index.js'
 import type { VitalsReport } from '../../wire/index.js'
 import { inRounds, PauseWatch } from '../clock.js'
-import type { DiskWatch } from '../engine/latencies.js'
+import type { DiskLatency } from '../engine/latencies.js'
 import type { Clock, HealthPort, MeasuredLink, Peers } from '../ports/index.js'
 import { BeatWatch } from './beat-watch.js'
 import type { ClockWatch } from './clock-watch.js'
@@ -32,7 +32,7 @@ interface HealthWatchOptions {
   readonly nodeId: NodeId
   readonly raft: { status(): RaftStatus }
   readonly peers: Pick<Peers, 'sendVitals' | 'links'>
-  readonly disk: Pick<DiskWatch, 'usualMs'>
+  readonly disk: Pick<DiskLatency, 'usualMs'>
   readonly clock: Clock
   readonly clocks: Pick<ClockWatch, 'clock' | 'shown' | 'examine'>
   readonly log: Logger
@@ -105,7 +105,7 @@ export class HealthWatch implements HealthPort {
     this.#beats.broke(peer)
   }
 
-  vitalsHeard(from: NodeId, word: VitalsReport): void {
+  vitalsReceived(from: NodeId, word: VitalsReport): void {
     this.#links.heard(from)
     this.#exchange.heard(from, word)
   }
@@ -299,7 +299,7 @@ export class Readiness {
   #reached = false
 
   /** The first append of a leader names its commit index, uncapped. */
-  appendHeard({ from, term, commit }: Append): void {
+  appendReceived({ from, term, commit }: Append): void {
     if (this.#heard?.from !== from || this.#heard.term !== term)
       this.#heard = { from, term, commit }
   }

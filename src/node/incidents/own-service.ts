@@ -16,7 +16,7 @@ import {
 } from '../../signing/index.js'
 import type { Command, CommandResult, Machine } from '../../state-machine/index.js'
 import type { NodeConfig } from '../config/index.js'
-import type { LeadershipRecord } from '../engine/leadership.js'
+import type { LeadershipTracker } from '../engine/leadership.js'
 import { readKey } from '../membership/identity.js'
 import type { Clock, Peers, Statement } from '../ports/index.js'
 import { statementBytesMax, statementsInWindowMax, statementWindowMs } from './limits.js'
@@ -162,7 +162,7 @@ interface StatementRelayOptions {
   readonly peers: Pick<Peers, 'sendStatement'>
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly log: Pick<Logger, 'debug'>
-  readonly leadership: () => Pick<LeadershipRecord, 'leads' | 'leader'>
+  readonly leadership: () => Pick<LeadershipTracker, 'leads' | 'leader'>
   readonly submit: (command: Command) => Promise<CommandResult>
 }
 

@@ -140,10 +140,10 @@ export class IdentityWatch {
     this.#toldIndex = Number.POSITIVE_INFINITY
   }
 
-  standHeard(from: NodeId, stand: DiskReport): void {
+  diskReportReceived(from: NodeId, stand: DiskReport): void {
     const known = this.#setBack.all.length
     this.#ends.set(from, stand)
-    this.#setBack.standHeard(from, stand)
+    this.#setBack.diskReportReceived(from, stand)
     // A node that was set back has to know before it votes.
     if (this.#setBack.all.length > known) this.sendDiskReport(from)
     this.#countVoters()
@@ -289,7 +289,7 @@ export class SetBackMembers {
   }
 
   /** What a member says of its own disk, and of others. */
-  standHeard(from: NodeId, { setBack, ...stand }: DiskReport): void {
+  diskReportReceived(from: NodeId, { setBack, ...stand }: DiskReport): void {
     const incarnation = this.#ports.members().find(({ id }) => id === from)?.incarnation ?? ''
     const before = this.#disks.heard(from, incarnation, stand)
     if (before !== null) this.#found(from, before, stand.lastIndex)

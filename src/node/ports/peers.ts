@@ -29,7 +29,7 @@ export interface Clock {
 /** Calls back soon, never within the call: setImmediate, or a simulator's own queue. */
 export type Defer = (callback: () => void) => void
 
-/** How far the wall clock of a node is believed (believed-clock.ts). */
+/** How far the wall clock of a node is believed (jump-guarded-clock.ts). */
 export interface ClockTrust {
   facts(): OwnClockFacts
   /** Log time has come so far. */

@@ -7,7 +7,7 @@ import { AnalysisThread } from '../../node/analysis/analysis-thread.js'
 import { Diverged } from '../../node/certification/divergence.js'
 import { ClusterNode } from '../../node/cluster-node.js'
 import type { NodeConfig } from '../../node/config/index.js'
-import { startOwnClock, type ClockMemory } from '../../node/engine/believed-clock.js'
+import { startOwnClock, type ClockAnchorStore } from '../../node/engine/jump-guarded-clock.js'
 import { readServiceKey } from '../../node/incidents/own-service.js'
 import { requireKnownKeys } from '../../node/membership/identity.js'
 import { HistoryOverwritten, setBackStory } from '../../node/membership/other-history.js'
@@ -215,7 +215,7 @@ async function startTracingOf(
 }
 
 /** Stores the clock's anchor for this boot. Nothing is stored on a system without a boot id. */
-async function clockMemoryIn(directory: string): Promise<ClockMemory> {
+async function clockMemoryIn(directory: string): Promise<ClockAnchorStore> {
   const boot = await bootId()
   return {
     read: async () => (boot === null ? null : readClockAnchor(directory, boot)),

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { LeadershipRecord, LeaderWait } from '../../../src/node/engine/leadership.js'
+import { LeadershipTracker, LeaderWait } from '../../../src/node/engine/leadership.js'
 import { term, type Leadership } from '../../../src/raft/index.js'
 
 const leaderless: Leadership = { role: 'follower', term: term(3), leader: null }
@@ -7,7 +7,7 @@ const led: Leadership = { role: 'follower', term: term(4), leader: 'node-2' }
 
 /** A record, who waits on it, and a clock that stands until the test lets the time be up. */
 function standing(now: Leadership, heldMax = 10) {
-  const leadership = new LeadershipRecord(now)
+  const leadership = new LeadershipTracker(now)
   const timers = new Set<() => void>()
   const asked = { count: 0 }
   const wait = new LeaderWait({

@@ -14,8 +14,8 @@ class Fixture {
   readonly clock = new ManualClock()
   /** The clock of the node under test is ahead of the others by so much. */
   aheadMs = 0
-  hasImpatientPeer = false
-  hasAppliedInherited = true
+  hasLegacyPeer = false
+  hasAppliedEarlierTerms = true
   readonly ownClock = {
     monotonicMs: this.clock.monotonicMs,
     wallMs: () => this.clock.wallMs() + this.aheadMs,
@@ -82,8 +82,8 @@ class Fixture {
       sendStamp: (_to, stamp) => this.sent.push(stamp.envelope),
       lastIndex: () => 10,
       isCaughtUp: () => true,
-      hasImpatientPeer: () => this.hasImpatientPeer,
-      hasAppliedInherited: () => this.hasAppliedInherited,
+      hasLegacyPeer: () => this.hasLegacyPeer,
+      hasAppliedEarlierTerms: () => this.hasAppliedEarlierTerms,
       machine: this.machine,
       propose: (tick) => this.ticks.push(tick),
       distrustLeader: (why) => this.distrusted.push(why),
@@ -206,14 +206,14 @@ await t.test('without answers a command waits three seconds, the next ones a rou
 await t.test('a new leader asks for stamps only after the Tick that it inherited', async (t) => {
   const at = new Fixture()
   at.machine.pending = true
-  at.hasAppliedInherited = false
+  at.hasAppliedEarlierTerms = false
   at.clock.pass(60_000)
   at.lead()
   const waiting = at.logClock.beforeCommand()
   at.clock.pass(5000)
   t.same(at.requests, [])
   Object.assign(at.machine, { lastTickIndex: 7, logTime: startMs + 1000 })
-  at.hasAppliedInherited = true
+  at.hasAppliedEarlierTerms = true
   at.logClock.applied()
   await turn()
   t.match(at.requests, [{ lastIndex: 7 }, { lastIndex: 7 }])
@@ -269,7 +269,7 @@ await t.test('a far deadline is met when the clock is set forward', (t) => {
 await t.test('a member of an older build gets the regular Ticks that it expects', (t) => {
   const at = new Fixture()
   at.machine.pending = true
-  at.hasImpatientPeer = true
+  at.hasLegacyPeer = true
   at.lead()
   t.same(at.ticksWithin(30_000), [100, 10_000, 20_000, 30_000])
   t.end()

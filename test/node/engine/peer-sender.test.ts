@@ -50,7 +50,7 @@ await t.test('commits that follow closely are told together; entries never wait'
 await t.test('what somebody waits for is told at once, and once', async (t) => {
   const { clock, sender, taken } = busy()
   sender.send([notice('b', 2), notice('c', 2)])
-  sender.tellCommit()
+  sender.announceCommit()
   t.same(taken(), [notice('b', 2), notice('c', 2)])
   clock.pass(noticeGapMs)
   t.same(taken(), [])

@@ -29,7 +29,7 @@ function following(restTicks = 0) {
       seen.wakes += 1
       drain({ kind: 'tick', ticks: 0 })
     },
-    stood: (ms) => (seen.stoodMs += ms),
+    paused: (ms) => (seen.stoodMs += ms),
   })
   drain({ kind: 'retime', timing: { ...raft.status().timing, restTicks, doubtTicks: 30 } })
   drain(heartbeat)

@@ -68,8 +68,8 @@ await t.test('a node that fares badly lets others go first, while one of them is
   const hear = (seconds: number, ofC = well): void => {
     for (let id = 1; id <= seconds; id += 1) {
       const told = { id, answeredId: 0, heldMs: 0, wallMs: null }
-      watch.vitalsHeard('b', { ...told, vitals: well })
-      watch.vitalsHeard('c', { ...told, vitals: ofC })
+      watch.vitalsReceived('b', { ...told, vitals: well })
+      watch.vitalsReceived('c', { ...told, vitals: ofC })
       clock.pass(1_000)
     }
   }

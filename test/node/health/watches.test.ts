@@ -1,5 +1,5 @@
 import t from 'tap'
-import { DiskWatch } from '../../../src/node/engine/latencies.js'
+import { DiskLatency } from '../../../src/node/engine/latencies.js'
 import { Exchange } from '../../../src/node/health/exchange.js'
 import { PauseWatch } from '../../../src/node/clock.js'
 import { LinkWatch } from '../../../src/node/health/health-watch.js'
@@ -47,7 +47,7 @@ await t.test('two nodes learn the way there and back, and how their clocks diffe
 await t.test('a disk: the middle of the latest writes, and one that does not come back', (t) => {
   const clock = new ManualClock()
   let writingForMs = 0
-  const disk = new DiskWatch(clock, () => writingForMs)
+  const disk = new DiskLatency(clock, () => writingForMs)
   t.equal(disk.usualMs(), null)
   for (const ms of [2, 900, 3]) disk.wrote(ms)
   t.equal(disk.usualMs(), 3, 'one slow write says nothing')

@@ -37,7 +37,7 @@ function started(voters: readonly string[]) {
       watch.sendDiskReport(id)
     },
     hear: (id: string): void => {
-      watch.standHeard(id, { ...disk, setBack: [] })
+      watch.diskReportReceived(id, { ...disk, setBack: [] })
     },
   }
 }

@@ -88,15 +88,15 @@ await t.test('no report is made of', (t) => {
 
 await t.test('a disk that has seen fewer writes than before went back, in whichever term', (t) => {
   const { watch, lines } = watching()
-  watch.standHeard('b', stand(9, 3, 20))
+  watch.diskReportReceived('b', stand(9, 3, 20))
   // A new leader has taken entries away that were not committed: that is one write more.
-  watch.standHeard('b', stand(10, 2, 15))
+  watch.diskReportReceived('b', stand(10, 2, 15))
   t.same(watch.all, [])
-  watch.standHeard('b', stand(4, 1, 7))
+  watch.diskReportReceived('b', stand(4, 1, 7))
   t.match(lines, [{ peer: 'b', code: 'MEMBER_SET_BACK', acknowledged: 15, holds: 7 }])
   const known = { node: 'b', incarnation: 'b1', lastTerm: 2, lastIndex: 15, noticedMs: 77 }
   t.same(watch.all, [known])
-  watch.standHeard('b', stand(30, 4, 40))
+  watch.diskReportReceived('b', stand(30, 4, 40))
   t.same(watch.all, [known], 'it stays known when the member has caught up')
   t.end()
 })
@@ -122,21 +122,21 @@ await t.test(
 await t.test('what only another node says of a member keeps no entry from being replaced', (t) => {
   const { watch } = watching()
   const said = { node: 'b', incarnation: 'b1', lastTerm: 3, lastIndex: 20, noticedMs: 1 }
-  watch.standHeard('c', { ...stand(9, 3, 20), setBack: [said] })
+  watch.diskReportReceived('c', { ...stand(9, 3, 20), setBack: [said] })
   t.same([watch.all, watch.lostBy('b')], [[said], null])
   t.end()
 })
 
 await t.test('who has heard of it tells it on, until the member is replaced', (t) => {
   const one = watching()
-  one.watch.standHeard('b', stand(9, 3, 20))
-  one.watch.standHeard('b', stand(4, 1, 7))
+  one.watch.diskReportReceived('b', stand(9, 3, 20))
+  one.watch.diskReportReceived('b', stand(4, 1, 7))
   const other = watching([...one.members])
-  other.watch.standHeard('a', { ...stand(50, 3, 20), setBack: one.watch.all })
+  other.watch.diskReportReceived('a', { ...stand(50, 3, 20), setBack: one.watch.all })
   t.same(other.watch.all, one.watch.all)
   other.members.splice(0, 1, { id: 'b', incarnation: 'b2' })
   t.same(other.watch.all, [], 'another disk is another member')
-  other.watch.standHeard('a', { ...stand(50, 3, 20), setBack: one.watch.all })
+  other.watch.diskReportReceived('a', { ...stand(50, 3, 20), setBack: one.watch.all })
   t.same(other.watch.all, [], 'and those who have not heard so yet change nothing')
   t.end()
 })

@@ -1,6 +1,6 @@
 /** One life of a simulated node: the stores opened, repaired if need be, recovered, and a real node. */
 import { Turns } from '../../../../src/base/turns.js'
-import { BelievedClock, lookEveryMs } from '../../../../src/node/engine/believed-clock.js'
+import { JumpGuardedClock, sampleEveryMs } from '../../../../src/node/engine/jump-guarded-clock.js'
 import { analysesBeside } from '../../../../src/node/analysis/analyses.js'
 import { assess } from '../../../../src/risk/index.js'
 import { createMachine, type Machine } from '../../../../src/state-machine/index.js'
@@ -81,7 +81,7 @@ export async function startLife(parts: LifeParts): Promise<Running> {
     asksNobody: options.mutant === 'a level is raised whoever knows it',
     misjudges: options.mutant === 'one node judges signatures differently',
   })
-  const clock = believedClock(parts)
+  const clock = guardedClock(parts)
   const rng = random.fork()
   const raft = new ObservedRaft(
     {
@@ -219,20 +219,20 @@ function pause({ process, random }: LifeParts, msMax: number): Promise<void> {
   })
 }
 
-/** As node/engine/believed-clock.ts does. */
-function believedClock({ world, process, clock: machine }: LifeParts): BelievedClock {
+/** As node/engine/jump-guarded-clock.ts does. */
+function guardedClock({ world, process, clock: machine }: LifeParts): JumpGuardedClock {
   const { mutant, clockPatienceMs } = world.options
   const patienceMs = mutant === 'every wall clock is believed' ? 0 : clockPatienceMs
-  const clock = new BelievedClock(
+  const clock = new JumpGuardedClock(
     { ...lateClock(process, world.rare.chance), uptimeMs: () => machine.uptimeMs() },
     { known: machine.recall(), patienceMs },
   )
-  const look = (): void => {
-    clock.look()
-    machine.remember(clock.moment())
-    process.later(lookEveryMs, look)
+  const sample = (): void => {
+    clock.sample()
+    machine.remember(clock.anchor())
+    process.later(sampleEveryMs, sample)
   }
-  look()
+  sample()
   return clock
 }
 

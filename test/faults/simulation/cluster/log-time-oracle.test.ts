@@ -1,6 +1,9 @@
 /** The bound on log time, held against the real clock of a node around a boot. */
 import t from 'tap'
-import { BelievedClock, patienceMsDefault } from '../../../../src/node/engine/believed-clock.js'
+import {
+  JumpGuardedClock,
+  patienceMsDefault,
+} from '../../../../src/node/engine/jump-guarded-clock.js'
 import { Schedule } from '../schedule.js'
 import { LogTimeOracle } from './log-time-oracle.js'
 import { MachineClock } from './machine-clock.js'
@@ -14,15 +17,15 @@ function rebooted() {
   const clock = new MachineClock(schedule, 1, 0, patienceMsDefault)
   const oracle = new LogTimeOracle(() => [{ id: 'n1', clock }])
   clock.boot()
-  const start = (): BelievedClock => {
+  const start = (): JumpGuardedClock => {
     const clocks = {
       monotonicMs: () => clock.monotonicMs(),
       wallMs: () => clock.wallMs(),
       uptimeMs: () => clock.uptimeMs(),
       after: () => () => undefined,
     }
-    const believed = new BelievedClock(clocks, { known: clock.recall() })
-    clock.remember(believed.moment())
+    const believed = new JumpGuardedClock(clocks, { known: clock.recall() })
+    clock.remember(believed.anchor())
     return believed
   }
   const tickTo = (afterMs: number): void => {

@@ -2,13 +2,13 @@
  * The clocks of one simulated machine. They run on while its processes come and go; with its power
  * they end, and what was remembered of them means nothing any more.
  */
-import { smallJumpMs, type BelievedMoment } from '../../../../src/node/engine/believed-clock.js'
+import { smallJumpMs, type ClockAnchor } from '../../../../src/node/engine/jump-guarded-clock.js'
 import type { Schedule } from '../schedule.js'
 import { epochMs } from './people.js'
 
 export class MachineClock {
   /** What a process leaves behind for the next one. */
-  private remembered: BelievedMoment | null = null
+  private remembered: ClockAnchor | null = null
   private readonly schedule: Schedule
   /** Its seconds are a little longer or shorter. */
   private readonly rate: number
@@ -62,12 +62,12 @@ export class MachineClock {
    * What a process finds when it first reads its clock. The first process of a boot finds nothing,
    * and accepts what the wall clock shows at this moment, which may be long after the boot.
    */
-  recall(): BelievedMoment | null {
+  recall(): ClockAnchor | null {
     if (this.remembered === null) this.acceptedSkewMs = Math.max(this.acceptedSkewMs, this.skewMs)
     return this.remembered
   }
 
-  remember(moment: BelievedMoment): void {
+  remember(moment: ClockAnchor): void {
     this.remembered = moment
   }
 

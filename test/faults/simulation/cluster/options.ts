@@ -4,7 +4,7 @@
  * another. Half the seeds have no storage faults, one in ten has no faults at all.
  */
 import { featureLevelMax } from '../../../../src/approval/index.js'
-import { patienceMsDefault } from '../../../../src/node/engine/believed-clock.js'
+import { patienceMsDefault } from '../../../../src/node/engine/jump-guarded-clock.js'
 import { attritionOf } from '../attrition.js'
 import { SeededRandom } from '../../../support/random.js'
 import type { DiskOptions } from './sim-disk.js'

@@ -1,7 +1,7 @@
 /** A node of the simulation with the watch over all nodes that a real one has. */
 import { pino } from 'pino'
 import { ClockWatch } from '../../../../src/node/health/clock-watch.js'
-import { DiskWatch } from '../../../../src/node/engine/latencies.js'
+import { DiskLatency } from '../../../../src/node/engine/latencies.js'
 import { HealthWatch } from '../../../../src/node/health/health-watch.js'
 import type { PeerHello, PeerLink } from '../../../../src/node/ports/index.js'
 import type { Message, NodeId, RaftStatus } from '../../../../src/raft/index.js'
@@ -58,7 +58,7 @@ export class WatchedNode {
         }
       },
     }
-    const disk = new DiskWatch(clock, () => {
+    const disk = new DiskLatency(clock, () => {
       const sinceMs = node.disk.writingSinceMs
       return sinceMs === null ? 0 : schedule.nowMs - sinceMs
     })
@@ -78,7 +78,7 @@ export class WatchedNode {
           network.carry(node.id, to, () => {
             const peer = all.get(to)
             peer?.enter(() => {
-              peer.watch.vitalsHeard(node.id, told)
+              peer.watch.vitalsReceived(node.id, told)
             })
           })
         },

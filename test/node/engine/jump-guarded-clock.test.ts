@@ -1,10 +1,10 @@
 import fc from 'fast-check'
 import t from 'tap'
 import {
-  BelievedClock,
-  type BelievedMoment,
-  type ClockNews,
-} from '../../../src/node/engine/believed-clock.js'
+  JumpGuardedClock,
+  type ClockAnchor,
+  type ClockJumpEvent,
+} from '../../../src/node/engine/jump-guarded-clock.js'
 
 const second = 1000
 const minute = 60 * second
@@ -19,22 +19,22 @@ class Machine {
   /** The wall clock is wrong by so much. */
   wrongMs = 0
   sleptMs = 0
-  readonly news: ClockNews[] = []
-  clock: BelievedClock
+  readonly news: ClockJumpEvent[] = []
+  clock: JumpGuardedClock
 
   constructor(known: 'nothing' | 'the time') {
     this.clock = this.start(known === 'nothing' ? null : { uptimeMs: hour, timeMs: startMs })
   }
 
   /** Another process on the same boot. */
-  start(known: BelievedMoment | null): BelievedClock {
+  start(known: ClockAnchor | null): JumpGuardedClock {
     const clocks = {
       wallMs: () => this.trueMs + this.wrongMs,
       monotonicMs: () => this.trueMs - startMs - this.sleptMs,
       uptimeMs: () => hour + this.trueMs - startMs,
       after: () => () => undefined,
     }
-    this.clock = new BelievedClock(clocks, { known, report: (news) => this.news.push(news) })
+    this.clock = new JumpGuardedClock(clocks, { known, report: (news) => this.news.push(news) })
     return this.clock
   }
 
@@ -42,7 +42,7 @@ class Machine {
     const end = this.trueMs + ms
     while (this.trueMs < end) {
       this.trueMs = Math.min(end, this.trueMs + second)
-      this.clock.look()
+      this.clock.sample()
     }
   }
 
@@ -75,7 +75,7 @@ for (const [name, jumpMs, lastsMs] of jumps) {
     machine.pass(3 * second)
     t.equal(machine.aheadMs, jumpMs)
     t.same(machine.clock.facts(), { wallAheadMs: 0, heldBackSince: null })
-    t.same(machine.told, ['held back', 'believed'])
+    t.same(machine.told, ['held back', 'accepted'])
     t.end()
   })
 
@@ -89,7 +89,7 @@ for (const [name, jumpMs, lastsMs] of jumps) {
       machine.pass(2 * second)
       t.equal(machine.aheadMs, 0)
     }
-    t.same(machine.told.slice(0, 3), ['held back', 'right again', 'held back'])
+    t.same(machine.told.slice(0, 3), ['held back', 'back to normal', 'held back'])
     t.end()
   })
 }
@@ -137,11 +137,11 @@ await t.test('a clock that is set soon after the machine was started is believed
   let uptimeMs = 20 * second
   const clocks = { wallMs: () => wallMs, monotonicMs: () => uptimeMs, uptimeMs: () => uptimeMs }
   const options = { known: null, settlesWithinMs: 3 * minute }
-  const clock = new BelievedClock({ ...clocks, after: () => () => undefined }, options)
+  const clock = new JumpGuardedClock({ ...clocks, after: () => () => undefined }, options)
   const pass = (ms: number, jumpMs: number): void => {
     uptimeMs += ms
     wallMs += ms + jumpMs
-    clock.look()
+    clock.sample()
   }
   pass(minute, 5 * hour)
   t.equal(clock.wallMs(), wallMs, 'the time service has come')
@@ -153,7 +153,7 @@ await t.test('a clock that is set soon after the machine was started is believed
 await t.test('a process that starts while the clock is ahead knows what was believed', (t) => {
   const machine = new Machine('nothing')
   machine.pass(minute)
-  const known = machine.clock.moment()
+  const known = machine.clock.anchor()
   machine.wrongMs = 3 * day
   for (let life = 0; life < 5; life += 1) {
     machine.trueMs += 10 * minute
@@ -180,7 +180,7 @@ await t.test('a process that stood still has not seen a jump last', (t) => {
   machine.wrongMs = day
   machine.pass(10 * second)
   machine.trueMs += 5 * hour
-  machine.clock.look()
+  machine.clock.sample()
   t.equal(machine.aheadMs, 0)
   t.end()
 })
@@ -202,7 +202,7 @@ await t.test('what a majority attests is believed, no further than the own wall 
   t.equal(machine.aheadMs, 2 * day)
   attested(3 * day)
   t.equal(machine.aheadMs, 3 * day)
-  t.same(machine.told, ['held back', 'believed'])
+  t.same(machine.told, ['held back', 'accepted'])
   t.end()
 })
 
@@ -228,7 +228,7 @@ await t.test(
         let wrongForMs = 0
         for (const { wrongMs, lastsMs, restarts } of phases) {
           machine.wrongMs = wrongMs
-          if (restarts) machine.start(machine.clock.moment())
+          if (restarts) machine.start(machine.clock.anchor())
           if (wrongMs !== 0) wrongForMs += lastsMs
           if (wrongForMs > 50 * minute) return
           machine.pass(lastsMs)

@@ -21,21 +21,21 @@ interface MachineClocks extends Clock {
 }
 
 /** An accepted time and the uptime at that moment. Valid only for the current boot. */
-export interface BelievedMoment {
+export interface ClockAnchor {
   readonly uptimeMs: number
   readonly timeMs: number
 }
 
-export type ClockNews =
+export type ClockJumpEvent =
   | { readonly kind: 'held back'; readonly aheadMs: number }
   /** The jump has lasted long enough, or the other nodes confirm it. */
-  | { readonly kind: 'believed' }
-  | { readonly kind: 'right again' }
+  | { readonly kind: 'accepted' }
+  | { readonly kind: 'back to normal' }
 
-interface BelievedClockOptions {
+interface JumpGuardOptions {
   /** The anchor saved earlier in this boot. If null, the wall clock is accepted as it is. */
-  readonly known: BelievedMoment | null
-  readonly report?: (news: ClockNews) => void
+  readonly known: ClockAnchor | null
+  readonly report?: (event: ClockJumpEvent) => void
   /** The longest time a jump must last to be accepted. */
   readonly patienceMs?: number
   /**
@@ -50,12 +50,12 @@ export const patienceMsDefault = 60 * 60 * 1000
 /** Smaller differences are ignored, because some machines report uptime in whole seconds. */
 const sameMs = 1000
 /** Interval between comparisons of wall clock and uptime. They are also compared whenever the wall clock jumps. */
-export const lookEveryMs = 1000
+export const sampleEveryMs = 1000
 /** The most that one sample adds to a jump's duration. A paused process cannot know what the clock showed meanwhile. */
-const seenMsMax = 5 * lookEveryMs
+const seenMsMax = 5 * sampleEveryMs
 
 /** A jump that is not accepted yet: forward (`side` 1) or backward (-1). An offset is wall time minus uptime. */
-interface Doubt {
+interface PendingJump {
   readonly side: 1 | -1
   /** The offset closest to the accepted one that was seen since the jump. */
   readonly nearest: number
@@ -63,24 +63,24 @@ interface Doubt {
   readonly seenMs: number
 }
 
-interface Look {
+interface Sample {
   readonly monotonicMs: number
   readonly wallMs: number
   readonly uptimeMs: number
 }
 
-export class BelievedClock implements Clock, ClockTrust {
+export class JumpGuardedClock implements Clock, ClockTrust {
   readonly #clocks: MachineClocks
-  readonly #report: (news: ClockNews) => void
+  readonly #report: (event: ClockJumpEvent) => void
   readonly #patienceMs: number
   readonly #settlesWithinMs: number
   /** Accepted time minus uptime. */
   #offset: number
-  #doubt: Doubt | null = null
+  #jump: PendingJump | null = null
   #heldBackSince: number | null = null
-  #last: Look
+  #last: Sample
 
-  constructor(clocks: MachineClocks, options: BelievedClockOptions) {
+  constructor(clocks: MachineClocks, options: JumpGuardOptions) {
     const { known, report = () => undefined, patienceMs = patienceMsDefault } = options
     this.#settlesWithinMs = options.settlesWithinMs ?? 0
     this.#clocks = clocks
@@ -108,15 +108,15 @@ export class BelievedClock implements Clock, ClockTrust {
     const wallMs = this.#clocks.wallMs()
     const passedMs = this.#clocks.monotonicMs() - this.#last.monotonicMs
     const movedMs = wallMs - this.#last.wallMs - passedMs
-    if (passedMs >= lookEveryMs || Math.abs(movedMs) >= sameMs) {
-      this.look()
-      return this.#believed(this.#last)
+    if (passedMs >= sampleEveryMs || Math.abs(movedMs) >= sameMs) {
+      this.sample()
+      return this.#guardedMs(this.#last)
     }
-    return this.#believed({ ...this.#last, wallMs, uptimeMs: this.#last.uptimeMs + passedMs })
+    return this.#guardedMs({ ...this.#last, wallMs, uptimeMs: this.#last.uptimeMs + passedMs })
   }
 
   /** Compares the clocks. Must be called every {@link sampleEveryMs}, because `wallMs` may go uncalled for long. */
-  look(): void {
+  sample(): void {
     const before = this.#last
     this.#last = this.#read()
     this.#compare(Math.min(Math.max(0, this.#last.uptimeMs - before.uptimeMs), seenMsMax))
@@ -128,37 +128,37 @@ export class BelievedClock implements Clock, ClockTrust {
    */
   attested(ms: number): void {
     if (this.#heldBackSince === null) return
-    this.look()
+    this.sample()
     const { wallMs, uptimeMs } = this.#last
     // Ignore differences within clock noise, or the nodes would keep pushing each other forward.
     if (ms > wallMs || ms <= uptimeMs + this.#offset + sameMs) return
     this.#offset = ms - uptimeMs
-    this.#doubt = null
+    this.#jump = null
     this.#noteJump(true)
   }
 
   facts(): OwnClockFacts {
-    this.look()
+    this.sample()
     const heldBackSince = this.#heldBackSince
     return { wallAheadMs: heldBackSince === null ? 0 : Math.round(this.#aheadMs), heldBackSince }
   }
 
   /** Returns the anchor to save for the next process of this boot. */
-  moment(): BelievedMoment {
+  anchor(): ClockAnchor {
     const { uptimeMs } = this.#last
     return { uptimeMs, timeMs: uptimeMs + this.#offset }
   }
 
   /** Reads the uptime first, so that a pause between the reads looks like a forward jump, which is the safe error. */
-  #read(): Look {
+  #read(): Sample {
     const uptimeMs = this.#clocks.uptimeMs()
     const monotonicMs = this.#clocks.monotonicMs()
     return { uptimeMs, monotonicMs, wallMs: this.#clocks.wallMs() }
   }
 
-  #believed(now: Look): number {
-    const believedMs = now.uptimeMs + this.#offset
-    return now.wallMs - believedMs > smallJumpMs ? Math.floor(believedMs) : now.wallMs
+  #guardedMs(now: Sample): number {
+    const acceptedMs = now.uptimeMs + this.#offset
+    return now.wallMs - acceptedMs > smallJumpMs ? Math.floor(acceptedMs) : now.wallMs
   }
 
   /** How far the wall clock is ahead of the accepted time. */
@@ -169,52 +169,52 @@ export class BelievedClock implements Clock, ClockTrust {
   /** `seenMs` is the observed time since the previous sample. */
   #compare(seenMs: number): void {
     const aheadMs = this.#aheadMs
-    const doubt =
+    const jump =
       Math.abs(aheadMs) < sameMs
         ? null
-        : continued(this.#doubt, offsetOf(this.#last), aheadMs > 0 ? 1 : -1, seenMs)
-    const jumpMs = doubt === null ? 0 : Math.abs(doubt.nearest - this.#offset)
+        : continued(this.#jump, offsetOf(this.#last), aheadMs > 0 ? 1 : -1, seenMs)
+    const jumpMs = jump === null ? 0 : Math.abs(jump.nearest - this.#offset)
     const isSettling = this.#last.uptimeMs < this.#settlesWithinMs
     const hasLasted =
-      doubt !== null && (isSettling || doubt.seenMs >= Math.min(jumpMs, this.#patienceMs))
-    if (hasLasted) this.#offset = doubt.nearest
-    this.#doubt = hasLasted ? null : doubt
+      jump !== null && (isSettling || jump.seenMs >= Math.min(jumpMs, this.#patienceMs))
+    if (hasLasted) this.#offset = jump.nearest
+    this.#jump = hasLasted ? null : jump
     this.#noteJump(hasLasted)
   }
 
   /**
    * Reports the start or end of a jump. `isAccepted` is true if the accepted offset moved, false if the wall clock did.
    */
-  #noteJump(isBelieved: boolean): void {
+  #noteJump(isAccepted: boolean): void {
     const isHeldBack = this.#aheadMs > smallJumpMs
     if (isHeldBack === (this.#heldBackSince !== null)) return
-    this.#heldBackSince = isHeldBack ? this.#believed(this.#last) : null
+    this.#heldBackSince = isHeldBack ? this.#guardedMs(this.#last) : null
     if (isHeldBack) this.#report({ kind: 'held back', aheadMs: Math.round(this.#aheadMs) })
-    else this.#report({ kind: isBelieved ? 'believed' : 'right again' })
+    else this.#report({ kind: isAccepted ? 'accepted' : 'back to normal' })
   }
 }
 
-const offsetOf = ({ wallMs, uptimeMs }: Look): number => wallMs - uptimeMs
+const offsetOf = ({ wallMs, uptimeMs }: Sample): number => wallMs - uptimeMs
 
 function continued(
-  doubt: Doubt | null,
+  jump: PendingJump | null,
   offset: number,
-  side: Doubt['side'],
+  side: PendingJump['side'],
   seenMs: number,
-): Doubt {
-  if (doubt?.side !== side) return { side, nearest: offset, seenMs: 0 }
-  const nearest = side > 0 ? Math.min(doubt.nearest, offset) : Math.max(doubt.nearest, offset)
-  return { side, nearest, seenMs: doubt.seenMs + seenMs }
+): PendingJump {
+  if (jump?.side !== side) return { side, nearest: offset, seenMs: 0 }
+  const nearest = side > 0 ? Math.min(jump.nearest, offset) : Math.max(jump.nearest, offset)
+  return { side, nearest, seenMs: jump.seenMs + seenMs }
 }
 
 /** Keeps the anchor for the next process of the same boot. */
-export interface ClockMemory {
-  read(): Promise<BelievedMoment | null>
-  write(moment: BelievedMoment): Promise<void>
+export interface ClockAnchorStore {
+  read(): Promise<ClockAnchor | null>
+  write(anchor: ClockAnchor): Promise<void>
 }
 
 interface OwnClock {
-  readonly clock: BelievedClock
+  readonly clock: JumpGuardedClock
   /** Resolves when the last write has finished. */
   stop(): Promise<void>
 }
@@ -227,21 +227,22 @@ const movedMs = 1000
 const machineClocks: MachineClocks = { ...systemClock, uptimeMs: () => uptime() * 1000 }
 
 /** Starts the clock of a running node. It samples periodically, logs jumps and saves its anchor. */
-export async function startOwnClock(memory: ClockMemory, log: Logger): Promise<OwnClock> {
-  const known = await memory.read()
-  const clock = new BelievedClock(machineClocks, {
+export async function startOwnClock(store: ClockAnchorStore, log: Logger): Promise<OwnClock> {
+  const known = await store.read()
+  const clock = new JumpGuardedClock(machineClocks, {
     known,
     settlesWithinMs,
-    report: (news) => say(log, news),
+    report: (event) => logJump(log, event),
   })
   let written = known
   let writing: Promise<void> | null = null
-  const remember = (): Promise<void> => {
-    const moment = clock.moment()
+  const save = (): Promise<void> => {
+    const anchor = clock.anchor()
     if (writing !== null) return writing
-    if (written !== null && Math.abs(apart(moment, written)) < movedMs) return Promise.resolve()
-    written = moment
-    writing = memory.write(moment).catch((error: unknown) => {
+    if (written !== null && Math.abs(offsetChangeMs(anchor, written)) < movedMs)
+      return Promise.resolve()
+    written = anchor
+    writing = store.write(anchor).catch((error: unknown) => {
       log.warn(
         { error },
         'cannot save clock.json: after a restart the node will trust the system clock',
@@ -251,10 +252,10 @@ export async function startOwnClock(memory: ClockMemory, log: Logger): Promise<O
       writing = null
     })
   }
-  await remember()
-  const endRounds = inRounds(systemClock, lookEveryMs, () => {
-    clock.look()
-    void remember()
+  await save()
+  const endRounds = inRounds(systemClock, sampleEveryMs, () => {
+    clock.sample()
+    void save()
   })
   return {
     clock,
@@ -265,21 +266,21 @@ export async function startOwnClock(memory: ClockMemory, log: Logger): Promise<O
   }
 }
 
-const apart = (one: BelievedMoment, other: BelievedMoment): number =>
+const offsetChangeMs = (one: ClockAnchor, other: ClockAnchor): number =>
   one.timeMs - one.uptimeMs - (other.timeMs - other.uptimeMs)
 
-function say(log: Logger, news: ClockNews): void {
-  switch (news.kind) {
+function logJump(log: Logger, event: ClockJumpEvent): void {
+  switch (event.kind) {
     case 'held back':
       log.warn(
-        { aheadMs: news.aheadMs },
+        { aheadMs: event.aheadMs },
         'the system clock has jumped ahead: ignoring the jump for now',
       )
       return
-    case 'believed':
+    case 'accepted':
       log.warn('clock jump accepted: the clock stayed ahead, or the other nodes agree with it')
       return
-    case 'right again':
+    case 'back to normal':
       log.info('the system clock is back to normal')
   }
 }
