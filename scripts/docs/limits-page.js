@@ -416,7 +416,7 @@ const sections = [
       searchLengthMax: ['characters in `q` of `/search`', '`INPUT_INVALID`'],
       rollbackNoticeMs: ['age of a rollback in `/rollbacks`', 'it is only in `/incidents`'],
       rollbacksShownMax: ['rollbacks in `/rollbacks`', 'older ones are only in `/incidents`'],
-      changesToldMax: ['changes in one event of `/events`', 'listeners get a full snapshot'],
+      changesInEventMax: ['changes in one event of `/events`', 'listeners get a full snapshot'],
       messageBytesMax: ['a signed message in `POST /messages`', tooLarge],
       proposalBytesMax: ['a proposal in `POST /messages` or `POST /previews`', tooLarge],
       valuesListedMax: ['`limit` of `/values`', '`INPUT_INVALID`'],
@@ -437,7 +437,7 @@ const sections = [
       incidentMsMax: ['time span shown of those signals', 'the rest is left out'],
       incidentBeforeMs: ['part of it before the change was activated', 'the same'],
       incidentAfterMs: ['part of it after the incident ended', 'the same'],
-      changesLookedThroughMax: [
+      incidentChangesScannedMax: [
         'changes before the end of an incident that are scanned for activations during it',
         'older ones are not shown',
       ],
@@ -452,7 +452,7 @@ const sections = [
     rows: {
       readersMax: ['streams and waiting requests of a node', '`BUSY`'],
       stuckAfterMs: ['time without a read of a stream', closed],
-      signOfLifeMs: ['heartbeat interval of a stream', '-'],
+      keepAliveMs: ['heartbeat interval of a stream', '-'],
       retryMs: ['reconnect delay of an EventSource after a broken stream', '-'],
       refusedRetryMs: ['the same after a refusal', '-'],
       longestWaitMs: ['`wait`', '`INPUT_INVALID`'],

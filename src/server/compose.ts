@@ -22,33 +22,33 @@ export interface RunningNode {
 
 /** Rejects with CANCELLED when `stop` is aborted before the node serves. */
 export async function composeNode(options: StartOptions): Promise<RunningNode> {
-  const ends = new StopOrder(options.log)
+  const stopOrder = new StopOrder(options.log)
   const parts = await readParts(options)
   const examined = await examineOwnStores(parts)
   const { certificates } = parts
-  ends.set('certificates', () => {
+  stopOrder.set('certificates', () => {
     certificates.stop()
   })
   certificates.start()
   try {
     const stores = await repairUntilSound(parts, examined, options.stop)
-    const engine = await startEngine(parts, stores, ends)
-    const watching = await startWatching(parts, engine, ends)
-    const ports = await startPorts(parts, engine, watching, ends)
-    startScrub(parts, stores, engine, ends)
+    const engine = await startEngine(parts, stores, stopOrder)
+    const watching = await startWatching(parts, engine, stopOrder)
+    const ports = await startPorts(parts, engine, watching, stopOrder)
+    startScrub(parts, stores, engine, stopOrder)
     // Registered last, because a node that never served has no leadership to transfer.
-    ends.set('drain', () => engine.node.drain())
+    stopOrder.set('drain', () => engine.node.drain())
     return {
       ...ports,
       isReady: () => engine.node.isReady(),
       reloadCertificates: async () => {
         await certificates.reload()
       },
-      stop: () => ends.run(),
+      stop: () => stopOrder.run(),
     }
   } catch (thrown) {
     // Failures to close are logged. The caller needs the error that prevented startup.
-    await ends.run().catch(() => undefined)
+    await stopOrder.run().catch(() => undefined)
     throw thrown
   }
 }

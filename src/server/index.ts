@@ -5,10 +5,9 @@ import { CountersignError, errorTable, type ErrorCode, type ErrorRow } from '../
 import { InvariantViolation } from '../base/invariant.js'
 import { workDone } from '../base/work-done.js'
 import { createLogger } from './log-output.js'
-import { composeSurvivor, composeTransfer, type SurvivorWish } from './start/offline.js'
+import { composeSurvivor, composeTransfer, type SurvivorOptions } from './start/offline.js'
 import { composeNode } from './compose.js'
-import { reloadOnHangUp, stopAsked } from './process-signals.js'
-import { tellParentWhenReady } from './tell-parent.js'
+import { notifyParentWhenReady, reloadOnHangUp, stopRequested } from './process-signals.js'
 import { applyV8Settings } from './v8-settings.js'
 import type { Survivor } from '../node/recovery/recover-node.js'
 import type { TransferResult } from '../node/membership/leadership-transfer.js'
@@ -31,7 +30,7 @@ async function run(configFile: string): Promise<void> {
   const config = await loadNodeConfig({ file: configFile, environment: process.env })
   const { log, output } = createLogger(config)
   const inTerminal = process.stdout.isTTY
-  const asked = stopAsked({ inTerminal })
+  const stopSignal = stopRequested({ inTerminal })
   const reloads = new Map<string, () => Promise<void>>()
   if (!inTerminal) reloadOnHangUp(log, reloads)
   const stop = new AbortController()
@@ -48,7 +47,7 @@ async function run(configFile: string): Promise<void> {
   })
   // A signal during startup stops the node without waiting for a large log to load. That is safe: the node serves no
   // clients yet, and its stores survive a crash at any point.
-  const node = await Promise.race([starting, asked])
+  const node = await Promise.race([starting, stopSignal])
   if (typeof node === 'string') {
     starting.catch(() => undefined)
     stop.abort()
@@ -57,14 +56,14 @@ async function run(configFile: string): Promise<void> {
     reloads.set('certificates', () => node.reloadCertificates())
     log.info({ client: node.clientAddress, status: node.statusUrl }, 'serving')
     workDone('start of a node')
-    const takeSettingsBack = applyV8Settings()
+    const restoreV8Settings = applyV8Settings()
     const stopping = new AbortController()
-    void tellParentWhenReady(() => node.isReady(), stopping.signal)
-    const signal = await asked
+    void notifyParentWhenReady(() => node.isReady(), stopping.signal)
+    const signal = await stopSignal
     stopping.abort()
     log.info({ signal }, 'stopping')
     await node.stop()
-    takeSettingsBack()
+    restoreV8Settings()
   }
   process.off('uncaughtException', end)
   await output.close()
@@ -73,18 +72,24 @@ async function run(configFile: string): Promise<void> {
 /** Requests a leadership transfer, authenticated by the certificate of the node with this configuration. */
 export async function transferLeadership(
   configFile: string,
-  wish: { readonly to: string | null; readonly deadlineMs: number },
+  options: { readonly to: string | null; readonly deadlineMs: number },
 ): Promise<TransferResult> {
   const config = await loadNodeConfig({ file: configFile, environment: process.env })
-  return composeTransfer(config, wish)
+  return composeTransfer(config, options)
 }
 
 /** Reads what a restore needs from the stores of the stopped node with this configuration. */
-export async function surviving(configFile: string, wish?: SurvivorWish): Promise<Survivor> {
-  return composeSurvivor(await loadNodeConfig({ file: configFile, environment: process.env }), wish)
+export async function inspectSurvivor(
+  configFile: string,
+  options?: SurvivorOptions,
+): Promise<Survivor> {
+  return composeSurvivor(
+    await loadNodeConfig({ file: configFile, environment: process.env }),
+    options,
+  )
 }
 
-export type { Survivor, SurvivorWish }
+export type { Survivor, SurvivorOptions }
 export { restoredStart } from '../node/recovery/recover-node.js'
 
 /** Returns the runbook section to cite in the log line of a fatal error. */

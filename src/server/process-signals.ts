@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises'
 import type { Logger } from 'pino'
 import { CountersignError } from '../base/errors.js'
 
@@ -14,7 +15,7 @@ const reasons = {
  * Resolves with the reason once the node should stop. Repeating the signal ends the process immediately. If
  * `inTerminal` is set, SIGHUP means that the terminal was closed and also stops the node.
  */
-export function stopAsked({ inTerminal }: { readonly inTerminal: boolean }): Promise<string> {
+export function stopRequested({ inTerminal }: { readonly inTerminal: boolean }): Promise<string> {
   return new Promise((resolve) => {
     const all = { ...reasons, ...(inTerminal && { SIGHUP: 'its terminal was closed' }) }
     for (const [event, why] of Object.entries(all)) {
@@ -49,4 +50,28 @@ export function reloadOnHangUp(log: Logger, reloads: Reloads): void {
   process.on('SIGHUP', () => {
     void reload()
   })
+}
+
+const pollEveryMs = 10
+/**
+ * If the node takes longer, as when it waits for a majority or to be added to the cluster, the parent has to poll it.
+ */
+const pollsMax = 1000
+
+/**
+ * Sends `ready` to a parent that holds an IPC channel to this process, as `countersign up` does. Frequent HTTP polling
+ * would take processor time from the starting nodes.
+ */
+export async function notifyParentWhenReady(
+  isReady: () => boolean,
+  stop: AbortSignal,
+): Promise<void> {
+  for (let poll = 0; poll < pollsMax && process.connected && !stop.aborted; poll++) {
+    if (isReady()) {
+      // Ignore errors: the `disconnect` event reports a parent that has exited.
+      process.send?.('ready', () => undefined)
+      return
+    }
+    await delay(pollEveryMs, undefined, { ref: false })
+  }
 }

@@ -14,11 +14,11 @@ export const order = [
 ] as const
 
 type Part = (typeof order)[number]
-type End = () => Promise<void> | void
+type Stop = () => Promise<void> | void
 
 /** Stops the parts that have been started. A normal shutdown and a failed startup use the same order. */
 export class StopOrder {
-  readonly #ends = new Map<Part, readonly End[]>()
+  readonly #stops = new Map<Part, readonly Stop[]>()
   readonly #log: Pick<Logger, 'warn'>
 
   constructor(log: Pick<Logger, 'warn'>) {
@@ -26,22 +26,22 @@ export class StopOrder {
   }
 
   /** Registers how to stop a part. Call it as soon as the part exists. */
-  set(part: Part, ...ends: readonly End[]): void {
-    this.#ends.set(part, ends)
+  set(part: Part, ...stops: readonly Stop[]): void {
+    this.#stops.set(part, stops)
   }
 
   /** Unregisters a part because another part has taken over stopping it. */
   release(part: Part): void {
-    this.#ends.delete(part)
+    this.#stops.delete(part)
   }
 
   /** Stops all parts even if some fail, and then rejects with the first failure. */
   async run(): Promise<void> {
     const failures: Error[] = []
     for (const part of order) {
-      for (const end of this.#ends.get(part) ?? []) {
+      for (const stop of this.#stops.get(part) ?? []) {
         try {
-          await end()
+          await stop()
         } catch (thrown) {
           const error = CountersignError.from(thrown)
           failures.push(thrown instanceof Error ? thrown : error)

@@ -5,7 +5,7 @@ import type { Command } from 'commander'
 import { decodeLeaf } from '../../audit/index.js'
 import { invariant } from '../../base/invariant.js'
 import { textIn } from '../../base/text.js'
-import type { Survivor, SurvivorWish } from '../../server/index.js'
+import type { Survivor, SurvivorOptions } from '../../server/index.js'
 import {
   restoreMachine,
   type BegunEpoch,
@@ -66,7 +66,7 @@ export function addSourceOptions(command: Command): Command {
 export async function endedCluster(
   session: Session,
   { backup, survivor: files = [] }: SourceOptions,
-  wish: SurvivorWish = {},
+  wish: SurvivorOptions = {},
 ): Promise<EndedCluster> {
   if ((backup === undefined) === (files.length === 0)) {
     throw usage('Use either --backup or --survivor to say what to restore from.')
@@ -89,9 +89,9 @@ export async function endedCluster(
     }
   }
   // Only this needs what a node is made of.
-  const { surviving } = await import('../../server/index.js')
+  const { inspectSurvivor } = await import('../../server/index.js')
   const survivors: Survivor[] = []
-  for (const file of files) survivors.push(await surviving(session.resolve(file), wish))
+  for (const file of files) survivors.push(await inspectSurvivor(session.resolve(file), wish))
   const [newest] = survivors.toSorted(
     (a, b) => b.last.term - a.last.term || b.last.index - a.last.index,
   )

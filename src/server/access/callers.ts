@@ -20,9 +20,9 @@ import {
 /** The longest accepted lifetime of a token. Clients renew much earlier, and a leaked token soon becomes useless. */
 const tokenLifeMsMax = 10 * 60 * 1000
 const tokenCharactersMax = 4096
-const rememberedMax = 1000
+const cachedTokensMax = 1000
 
-interface Proved extends Claim {
+interface VerifiedClaim extends Claim {
   readonly notAfter: number
 }
 
@@ -46,7 +46,7 @@ export class Callers {
   readonly #present: PresentState
   readonly #audience: string
   readonly #wallMs: () => number
-  readonly #proved = new Map<string, Proved>()
+  readonly #verified = new Map<string, VerifiedClaim>()
   readonly #limits: Readonly<Record<keyof RefusedCalls, RateLimit>>
   readonly #refused = { messages: 0, reads: 0 }
 
@@ -110,17 +110,20 @@ export class Callers {
     if (token === undefined || token.length > tokenCharactersMax) {
       throw refused('it is not of the form `Bearer <token>`')
     }
-    const proved = this.#proved.get(token) ?? this.#prove(token)
+    const verified = this.#verified.get(token) ?? this.#verify(token)
     const nowMs = this.#wallMs()
-    const leftMs = proved.notAfter - nowMs
-    if (leftMs <= 0) throw untimely(`it expired ${lengthInWords(leftMs)} ago`, nowMs)
+    const leftMs = verified.notAfter - nowMs
+    if (leftMs <= 0) throw refusedForTime(`it expired ${lengthInWords(leftMs)} ago`, nowMs)
     if (leftMs > tokenLifeMsMax) {
-      throw untimely(`it is valid for ${lengthInWords(leftMs)}, and the limit is 10 minutes`, nowMs)
+      throw refusedForTime(
+        `it is valid for ${lengthInWords(leftMs)}, and the limit is 10 minutes`,
+        nowMs,
+      )
     }
-    return proved
+    return verified
   }
 
-  #prove(token: string): Proved {
+  #verify(token: string): VerifiedClaim {
     const envelope = envelopeIn(token)
     const decoded = decodeReadToken(envelope)
     if (decoded.kind === 'refused') throw refused(decoded.refusal.message)
@@ -130,19 +133,19 @@ export class Callers {
       throw refused(`its audience is "${body.audience}", but this server is "${this.#audience}"`)
     }
     const { person, keyId, notAfter } = body
-    const proved = { person, keyId, notAfter }
+    const verified = { person, keyId, notAfter }
     const document = valueAt(this.#present, `/sys/keys/${keyId}`) as PersonKey | undefined
     // An unregistered key cannot be verified. Its claim grants no access and is not cached.
-    if (document === undefined) return proved
+    if (document === undefined) return verified
     if (document.person !== person) throw refused(`its key does not belong to ${person}`)
     const key = decodePersonKey(document)
     if (key.kind === 'refused' || !verifyEnvelope(envelope, key.publicKey)) {
       throw refused('its signature is not valid')
     }
-    this.#proved.set(token, proved)
-    const [oldest] = this.#proved.keys()
-    if (this.#proved.size > rememberedMax && oldest !== undefined) this.#proved.delete(oldest)
-    return proved
+    this.#verified.set(token, verified)
+    const [oldest] = this.#verified.keys()
+    if (this.#verified.size > cachedTokensMax && oldest !== undefined) this.#verified.delete(oldest)
+    return verified
   }
 }
 
@@ -169,7 +172,7 @@ function refused(why: string): CountersignError {
 }
 
 /** The error includes the server's time, so that the caller can compare clocks and make another token. */
-function untimely(why: string, serverTimeMs: number): CountersignError {
+function refusedForTime(why: string, serverTimeMs: number): CountersignError {
   const shown = new Date(serverTimeMs).toISOString().replace(/\.\d+/, '')
   const next = `Make a new token. If that is refused too, check the clock of the machine that made it. The server time is ${shown}.`
   return new CountersignError('TOKEN_REFUSED', `The token was refused: ${why}.`, {

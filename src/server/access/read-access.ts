@@ -50,7 +50,7 @@ export function configFor(port: ConfigPort, reader: ReaderIdentity): ReaderPort 
   const permissions = () => permissionsOf(port.present, reader)
   const admitChange = (changeId: string): void => {
     const seen = permissions()
-    if (!seen.isWhole) seen.admitChange(changeId, port.present.pathsOf(changeId))
+    if (!seen.seesAll) seen.admitChange(changeId, port.present.pathsOf(changeId))
   }
   return {
     present: port.present,
@@ -71,8 +71,8 @@ export function configFor(port: ConfigPort, reader: ReaderIdentity): ReaderPort 
           ended(refusedBecause(problem))
           return
         }
-        const { isWhole, sees } = permissions()
-        if (isWhole) {
+        const { seesAll, sees } = permissions()
+        if (seesAll) {
           next(batch)
           return
         }
@@ -92,7 +92,7 @@ export function configFor(port: ConfigPort, reader: ReaderIdentity): ReaderPort 
       else permissions().admitChange(changeId, restored)
       // The lineage contains, in full, each change that proves a value which the rollback restored.
       const seen = permissions()
-      if (!seen.isWhole) seen.admitChange(changeId, pathsInLineage(receipt))
+      if (!seen.seesAll) seen.admitChange(changeId, pathsInLineage(receipt))
       return receipt
     },
     admitChange,
@@ -126,14 +126,14 @@ export function nodeFor(node: NodePort, reader: ReaderIdentity): NodeReads {
       ),
     // A risk report quotes values at other paths, so only unrestricted readers get one.
     previewRisk: (command) =>
-      permissionsOf(node.present, reader).isWhole
+      permissionsOf(node.present, reader).seesAll
         ? node.previewRisk(command)
         : Promise.resolve(null),
   }
 }
 
 function entriesFor(reads: EntryReads, permissions: ReadPermissions): EntryReads {
-  if (permissions.isWhole) return reads
+  if (permissions.seesAll) return reads
   return {
     get(path, viewer) {
       permissions.admit([path])
@@ -164,8 +164,9 @@ function entriesFor(reads: EntryReads, permissions: ReadPermissions): EntryReads
  * omitted from lists. A change is visible entirely or not at all, because its signed bytes cannot be redacted.
  */
 function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads {
-  if (permissions.isWhole) return reads
-  const seesChange = (changeId: string): boolean => reads.pathsOf(changeId).every(permissions.sees)
+  if (permissions.seesAll) return reads
+  const isChangeVisible = (changeId: string): boolean =>
+    reads.pathsOf(changeId).every(permissions.sees)
   const admitChange = (changeId: string): void => {
     permissions.admitChange(changeId, reads.pathsOf(changeId))
   }
@@ -173,25 +174,25 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
     ...entriesFor(reads, permissions),
     list(prefix, { limit, after }, viewer) {
       permissions.admit(rootOf(prefix))
-      return filled(limit, after, {
-        page: (from, many) =>
-          reads.list(prefix, { limit: many, ...(from !== undefined && { after: from }) }, viewer),
-        placeOf: ({ path }) => path,
-        isSeen: ({ path }) => permissions.sees(path),
+      return fullPage(limit, after, {
+        page: (from, count) =>
+          reads.list(prefix, { limit: count, ...(from !== undefined && { after: from }) }, viewer),
+        cursorOf: ({ path }) => path,
+        isVisible: ({ path }) => permissions.sees(path),
       })
     },
     change(changeId, asker, revisions) {
       admitChange(changeId)
       return reads.change(changeId, asker, revisions)
     },
-    pathsOf: (changeId) => (seesChange(changeId) ? reads.pathsOf(changeId) : []),
-    milestones: (changeId) => (seesChange(changeId) ? reads.milestones(changeId) : {}),
+    pathsOf: (changeId) => (isChangeVisible(changeId) ? reads.pathsOf(changeId) : []),
+    milestones: (changeId) => (isChangeVisible(changeId) ? reads.milestones(changeId) : {}),
     changes({ before, ...filter }) {
-      return filled(filter.limit, before, {
-        page: (from, many) =>
-          reads.changes({ ...filter, limit: many, ...(from !== undefined && { before: from }) }),
-        placeOf: ({ openedIndex }) => openedIndex,
-        isSeen: ({ changeId }) => seesChange(changeId),
+      return fullPage(filter.limit, before, {
+        page: (from, count) =>
+          reads.changes({ ...filter, limit: count, ...(from !== undefined && { before: from }) }),
+        cursorOf: ({ openedIndex }) => openedIndex,
+        isVisible: ({ changeId }) => isChangeVisible(changeId),
       })
     },
     scanChanges: (filter) => reads.scanChanges({ ...filter, sees: permissions.sees }),
@@ -199,13 +200,13 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
     waiting: (query) => reads.waiting({ ...query, sees: permissions.sees }),
     rollbacks: (query) => reads.rollbacks({ ...query, sees: permissions.sees }),
     keysOf: (person) => reads.keysOf(person),
-    live: () => reads.live().filter(({ changeId }) => seesChange(changeId)),
+    live: () => reads.live().filter(({ changeId }) => isChangeVisible(changeId)),
     incidents: ({ limit, before }) =>
-      filled(limit, before, {
-        page: (from, many) =>
-          reads.incidents({ limit: many, ...(from !== undefined && { before: from }) }),
-        placeOf: ({ beganIndex }) => beganIndex,
-        isSeen: ({ changeId }) => seesChange(changeId),
+      fullPage(limit, before, {
+        page: (from, count) =>
+          reads.incidents({ limit: count, ...(from !== undefined && { before: from }) }),
+        cursorOf: ({ beganIndex }) => beganIndex,
+        isVisible: ({ changeId }) => isChangeVisible(changeId),
       }),
     incident(changeId) {
       admitChange(changeId)
@@ -237,35 +238,35 @@ function rootOf(prefix: string): readonly string[] {
 }
 
 /** The minimum number of items to scan at once. If most are restricted, small batches would need many scans. */
-const lookedThroughMin = 256
+const scanBatchMin = 256
 
 /**
  * Collects `limit` visible items, because callers take a shorter page for the last one. The page is longer if more
  * items share the cursor of its last item, since the next page starts after that cursor.
  */
-function filled<Item, Place>(
+function fullPage<Item, Cursor>(
   limit: number,
-  start: Place | undefined,
+  start: Cursor | undefined,
   how: {
-    readonly page: (from: Place | undefined, limit: number) => readonly Item[]
-    readonly placeOf: (item: Item) => Place
-    readonly isSeen: (item: Item) => boolean
+    readonly page: (from: Cursor | undefined, limit: number) => readonly Item[]
+    readonly cursorOf: (item: Item) => Cursor
+    readonly isVisible: (item: Item) => boolean
   },
 ): readonly Item[] {
-  const many = Math.max(limit, lookedThroughMin)
+  const count = Math.max(limit, scanBatchMin)
   const found: Item[] = []
   let from = start
   while (found.length < limit) {
-    const page = how.page(from, many)
-    found.push(...page.filter(how.isSeen))
+    const page = how.page(from, count)
+    found.push(...page.filter(how.isVisible))
     const last = page.at(-1)
-    if (page.length < many || last === undefined) break
-    from = how.placeOf(last)
+    if (page.length < count || last === undefined) break
+    from = how.cursorOf(last)
   }
   const last = found[limit - 1]
   if (last === undefined) return found
-  const place = how.placeOf(last)
-  return found.filter((item, at) => at < limit || how.placeOf(item) === place)
+  const cursor = how.cursorOf(last)
+  return found.filter((item, at) => at < limit || how.cursorOf(item) === cursor)
 }
 
 /**
@@ -275,7 +276,7 @@ function filled<Item, Place>(
  */
 interface ReadPermissions {
   /** True if this reader may read every path. */
-  readonly isWhole: boolean
+  readonly seesAll: boolean
   readonly sees: (path: Path) => boolean
   /** Throws TOKEN_NEEDED or NOT_A_READER for a restricted path, whether or not the path exists. */
   readonly admit: (paths: readonly Path[]) => void
@@ -286,27 +287,27 @@ interface ReadPermissions {
 function permissionsOf(documents: Documents, reader: ReaderIdentity): ReadPermissions {
   const problem = reader.notCounted()
   const person = problem === null ? reader.person : null
-  const globs = closedTo(documents, person)
+  const globs = restrictedGlobs(documents, person)
   const sees = (path: Path): boolean => {
     if (globs.length === 0 || isSystemPath(path)) return true
     const names = namesOf(path)
     return !globs.some((glob) => globTakes(glob, names))
   }
   return {
-    isWhole: globs.length === 0,
+    seesAll: globs.length === 0,
     sees,
     admit(paths) {
       const hidden = paths.find((path) => !sees(path))
-      if (hidden !== undefined) throw closed(hidden, { person, problem }, { path: hidden })
+      if (hidden !== undefined) throw accessDenied(hidden, { person, problem }, { path: hidden })
     },
     admitChange(changeId, paths) {
       if (paths.every(sees)) return
-      throw closed(`change ${shortId(changeId)}`, { person, problem }, { changeId })
+      throw accessDenied(`change ${shortId(changeId)}`, { person, problem }, { changeId })
     },
   }
 }
 
-function closed(
+function accessDenied(
   what: string,
   { person, problem }: { readonly person: Id | null; readonly problem: NotCounted | null },
   details: Readonly<Record<string, string>>,
@@ -326,7 +327,7 @@ function closed(
 
 const folder = '/sys/readers/'
 
-function closedTo(documents: Documents, person: Id | null): readonly ParsedGlob[] {
+function restrictedGlobs(documents: Documents, person: Id | null): readonly ParsedGlob[] {
   const isActive = person !== null && isActivePerson(documents, person)
   const lists = documents.list(folder, { limit: Number.MAX_SAFE_INTEGER }, 'tree')
   return lists.flatMap(({ content }) => {
@@ -354,6 +355,6 @@ function isNamed(documents: Documents, { people, groups }: Readers, person: Id):
  * was withheld from one that is not set.
  */
 export function pathsOpenTo(documents: Documents, person: Id | null): (path: Path) => boolean {
-  const globs = closedTo(documents, person)
+  const globs = restrictedGlobs(documents, person)
   return (path) => isSystemPath(path) || !globs.some((glob) => globTakes(glob, namesOf(path)))
 }

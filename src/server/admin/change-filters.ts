@@ -17,7 +17,8 @@ export const cursorSchema = { type: 'string', pattern: '^[0-9]{1,15}(-[0-9]{1,15
 export const behindOf = (cursor: string | undefined): { readonly behind?: readonly number[] } =>
   cursor === undefined ? {} : { behind: cursor.split('-').map(Number) }
 
-export const cursorOf = (place: readonly number[] | null): string | null => place?.join('-') ?? null
+export const cursorOf = (indexes: readonly number[] | null): string | null =>
+  indexes?.join('-') ?? null
 
 /** Parses a list of states such as `open,approved`. Throws INPUT_INVALID. */
 export function statesIn(

@@ -126,11 +126,11 @@ export function changeRows(
   now: () => ConfigReads,
   changeIds: readonly string[],
 ): Steps<readonly ChangeRow[]> {
-  return rowsOf(now, changeIds, (changeId) => rowIfOpen(now(), changeId))
+  return rowsOf(now, changeIds, (changeId) => rowIfVisible(now(), changeId))
 }
 
 /** A restricted change is omitted without an error, as in every list, so that its existence is not revealed. */
-function rowIfOpen(reads: ConfigReads, changeId: string): ChangeRow | undefined {
+function rowIfVisible(reads: ConfigReads, changeId: string): ChangeRow | undefined {
   try {
     const change = reads.change(changeId, undefined, 'latest')
     return change && changeRow(change, change)
@@ -165,9 +165,9 @@ function changeRow(summary: ChangeSummary, change: ChangeView | undefined): Chan
     rollout: rolloutRow(summary, change),
     approvedBy: change === undefined ? [] : approvers(change),
     rejectedBy: change === undefined ? [] : latestOf(change, 'reject'),
-    missing: isOpen && change !== undefined ? missingSeats(change.explanation) : [],
+    missing: isOpen && change !== undefined ? missingApprovals(change.explanation) : [],
     ratification:
-      review === undefined ? null : { by: review.floor.by, missing: missingSeats(review) },
+      review === undefined ? null : { by: review.floor.by, missing: missingApprovals(review) },
     risk: change === undefined ? null : riskRow(change),
     reason: reason === undefined ? null : { code: reason.code, message: reason.message },
   }
@@ -221,7 +221,9 @@ function riskRow({ reports, revision }: ChangeView): RiskRow | null {
   }
 }
 
-function missingSeats({ seats }: Pick<ChangeView['explanation'], 'seats'>): ChangeRow['missing'] {
+function missingApprovals({
+  seats,
+}: Pick<ChangeView['explanation'], 'seats'>): ChangeRow['missing'] {
   return seats
     .filter((seat) => seat.filledBy === undefined)
     .map((seat) => ({

@@ -10,7 +10,7 @@ import type { ChangeView, DetectionView, IncidentView } from '../../state-machin
 import { changesPage, rowsOf } from '../reading/index.js'
 import {
   candidatesShownMax,
-  changesLookedThroughMax,
+  incidentChangesScannedMax,
   incidentAfterMs,
   incidentBeforeMs,
   incidentMsMax,
@@ -46,8 +46,8 @@ export function incidentAnswer(
     ...incident,
     before: stepsBefore(reads.change(changeId)),
     detections: incident.detections.map(
-      ({ detached, envelope: _envelope, messageDigest: _digest, ...word }) => ({
-        ...word,
+      ({ detached, envelope: _envelope, messageDigest: _digest, ...detection }) => ({
+        ...detection,
         evidence: evidenceIn(detached),
       }),
     ),
@@ -60,8 +60,8 @@ function stepsBefore(change: ReturnType<ConfigReads['change']>): readonly StepBe
   const counted = new Set(activation?.counted.map(({ messageDigest }) => messageDigest))
   const approvals = decisions
     .filter(({ messageDigest }) => counted.has(messageDigest))
-    .map(({ person, ...said }) => ({
-      ...({ what: 'approved', at: said.at, index: said.index, by: person } as const),
+    .map(({ person, ...decision }) => ({
+      ...({ what: 'approved', at: decision.at, index: decision.index, by: person } as const),
     }))
   return [{ what: 'proposed', at, index, by }, ...approvals.slice(0, candidatesShownMax)]
 }
@@ -85,7 +85,7 @@ export interface IncidentSignals {
   /** Signals that a detector named come first. */
   readonly signals: readonly SignalAround[]
   /** In order of activation, including the incident's own change. */
-  readonly wentLive: readonly WentLive[]
+  readonly wentLive: readonly Activation[]
 }
 
 export interface SignalAround extends Pick<
@@ -113,7 +113,7 @@ interface UnitsAround {
   readonly others: readonly (number | null)[]
 }
 
-interface WentLive {
+interface Activation {
   readonly changeId: string
   readonly title: string
   readonly at: number
@@ -148,7 +148,7 @@ export function* signalsAround(
         ? []
         : [signalAround({ facts, signals, change, window }, blamed.has(facts.name), sources)]
     })
-  return { ...window, signals: shown, wentLive: yield* wentLiveIn(now, incident, window) }
+  return { ...window, signals: shown, wentLive: yield* activationsIn(now, incident, window) }
 }
 
 /**
@@ -162,7 +162,7 @@ function windowOf(incident: IncidentView, nowMs: number): Window {
   return { from, to: Math.min(nowMs, (endedAt ?? nowMs) + incidentAfterMs, from + incidentMsMax) }
 }
 
-interface Question {
+interface SignalContext {
   readonly facts: SignalFacts
   readonly signals: Pick<SignalsPort, 'samplesOf' | 'roundsOf' | 'readerOf'>
   readonly change: ChangeView
@@ -170,11 +170,11 @@ interface Question {
 }
 
 function signalAround(
-  question: Question,
+  context: SignalContext,
   isBlamed: boolean,
   sources: SignalFacts['sources'],
 ): SignalAround {
-  const { facts, signals, window } = question
+  const { facts, signals, window } = context
   const { name, unit, direction, intervalMs } = facts
   return {
     name,
@@ -188,14 +188,14 @@ function signalAround(
         id,
         times: samples.map(({ at }) => at),
         values: samples.map(({ value }) => orNull(value)),
-        units: units === null ? null : unitsAround(question, id),
+        units: units === null ? null : unitsAround(context, id),
       }
     }),
   }
 }
 
 /** Before the activation, units are grouped as in the first stage, to show that both groups behaved alike then. */
-function unitsAround({ facts, signals, change, window }: Question, source: string) {
+function unitsAround({ facts, signals, change, window }: SignalContext, source: string) {
   const { plan = [], moves = [] } = change.rollout ?? {}
   if (plan.length < 2 || moves.length === 0) return null
   const readerOf = (unit: string) => signals.readerOf(facts.name, source, unit)
@@ -220,15 +220,15 @@ function unitsAround({ facts, signals, change, window }: Question, source: strin
 }
 
 /**
- * Examines only the last `changesLookedThroughMax` proposals, so it can miss a change that was proposed long before.
+ * Examines only the last `incidentChangesScannedMax` proposals, so it can miss a change that was proposed long before.
  */
-function* wentLiveIn(
+function* activationsIn(
   now: () => ConfigReads,
   incident: IncidentView,
   { from, to }: Window,
-): Steps<readonly WentLive[]> {
+): Steps<readonly Activation[]> {
   const last = Math.max(...incident.timeline.map(({ index }) => index))
-  const filter = { limit: changesLookedThroughMax, before: last + 1 }
+  const filter = { limit: incidentChangesScannedMax, before: last + 1 }
   const summaries = yield* changesPage(now, filter, (summary) => summary)
   const ids = summaries
     .filter(({ activatedIndex }) => activatedIndex !== undefined)

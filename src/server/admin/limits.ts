@@ -32,7 +32,7 @@ export const rollbackNoticeMs = 6 * 3_600_000
 export const rollbacksShownMax = 20
 
 /** Changes in one event of the live view, and the size of a decision sent over HTTP, including its comment. */
-export const changesToldMax = 100
+export const changesInEventMax = 100
 export const messageBytesMax = 96 * 1024
 /** The largest command that nodes accept, encoded in base64. */
 export const proposalBytesMax = 1408 * 1024
@@ -59,4 +59,4 @@ export const incidentMsMax = 2 * 3_600_000
 export const incidentBeforeMs = 300_000
 export const incidentAfterMs = 300_000
 /** Recent changes that are searched for activations during an incident. Each one is expensive to evaluate. */
-export const changesLookedThroughMax = 50
+export const incidentChangesScannedMax = 50

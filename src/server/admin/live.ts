@@ -10,11 +10,11 @@ import type { MachineEvent } from '../../state-machine/index.js'
 import type { NodeReads } from '../access/index.js'
 import { readForAll, readInTurns } from '../reading/index.js'
 import { changeRows, changesView } from './changes-view.js'
-import { changesToldMax, liveListenersMax, liveStuckAfterMs } from './limits.js'
+import { changesInEventMax, liveListenersMax, liveStuckAfterMs } from './limits.js'
 import { statusView, type ViewClock } from './status-view.js'
 
 /** Each field is one line of JSON. */
-export interface LiveNews {
+export interface LiveEvents {
   /** The full snapshot. Null if no listener needs one. */
   readonly whole: string | null
   /** The changes since the previous event. */
@@ -25,8 +25,8 @@ export interface LiveOptions {
   readonly look: (wanted: {
     /** Ids of the changes that were modified since the previous event. */
     readonly touched: ReadonlySet<string>
-    readonly isWholeWanted: boolean
-  }) => Promise<LiveNews>
+    readonly needsSnapshot: boolean
+  }) => Promise<LiveEvents>
   readonly listenersMax?: number
   readonly intervalMs?: number
   /** The delay after an entry is applied, so that entries close together share one event. */
@@ -48,7 +48,7 @@ export class Live {
   #touched = new Set<string>()
   #interval: NodeJS.Timeout | null = null
   #gathering: NodeJS.Timeout | null = null
-  #making = false
+  #isSending = false
 
   constructor(options: LiveOptions) {
     this.#options = {
@@ -124,46 +124,46 @@ export class Live {
   }
 
   async #send(): Promise<void> {
-    if (this.#making) return
-    this.#making = true
+    if (this.#isSending) return
+    this.#isSending = true
     const touched = this.#touched
     this.#touched = new Set()
     // So many changes at once are quicker sent as a snapshot than one by one.
-    if (touched.size > changesToldMax) {
-      this.#forget()
+    if (touched.size > changesInEventMax) {
+      this.#requireSnapshots()
       touched.clear()
     }
-    const isWholeWanted = [...this.#listeners].some(({ knows }) => knows !== 'all')
+    const needsSnapshot = [...this.#listeners].some(({ knows }) => knows !== 'all')
     try {
-      this.#giveAll(await this.#options.look({ touched, isWholeWanted }))
+      this.#broadcast(await this.#options.look({ touched, needsSnapshot }))
     } catch (error) {
       const { code, message } = CountersignError.from(error)
       const event = `event: trouble\ndata: ${JSON.stringify({ code, message })}\n\n`
-      this.#forget()
-      for (const listener of this.#listeners) this.#give(listener, event)
+      this.#requireSnapshots()
+      for (const listener of this.#listeners) this.#write(listener, event)
     }
-    this.#making = false
+    this.#isSending = false
     // A listener that connected in the meantime need not wait for the next interval.
     if ([...this.#listeners].some(({ knows }) => knows === 'nothing')) void this.#send()
   }
 
-  #giveAll({ whole, news }: LiveNews): void {
+  #broadcast({ whole, news }: LiveEvents): void {
     for (const listener of this.#listeners) {
       const follows = listener.knows === 'all'
       if (!follows && whole === null) continue
       const event = follows
         ? `event: news\ndata: ${news}\n\n`
         : `event: snapshot\ndata: ${whole ?? ''}\n\n`
-      listener.knows = this.#give(listener, event) ? 'all' : 'old'
+      listener.knows = this.#write(listener, event) ? 'all' : 'old'
     }
   }
 
-  #forget(): void {
+  #requireSnapshots(): void {
     for (const listener of this.#listeners) listener.knows = 'old'
   }
 
   /** Returns false and drops the event if the listener has not yet read the previous one. */
-  #give(listener: Listener, event: string): boolean {
+  #write(listener: Listener, event: string): boolean {
     const nowMs = performance.now()
     if (listener.stuckSinceMs !== null) {
       if (nowMs - listener.stuckSinceMs > this.#options.stuckAfterMs) listener.response.destroy()
@@ -184,7 +184,7 @@ interface LiveUpdatesParts {
   readonly response: ResponsePort | undefined
   readonly clock: () => ViewClock
   /** If absent, the view shows only this node. */
-  readonly others?: Others | undefined
+  readonly others?: OtherNodes | undefined
 }
 
 /**
@@ -200,14 +200,14 @@ export class LiveUpdates {
     this.#parts = parts
   }
 
-  look: LiveOptions['look'] = async ({ touched, isWholeWanted }): Promise<LiveNews> => {
+  look: LiveOptions['look'] = async ({ touched, needsSnapshot }): Promise<LiveEvents> => {
     const { node, signals, response, clock, others: asked } = this.#parts
     const { value, revision } = await readInTurns(
       node,
       readForAll,
       function* (now: () => ConfigReads) {
         return {
-          latest: isWholeWanted
+          latest: needsSnapshot
             ? (yield* changesView(now, { limit: latestChanges })).changes
             : null,
           changes: yield* changeRows(now, [...touched]),
@@ -226,8 +226,10 @@ export class LiveUpdates {
         JSON.stringify(part),
       ]),
     )
-    const isNews = ([name, text]: readonly [string, string]) => this.#latest.get(name) !== text
-    const news = [...texts].filter(isNews).map(([name, text]) => `${JSON.stringify(name)}:${text}`)
+    const isChanged = ([name, text]: readonly [string, string]) => this.#latest.get(name) !== text
+    const news = [...texts]
+      .filter(isChanged)
+      .map(([name, text]) => `${JSON.stringify(name)}:${text}`)
     this.#latest = texts
     return {
       whole:
@@ -248,7 +250,7 @@ export function touchedBy(events: readonly MachineEvent[]): readonly string[] {
 }
 
 /** The fields of another node's gRPC status that the page shows. */
-interface NodeWord {
+interface ReportedStatus {
   readonly lastIndex: number
   readonly appliedIndex: number
   readonly auditLog: { readonly certifiedSize: number } | null
@@ -263,19 +265,19 @@ export interface OtherNode {
 }
 
 /** `address` is the host:port of a client port. */
-export type AskNode = (address: string) => Promise<NodeWord>
+export type AskNode = (address: string) => Promise<ReportedStatus>
 
 /**
  * Tracks the progress that the other nodes report, so that one node's page can show the whole cluster. They are polled
  * in the background, and only while a page is open.
  */
-export class Others {
-  readonly #ask: AskNode
+export class OtherNodes {
+  readonly #fetchStatus: AskNode
   readonly #known = new Map<string, OtherNode>()
-  readonly #asked = new Set<string>()
+  readonly #polling = new Set<string>()
 
   constructor(ask: AskNode) {
-    this.#ask = ask
+    this.#fetchStatus = ask
   }
 
   /** Returns the last responses and polls again. A node that fails to respond is omitted until it responds again. */
@@ -283,21 +285,21 @@ export class Others {
     peers: readonly { readonly id: string; readonly clientAddress: string | null }[],
   ): readonly OtherNode[] {
     for (const { id, clientAddress } of peers) {
-      if (clientAddress !== null && !this.#asked.has(id)) void this.#askOne(id, clientAddress)
+      if (clientAddress !== null && !this.#polling.has(id)) void this.#poll(id, clientAddress)
     }
     return peers.flatMap(({ id }) => this.#known.get(id) ?? [])
   }
 
-  async #askOne(id: string, address: string): Promise<void> {
-    this.#asked.add(id)
+  async #poll(id: string, address: string): Promise<void> {
+    this.#polling.add(id)
     try {
-      const { lastIndex, appliedIndex, auditLog } = await this.#ask(address)
+      const { lastIndex, appliedIndex, auditLog } = await this.#fetchStatus(address)
       const certified = auditLog?.certifiedSize ?? 0
       this.#known.set(id, { id, last: lastIndex, applied: appliedIndex, certified })
     } catch {
       this.#known.delete(id)
     } finally {
-      this.#asked.delete(id)
+      this.#polling.delete(id)
     }
   }
 }

@@ -58,12 +58,12 @@ export async function startRepairStatus(options: RepairStatusOptions): Promise<S
 /**
  * The only metrics reported during a repair. Zeros for the others would look like a node that has lost all its data.
  */
-const told = ['ready', 'loopBusy', 'repairing', 'repairRounds', 'repairMissing'] as const
+const repairMetrics = ['ready', 'loopBusy', 'repairing', 'repairRounds', 'repairMissing'] as const
 
 function createRepairMetrics(facts: () => RepairFacts): Metrics {
   const registry = new Registry()
   collectDefaultMetrics({ register: registry })
-  const rows = new RowSet(registry, told)
+  const rows = new RowSet(registry, repairMetrics)
   return {
     contentType: registry.contentType,
     text: () => {

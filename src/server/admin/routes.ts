@@ -59,12 +59,12 @@ function sendCheckpoint(reply: FastifyReply, note: string): FastifyReply {
   return reply.send(note)
 }
 
-function addResources(server: FastifyInstance, audit: AuditPort, below: string): void {
-  server.get(`${below}*`, async (request, reply) => {
+function addResources(server: FastifyInstance, audit: AuditPort, base: string): void {
+  server.get(`${base}*`, async (request, reply) => {
     // Use the raw URL, so that percent-encoding cannot give a resource a second name.
-    const path = request.url.slice(below.length)
+    const path = request.url.slice(base.length)
     const bytes = await audit.resource(path)
-    if (bytes === null) throw lacking(path, audit.entriesFrom())
+    if (bytes === null) throw missingResource(path, audit.entriesFrom())
     void reply.type('application/octet-stream')
     const isPartial = path.includes('.p/')
     const cached = isPartial ? `public, max-age=${partialAge}` : immutable
@@ -73,7 +73,7 @@ function addResources(server: FastifyInstance, audit: AuditPort, below: string):
   })
 }
 
-function lacking(path: string, entriesFrom: number): CountersignError {
+function missingResource(path: string, entriesFrom: number): CountersignError {
   const named = parsePath(path)
   const isRemoved =
     named?.kind === 'entries' && (named.tile.index + 1n) * BigInt(tileWidthMax) <= entriesFrom

@@ -32,7 +32,7 @@ import {
   securityHeaders,
 } from '../http/index.js'
 import { addDeploymentsRoute } from './find-routes.js'
-import { Live, LiveUpdates, Others, touchedBy, type AskNode } from './live.js'
+import { Live, LiveUpdates, OtherNodes, touchedBy, type AskNode } from './live.js'
 import { createMetrics } from './metrics.js'
 import { pageReaders } from './page-reader.js'
 import { addPageRoutes } from './page-routes.js'
@@ -107,7 +107,7 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
     callers,
     logLinesLost,
   })
-  const others = options.askNode && new Others(options.askNode)
+  const others = options.askNode && new OtherNodes(options.askNode)
   const live = new Live({ look: new LiveUpdates({ node, signals, response, clock, others }).look })
   const applied = options.node.onApplied(({ events }) => {
     live.changed(touchedBy(events))

@@ -36,14 +36,14 @@ import { messageBytesMax, proposalBytesMax } from './limits.js'
 import type { ReaderOf } from './page-reader.js'
 
 /** A signed message in JSON form: `envelope` as DSSE JSON, and detached parts in base64. */
-type Shown<T> = Omit<T, 'envelope' | 'detached'> & {
+type SignedJson<T> = Omit<T, 'envelope' | 'detached'> & {
   readonly envelope: Json
   readonly detached: readonly string[]
 }
 
 export interface ChangeAnswer {
   readonly change: Omit<ChangeView, 'revisions' | 'decisions' | 'actions' | 'reports'> & {
-    readonly [K in 'revisions' | 'decisions' | 'actions' | 'reports']: readonly Shown<
+    readonly [K in 'revisions' | 'decisions' | 'actions' | 'reports']: readonly SignedJson<
       ChangeView[K][number]
     >[]
   }
@@ -166,7 +166,7 @@ function shown(change: ChangeView): ChangeAnswer['change'] {
 
 function withText<
   T extends { readonly envelope: Envelope; readonly detached: readonly Uint8Array[] },
->(signed: T): Shown<T> {
+>(signed: T): SignedJson<T> {
   const { envelope, detached, ...rest } = signed
   return { ...rest, envelope: envelopeToJson(envelope), detached: detached.map(toBase64) }
 }
@@ -195,9 +195,9 @@ function entryBefore(
   reads: ConfigReads,
   path: string,
   before: number,
-  mayStand: boolean,
+  mayBeCurrent: boolean,
 ): ChangeAnswer['before'][number] | undefined {
-  const entry = mayStand ? reads.get(path, 'tree') : undefined
+  const entry = mayBeCurrent ? reads.get(path, 'tree') : undefined
   if (entry !== undefined && entry.modRevision < before) return entry
   const [row] = reads.history(path, { limit: 1, before })
   if (row === undefined || row.content.kind === 'deleted') return undefined
@@ -220,7 +220,7 @@ export interface MessagesPort {
 }
 
 /** The message types that this port accepts: proposals, actions on existing changes, and key acknowledgements. */
-const words: readonly PayloadWord[] = [
+const acceptedTypes: readonly PayloadWord[] = [
   ...(['propose', 'approve', 'reject', 'revoke', 'ratify', 'withdraw'] as const),
   ...(['activate', 'rollback', 'stage', 'ack'] as const),
 ]
@@ -276,7 +276,7 @@ export function addMessageRoutes(
     },
   }
   server.post<{ Body: Body }>('/messages', guarded, async ({ body }) => {
-    const message = messageIn(body, words)
+    const message = messageIn(body, acceptedTypes)
     await requireSigned(node, message.envelope, verifyStrict)
     return submit(message)
   })
@@ -306,13 +306,13 @@ function refuseOtherPages({ headers }: FastifyRequest): void {
   )
 }
 
-function messageIn(body: Body, taken: readonly PayloadWord[]): Message {
+function messageIn(body: Body, accepted: readonly PayloadWord[]): Message {
   const decoded = envelopeFromJson(body.envelope)
   if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
   const { envelope } = decoded
   const word = payloadWord(envelope.type)
-  if (word === null || !taken.includes(word)) {
-    throw new CountersignError('BAD_TYPE', `This route accepts only ${taken.join(', ')}.`)
+  if (word === null || !accepted.includes(word)) {
+    throw new CountersignError('BAD_TYPE', `This route accepts only ${accepted.join(', ')}.`)
   }
   if (word !== 'propose') requireWithin(JSON.stringify(body).length, messageBytesMax)
   const detached = body.detached.map((text) => {
@@ -343,9 +343,9 @@ async function requireSigned(node: NodeReads, envelope: Envelope, verify: Verify
     throw new CountersignError('UNKNOWN_KEY', message, { details: { keyId: envelope.keyId } })
   }
   if (verifyEnvelope(envelope, key.publicKey, verify)) return
-  const misfit = whyAssertionMisfits(key.publicKey, envelope.signature)
+  const mismatch = whyAssertionMisfits(key.publicKey, envelope.signature)
   throw new CountersignError(
     'BAD_SIGNATURE',
-    `The signature does not match the key that the message names${misfit === null ? '' : `: ${misfit}`}.`,
+    `The signature does not match the key that the message names${mismatch === null ? '' : `: ${mismatch}`}.`,
   )
 }

@@ -28,16 +28,16 @@ export interface HistoryAnswer {
 }
 
 /** The extra character is for the trailing slash of a folder. */
-const place = { type: 'string', minLength: 1, maxLength: limits.pathBytesMax + 1 } as const
+const pathSchema = { type: 'string', minLength: 1, maxLength: limits.pathBytesMax + 1 } as const
 
 const listQuery = {
   type: 'object',
   additionalProperties: false,
   properties: {
-    prefix: { ...place, default: '/' },
+    prefix: { ...pathSchema, default: '/' },
     q: { type: 'string', maxLength: searchTextMax, default: '' },
     in: { enum: ['paths', 'values'], default: 'paths' },
-    after: place,
+    after: pathSchema,
     limit: { type: 'integer', minimum: 1, maximum: valuesListedMax, default: 50 },
   },
 } as const
@@ -54,13 +54,13 @@ const currentQuery = {
   type: 'object',
   additionalProperties: false,
   required: ['path'],
-  properties: { path: place },
+  properties: { path: pathSchema },
 } as const
 
 const historyQuery = {
   ...currentQuery,
   properties: {
-    path: place,
+    path: pathSchema,
     before: { type: 'integer', minimum: 1, maximum: Number.MAX_SAFE_INTEGER },
     limit: { type: 'integer', minimum: 1, maximum: writesListedMax, default: 20 },
   },

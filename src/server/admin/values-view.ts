@@ -101,7 +101,7 @@ function* pathsUnder(
   limit: number,
 ): Steps<readonly string[]> {
   const found: string[] = []
-  for (let page = { limit, ...behind(after) }; ;) {
+  for (let page = { limit, ...startAfter(after) }; ;) {
     const { paths, next } = now().paths(prefix, page, 'tree')
     found.push(...paths)
     yield 0
@@ -113,9 +113,9 @@ function* pathsUnder(
 /** This character sorts after every character that a path may contain. */
 const aboveAll = '\x7f'
 
-function behind(place: string | undefined): { readonly after?: string } {
-  if (place === undefined) return {}
-  return { after: place.endsWith('/') ? `${place}${aboveAll}` : place }
+function startAfter(cursor: string | undefined): { readonly after?: string } {
+  if (cursor === undefined) return {}
+  return { after: cursor.endsWith('/') ? `${cursor}${aboveAll}` : cursor }
 }
 
 interface Search extends Page {

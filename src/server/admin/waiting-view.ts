@@ -30,7 +30,7 @@ export interface WaitingRow extends ChangeRow {
 }
 
 /** Changes that one step reads. */
-const portion = 2
+const changesInStep = 2
 /** Scans of the waiting changes take at most this share of the node's time, however many pages are open. */
 const timeShare = 0.2
 /** Idle time is credited up to this limit, so that a newly opened page does not have to wait. */
@@ -43,7 +43,7 @@ export class WaitingChanges {
    */
   readonly #queued = new Map<string, Promise<readonly WaitingChange[]>>()
   #latest: Promise<unknown> = Promise.resolve()
-  #restsUntilMs = -Infinity
+  #nextScanAtMs = -Infinity
 
   async answer(
     reader: PageReader,
@@ -54,7 +54,7 @@ export class WaitingChanges {
     }: { readonly person?: string; readonly limit: number; readonly caller: Caller },
     nowMs: number,
   ): Promise<WaitingAnswer> {
-    const ranked = byUrgency(await this.#seenBy(reader), nowMs)
+    const ranked = byUrgency(await this.#queueScan(reader), nowMs)
     const isOwn = ({ change }: Ranked): boolean =>
       person !== undefined && change.from.includes(person)
     const others = ranked.filter((one) => !isOwn(one))
@@ -75,23 +75,23 @@ export class WaitingChanges {
     return { ...value, revision }
   }
 
-  #seenBy({ node, token = '' }: PageReader): Promise<readonly WaitingChange[]> {
+  #queueScan({ node, token = '' }: PageReader): Promise<readonly WaitingChange[]> {
     const queued = this.#queued.get(token)
     if (queued !== undefined) return queued
-    const pass = this.#latest.then(async () => {
-      const restMs = this.#restsUntilMs - performance.now()
-      if (restMs > 0) await setTimeout(restMs)
+    const scan = this.#latest.then(async () => {
+      const waitMs = this.#nextScanAtMs - performance.now()
+      if (waitMs > 0) await setTimeout(waitMs)
       this.#queued.delete(token)
-      return this.#pass(node)
+      return this.#scan(node)
     })
-    this.#queued.set(token, pass)
+    this.#queued.set(token, scan)
     // The requests that wait for this scan get its error.
-    this.#latest = pass.catch(() => undefined)
-    return pass
+    this.#latest = scan.catch(() => undefined)
+    return scan
   }
 
   /** Scans all waiting changes. `limits.openChanges` in the genesis bounds their number. */
-  async #pass(node: PageReader['node']): Promise<readonly WaitingChange[]> {
+  async #scan(node: PageReader['node']): Promise<readonly WaitingChange[]> {
     let workedMs = 0
     const { value: changes } = await readInTurns(
       node,
@@ -100,7 +100,7 @@ export class WaitingChanges {
         const found: WaitingChange[] = []
         for (let after: number | null = 0; after !== null;) {
           const beganMs = performance.now()
-          const page: WaitingPage = now().waiting({ limit: portion, after })
+          const page: WaitingPage = now().waiting({ limit: changesInStep, after })
           workedMs += performance.now() - beganMs
           found.push(...page.changes)
           after = page.next
@@ -109,8 +109,8 @@ export class WaitingChanges {
         return found
       },
     )
-    this.#restsUntilMs =
-      Math.max(this.#restsUntilMs, performance.now() - savedMsMax) + workedMs / timeShare
+    this.#nextScanAtMs =
+      Math.max(this.#nextScanAtMs, performance.now() - savedMsMax) + workedMs / timeShare
     return changes
   }
 }

@@ -55,9 +55,9 @@ export class CallStreams {
   offer(methods: Readonly<Record<string, AnyMethod>>, serviceFor: ServiceFor): void {
     for (const [name, { path }] of Object.entries(methods)) {
       if (!isStreamed(path)) continue
-      const forEverybody = serviceFor(everybody)[name] as UnaryHandler
+      const anonymousHandler = serviceFor(everybody)[name] as UnaryHandler
       this.#handlers.set(path, (reader) =>
-        reader === everybody ? forEverybody : (serviceFor(reader)[name] as UnaryHandler),
+        reader === everybody ? anonymousHandler : (serviceFor(reader)[name] as UnaryHandler),
       )
     }
   }
@@ -109,14 +109,14 @@ class CallStream {
       this.#state = 'over'
     })
     call.on('drain', () => {
-      this.#regulate()
+      this.#applyBackpressure()
     })
     this.#write([])
   }
 
   finish(): void {
     if (this.#state === 'open') this.#state = 'finishing'
-    this.#regulate()
+    this.#applyBackpressure()
   }
 
   #take(bytes: Buffer): void {
@@ -128,9 +128,9 @@ class CallStream {
       }
       this.#unanswered += calls.length
       for (const call of calls) void this.#answer(call)
-      this.#regulate()
+      this.#applyBackpressure()
     } catch (error) {
-      this.#parts.context.gate.noted(this.#peer, CountersignError.from(error).code)
+      this.#parts.context.gate.chargeNoise(this.#peer, CountersignError.from(error).code)
       this.#state = 'over'
       failStream(this.#call, error)
     }
@@ -175,14 +175,14 @@ class CallStream {
     for (let at = 0; at < answers.length; at += callsInBatchMax) {
       this.#write(answers.slice(at, at + callsInBatchMax))
     }
-    this.#regulate()
+    this.#applyBackpressure()
   }
 
   #write(answers: readonly StreamedAnswer[]): void {
     this.#call.write(toBuffer(method.response.encode({ answers })))
   }
 
-  #regulate(): void {
+  #applyBackpressure(): void {
     if (this.#state === 'over') return
     if (this.#state === 'finishing' && this.#unanswered === 0) {
       this.#state = 'over'

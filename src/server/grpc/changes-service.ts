@@ -38,7 +38,7 @@ import {
 } from './limits.js'
 import { fitted, toRefusal } from './to-grpc-status.js'
 
-const usualLimit = 100
+const defaultLimit = 100
 
 export function changesService(
   context: ServiceContext & { readonly submitStreamWindow: number },
@@ -57,14 +57,14 @@ export function changesService(
       ({ envelope }) => envelope,
     )
   return {
-    propose: submitting(methods.propose, wordsOf.propose),
-    decide: submitting(methods.decide, wordsOf.decide),
-    withdraw: submitting(methods.withdraw, wordsOf.withdraw),
-    activate: submitting(methods.activate, wordsOf.activate),
-    rollback: submitting(methods.rollback, wordsOf.rollback),
-    stage: submitting(methods.stage, wordsOf.stage),
-    acknowledge: submitting(methods.acknowledge, wordsOf.acknowledge),
-    attachRisk: submitting(methods.attachRisk, wordsOf.attachRisk),
+    propose: submitting(methods.propose, typesOf.propose),
+    decide: submitting(methods.decide, typesOf.decide),
+    withdraw: submitting(methods.withdraw, typesOf.withdraw),
+    activate: submitting(methods.activate, typesOf.activate),
+    rollback: submitting(methods.rollback, typesOf.rollback),
+    stage: submitting(methods.stage, typesOf.stage),
+    acknowledge: submitting(methods.acknowledge, typesOf.acknowledge),
+    attachRisk: submitting(methods.attachRisk, typesOf.attachRisk),
     proposeStream: bidiStream(context, methods.proposeStream, (call) => {
       serveSubmitStream(call, { ...context, node })
     }),
@@ -97,7 +97,7 @@ export function changesService(
       return joined([...value.map(({ part }) => part), end])
     }),
     preview: unary(context, methods.preview, async (message, caller) => {
-      const command = commandOf(message, anyWord)
+      const command = commandOf(message, allTypes)
       const how = { consistency: 'linearizable', caller } as const
       const { value, revision } = await readPaced(reads, how, (state: ConfigReads) =>
         state.preview(command),
@@ -123,7 +123,7 @@ function filterOf(request: ListChangesRequest): ChangeFilter {
     ...(request.prefix !== '' && { prefix: fields.prefix(request.prefix) }),
     ...definedFields({ author }),
     ...(request.idPrefix !== '' && { idPrefix: fields.idPrefix(request.idPrefix) }),
-    limit: fields.limit(request.limit, usualLimit),
+    limit: fields.limit(request.limit, defaultLimit),
     ...(request.before !== 0 && { before: request.before }),
   }
 }
@@ -135,10 +135,10 @@ async function submit(
 ): Promise<Accepted> {
   const keyId = command.kind === 'submit' ? command.envelope.keyId : ''
   gate.admitSigner(keyId)
-  const giveBack = callers.takeMessage(keyId)
+  const refund = callers.takeMessage(keyId)
   const result = await node.submit(command)
   // An attacker can forge or replay a message, so neither counts against the person whom it names.
-  if (result.repeated || (result.kind === 'refused' && isNoise(result.refusal.code))) giveBack()
+  if (result.repeated || (result.kind === 'refused' && isNoise(result.refusal.code))) refund()
   return acceptedOf(result, { gate, wallMs }, keyId)
 }
 
@@ -166,7 +166,7 @@ function acceptedOf(
 }
 
 /** The message types that each method accepts. */
-const wordsOf = {
+const typesOf = {
   propose: ['propose'],
   decide: ['approve', 'reject', 'revoke', 'ratify'],
   withdraw: ['withdraw'],
@@ -178,7 +178,7 @@ const wordsOf = {
 } as const satisfies Record<string, readonly PayloadWord[]>
 
 /** The stream and previews accept every message type. */
-const anyWord: readonly PayloadWord[] = Object.values(wordsOf).flat()
+const allTypes: readonly PayloadWord[] = Object.values(typesOf).flat()
 
 /**
  * Checks the type and sizes of a signed message. The state machine checks its content. Throws TOO_LARGE, BODY_INVALID,
@@ -297,7 +297,7 @@ function serveSubmitStream(
       request = method.request.decode(bytes)
     } catch (error) {
       // A request that cannot be decoded has no number to respond to, so the whole stream fails.
-      context.gate.noted(peer, CountersignError.from(error).code)
+      context.gate.chargeNoise(peer, CountersignError.from(error).code)
       end(error)
       return
     }
@@ -320,7 +320,7 @@ function serveSubmitStream(
     arrival.began(method.path.slice(1), message.envelope, context.tracing)
     try {
       const accepted = await context.gate.pass(peer, async () =>
-        submit(context.node, context, commandOf(message, anyWord)),
+        submit(context.node, context, commandOf(message, allTypes)),
       )
       result = { kind: 'accepted', accepted }
       arrival.ended()

@@ -11,7 +11,7 @@ import { joined, serverStream, unary, type ServiceContext } from './handlers.js'
 import { listLimitMax } from './limits.js'
 import type { Watches } from './watches.js'
 
-const usualHistoryLimit = 100
+const defaultHistoryLimit = 100
 
 type Now = () => EntryReads
 
@@ -69,7 +69,7 @@ export function configService(
     history: unary(context, configMethods.history, async (request, caller) => {
       const path = fields.path(request.path)
       const page = {
-        limit: fields.limit(request.limit, usualHistoryLimit),
+        limit: fields.limit(request.limit, defaultHistoryLimit),
         ...(request.before !== 0 && { before: request.before }),
         bytesMax: context.pageBytesMax,
       }

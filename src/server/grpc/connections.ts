@@ -20,7 +20,7 @@ import type { Logger } from './handlers.js'
 import type { ApiLimits } from './limits.js'
 import { toGrpcStatus } from './to-grpc-status.js'
 
-const sayFullEveryMs = 60_000
+const logFullEveryMs = 60_000
 /** This many connections above the limit are accepted only to be redirected to another node. Any more are closed. */
 const surplusMax = 16
 /**
@@ -72,12 +72,12 @@ export async function listen(options: {
   const cut = (peer: string): void => {
     sockets.get(peer)?.destroy()
   }
-  let saidFullAtMs = Number.NEGATIVE_INFINITY
+  let loggedFullAtMs = Number.NEGATIVE_INFINITY
 
   function madeRoom(): boolean {
     if (sockets.size - surplus.size < connectionsMax) return true
-    if (performance.now() - saidFullAtMs >= sayFullEveryMs) {
-      saidFullAtMs = performance.now()
+    if (performance.now() - loggedFullAtMs >= logFullEveryMs) {
+      loggedFullAtMs = performance.now()
       logger.warn({ connections: sockets.size }, 'the limit of client connections is reached')
     }
     const [oldest] = unused
@@ -183,7 +183,7 @@ interface Unfinished {
 
 /** How often the ages of requests are checked, and the minimum age at which one is evicted for others. */
 const checkEveryMs = 250
-const ageToMakeRoomMs = 500
+const evictionAgeMs = 500
 
 /**
  * Limits requests that have arrived only in part. grpc-js buffers partial messages, so a client that starts many and
@@ -246,7 +246,7 @@ export class UnfinishedRequests {
     for (const { peer, sinceMs } of this.#requests) {
       const isCrowded = this.#requests.size > unfinishedRequestsMax
       const ageMs = nowMs - sinceMs
-      if (ageMs < (isCrowded ? ageToMakeRoomMs : requestTimeoutMs)) return
+      if (ageMs < (isCrowded ? evictionAgeMs : requestTimeoutMs)) return
       for (const other of this.#requests) if (other.peer === peer) this.#requests.delete(other)
       this.#cut(peer)
     }

@@ -149,7 +149,7 @@ export function serverStream<Request, Response>(
       context.refuse?.()
       serve(method.request.decode(call.request), call)
     } catch (error) {
-      context.gate.noted(call.getPeer(), CountersignError.from(error).code)
+      context.gate.chargeNoise(call.getPeer(), CountersignError.from(error).code)
       logFailure(context.logger, { path: method.path }, error)
       failStream(call, error)
     }
@@ -248,7 +248,7 @@ export class Gate {
     try {
       return await run()
     } catch (error) {
-      this.noted(peer, CountersignError.from(error).code)
+      this.chargeNoise(peer, CountersignError.from(error).code)
       throw error
     } finally {
       this.#inFlight -= 1
@@ -268,7 +268,7 @@ export class Gate {
   }
 
   /** Charges the connection and its address if the error code means noise. */
-  noted(peer: string, code: ErrorCode): void {
+  chargeNoise(peer: string, code: ErrorCode): void {
     if (!isNoise(code)) return
     this.#noisePerConnection.charge(peer)
     this.#noisePerAddress.charge(addressOf(peer))

@@ -7,7 +7,7 @@ import { incidentsPage, readInTurns } from '../reading/index.js'
 import * as fields from './fields.js'
 import { unary, type ServiceContext } from './handlers.js'
 
-const usualLimit = 100
+const defaultLimit = 100
 
 export function incidentsService(
   context: ServiceContext,
@@ -15,7 +15,7 @@ export function incidentsService(
 ): UntypedServiceImplementation {
   return {
     list: unary(context, incidentsMethods.list, async (request, caller) => {
-      const limit = fields.limit(request.limit, usualLimit)
+      const limit = fields.limit(request.limit, defaultLimit)
       const before = request.before === 0 ? {} : { before: request.before }
       const how = { consistency: fields.consistency(request), caller }
       const { value, firstRevision: revision } = await readInTurns(

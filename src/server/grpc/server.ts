@@ -120,7 +120,7 @@ export function startApi(options: ApiOptions): Promise<Api> {
       changesService({ ...context, submitStreamWindow }, node, nodeFor(node, reader)),
     )
     addService(clusterMethods, (reader) =>
-      clusterService({ ...context, refuse: nobody, tickMs }, nodeFor(node, reader)),
+      clusterService({ ...context, refuse: neverRefuse, tickMs }, nodeFor(node, reader)),
     )
     addService(incidentsMethods, (reader) => incidentsService(context, nodeFor(node, reader)))
     if (signals !== undefined) {
@@ -131,7 +131,7 @@ export function startApi(options: ApiOptions): Promise<Api> {
 }
 
 /** Status requests are always answered, even by a node that refuses other calls. */
-const nobody = (): void => undefined
+const neverRefuse = (): void => undefined
 
 /** Starts a port with only the `Config` and `Audit` services, as an edge needs. Throws like `startApi`. */
 export function startConfigApi(
@@ -142,7 +142,7 @@ export function startConfigApi(
 
 async function serve(
   {
-    refuse = nobody,
+    refuse = neverRefuse,
     ...options
   }: PortOptions &
     Pick<ApiOptions, 'wallMs'> &
@@ -223,7 +223,7 @@ async function serve(
   }
   const open = listener
   const { tls } = options
-  const unfollow =
+  const unsubscribe =
     tls === 'plaintext' ? undefined : tls.onRenewed?.(() => open.renew(credentialsOf(tls)))
   return {
     address: open.address,
@@ -236,7 +236,7 @@ async function serve(
     stop: async () => {
       gate.stop()
       health.stop()
-      unfollow?.()
+      unsubscribe?.()
       open.close()
       watches.stop()
       callStreams.stop()
@@ -268,9 +268,9 @@ function add(
   const definitions = Object.entries(methods).map(
     ([name, method]) => [name, definitionOf(method)] as const,
   )
-  const forEverybody = serviceFor(everybody)
+  const anonymousService = serviceFor(everybody)
   const handlers = Object.keys(methods).map(
-    (name) => [name, forReader(name, guard, forEverybody, serviceFor)] as const,
+    (name) => [name, forReader(name, guard, anonymousService, serviceFor)] as const,
   )
   server.addService(Object.fromEntries(definitions), Object.fromEntries(handlers))
 }
@@ -279,16 +279,16 @@ function add(
 function forReader(
   name: string,
   { callers, refuseSurplus }: ConnectionGuard,
-  forEverybody: UntypedServiceImplementation,
+  anonymousService: UntypedServiceImplementation,
   serviceFor: ServiceFor,
 ): UntypedHandleCall {
   const handle = (call: AnyCall, callback?: sendUnaryData<Buffer>): void => {
     try {
       refuseSurplus(call.getPeer())
       const [authorization] = call.metadata.get('authorization')
-      const [wish] = call.metadata.get(readerHeader)
-      const reader = callers.reader(authorization?.toString(), isIdentityRequired(wish))
-      const service = reader === everybody ? forEverybody : serviceFor(reader)
+      const [readerMode] = call.metadata.get(readerHeader)
+      const reader = callers.reader(authorization?.toString(), isIdentityRequired(readerMode))
+      const service = reader === everybody ? anonymousService : serviceFor(reader)
       const problem = reader.notCounted()
       if (problem !== null) {
         const metadata = new Metadata()

@@ -24,7 +24,7 @@ export interface QueueBudget {
   readonly bytesMax: number
 }
 
-interface Waiting {
+interface QueuedMessage {
   readonly response: WatchResponse
   readonly bytes: Buffer
 }
@@ -36,15 +36,15 @@ export class WatchOutbox {
   readonly #receiptOf: ReceiptOf | null
   readonly #emptied: () => void
   readonly #failed: (error: unknown) => void
-  #queue: Waiting[] = []
+  #queue: QueuedMessage[] = []
   #queuedBytes = 0
   #isWriting = false
-  #isProving = false
+  #awaitsReceipt = false
   #isClosed = false
   /** The time at which the message that the client has not yet read was written, or null. */
   #writtenAtMs: number | null = null
   /** Everything up to this revision has been written. */
-  #toldRevision = 0
+  #reportedRevision = 0
 
   constructor(options: {
     readonly call: ServerWritableStream<Buffer, Buffer>
@@ -69,7 +69,7 @@ export class WatchOutbox {
   }
 
   get isIdle(): boolean {
-    return !this.#isWriting && !this.#isProving
+    return !this.#isWriting && !this.#awaitsReceipt
   }
 
   isFull(): boolean {
@@ -101,9 +101,9 @@ export class WatchOutbox {
   }
 
   /** Repeats the last progress message, to keep the watch alive while it waits. */
-  stillThere(): void {
+  sendKeepAlive(): void {
     if (this.#isWriting) return
-    const response = { kind: 'progress', revision: this.#toldRevision } as const
+    const response = { kind: 'progress', revision: this.#reportedRevision } as const
     this.#write({ response, bytes: encoded(response) })
   }
 
@@ -113,12 +113,12 @@ export class WatchOutbox {
     this.#queue = []
   }
 
-  #enqueue(waiting: Waiting): void {
+  #enqueue(waiting: QueuedMessage): void {
     this.#queue.push(waiting)
     this.#count(waiting.bytes.length)
   }
 
-  #enqueueFirst(waiting: Waiting): void {
+  #enqueueFirst(waiting: QueuedMessage): void {
     this.#queue.unshift(waiting)
     this.#count(waiting.bytes.length)
   }
@@ -128,15 +128,15 @@ export class WatchOutbox {
     this.#budget.bytes += bytes
   }
 
-  #next(waiting: Waiting): void {
+  #next(waiting: QueuedMessage): void {
     const { response } = waiting
     const isReady = response.kind !== 'batch' || response.receipt !== undefined
     if (isReady || this.#receiptOf === null) this.#write(waiting)
-    else void this.#prove(response, this.#receiptOf)
+    else void this.#attachReceipt(response, this.#receiptOf)
   }
 
-  async #prove(batch: Batch, receiptOf: ReceiptOf): Promise<void> {
-    this.#isProving = true
+  async #attachReceipt(batch: Batch, receiptOf: ReceiptOf): Promise<void> {
+    this.#awaitsReceipt = true
     try {
       const receipt = await receiptOf(batch)
       // Thousands of watches may get the same receipt at once. Spread them over turns.
@@ -144,7 +144,7 @@ export class WatchOutbox {
       if (receipt === null || this.#isClosed) return
       const response = { ...batch, receipt }
       const proven = { response, bytes: encoded(response) }
-      this.#isProving = false
+      this.#awaitsReceipt = false
       // A keep-alive message may be being written.
       if (this.#isWriting) this.#enqueueFirst(proven)
       else this.#write(proven)
@@ -154,13 +154,13 @@ export class WatchOutbox {
   }
 
   /** Writes are spread over turns, because each one copies and encrypts the bytes. */
-  #write(waiting: Waiting): void {
+  #write(waiting: QueuedMessage): void {
     this.#isWriting = true
     if (turns.isSpent()) void turns.next().then(() => this.#writeNow(waiting))
     else this.#writeNow(waiting)
   }
 
-  #writeNow({ response, bytes }: Waiting): void {
+  #writeNow({ response, bytes }: QueuedMessage): void {
     if (this.#isClosed) {
       this.#isWriting = false
       return
@@ -170,8 +170,8 @@ export class WatchOutbox {
     this.#call.write(bytes, () => {
       this.#isWriting = false
       this.#writtenAtMs = null
-      if (response.kind !== 'batch' || !response.more) this.#toldRevision = response.revision
-      if (this.#isClosed || this.#isProving) return
+      if (response.kind !== 'batch' || !response.more) this.#reportedRevision = response.revision
+      if (this.#isClosed || this.#awaitsReceipt) return
       this.#writeNext()
     })
   }
@@ -217,7 +217,7 @@ export type WatchedLevel = Exclude<ReceiptLevel, 'promised'>
 const firstRetryMs = 10
 const retryGrowth = 1.25
 
-interface Asked {
+interface PendingReceipt {
   readonly wantedBy: Set<() => boolean>
   receipt: Promise<Uint8Array | null> | null
 }
@@ -226,8 +226,8 @@ export class WatchReceipts {
   readonly #node: Pick<ReaderPort, 'receipt' | 'admitChange'>
   readonly #limits: Pick<ApiLimits, 'watchReceiptsBytesMax' | 'watchReceiptRetryMs'>
   /** Cached receipts by level, lineage, change and revision, oldest first. */
-  readonly #made = new Map<string, Uint8Array>()
-  readonly #asked = new Map<string, Asked>()
+  readonly #cache = new Map<string, Uint8Array>()
+  readonly #pending = new Map<string, PendingReceipt>()
   #bytes = 0
 
   constructor(
@@ -247,14 +247,14 @@ export class WatchReceipts {
   ): Promise<Uint8Array | null> {
     const name = `${level} ${lineage} ${changeId} ${revision}`
     while (isWanted()) {
-      const made = this.#made.get(name)
+      const made = this.#cache.get(name)
       if (made !== undefined) return this.#admitted(changeId, made)
       // Thousands of watches may wait for the same receipt, so they share one request.
-      const asked = this.#asked.get(name) ?? { wantedBy: new Set(), receipt: null }
-      this.#asked.set(name, asked)
-      asked.wantedBy.add(isWanted)
-      asked.receipt ??= this.#untilMade(name, changeId, { level, lineage }, asked.wantedBy)
-      const receipt = await asked.receipt
+      const pending = this.#pending.get(name) ?? { wantedBy: new Set(), receipt: null }
+      this.#pending.set(name, pending)
+      pending.wantedBy.add(isWanted)
+      pending.receipt ??= this.#fetchWithRetry(name, changeId, { level, lineage }, pending.wantedBy)
+      const receipt = await pending.receipt
       if (turns.isSpent()) await turns.next()
       if (receipt !== null) return isWanted() ? this.#admitted(changeId, receipt) : null
     }
@@ -272,7 +272,7 @@ export class WatchReceipts {
   }
 
   /** Retries until the receipt is available. Returns null once no watch wants it. */
-  async #untilMade(
+  async #fetchWithRetry(
     name: string,
     changeId: string,
     how: { readonly level: WatchedLevel; readonly lineage: boolean },
@@ -296,16 +296,16 @@ export class WatchReceipts {
       }
       return null
     } finally {
-      this.#asked.delete(name)
+      this.#pending.delete(name)
     }
   }
 
   #keep(name: string, receipt: Uint8Array): void {
-    this.#made.set(name, receipt)
+    this.#cache.set(name, receipt)
     this.#bytes += receipt.length
-    for (const [oldest, { length }] of this.#made) {
+    for (const [oldest, { length }] of this.#cache) {
       if (this.#bytes <= this.#limits.watchReceiptsBytesMax) return
-      this.#made.delete(oldest)
+      this.#cache.delete(oldest)
       this.#bytes -= length
     }
   }

@@ -123,7 +123,7 @@ function notReady(): CountersignError {
 }
 
 /** The time that a stalled watcher gets to read its final status before its connection is closed. */
-const lastWordMs = 5_000
+const finalStatusMs = 5_000
 /** Progress ticks that a watch may skip while it catches up. Clients give up after five silent ticks. */
 const silentTicksMax = 2
 
@@ -149,7 +149,7 @@ class WatchStream {
   readonly #ofNextRevision = new Set<string>()
   /** A batch that is held back until it is known whether its revision has another activation. */
   #held: WatchBatch | null = null
-  #toldRevision: number
+  #reportedRevision: number
   /** False until a resuming client has been told that it is up to date. */
   #isCaughtUp: boolean
   #notReadyTicks = 0
@@ -177,7 +177,7 @@ class WatchStream {
     this.#peer = call.getPeer()
     this.#completeRevision =
       options.request.afterRevision ?? options.node.status().machine.appliedIndex
-    this.#toldRevision = this.#completeRevision
+    this.#reportedRevision = this.#completeRevision
     this.#isCaughtUp = options.request.afterRevision === undefined
     this.#outbox = new WatchOutbox({
       ...options,
@@ -231,24 +231,24 @@ class WatchStream {
       return
     }
     if (this.#outbox.isWriting) {
-      if (this.#outbox.unreadMs >= this.#limits.watchStallMs) this.#cutOff()
+      if (this.#outbox.unreadMs >= this.#limits.watchStallMs) this.#disconnect()
       return
     }
     if (!this.#outbox.isIdle) {
-      this.#outbox.stillThere()
+      this.#outbox.sendKeepAlive()
       return
     }
     // A client takes the first progress message to mean that it has caught up. Send it earlier only if the client would
     // otherwise time out.
     if (!this.#isCaughtUp && ++this.#catchingUpTicks <= silentTicksMax) return
-    if (this.#held !== null) this.#outbox.stillThere()
+    if (this.#held !== null) this.#outbox.sendKeepAlive()
     else this.#reportProgress()
   }
 
   #reportProgress(): void {
     const delivered = this.#subscription?.delivered() ?? this.#completeRevision
-    this.#toldRevision = Math.max(this.#toldRevision, delivered)
-    this.#outbox.send({ kind: 'progress', revision: this.#toldRevision })
+    this.#reportedRevision = Math.max(this.#reportedRevision, delivered)
+    this.#outbox.send({ kind: 'progress', revision: this.#reportedRevision })
   }
 
   /** Reports without waiting for the next tick, because a starting service waits for this message. */
@@ -317,7 +317,7 @@ class WatchStream {
       this.#ofNextRevision.add(batch.changeId)
     } else {
       this.#completeRevision = batch.revision
-      this.#toldRevision = Math.max(this.#toldRevision, batch.revision)
+      this.#reportedRevision = Math.max(this.#reportedRevision, batch.revision)
       this.#ofNextRevision.clear()
     }
   }
@@ -337,7 +337,7 @@ class WatchStream {
     }
   }
 
-  #cutOff(): void {
+  #disconnect(): void {
     const error = new CountersignError(
       'SLOW_WATCHER',
       'The watcher stopped reading and was disconnected. Resume after the last revision.',
@@ -348,7 +348,7 @@ class WatchStream {
     // The status is queued behind unread data, so the connection may have to be closed. That ends its other calls too.
     const timer = setTimeout(() => {
       if (this.#outbox.isWriting) this.#cut(this.#peer)
-    }, lastWordMs)
+    }, finalStatusMs)
     timer.unref()
     this.#call.once('close', () => {
       clearTimeout(timer)

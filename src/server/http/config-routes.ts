@@ -16,12 +16,12 @@ import { admit, readFor } from './requests.js'
 import {
   bodyOf,
   ConfigStreams,
-  placeIn,
+  parseEventId,
   positionEvent,
   shownEntry,
   tagOf,
-  type Place,
-  type Wanted,
+  type StreamPosition,
+  type ConfigRequest,
 } from './config-streams.js'
 import {
   entriesListedMax,
@@ -39,7 +39,7 @@ export interface ConfigRoutes {
   close(): void
 }
 
-const below = '/config'
+const routePrefix = '/config'
 
 const wordForm = `^[^\\p{C}]{1,${readerTextMax}}$`
 const labelForm = `^[^\\p{C}=]{1,${readerTextMax}}=[^\\p{C}]{0,${readerTextMax}}$`
@@ -106,7 +106,7 @@ export function addConfigRoutes(
   const streams = new ConfigStreams(limits, refuse)
 
   server.get<{ Querystring: Query }>(
-    `${below}/*`,
+    `${routePrefix}/*`,
     // Fastify also routes HEAD requests here.
     { schema: { querystring: query } },
     async (request, reply) => {
@@ -127,14 +127,14 @@ export function addConfigRoutes(
     },
   )
 
-  function admitted(request: Request, reply: FastifyReply): Wanted {
+  function admitted(request: Request, reply: FastifyReply): ConfigRequest {
     admit(request, callers, 'http.config', options.remedy)
     refuse()
     const isRequired = isIdentityRequired(request.headers[readerHeader])
     const reader = access.reader(request.headers.authorization, isRequired)
     const problem = reader.notCounted()
     if (problem !== null) void reply.header(readerHeader, writeNotCounted(problem))
-    return { ...wantedIn(request), source: configFor(options.source, reader) }
+    return { ...parseRequest(request), source: configFor(options.source, reader) }
   }
 
   /**
@@ -162,7 +162,11 @@ export function addConfigRoutes(
    * Responds immediately, unless `wait` is given and the client's ETag still matches. Then it waits for a change or the
    * timeout.
    */
-  async function read(request: Request, reply: FastifyReply, wanted: Wanted): Promise<Answer> {
+  async function read(
+    request: Request,
+    reply: FastifyReply,
+    wanted: ConfigRequest,
+  ): Promise<Answer> {
     const untilMs = performance.now() + waitIn(request.query)
     const gone = new AbortController()
     reply.raw.once('close', () => {
@@ -183,13 +187,13 @@ export function addConfigRoutes(
     return answer
   }
 
-  function look(request: Request, reply: FastifyReply, wanted: Wanted): Promise<Answer> {
+  function look(request: Request, reply: FastifyReply, wanted: ConfigRequest): Promise<Answer> {
     return wanted.prefix.endsWith('/')
       ? list(wanted, request.query, reply)
       : value(wanted, isTagKnown(request, absentTag), reply)
   }
 
-  function follow(request: Request, reply: FastifyReply, wanted: Wanted): void {
+  function follow(request: Request, reply: FastifyReply, wanted: ConfigRequest): void {
     streams.refuseWhenFull()
     const now = wanted.source.status().machine.appliedIndex
     const start = startOf(request) ?? { revision: now, taken: Infinity }
@@ -214,11 +218,11 @@ export function addConfigRoutes(
 }
 
 async function value(
-  { source, prefix: path, reader }: Wanted,
+  { source, prefix: path, reader }: ConfigRequest,
   isAbsenceKnown: boolean,
-  asked: FastifyReply,
+  response: FastifyReply,
 ): Promise<Answer> {
-  const found = await readInTurns(source, readFor(asked), (now: () => EntryReads) =>
+  const found = await readInTurns(source, readFor(response), (now: () => EntryReads) =>
     valueAt(now, path, reader),
   )
   const { value: entry, firstRevision: revision, discard } = found
@@ -234,9 +238,9 @@ async function value(
 }
 
 async function list(
-  { source, prefix, reader: viewer }: Wanted,
+  { source, prefix, reader: viewer }: ConfigRequest,
   { limit, after }: Query,
-  asked: FastifyReply,
+  response: FastifyReply,
 ): Promise<Answer> {
   if (after !== undefined && !isPath(after)) throw invalid('after', 'is not a path')
   const wanted = {
@@ -246,7 +250,7 @@ async function list(
     bytesMax: listBytesMax,
     ...(after !== undefined && { after }),
   }
-  const found = await readInTurns(source, readFor(asked), (now: () => EntryReads) =>
+  const found = await readInTurns(source, readFor(response), (now: () => EntryReads) =>
     entriesPage(now, wanted, ({ path, modRevision, content }) => {
       const json = Buffer.from(JSON.stringify(shownEntry({ path, modRevision, content })))
       // The limit is on the values, so that long paths do not shorten a page.
@@ -277,8 +281,8 @@ const absentTag = '"0"'
  * Parses the path and the reader. The raw URL is used, so that percent-encoding cannot give a path a second name.
  * Throws INPUT_INVALID.
  */
-function wantedIn({ url, query }: Request): Omit<Wanted, 'source'> {
-  const prefix = url.slice(below.length).split('?')[0] ?? ''
+function parseRequest({ url, query }: Request): Omit<ConfigRequest, 'source'> {
+  const prefix = url.slice(routePrefix.length).split('?')[0] ?? ''
   if (prefix !== '/' && !isPath(prefix.endsWith('/') ? prefix.slice(0, -1) : prefix)) {
     const problem = 'is neither a path such as /prod/timeout_ms nor a prefix that ends in "/"'
     throw invalid(prefix, problem)
@@ -312,12 +316,12 @@ function waitIn({ wait }: Query): number {
 }
 
 /** Returns the position from `Last-Event-ID` or `since`, or null to start at the present. Throws INPUT_INVALID. */
-function startOf({ headers, query: { since } }: Request): Place | null {
+function startOf({ headers, query: { since } }: Request): StreamPosition | null {
   const last = headers['last-event-id']
   if (typeof last === 'string' && last !== '') {
-    const place = placeIn(last)
-    if (place === null) throw invalid('Last-Event-ID', 'is not an event id of this stream')
-    return place
+    const position = parseEventId(last)
+    if (position === null) throw invalid('Last-Event-ID', 'is not an event id of this stream')
+    return position
   }
   return since === undefined ? null : { revision: since, taken: Infinity }
 }

@@ -16,20 +16,20 @@ import { eventTextBytesMax, eventTextsMax, type ConfigHttpLimits } from './limit
 /**
  * A position in the stream: after all earlier revisions and `taken` activations of `revision`, which may have several.
  */
-export interface Place {
+export interface StreamPosition {
   readonly revision: number
   readonly taken: number
 }
 
-export interface Wanted extends Omit<WatchRequest, 'afterRevision'> {
+export interface ConfigRequest extends Omit<WatchRequest, 'afterRevision'> {
   /** The node or edge, restricted to what this reader may see. */
   readonly source: ReaderPort
 }
 
 interface Reader {
   readonly response: ServerResponse
-  readonly wanted: Wanted
-  at: Place
+  readonly wanted: ConfigRequest
+  at: StreamPosition
   watch: WatchSubscription | null
   /** The time since which the socket has been full. Null while the reader keeps up. */
   stuckSinceMs: number | null
@@ -39,7 +39,7 @@ export class ConfigStreams {
   readonly #limits: ConfigHttpLimits
   readonly #refuse: () => void
   readonly #readers = new Set<Reader>()
-  readonly #endings = new Set<() => void>()
+  readonly #longPolls = new Set<() => void>()
   /** Encoded events are cached, because most readers of a prefix get the same ones. */
   readonly #texts = new Map<string, Buffer>()
   #textBytes = 0
@@ -50,12 +50,12 @@ export class ConfigStreams {
     this.#limits = limits
     this.#refuse = refuse
     this.#timer = setInterval(() => {
-      void this.#look()
-    }, limits.signOfLifeMs).unref()
+      void this.#sendKeepAlives()
+    }, limits.keepAliveMs).unref()
   }
 
   get size(): number {
-    return this.#readers.size + this.#endings.size
+    return this.#readers.size + this.#longPolls.size
   }
 
   /** Throws BUSY. */
@@ -66,7 +66,12 @@ export class ConfigStreams {
   }
 
   /** Takes over a response. `begin` writes its headers, and is not called if opening the watch throws. */
-  add(response: ServerResponse, wanted: Wanted, after: Place, begin: () => void): void {
+  add(
+    response: ServerResponse,
+    wanted: ConfigRequest,
+    after: StreamPosition,
+    begin: () => void,
+  ): void {
     const reader: Reader = { response, wanted, at: after, watch: null, stuckSinceMs: null }
     this.#follow(reader)
     begin()
@@ -78,7 +83,7 @@ export class ConfigStreams {
     response.on('error', () => response.destroy())
     response.once('close', () => {
       this.#readers.delete(reader)
-      letGo(reader)
+      closeWatch(reader)
     })
   }
 
@@ -86,7 +91,7 @@ export class ConfigStreams {
    * Waits for a change under the prefix. Resolves with false after the timeout. Throws if the watch cannot be opened.
    */
   async changed(
-    wanted: Wanted,
+    wanted: ConfigRequest,
     afterRevision: number,
     ms: number,
     gone: AbortSignal,
@@ -106,11 +111,11 @@ export class ConfigStreams {
     const watch = wanted.source.watch(request, changed, changed)
     const timer = setTimeout(giveUp, ms)
     gone.addEventListener('abort', giveUp, { once: true })
-    this.#endings.add(giveUp)
+    this.#longPolls.add(giveUp)
     try {
       return await ended
     } finally {
-      this.#endings.delete(giveUp)
+      this.#longPolls.delete(giveUp)
       gone.removeEventListener('abort', giveUp)
       clearTimeout(timer)
       watch.close()
@@ -123,7 +128,7 @@ export class ConfigStreams {
   }
 
   #endAll(): void {
-    for (const end of this.#endings) end()
+    for (const end of this.#longPolls) end()
     for (const { response } of this.#readers) response.end()
   }
 
@@ -157,7 +162,7 @@ export class ConfigStreams {
     const { revision } = batch
     const { at } = reader
     reader.at = { revision, taken: revision === at.revision ? at.taken + 1 : 1 }
-    give(reader, this.#textOf(reader, batch))
+    write(reader, this.#textOf(reader, batch))
   }
 
   #textOf({ at }: Reader, batch: WatchBatch): Buffer {
@@ -179,7 +184,7 @@ export class ConfigStreams {
   }
 
   /** Sends each reader its current position as a keep-alive, and disconnects stalled readers. */
-  async #look(): Promise<void> {
+  async #sendKeepAlives(): Promise<void> {
     try {
       this.#refuse()
     } catch {
@@ -198,23 +203,26 @@ export class ConfigStreams {
       }
       const delivered = watch?.delivered() ?? 0
       if (delivered >= reader.at.revision) reader.at = { revision: delivered, taken: Infinity }
-      give(reader, positionEvent(reader.at))
+      write(reader, positionEvent(reader.at))
     }
   }
 }
 
-function requestOf({ source: _port, ...request }: Wanted): Omit<WatchRequest, 'afterRevision'> {
+function requestOf({
+  source: _port,
+  ...request
+}: ConfigRequest): Omit<WatchRequest, 'afterRevision'> {
   return request
 }
 
-function give(reader: Reader, text: Buffer | string): void {
+function write(reader: Reader, text: Buffer | string): void {
   turns.isSpent(text.length)
   if (reader.response.write(text)) return
   reader.stuckSinceMs = performance.now()
-  letGo(reader)
+  closeWatch(reader)
 }
 
-function letGo(reader: Reader): void {
+function closeWatch(reader: Reader): void {
   reader.watch?.close()
   reader.watch = null
 }
@@ -223,18 +231,18 @@ function letGo(reader: Reader): void {
  * A keep-alive whose id is the position at which the reader can resume. It has data because some clients ignore the id
  * of an event without data. The data looks like an empty change, for clients that ignore event names.
  */
-export function positionEvent(at: Place): string {
+export function positionEvent(at: StreamPosition): string {
   const data = JSON.stringify({ revision: at.revision, written: [] })
   return `event: position\nid: ${idOf(at)}\ndata: ${data}\n\n`
 }
 
 /** The id `12` means after all of revision 12, and `12.1` means after its first activation. */
-function idOf({ revision, taken }: Place): string {
+function idOf({ revision, taken }: StreamPosition): string {
   return taken === Infinity ? String(revision) : `${revision}.${taken}`
 }
 
 /** Returns null if the text is not an event id. */
-export function placeIn(id: string): Place | null {
+export function parseEventId(id: string): StreamPosition | null {
   const [, revision, taken] = /^(\d{1,15})(?:\.(\d{1,6}))?$/.exec(id) ?? []
   if (revision === undefined) return null
   return { revision: Number(revision), taken: taken === undefined ? Infinity : Number(taken) }

@@ -5,7 +5,7 @@ export interface ConfigHttpLimits {
   /** A reader that reads nothing for this long is disconnected. */
   readonly stuckAfterMs: number
   /** The interval at which a stream sends its position as a keep-alive. */
-  readonly signOfLifeMs: number
+  readonly keepAliveMs: number
   /** The delay after which browsers reconnect to a broken stream. */
   readonly retryMs: number
   /** The delay after which browsers reconnect to a stream that was refused. */
@@ -16,7 +16,7 @@ export interface ConfigHttpLimits {
 export const nodeConfigLimits: ConfigHttpLimits = {
   readersMax: 192,
   stuckAfterMs: 30_000,
-  signOfLifeMs: 10_000,
+  keepAliveMs: 10_000,
   retryMs: 1_000,
   refusedRetryMs: 5_000,
 }

@@ -14,7 +14,7 @@ import { pageOf, type Finished } from './page.js'
 const pathsInStep = 256
 const incidentsInStep = 8
 
-interface EntriesWanted {
+interface EntriesQuery {
   /** Selects this path and all paths under it. */
   readonly prefix: string
   readonly after?: string
@@ -28,7 +28,7 @@ interface EntriesWanted {
  */
 export function* entriesPage<Item>(
   now: () => EntryReads,
-  { prefix, after, limit, bytesMax, viewer }: EntriesWanted,
+  { prefix, after, limit, bytesMax, viewer }: EntriesQuery,
   finish: (entry: EntryView) => Finished<Item>,
 ): Steps<{ readonly items: readonly Item[]; readonly next: string | null }> {
   const { items, isShort } = yield* pageOf(now, {
@@ -38,9 +38,9 @@ export function* entriesPage<Item>(
       const start = from ?? after
       const portion = { limit: pathsInStep, ...(start !== undefined && { after: start }) }
       const { paths, next } = now().paths(prefix, portion, viewer)
-      return { candidates: paths.map((path) => ({ name: path, place: path })), upTo: next }
+      return { candidates: paths.map((path) => ({ name: path, position: path })), upTo: next }
     },
-    placeOf: (name) => (isAtOrBelow(name, prefix) && name > (after ?? '') ? name : undefined),
+    positionOf: (name) => (isAtOrBelow(name, prefix) && name > (after ?? '') ? name : undefined),
     read: (path) => now().get(path, viewer),
     finish(entry: EntryView) {
       const { item, bytes } = finish(entry)
@@ -74,12 +74,12 @@ export function* changesPage<Item>(
       return {
         candidates: found.map(({ changeId, openedIndex }) => ({
           name: changeId,
-          place: -openedIndex,
+          position: -openedIndex,
         })),
         upTo: next === null ? null : -next,
       }
     },
-    placeOf(name) {
+    positionOf(name) {
       const summary = name.startsWith('/') ? undefined : summaryOf(name)
       return summary && -summary.openedIndex
     },
@@ -98,11 +98,11 @@ export function* rowsOf<Row>(
   names: readonly string[],
   rowOf: (name: string) => Row | undefined,
 ): Steps<readonly Row[]> {
-  const places = new Map(names.map((name, place) => [name, place]))
+  const positions = new Map(names.map((name, position) => [name, position]))
   const { items } = yield* pageOf(now, {
     limit: names.length,
-    scan: () => ({ candidates: names.map((name, place) => ({ name, place })), upTo: null }),
-    placeOf: (name) => places.get(name),
+    scan: () => ({ candidates: names.map((name, position) => ({ name, position })), upTo: null }),
+    positionOf: (name) => positions.get(name),
     read: rowOf,
     finish: (item: Row) => ({ item, bytes: 0 }),
   })

@@ -6,23 +6,23 @@ import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 
-export interface Candidate<Place> {
+export interface Candidate<Position> {
   /** A path or a change id, as `touched` reports it. */
   readonly name: string
-  readonly place: Place
+  readonly position: Position
 }
 
-export interface PagePlan<Place extends string | number, Value, Item> {
+export interface PagePlan<Position extends string | number, Value, Item> {
   readonly limit: number
   /** The first item is included whatever its size, so that paging makes progress. */
   readonly bytesMax?: number
   /** Returns the next few candidates in ascending order. `upTo` is the last position scanned, or null at the end. */
-  scan(after: Place | undefined): {
-    readonly candidates: readonly Candidate<Place>[]
-    readonly upTo: Place | null
+  scan(after: Position | undefined): {
+    readonly candidates: readonly Candidate<Position>[]
+    readonly upTo: Position | null
   }
   /** Returns the position of an item that was written during the read, or undefined if it is not in the list. */
-  placeOf(name: string): Place | undefined
+  positionOf(name: string): Position | undefined
   /** Returns undefined if the item is not in the list. The call is paced, so it may be aborted and repeated. */
   read(name: string): Value | undefined
   /** Runs as a separate step, because encoding a large value costs as much as reading it. */
@@ -34,7 +34,7 @@ export interface Finished<Item> {
   readonly bytes: number
 }
 
-interface Slot<Place, Item> extends Candidate<Place> {
+interface PageItem<Position, Item> extends Candidate<Position> {
   found?: Finished<Item>
   readonly isRewritten?: true
 }
@@ -45,24 +45,24 @@ const pausedRoundsMax = 4
 type Touches = Pick<ConfigReads, 'touched'>
 
 /** `isShort` in the result means that the list ended before the page reached its limit. */
-export function* pageOf<Place extends string | number, Value, Item>(
+export function* pageOf<Position extends string | number, Value, Item>(
   now: () => Touches,
-  plan: PagePlan<Place, Value, Item>,
+  plan: PagePlan<Position, Value, Item>,
 ): Steps<{ readonly items: readonly Item[]; readonly isShort: boolean }> {
   const { limit, bytesMax = Infinity } = plan
-  const written = new Written(now)
-  let slots: Slot<Place, Item>[] = []
-  let upTo: Place | null | undefined
+  const written = new TouchedNames(now)
+  let slots: PageItem<Position, Item>[] = []
+  let upTo: Position | null | undefined
   for (let round = 0; ; round++) {
     const mayPause = round <= pausedRoundsMax
     const names = written.take()
     if (names === null) [slots, upTo] = [[], undefined]
     else slots = slots.filter(({ name }) => !names.has(name))
     for (const name of names ?? []) {
-      const place = plan.placeOf(name)
-      if (place !== undefined && upTo !== undefined && (upTo === null || place <= upTo)) {
-        const at = slots.findLastIndex((slot) => slot.place < place) + 1
-        slots.splice(at, 0, { name, place, isRewritten: true })
+      const position = plan.positionOf(name)
+      if (position !== undefined && upTo !== undefined && (upTo === null || position <= upTo)) {
+        const at = slots.findLastIndex((slot) => slot.position < position) + 1
+        slots.splice(at, 0, { name, position, isRewritten: true })
       }
       if (mayPause) yield* written.pause(0)
     }
@@ -97,7 +97,7 @@ export function* pageOf<Place extends string | number, Value, Item>(
 }
 
 /** Records the paths and changes that are written while a read is paused. */
-class Written {
+class TouchedNames {
   readonly #now: () => Touches
   #mark: ReturnType<Touches['touched']>['mark']
   /** Null if the state no longer knows which names were written. Everything must then be read again. */

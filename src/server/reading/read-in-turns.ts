@@ -106,11 +106,11 @@ export async function readInTurns<Reads, T>(
       const how = turn === 1 ? consistency : 'local'
       const { value: step, revision } = await source.read(how, (reads) => {
         if (caller.isOver()) throw new CountersignError('CANCELLED', 'The caller has gone.')
-        return work.goOn(reads, caller.peer)
+        return work.advance(reads, caller.peer)
       })
       const firstRevision = (work.firstRevision ??= revision)
       if (typeof step === 'object') {
-        const discard = work.hasPlace ? largeAnswers.leaveWhenSent(caller) : () => undefined
+        const discard = work.hasSlot ? largeAnswers.leaveWhenSent(caller) : () => undefined
         return { value: step.value, revision, firstRevision, discard }
       }
       if (step === 'no slot') {
@@ -121,26 +121,26 @@ export async function readInTurns<Reads, T>(
       await (turn <= shortTurnsMax ? turns.next() : (line = line.then(() => turns.next())))
     }
   } catch (thrown) {
-    if (work.hasPlace) largeAnswers.leave(caller.peer)
+    if (work.hasSlot) largeAnswers.leave(caller.peer)
     throw thrown
   }
 }
 
 class Work<Reads, T> {
-  hasPlace: boolean
+  hasSlot: boolean
   firstRevision: number | undefined
   readonly #reading: Reading<Reads, T>
   #steps: Steps<T> | undefined
   #reads: Reads | undefined
   #bytes = 0
 
-  constructor(reading: Reading<Reads, T>, hasPlace: boolean) {
+  constructor(reading: Reading<Reads, T>, hasSlot: boolean) {
     this.#reading = reading
-    this.hasPlace = hasPlace
+    this.hasSlot = hasSlot
   }
 
   /** Runs steps, at least one, until the read is done, the turn's budget is spent, or a slot is needed. */
-  goOn(reads: Reads, peer: string): { readonly value: T } | 'spent' | 'no slot' {
+  advance(reads: Reads, peer: string): { readonly value: T } | 'spent' | 'no slot' {
     this.#reads = reads
     this.#steps ??= this.#reading(() => this.#reads as Reads)
     for (;;) {
@@ -148,8 +148,8 @@ class Work<Reads, T> {
       if (step.done === true) return step
       this.#bytes += step.value
       if (this.#bytes > smallAnswerBytesMax) {
-        this.hasPlace ||= largeAnswers.take(peer)
-        if (!this.hasPlace) return 'no slot'
+        this.hasSlot ||= largeAnswers.take(peer)
+        if (!this.hasSlot) return 'no slot'
       }
       if (turns.isSpent(step.value)) return 'spent'
     }

@@ -48,7 +48,7 @@ export interface Engine {
 export async function startEngine(
   parts: NodeParts,
   opened: OpenedStores,
-  ends: StopOrder,
+  stopOrder: StopOrder,
 ): Promise<Engine> {
   const { config, log, auditKeys, certificates } = parts
   const stores = config.test.powerCut
@@ -56,20 +56,20 @@ export async function startEngine(
     : opened
   const { logStore, stateStore, auditLog, signedTrees, snapshots: snapshotStore } = stores
   const all = [snapshotStore, signedTrees, auditLog, stateStore, logStore]
-  ends.set('stores', ...all.map((store) => () => store.close()))
+  stopOrder.set('stores', ...all.map((store) => () => store.close()))
 
   const recovered = await recover(parts, stores)
   const { machine, configuration, appliedBefore } = recovered
   const version = versionOfBuild()
   log.info({ version, commit: commit() }, 'build')
-  const tracing = await startTracingOf(parts, version, ends)
+  const tracing = await startTracingOf(parts, version, stopOrder)
   const analysis = new AnalysisThread(version)
-  ends.set('analysis', () => analysis.close())
+  stopOrder.set('analysis', () => analysis.close())
   const ownClock = await startOwnClock(await clockMemoryIn(config.dataDirectory), log)
-  ends.set('ownClock', () => ownClock.stop())
+  stopOrder.set('ownClock', () => ownClock.stop())
   const { clock } = ownClock
   const setBackRecord = await openSetBackRecord(parts)
-  ends.set('setBackRecord', () => setBackRecord.written())
+  stopOrder.set('setBackRecord', () => setBackRecord.written())
   const node: ClusterNode = new ClusterNode({
     identity: identityOf(parts),
     version,
@@ -110,13 +110,13 @@ export async function startEngine(
       if (thrown instanceof Diverged || thrown instanceof HistoryOverwritten) {
         const setBack = node.identities.setBack.map((member) => member.node)
         void withEvidence(thrown, setBack, parts).then(parts.failed)
-      } else if (thrown instanceof Replaced) void ended(thrown, config).then(parts.failed)
+      } else if (thrown instanceof Replaced) void markReplaced(thrown, config).then(parts.failed)
       else parts.failed(thrown)
     },
   })
-  ends.set('node', () => node.stop())
+  stopOrder.set('node', () => node.stop())
   // From here on, the node closes the stores.
-  ends.release('stores')
+  stopOrder.release('stores')
   await keepFeatureLevel(parts, node, machine)
   await node.start()
   certificates.withPeers(() => node.status().links)
@@ -194,7 +194,7 @@ function raftOf({ config, log, self }: NodeParts, recovered: RecoveredNode): Raf
 async function startTracingOf(
   { config, log, self }: NodeParts,
   version: string,
-  ends: StopOrder,
+  stopOrder: StopOrder,
 ): Promise<Tracing | null> {
   const { url, share } = config.tracing
   if (url === undefined) return null
@@ -210,7 +210,7 @@ async function startTracingOf(
       else log.warn({ url, problem }, 'dropping spans: the trace collector does not accept them')
     },
   })
-  ends.set('tracing', () => tracing.stop())
+  stopOrder.set('tracing', () => tracing.stop())
   return tracing
 }
 
@@ -275,7 +275,10 @@ async function withEvidence(
 }
 
 /** Marks the data directory as replaced by a restore, so that the next start is refused too. */
-async function ended(why: Replaced, { dataDirectory }: NodeConfig): Promise<CountersignError> {
+async function markReplaced(
+  why: Replaced,
+  { dataDirectory }: NodeConfig,
+): Promise<CountersignError> {
   try {
     await endDataDirectory(dataDirectory, why.epoch, why.nodes)
     return why

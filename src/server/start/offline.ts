@@ -11,7 +11,7 @@ import { askForTransfer } from '../../node/transport/index.js'
 import { openStores, type Successor } from '../../storage/index.js'
 import { identityOf } from './parts.js'
 
-export interface SurvivorWish {
+export interface SurvivorOptions {
   /** The restore that may already have marked this node as replaced. */
   readonly successor?: Successor | undefined
   readonly withLeaves?: boolean
@@ -20,18 +20,18 @@ export interface SurvivorWish {
 /** Requests a leadership transfer as an operator who holds the files of the node with this configuration. */
 export async function composeTransfer(
   config: NodeConfig,
-  wish: { readonly to: string | null; readonly deadlineMs: number },
+  options: { readonly to: string | null; readonly deadlineMs: number },
 ): Promise<TransferResult> {
   const speaker = await speakerOf(config)
-  return transferBy(config, wish.to, (peer, to) =>
-    askForTransfer(speaker, peer, to, wish.deadlineMs),
+  return transferBy(config, options.to, (peer, to) =>
+    askForTransfer(speaker, peer, to, options.deadlineMs),
   )
 }
 
 /** Reads the stores of a stopped node for a restore. Throws STORE_LOCKED if the node is running, and STORE_DAMAGED. */
 export async function composeSurvivor(
   config: NodeConfig,
-  { successor, withLeaves = false }: SurvivorWish = {},
+  { successor, withLeaves = false }: SurvivorOptions = {},
 ): Promise<Survivor> {
   const { dataDirectory } = config
   const { genesis, clusterId } = await readGenesis(config.genesisFile)

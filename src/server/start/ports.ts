@@ -10,7 +10,7 @@ export async function startPorts(
   parts: NodeParts,
   { node, tracing }: Engine,
   { signals, notifier, responder }: Watching,
-  ends: StopOrder,
+  stopOrder: StopOrder,
 ): Promise<{ readonly clientAddress: string; readonly statusUrl: string }> {
   const { config, log, certificates, connections } = parts
   const callers = new Callers({
@@ -36,7 +36,7 @@ export async function startPorts(
     tls: certificates.identity,
     logger: partLog(log, 'grpc', 'api'),
   })
-  ends.set('api', () => api.stop())
+  stopOrder.set('api', () => api.stop())
 
   // The HTTP server is slow to load, so it is imported only after the client port is open.
   const { startStatus } = await import('../admin/index.js')
@@ -46,7 +46,7 @@ export async function startPorts(
     addresses: [config.advertise.client],
     ca: () => certificates.identity.ca,
   })
-  ends.set('client', () => {
+  stopOrder.set('client', () => {
     client.close()
   })
   const leader = client.proposeStream()
@@ -68,6 +68,6 @@ export async function startPorts(
     },
     logger: partLog(log, 'admin', 'status'),
   })
-  ends.set('status', () => status.close())
+  stopOrder.set('status', () => status.close())
   return { clientAddress: api.address, statusUrl: status.url }
 }

@@ -24,18 +24,18 @@ export interface Watching {
 export async function startWatching(
   parts: NodeParts,
   engine: Engine,
-  ends: StopOrder,
+  stopOrder: StopOrder,
 ): Promise<Watching> {
   const { log, sources, webhooks, certificates } = parts
   const { node, machine } = engine
   const ports = { node, log, clock: node.clock, random: { next: Math.random } }
 
   const signals = new Signals({ ...ports, sources })
-  ends.set('signals', () => signals.stop())
+  stopOrder.set('signals', () => signals.stop())
   await signals.start()
 
   const notifier = new Notifier({ ...ports, webhooks })
-  ends.set('notifier', () => notifier.stop())
+  stopOrder.set('notifier', () => notifier.stop())
   notifier.start()
 
   const replacedNodes = new ReplacedNodes({
@@ -45,19 +45,19 @@ export async function startWatching(
     leads: () => node.status().raft.role === 'leader',
     show: (to, shown) => showRestore({ tls: certificates.identity }, to, shown, 3000),
   })
-  ends.set('replacedNodes', () => {
+  stopOrder.set('replacedNodes', () => {
     replacedNodes.stop()
   })
   replacedNodes.start()
 
-  return { signals, notifier, responder: await startDetector(parts, engine, signals, ends) }
+  return { signals, notifier, responder: await startDetector(parts, engine, signals, stopOrder) }
 }
 
 async function startDetector(
   { config, log, genesis, clusterId, self }: NodeParts,
   { node, machine }: Engine,
   signals: Signals,
-  ends: StopOrder,
+  stopOrder: StopOrder,
 ): Promise<Responder | null> {
   const key = await readServiceKey(config, 'detector')
   if (key === null) return null
@@ -75,7 +75,7 @@ async function startDetector(
   }
   const responder = new Responder(options)
   const healer = new Healer(options)
-  ends.set(
+  stopOrder.set(
     'detector',
     () => {
       responder.stop()
@@ -94,7 +94,7 @@ export function startScrub(
   { config, log, failed }: NodeParts,
   { logStore, stateStore, auditLog, snapshots: snapshotStore }: OpenedStores,
   { node, machine }: Engine,
-  ends: StopOrder,
+  stopOrder: StopOrder,
 ): void {
   const scrub = new Scrub({
     snapshotStore,
@@ -111,7 +111,7 @@ export function startScrub(
     },
     everyHours: config.scrub.everyHours,
   })
-  ends.set('scrub', () => scrub.stop())
+  stopOrder.set('scrub', () => scrub.stop())
   scrub.start()
   // Stop the node even if only a read found the damage and no entry is being applied.
   stateStore.onDistrusted(failed)

@@ -68,7 +68,7 @@ await t.test(
     const { changeId: open } = world.propose({ by: 'alice', set: { '/prod/open': 1 } })
     const { whole, news } = await teller.look({
       touched: new Set([closed, open]),
-      isWholeWanted: true,
+      needsSnapshot: true,
     })
     t.match(JSON.parse(news), { changes: [{ changeId: open }] })
     t.notMatch(`${whole ?? ''} ${news}`, 'secret/')

@@ -1,6 +1,6 @@
 import t from 'tap'
 import type { MachineEvent } from '../../../src/state-machine/index.js'
-import { LiveUpdates, Others, touchedBy } from '../../../src/server/admin/live.js'
+import { LiveUpdates, OtherNodes, touchedBy } from '../../../src/server/admin/live.js'
 import { World } from '../../support/state-machine/harness.js'
 import { FakeNode, openedAt } from '../../support/fake-admin-node.js'
 
@@ -19,7 +19,7 @@ await t.test('after the whole only what has changed is told', async (t) => {
   const clock = () => ({ nowMs, tickMs: 10 })
   const teller = new LiveUpdates({ node, signals: undefined, response: undefined, clock })
 
-  const first = await teller.look({ touched: new Set(), isWholeWanted: true })
+  const first = await teller.look({ touched: new Set(), needsSnapshot: true })
   const whole = JSON.parse(first.whole ?? '') as { changes: unknown[]; status: object }
   t.equal(whole.changes.length, 30)
   t.match(whole.status, { node: { id: 'node-1' } })
@@ -30,7 +30,7 @@ await t.test('after the whole only what has changed is told', async (t) => {
   world.approve('carol', oldest)
   const { whole: none, news } = await teller.look({
     touched: new Set([oldest, 'gone']),
-    isWholeWanted: false,
+    needsSnapshot: false,
   })
   t.equal(none, null)
   const told = JSON.parse(news) as News
@@ -58,7 +58,7 @@ await t.test('events name the changes that they touch', (t) => {
 
 await t.test('other nodes are asked aside, and one that falls silent is left out', async (t) => {
   const answers = new Map([['b:1', { lastIndex: 9, appliedIndex: 8, auditLog: null }]])
-  const others = new Others(async (address) => {
+  const others = new OtherNodes(async (address) => {
     const word = answers.get(address)
     if (word === undefined) throw new Error('silent')
     return word

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import http from 'node:http'
 import type { AddressInfo } from 'node:net'
 import t, { type Test } from 'tap'
-import { Live, type LiveOptions, type LiveNews } from '../../../src/server/admin/live.js'
+import { Live, type LiveOptions, type LiveEvents } from '../../../src/server/admin/live.js'
 import { startStatus } from '../../../src/server/admin/index.js'
 import { FakeNode, starting } from '../../support/fake-admin-node.js'
 
@@ -67,7 +67,7 @@ async function serve(t: Test, options: LiveOptions): Promise<Served> {
 }
 
 /** The same for those who know nothing and for those who follow. */
-function tell(data: unknown): Promise<LiveNews> {
+function tell(data: unknown): Promise<LiveEvents> {
   const text = JSON.stringify(data)
   return Promise.resolve({ whole: text, news: text })
 }
@@ -77,9 +77,9 @@ await t.test(
   async (t) => {
     let made = 0
     const { live, url } = await serve(t, {
-      look: ({ touched, isWholeWanted }) => {
+      look: ({ touched, needsSnapshot }) => {
         made += 1
-        return tell({ made, isWholeWanted, touched: [...touched] })
+        return tell({ made, needsSnapshot, touched: [...touched] })
       },
       intervalMs: 60_000,
       gatherMs: 20,
@@ -87,12 +87,12 @@ await t.test(
     const response = await get(t, url)
     t.match(response.headers, { 'content-type': 'text/event-stream; charset=utf-8' })
     const events = new EventReader(response)
-    const first = { made: 1, isWholeWanted: true, touched: [] }
+    const first = { made: 1, needsSnapshot: true, touched: [] }
     t.strictSame(await events.next(), { name: 'snapshot', data: first })
     live.changed(['a'])
     live.changed()
     live.changed(['a', 'b'])
-    const second = { made: 2, isWholeWanted: false, touched: ['a', 'b'] }
+    const second = { made: 2, needsSnapshot: false, touched: ['a', 'b'] }
     t.strictSame(await events.next(), { name: 'news', data: second })
     t.equal(made, 2, 'what came together is told together')
 
@@ -158,7 +158,7 @@ await t.test('a listener that does not read is cut, and costs the others nothing
 
 await t.test('after a flood of changes everybody is told all anew', async (t) => {
   const { live, url } = await serve(t, {
-    look: ({ touched, isWholeWanted }) => tell([touched.size, isWholeWanted]),
+    look: ({ touched, needsSnapshot }) => tell([touched.size, needsSnapshot]),
     intervalMs: 60_000,
     gatherMs: 1,
   })

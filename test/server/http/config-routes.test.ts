@@ -26,7 +26,7 @@ async function scene(
   refuse: () => void = () => undefined,
 ) {
   const cluster = new FakeCluster({ size: 1 })
-  const usual = { readersMax: 10, stuckAfterMs: 1000, signOfLifeMs: 5 }
+  const usual = { readersMax: 10, stuckAfterMs: 1000, keepAliveMs: 5 }
   const bounds = { ...usual, retryMs: 1000, refusedRetryMs: 1000, ...limits }
   const server = Fastify({
     forceCloseConnections: true,
@@ -346,7 +346,7 @@ function hearing(source: EventSource): (name: string) => Promise<unknown> {
 
 await t.test('an EventSource misses nothing, and comes back until it is served', async (t) => {
   let isIsolated = true
-  const bounds = { signOfLifeMs: 3_600_000, retryMs: 5, refusedRetryMs: 5 }
+  const bounds = { keepAliveMs: 3_600_000, retryMs: 5, refusedRetryMs: 5 }
   const on = await scene(t, 'loopback', bounds, () => {
     if (isIsolated) throw new CountersignError('NODE_ISOLATED', 'ask another one')
   })

@@ -6,7 +6,7 @@ import t from 'tap'
 import { loopbackHosts } from '../../../cluster/harness/loopback.js'
 import { programPath } from '../../../cluster/harness/program.js'
 import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
-import { surviving } from '../../../src/server/index.js'
+import { inspectSurvivor } from '../../../src/server/index.js'
 import { readPeerDisks } from '../../../src/storage/index.js'
 
 const folderOf = (stage: ProcessCluster, id: string): string =>
@@ -113,7 +113,7 @@ await t.test('the last copy of what a majority has lost is kept for a person', a
     t.match(await last.exited(), { code: 9 }, `${start} start waits for a person`)
     t.match(saidAgain(), /DIVERGED.*Set back to an older disk/)
   }
-  const { machine } = await surviving(last.config)
+  const { machine } = await inspectSurvivor(last.config)
   t.match(machine.reads.get('/prod/kept'), { content: { value: 1 } }, 'and can be restored from')
 })
 
