@@ -1,40 +1,39 @@
 /**
- * Whose clock is wrong, from what one node knows of the clocks of the others. Clocks that agree may all be
- * wrong, but nobody in the cluster could tell: so the clock of a majority of the voters counts as right.
+ * Decides which nodes have a wrong clock, from one node's readings of the other clocks. The clock of a majority of the
+ * voters counts as correct. They could all be wrong, but the cluster has no way to detect that.
  */
 
-/** How far the clock of a node is ahead of the own one; behind it when it is less than 0. */
+/** The offset of another node's clock from this node's. It is negative if the other clock is behind. */
 export interface ClockReading {
   readonly aheadMs: number
-  /** The truth is at most so far away, to either side. */
+  /** The maximum error of the offset, in either direction. */
   readonly errorMs: number
 }
 
 export interface CheckedClock extends ClockReading {
   readonly node: string
-  /** Further from the clock of the majority than {@link clockWrongAfterMs}, whatever the errors are. */
+  /** True if the offset from the majority exceeds {@link clockWrongAfterMs} even allowing for the errors. */
   readonly isWrong: boolean
 }
 
 export interface ClockVerdict {
-  /** What the clock of the majority is ahead of the own one; null: no majority is known to agree. */
+  /** The offset of the majority's clock from this node's. Null if no majority is known to agree. */
   readonly majorityAheadMs: number | null
   /**
-   * Of those that are known, by node: ahead of the clock of the majority, or of the own one as long as there
-   * is no majority.
+   * The known clocks, sorted by node. Offsets are relative to the majority, or to this node if there is no majority.
    */
   readonly clocks: readonly CheckedClock[]
-  /** So far apart are the voters for sure, while no majority agrees: nobody can tell which ones are wrong. */
+  /** The spread of the voters' clocks, if no majority agrees and errors cannot explain it. Null otherwise. */
   readonly apartMs: number | null
 }
 
 /**
- * Well above what time services and paused machines do to a clock, well below what does harm: from half a minute
- * on a follower distrusts a leader over log time, tokens live for 5 minutes, and receivers of webhooks allow as much.
+ * This is far more than time services and VM pauses cause, and far less than does harm: a follower distrusts the
+ * leader's log time from 30 seconds on, tokens live for 5 minutes, and webhook receivers tolerate as much.
  */
 export const clockWrongAfterMs = 10_000
 
-/** `read`: of the others, members that do not vote among them. Who is not in it is not known. */
+/** `read` has the readings of the other members, including learners. A missing member's clock is unknown. */
 export function checkClocks(
   own: string,
   voters: readonly string[],
@@ -58,8 +57,8 @@ export function checkClocks(
 }
 
 /**
- * All clocks that are among so many neighbours within the limit. Together, not the closest ones alone: else
- * clocks that drift apart evenly would be right and wrong by turns.
+ * Returns every clock that belongs to some majority whose spread is within the limit. If only the closest majority
+ * counted, evenly drifting clocks would alternate between right and wrong.
  */
 function majorityIn(
   sorted: readonly ClockReading[],
@@ -81,7 +80,7 @@ function middleOf(sorted: readonly ClockReading[]): ClockReading {
   return { aheadMs: (lower + upper) / 2, errorMs }
 }
 
-/** Null when the errors could explain it. */
+/** Returns the spread of the clocks, or null if it is within the limit once errors are allowed for. */
 function apartMs(sorted: readonly ClockReading[]): number | null {
   const first = sorted[0]
   const last = sorted.at(-1)
@@ -90,13 +89,13 @@ function apartMs(sorted: readonly ClockReading[]): number | null {
   return widthMs - first.errorMs - last.errorMs > clockWrongAfterMs ? widthMs : null
 }
 
-/** A word with the wall clock of its sender, as it came in. */
+/** One measurement of a peer's wall clock, taken from a received message. */
 export interface ClockWord {
-  /** Of the sender, when it left. */
+  /** The sender's wall clock when it sent the message. */
   readonly theirWallMs: number
-  /** Of the receiver, when it came. */
+  /** The receiver's clocks when the message arrived. */
   readonly own: OwnClocks
-  /** There and back, without the time at the other end. */
+  /** The round-trip time, excluding the time spent at the peer. */
   readonly tripMs: number
 }
 
@@ -106,15 +105,15 @@ export interface OwnClocks {
   readonly monotonicMs: number
 }
 
-/** A quick word is worth more than a later slow one, but clocks drift, and nodes go. */
+/** A precise sample is preferred over later, less precise ones for this long. It then expires, because clocks drift. */
 const countsForMs = 10_000
-/** Clocks show whole milliseconds, and so do words. */
+/** Clocks and messages have a resolution of one millisecond. */
 const roundingMs = 1
 const jumpMs = 1_000
 
 /**
- * What one node knows of another one's clock, out of the words that they exchange. All that is known of a word is
- * that it was on its way for no longer than the whole way there and back: half of that is the error.
+ * Estimates a peer's clock from the messages that it sends. A message's delay is somewhere between zero and the
+ * round-trip time, so half of the round trip is the error.
  */
 export class ClockRecord {
   #kept: (ClockReading & { readonly own: OwnClocks }) | null = null
@@ -123,12 +122,12 @@ export class ClockRecord {
     const errorMs = tripMs / 2 + roundingMs
     const fresh = { aheadMs: theirWallMs + tripMs / 2 - own.wallMs, errorMs, own }
     const kept = this.reading(own)
-    // Apart by more than both errors: that clock was set in between.
+    // Readings that differ by more than both errors mean that the peer's clock was set in between.
     const agrees = kept !== null && Math.abs(kept.aheadMs - fresh.aheadMs) <= kept.errorMs + errorMs
     if (!agrees || errorMs <= kept.errorMs) this.#kept = fresh
   }
 
-  /** Null: there was no word lately, or none since the own clock was set. */
+  /** Returns null if there is no recent sample, or none since this node's clock was set. */
   reading(now: OwnClocks): ClockReading | null {
     if (this.#kept === null || hasJumped(this.#kept.own, now)) return null
     const { aheadMs, errorMs, own } = this.#kept
@@ -137,8 +136,8 @@ export class ClockRecord {
 }
 
 /**
- * The wall clock was set, or the machine slept, which stops the monotonic clock only: nothing that was measured
- * across this moment says anything.
+ * Returns true if the wall clock was set or the machine slept, which stops only the monotonic clock. Measurements
+ * across such a jump are invalid.
  */
 export function hasJumped(before: OwnClocks, now: OwnClocks): boolean {
   const passedMs = now.monotonicMs - before.monotonicMs

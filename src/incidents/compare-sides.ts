@@ -1,10 +1,10 @@
 /**
- * Is a signal different where a change is than where it is not? The way of Kayenta's judge, with an exact test for
- * few samples, and a difference that must be worth speaking of.
+ * Tests whether a signal differs between consumers with and without a change. The method is that of Kayenta's canary
+ * analysis, with an exact test for few samples and a minimum effect size.
  */
 import { mannWhitney, quantile, shiftBetween, type Direction } from './statistics.js'
 
-/** Samples of the consumers that have the change, and of those that have not, in the same time. */
+/** Samples from the same period, of consumers with and without the change. */
 export interface Sides {
   readonly without: readonly number[]
   readonly with: readonly number[]
@@ -12,24 +12,26 @@ export interface Sides {
 
 export interface Comparison {
   readonly verdict: 'pass' | 'high' | 'low' | 'no data'
-  /** How much higher the signal is with the change; 0 with too little data. */
+  /** How much higher the signal is with the change. It is 0 if there is too little data. */
   readonly shift: number
-  /** Chance of such a difference when the change does nothing; 1 with too little data. */
+  /** The p-value of the difference. It is 1 if there is too little data. */
   readonly p: number
-  /** Samples that counted. */
+  /** The number of samples that were compared. */
   readonly counted: { readonly without: number; readonly with: number }
 }
 
-/** One comparison in fifty is wrong when the change does nothing. */
+/** The significance level: one comparison in fifty is a false alarm. */
 const chanceMax = 0.02
-/** Of each side. With fewer even the largest difference could be chance, which must not read as health. */
+/** Samples needed on each side. With fewer, no difference can be significant, and that must not look like a pass. */
 const samplesMin = 5
-/** Of the median without the change. What is certain but smaller is nobody's incident. */
+/**
+ * The minimum shift, as a share of the median without the change. A smaller one is no incident, even if significant.
+ */
 const shareMin = 0.05
-/** All pairs are compared; of more samples evenly spread ones stand for the rest. */
+/** All pairs are compared, so a longer series is thinned out evenly to this length. */
 const samplesMax = 500
 
-/** `direction`: which difference is bad. Missing samples (NaN) are left out. */
+/** `direction` says which difference is bad. Missing samples (NaN) are ignored. */
 export function compareSides(direction: Direction, sides: Sides): Comparison {
   const [before, after] = [comparable(sides.without), comparable(sides.with)]
   const counted = { without: before.length, with: after.length }
@@ -45,7 +47,7 @@ export function compareSides(direction: Direction, sides: Sides): Comparison {
   return { verdict, shift, p, counted }
 }
 
-/** Outliers stay: ranks and medians bear them, and a few failures among many zeros are what is looked for. */
+/** Outliers are kept: ranks and medians tolerate them, and a few failures among many zeros must be detected. */
 function comparable(samples: readonly number[]): readonly number[] {
   const values = samples.filter((value) => Number.isFinite(value))
   if (values.length <= samplesMax) return values

@@ -1,12 +1,12 @@
-/** What a detector has signed beside its statement about a change, and its samples as a line of text. */
+/** Reads the evidence that a detector signs with its statement about a change, and draws its samples as text. */
 import { listOf, membersOf, textOf } from '../base/unknown-json.js'
 import type { Json } from '../signing/index.js'
 import type { Sample } from './statistics.js'
 
 export interface Evidence {
-  /** What it saw, in a sentence. */
+  /** One sentence about what the detector saw. */
   readonly why: string
-  /** Why this change and no other. */
+  /** Why the detector blames this change and no other. */
   readonly blamed: string
   readonly unit: string
   readonly sources: readonly EvidenceSource[]
@@ -19,7 +19,7 @@ export interface EvidenceSource {
 
 const samplesMax = 1000
 
-/** As far as a person can use it: nobody has checked its form, so what does not fit is left out. */
+/** Reads evidence leniently. Its form was never validated, so parts that do not fit are omitted. */
 export function readEvidence(json: Json | undefined): Evidence {
   const { why, blamed, unit, sources } = membersOf(json)
   return {
@@ -43,9 +43,8 @@ const gap = ' '
 const mark = '▲'
 
 /**
- * The samples around an alert as two lines of text, for a terminal, a log or a message: their course, and
- * below it where the alert was. Of more samples, each column shows the one that is farthest from the
- * median: no spike is lost.
+ * Draws the samples around an alert as two lines of text: a sparkline, and a marker for the alert. If a column covers
+ * several samples, it shows the one farthest from the median, so that no spike is lost.
  */
 export function sparkline(samples: readonly Sample[], alertAt: number, columnsMax = 60): string {
   const perColumn = Math.max(1, Math.ceil(samples.length / columnsMax))

@@ -1,4 +1,4 @@
-/** Which of the active changes made a signal go bad; none, when that is unclear. */
+/** Finds the active change that made a signal go bad, if the evidence is clear. */
 import { shortId } from '../base/short-id.js'
 import { blame, type SuspectVerdict } from './blame/blame.js'
 import type { Call, Series } from './blame/incident.js'
@@ -17,25 +17,25 @@ export interface BlameContext extends Surroundings {
 }
 
 export interface Culprit {
-  /** Null: nobody is blamed, for this reason. */
+  /** Null if no change is blamed. `why` gives the reason in both cases. */
   readonly changeId: string | null
   readonly why: string
-  /** While nobody is blamed: the latest of several that may have done it. Null: there are none. */
+  /** If no change is blamed because several are possible causes, the latest of them. Otherwise null. */
   readonly suspected: string | null
-  /** The most suspicious first; those with a veto behind all others. Empty where there is nothing to sign. */
+  /** The most suspicious change comes first, and vetoed changes last. Empty if no change is blamed or suspected. */
   readonly ranking: readonly SuspectVerdict[]
   /** Parts per million. */
   readonly score: number
   readonly lead: number
 }
 
-/** Most faults show at once: what took effect so shortly before is suspected before all that is older. */
+/** Most faults appear immediately, so a change that took effect this shortly before the symptom is suspected first. */
 const freshIntervals = 3
 const freshMs = 10_000
 
 /**
- * Blames the only change that is not ruled out, or the only one that took effect just before. Of two at the same
- * moment neither is blamed: rolling back a healthy change does harm too, and the bad one would stay.
+ * Blames the only change that is not ruled out, or the only one that took effect just before the symptom. Of two
+ * simultaneous changes neither is blamed: rolling back the healthy one would do harm and leave the bad one active.
  */
 export function findCulprit(alert: SignalAlert, context: BlameContext): Culprit {
   const { signal } = context
@@ -65,7 +65,7 @@ export function findCulprit(alert: SignalAlert, context: BlameContext): Culprit 
   const ranking = rank(alert, context, vetoes)
   const scoreOf = (id: string): number => ranking.find((one) => one.id === id)?.score ?? 0
   const others = suspects.filter((one) => one !== only).map((one) => scoreOf(one.changeId))
-  // 0 is for those that are only suspected.
+  // A score of 0 is reserved for a change that is only suspected.
   const score = Math.max(1, scoreOf(changeId))
   return {
     changeId,
@@ -106,41 +106,41 @@ function rank(
 export interface Suspected {
   readonly changeId: string
   readonly at: number
-  /** Services that read what it wrote; empty when nothing says so. */
+  /** The services that read what the change wrote. Empty if none is described. */
   readonly services: readonly string[]
-  /** Signals by which it may be rolled back now. */
+  /** The signals that can currently trigger its rollback. */
   readonly triggers: readonly string[]
 }
 
 interface Surroundings {
-  /** The signal that raised the alert, and the service that it is of; empty when nothing says so. */
+  /** The signal that raised the alert, and its service. The service is empty if none is described. */
   readonly signal: { readonly name: string }
   readonly service: string
-  /** All that this node hears of. */
+  /** All signals that this node receives. */
   readonly signals: readonly SignalState[]
-  /** Whether a service calls another one, directly or not; it depends on itself too. */
+  /** Returns true if `caller` calls `callee` directly or indirectly, or if both are the same service. */
   readonly dependsOn: (caller: string, callee: string) => boolean
 }
 
 interface Evaluation {
-  /** In the order in which they were given. */
+  /** The changes that are not ruled out, in input order. */
   readonly suspects: readonly Suspected[]
-  /** What speaks for the others, by the id of the change. */
+  /** The reason why each other change is ruled out, by change id. */
   readonly vetoes: ReadonlyMap<string, string>
-  /** When the first signal went wrong that may have the same cause. */
+  /** The earliest onset among the bad signals that may share a cause. */
   readonly began: number
   readonly explainsAll: (change: Suspected) => boolean
 }
 
 interface Sick extends Sickness, Pick<SignalState, 'name' | 'service'> {}
 
-/** What had been sick for longer when this began is another story. */
+/** A signal that went bad more than this long before the alert's signal belongs to another incident. */
 const togetherMs = 5 * 60_000
 
 /**
- * Who cannot have done it. A bad change makes the service sick that reads it, and those that depend on that
- * one: a change that leaves a bad signal unexplained, or whose own service is healthy, is innocent.
- * Where services are not described, the signals that watch a change stand for those that it can make sick.
+ * Rules out changes. A bad change degrades the services that read it and their callers. So a change is ruled out if it
+ * does not explain a bad signal, or if its own services are healthy. Where services are not described, a change is
+ * assumed to affect the signals that watch it.
  */
 function evaluateSuspects(
   alert: SignalAlert,
@@ -167,7 +167,7 @@ function evaluateSuspects(
   }
 }
 
-/** The signal of the alert is the first one. */
+/** Returns the bad signals of this incident, with the alert's signal first. */
 function sickTogether(
   { since, confirmed }: SignalAlert,
   { signal: { name }, service, signals }: Surroundings,
@@ -202,7 +202,7 @@ function vetoOf(
       ? undefined
       : 'all signals that watch it are healthy'
   }
-  // A service does not make those sick that it calls.
+  // A service cannot degrade the services that it calls.
   const deeper = sick.find(
     ({ service: of }) =>
       of !== '' &&
@@ -223,7 +223,7 @@ function vetoOf(
     : `${services.join(' and ')} ${services.length === 1 ? 'is' : 'are'} healthy`
 }
 
-/** One bad sample may be chance; two of them, also of different signals, are not. */
+/** Rules out a change that took effect after the second bad sample of any signal. A single bad sample may be chance. */
 function vetoByTime(
   change: Suspected,
   sick: readonly Sick[],
@@ -237,7 +237,7 @@ function vetoByTime(
   return change.at > second ? 'the symptom began before it' : undefined
 }
 
-/** Of another change all the same signals are sick, and more: those of this one are well. */
+/** Rules out a change that has a healthy signal, if another change is watched by all of its bad signals and by more. */
 function outdone(
   change: Suspected,
   others: readonly Suspected[],
@@ -256,29 +256,31 @@ function outdone(
 
 /** How often this cluster's blame was right. */
 interface BlameRecord {
-  /** Blamed changes that people then rolled back. */
+  /** The number of blamed changes that people then rolled back. */
   readonly right: number
-  /** Those that they left as they were. */
+  /** The number of blamed changes that people left active. */
   readonly wrong: number
 }
 
-/** What decides how far a node may go on its own. */
+/** The facts that decide what a node may do automatically. */
 interface Occasion {
-  /** Else it is one of several that may have done it. */
+  /** False if the change is only one of several suspects. */
   readonly isBlamed: boolean
-  /** People have signed what is bad: a threshold, or that silence is. */
+  /**
+   * True if the alert comes from a signed rule (a threshold, or silence of a critical signal), not from anomaly
+   * detection.
+   */
   readonly isRuleOfPeople: boolean
   readonly record: BlameRecord
-  /** It cannot be rolled back: something was written since. */
+  /** True if the change cannot be rolled back because one of its paths was written since. */
   readonly isConflict: boolean
-  /** The rules of the change let detectors freeze what they cover. */
+  /** True if the change's rules allow detectors to freeze the paths that they cover. */
   readonly mayFreeze: boolean
 }
 
 /**
- * What a node may do about a change that it blames: people have allowed some of it beforehand. Null: people are
- * notified, and nothing more. Anomaly detection rolls a change back only once this
- * cluster has seen it to be right: docs/rollback.md.
+ * Chooses among the automatic actions that people have approved in advance. Null means to notify only. Anomaly
+ * detection may roll back only once it has a good record in this cluster (docs/rollback.md).
  */
 export function chooseAction(occasion: Occasion): 'rollback' | 'freeze' | null {
   const { isBlamed, isRuleOfPeople, record, isConflict, mayFreeze } = occasion
@@ -289,10 +291,10 @@ export function chooseAction(occasion: Occasion): 'rollback' | 'freeze' | null {
 
 const shareMin = 0.9
 
-/** Of a normal distribution: 95 % lie within so many standard deviations. */
+/** The z-score of a two-sided 95% confidence interval. */
 const z = 1.96
 
-/** The lower end of Wilson's interval: 35 right out of 35 are the fewest that reach .9. */
+/** Returns the lower bound of the Wilson score interval. Reaching 0.9 takes at least 35 correct out of 35. */
 export function provenShare({ right, wrong }: BlameRecord): number {
   const count = right + wrong
   if (count === 0) return 0

@@ -1,56 +1,55 @@
-/** The health of all nodes as one of them sees it, and who should take over from an unhealthy leader. */
+/** Assesses the health of all nodes from one node's point of view, and chooses a successor for an unhealthy leader. */
 import { quantile } from './statistics.js'
 
-/** Sorted by how they are spelt wherever there are several. */
+/** Lists of symptoms are sorted alphabetically. */
 export type NodeSymptom = 'slow-disk' | 'slow-link' | 'paused' | 'flapping' | 'silent'
 
-/** What this node finds about one node of the cluster, itself included. */
+/** This node's assessment of one member, which may be itself. */
 export interface NodeHealth {
   readonly node: string
-  /** 0: healthy, 1: unusable. */
+  /** From 0 (healthy) to 1 (unusable). */
   readonly score: number
-  /** Sorted. */
   readonly symptoms: readonly NodeSymptom[]
-  /** By this node's wall clock; when it became so. */
+  /** When the current set of symptoms began, by this node's wall clock. */
   readonly since: number
-  /** A sentence with the numbers. */
+  /** An explanation with the measured figures. */
   readonly why: string
 }
 
-/** What a node measures of itself and of its links, and sends to the others about once a second. */
+/** A node's measurements of itself and its links, which it sends to its peers about once a second. */
 export interface Vitals {
-  /** How long a write of its log takes, usually; null: it has not written lately. */
+  /** The typical duration of a log write. Null if the node has not written recently. */
   readonly diskMs: number | null
-  /** For how long its event loop stood still in the last {@link pauseWindowMs}. */
+  /** How long the event loop was blocked in the last {@link pauseWindowMs}. */
   readonly pausedMs: number
-  /** One to each other member. */
+  /** One link for each other member. */
   readonly links: readonly LinkVitals[]
 }
 
 export interface LinkVitals {
   readonly peer: string
-  /** There and back, without the time at the other end; null: not measured lately. */
+  /** The round-trip time, excluding the time spent at the peer. Null without a recent measurement. */
   readonly roundTripMs: number | null
-  /** Since the peer was last heard. */
+  /** The time since the last message from the peer. */
   readonly silentMs: number
-  /** How often the stream to it broke in the last {@link breakWindowMs}. */
+  /** How often the stream to the peer broke in the last {@link breakWindowMs}. */
   readonly breaks: number
 }
 
 export const pauseWindowMs = 10_000
 export const breakWindowMs = 60_000
 
-/** One measure of one node, beside its limit. */
+/** One measurement of one node, relative to its limit. */
 export interface Finding {
   readonly symptom: NodeSymptom
-  /** How many times the limit; from 1 on it is a symptom. */
+  /** The value divided by the limit. A ratio of 1 or more is a symptom. */
   readonly excess: number
   readonly why: string
 }
 
 interface Measure {
   readonly symptom: NodeSymptom
-  /** Less than this is healthy, whatever the others have. */
+  /** A value below this is healthy regardless of the other nodes' values. */
   readonly least: number
   readonly of: (member: Member) => number | null
   readonly say: (value: number, usual: number) => string
@@ -58,13 +57,13 @@ interface Measure {
 
 interface Member {
   readonly vitals: Vitals | undefined
-  /** To other voters. */
+  /** The links to the other voters. */
   readonly links: readonly LinkVitals[]
-  /** Of them, for a majority. */
+  /** The number of those links that a majority requires. */
   readonly needs: number
 }
 
-/** So many times what is usual among the others is too much. */
+/** The limit, as a multiple of the other nodes' median. */
 const timesUsual = 4
 
 const measures: readonly Measure[] = [
@@ -109,11 +108,11 @@ interface Membership {
 }
 
 /**
- * What is wrong with whom, from what the nodes measured at one moment. Nobody is blamed for a link
- * alone, since it has two ends: a node has the link by which it reaches a majority, and that one
- * counts. And nobody is blamed for what is usual among the others: a busy cluster is not unhealthy.
+ * Evaluates all members from one set of measurements. A single bad link is blamed on neither end: what counts is the
+ * worst link that a node needs to reach a majority. A value that is common among the other nodes is no symptom, because
+ * a busy cluster is not an unhealthy one.
  *
- * `latest`: what each member sent last, however old. All members are in the answer.
+ * `latest` has the last report of each member, however old. The result has an entry for every member.
  */
 export function examine(
   { voters, learners }: Membership,
@@ -155,7 +154,7 @@ function memberOf(
   return { vitals: latest.get(id), links, needs: Math.floor(voters.length / 2) }
 }
 
-/** Both ends measure it; the worse value counts, since the other may be old. */
+/** Both ends measure a link. The worse value counts, because the better one may be out of date. */
 function linkOf(latest: ReadonlyMap<string, Vitals>, a: string, b: string): LinkVitals | null {
   const one = latest.get(a)?.links.find(({ peer }) => peer === b)
   const other = latest.get(b)?.links.find(({ peer }) => peer === a)
@@ -169,7 +168,7 @@ function linkOf(latest: ReadonlyMap<string, Vitals>, a: string, b: string): Link
   }
 }
 
-/** The best that holds for as many links as a majority takes; null: too few are known. */
+/** Returns the worst value among the best links that make up a majority, or null if too few links are known. */
 function reach(
   { links, needs }: Member,
   valueOf: (link: LinkVitals) => number | null,
@@ -181,24 +180,24 @@ function reach(
 const milliseconds = (ms: number): string => `${Math.round(ms)} ms`
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
 
-/** How one symptom of a node goes on, from examination to examination. */
+/** The state of one symptom of a node across examinations. */
 interface Course {
   readonly isSick: boolean
-  /** Examinations in a row that speak against `isSick`. */
+  /** The number of consecutive examinations that contradict `isSick`. */
   readonly against: number
-  /** The latest that spoke for `isSick`: what was wrong stays said until it is forgotten. */
+  /** The latest finding that agreed with `isSick`. It explains the symptom until the symptom is cleared. */
   readonly finding: Finding
 }
 
-/** Examinations in a row; there is one a second. */
+/** Consecutive examinations, one a second, that set and clear a symptom. */
 const sickAfter = 3
 const wellAfter = 10
-/** Of the limit: between this and 1 a symptom stays what it is. */
+/** A symptom clears only below this share of the limit. Between this and 1 it keeps its state. */
 const clearlyWell = 0.7
 
 /**
- * The health of a node that others act on. A symptom has to last for a while before it counts, and to be
- * clearly gone for longer before it is forgotten: what comes and goes would move leadership to and fro.
+ * A node's health with hysteresis. A symptom must last a while before it counts, and be clearly gone for longer before
+ * it is cleared. Otherwise an intermittent problem would move leadership back and forth.
  */
 export class HealthRecord {
   readonly #node: string
@@ -214,7 +213,7 @@ export class HealthRecord {
     return this.#health
   }
 
-  /** What an examination has found, about once a second. */
+  /** Records the findings of an examination. Call it about once a second. */
   examined(findings: readonly Finding[], nowMs: number): void {
     const found = new Map(findings.map((finding) => [finding.symptom, finding]))
     for (const symptom of this.#courses.keys()) {
@@ -250,7 +249,7 @@ function next(course: Course | undefined, finding: Finding): Course {
     : { isSick, against: against + 1, finding: before }
 }
 
-/** A half at the limit, and on towards 1; at least a half as long as it counts. */
+/** The score is 0.5 at the limit and approaches 1 above it. An active symptom never scores below 0.5. */
 function scoreOf({ excess }: Finding): number {
   return Math.max(0.5, excess / (1 + excess))
 }
@@ -258,14 +257,14 @@ function scoreOf({ excess }: Finding): number {
 /** A voter as its leader knows it. */
 interface Follower {
   readonly id: string
-  /** Last entry that it is known to hold. */
+  /** The last index that the follower is known to hold. */
   readonly matchIndex: number
 }
 
 /**
- * The successor of an unhealthy leader. It must be healthy, or leadership would come straight back, and have every
- * committed entry, since writes stop until it has caught up. Null: the leader is healthy, or no node is better. A
- * leader without contact to a majority needs no successor: it steps down anyway.
+ * Chooses the successor of an unhealthy leader. It must be healthy, or leadership would come straight back, and it must
+ * have every committed entry, because writes stop until it has caught up. Returns null if the leader is healthy or no
+ * node qualifies. A leader without contact to a majority needs no successor, since it steps down anyway.
  */
 export function chooseSuccessor(
   own: NodeHealth,
@@ -277,7 +276,7 @@ export function chooseSuccessor(
   }: {
     readonly followers: readonly Follower[]
     readonly commitIndex: number
-    /** The cluster has decided that they do not lead, healthy or not. */
+    /** Nodes that the cluster has barred from leading, whether or not they are healthy. */
     readonly isolated: readonly string[]
   },
 ): string | null {

@@ -1,4 +1,4 @@
-/** Whether a signal is bad, and since when: first by one source, sample by sample, then by all of them. */
+/** Decides whether a signal is bad and since when: for each source sample by sample, and then across all sources. */
 import {
   Detector,
   settingsFor,
@@ -10,14 +10,14 @@ import { explain } from './detection/verdict.js'
 import type { Direction, Sample } from './statistics.js'
 import type { UnitsFound } from './unit-comparison.js'
 
-/** No source is punctual. */
+/** A sample is overdue after this many intervals, which allows for jitter. */
 const overdueIntervals = 1.5
 
 export interface WatchedSource {
   readonly id: string
-  /** Samples come from it. */
+  /** True while the source delivers samples. */
   readonly isHeard: boolean
-  /** Of the latest sample; null: none has ever come. */
+  /** The time of the latest sample. Null if there has never been one. */
   readonly lastAt: number | null
   readonly symptom: Symptom | null
 }
@@ -28,18 +28,18 @@ interface Pace {
 }
 
 export interface SignalAlert {
-  /** Those that show it. */
+  /** The sources that show the symptom. */
   readonly sources: readonly string[]
   readonly since: number
-  /** What took effect later did not begin it. */
+  /** A change that took effect after this time cannot be the cause. */
   readonly confirmed: number
   readonly latest: number
   readonly why: string
 }
 
 /**
- * Null while all is well, and while only one of several sources that are heard shows it: the state machine
- * wants two between all nodes, and what is said too early cannot be said again at once.
+ * Returns null if the signal is healthy, or if only one of several reporting sources shows the symptom. The state
+ * machine requires two sources across all nodes, and a premature statement cannot be repeated immediately.
  */
 export function alertOf(sources: readonly WatchedSource[]): SignalAlert | null {
   const heard = sources.filter(({ isHeard }) => isHeard)
@@ -57,8 +57,8 @@ export function alertOf(sources: readonly WatchedSource[]): SignalAlert | null {
 }
 
 /**
- * Of a critical signal, of which nothing is heard any more: as bad as a wrong value. Null for one that this
- * node has never heard of: it cannot tell when that began.
+ * Returns an alert if all sources of a critical signal have stopped reporting. Returns null for a signal that this node
+ * has never received, because the start of the silence is then unknown.
  */
 export function silenceOf(
   sources: readonly WatchedSource[],
@@ -77,8 +77,8 @@ export function silenceOf(
 }
 
 /**
- * What is no alert yet, and may become one. Of a critical signal a sample that is overdue counts: who asks a
- * service that has just died hears nothing, while its callers fail already.
+ * Returns an early symptom, which may not be an alert yet. For a critical signal an overdue sample counts too, because
+ * a service that has just died reports nothing while its callers are already failing.
  */
 export function sicknessOf(
   sources: readonly WatchedSource[],
@@ -95,44 +95,44 @@ export function sicknessOf(
   return isOverdue ? { since: last + intervalMs, confirmed: null } : null
 }
 
-/** A signal that is no longer well. */
+/** The start of a signal's bad period. */
 export interface Sickness {
-  /** The first bad sample. */
+  /** The time of the first bad sample. */
   readonly since: number
-  /** The second one; null: there was none yet, and it may pass. */
+  /** The time of the second bad sample. Null while there is only one, which may be transient. */
   readonly confirmed: number | null
 }
 
 /** What a node knows of one of its signals at one moment. */
 export interface SignalState {
   readonly name: string
-  /** The service that it is of; empty when nothing says so. */
+  /** The service that the signal measures. Empty if none is described. */
   readonly service: string
-  /** Null: it is well. */
+  /** Null while the signal is healthy. */
   readonly sickness: Sickness | null
 }
 
-/** A signal as people have described it. */
+/** A signal as its document describes it. */
 interface WatchedSignal {
   readonly name: string
   readonly unit: string
   readonly direction: Direction
   readonly intervalMs: number
-  /** Without one, whatever never was before is suspicious. */
+  /** Without a threshold, anomaly detection is used. */
   readonly threshold?: Threshold
 }
 
 export interface Symptom {
-  /** The first bad sample. */
+  /** The time of the first bad sample. */
   readonly since: number
-  /** The second one: what took effect later did not begin it. Null: there was no second one yet. */
+  /** The time of the second bad sample, or null. A change that took effect later cannot be the cause. */
   readonly confirmed: number | null
   readonly latest: number
-  /** What there was to say when it became an alert; null: it is none yet. */
+  /** The explanation at the moment when the symptom became an alert. Null until then. */
   readonly alert: string | null
 }
 
-/** One source of one signal, sample by sample. */
+/** Runs the detector for one source of one signal. */
 export class SourceWatch {
   readonly #signal: WatchedSignal
   readonly #detector: Pick<Detector, 'next'>
@@ -148,7 +148,7 @@ export class SourceWatch {
           new ThresholdDetector({ threshold, direction, refractory: 0, missingIsBad: false })
   }
 
-  /** Null: the latest samples are fine. */
+  /** Null while the latest samples are normal. */
   get symptom(): Symptom | null {
     return this.#symptom
   }
@@ -172,15 +172,16 @@ export class SourceWatch {
   }
 }
 
-/** What one source shows of the units that have a change. */
+/** One source's comparison of the units with and without a change. */
 export interface ComparedSource {
   readonly id: string
   readonly found: UnitsFound
 }
 
 /**
- * What the sources of a signal say together of the units that have a change. Null while they are as well as the others, and while only one of several sources that can tell shows it. That
- * nothing is heard of them counts for a critical signal only.
+ * Combines the comparisons of all sources of a signal. Returns null if the units with the change are as healthy as the
+ * others, or if only one of several sources with data shows a difference. Silent units count only for a critical
+ * signal.
  */
 export function unitsAlertOf(
   sources: readonly ComparedSource[],

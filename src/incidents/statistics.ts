@@ -1,25 +1,25 @@
 /** One measurement of a signal, as a node collected it. */
 export interface Sample {
-  /** Milliseconds since 1970. */
+  /** Milliseconds since the Unix epoch. */
   readonly at: number
-  /** NaN: the source was asked and had none. */
+  /** NaN if the source was queried and had no value. */
   readonly value: number
 }
 
-/** Which way of a signal is bad: `up` for errors and latency, `down` for throughput. */
+/** The direction in which a signal is bad: `up` for errors and latency, `down` for throughput. */
 export type Direction = 'up' | 'down' | 'either'
 
 /**
- * What a signal usually is, by median and quartiles: one odd value moves neither, and a few that belong to
- * the incident already do no harm, while they hide it from a mean and its standard deviation.
+ * The baseline of a signal. Median and quartiles tolerate a few samples from the incident itself, which would distort a
+ * mean and standard deviation enough to hide the incident.
  */
 export interface UsualRange {
   readonly median: number
-  /** Between the quartiles; 0 for a signal that hardly ever moves. */
+  /** The interquartile range. It is 0 for a signal that is almost constant. */
   readonly spread: number
 }
 
-/** Tukey's inner fence: so many spreads beyond the median (1.5 beyond the quartile) is not usual. */
+/** Tukey's inner fence: a value is unusual this many spreads beyond the median, which is 1.5 beyond the quartile. */
 const fence = 2
 
 export function usualRange(values: readonly number[]): UsualRange | undefined {
@@ -31,7 +31,7 @@ export function usualRange(values: readonly number[]): UsualRange | undefined {
   }
 }
 
-/** How far to the bad side, in the unit of the signal; below 0: better than usual. */
+/** Returns the distance from the median in the bad direction. It is negative for a value that is better than usual. */
 export function worsening(value: number, { median }: UsualRange, direction: Direction): number {
   if (direction === 'either') return Math.abs(value - median)
   return direction === 'up' ? value - median : median - value
@@ -41,14 +41,14 @@ export function isUnusual(value: number, usual: UsualRange, direction: Direction
   return worsening(value, usual, direction) > fence * usual.spread
 }
 
-/** Of numbers that rise, at least one: between two of them in proportion, as R and NumPy do by default. */
+/** Returns a quantile of a non-empty ascending list, with linear interpolation as in the defaults of R and NumPy. */
 export function quantile(rising: ArrayLike<number>, share: number): number {
   const place = share * (rising.length - 1)
   const [below, above] = [rising[Math.floor(place)] ?? 0, rising[Math.ceil(place)] ?? 0]
   return below + (place - Math.floor(place)) * (above - below)
 }
 
-/** How much more the second is, typically: the median of all differences (Hodges and Lehmann 1963). */
+/** Estimates how much higher `second` is: the median of all pairwise differences (Hodges and Lehmann 1963). */
 export function shiftBetween(first: readonly number[], second: readonly number[]): number {
   const differences = new Float64Array(first.length * second.length)
   first.forEach((before, row) => {
@@ -60,21 +60,21 @@ export function shiftBetween(first: readonly number[], second: readonly number[]
 }
 
 /**
- * Every outcome as extreme is counted, ties included, where that takes no more additions. The more extreme, the
- * fewer there are; and there the normal distribution is far off when one side is small or most values are the same.
+ * The exact p-value, with ties, is computed if it takes at most this many additions. Extreme results are the cheapest
+ * to count, and there the normal approximation is far off if one side is small or most values are equal.
  */
 const additionsMax = 1_000_000
 
 interface RankTest {
-  /** Pairs in which the first has the larger value; a tie is half a pair. */
+  /** The number of pairs in which the first side has the larger value. A tie counts as half a pair. */
   readonly u: number
-  /** Chance of a difference as large as this, or larger, either way, when there is none. */
+  /** The two-sided p-value. */
   readonly p: number
 }
 
 /**
- * Do two sets of samples come from the same source? Ranks only (Mann and Whitney 1947): no assumption about how
- * the values are spread, and one wild sample weighs no more than any other. Neither may be empty.
+ * Tests whether two non-empty samples come from the same distribution (Mann and Whitney 1947). The test uses only
+ * ranks, so it assumes no particular distribution and gives an outlier no extra weight.
  */
 export function mannWhitney(first: readonly number[], second: readonly number[]): RankTest {
   const ranks = doubledRanks([...first, ...second])
@@ -83,7 +83,7 @@ export function mannWhitney(first: readonly number[], second: readonly number[])
   return { u, p: exactChance(ranks, first.length) ?? normalChance(ranks, first.length, u) }
 }
 
-/** Ties share the mean of their ranks; twice that is a whole number. */
+/** Tied values share the mean of their ranks. Doubling makes every rank an integer. */
 function doubledRanks(values: readonly number[]): readonly number[] {
   const places = values.map((value, place) => ({ value, place })).sort((a, b) => a.value - b.value)
   const ranks = new Array<number>(values.length).fill(0)
@@ -97,13 +97,13 @@ function doubledRanks(values: readonly number[]): readonly number[] {
   return ranks
 }
 
-/** The first ranks are those of one side. Undefined: there is too much to count. */
+/** Returns the exact p-value, or undefined if it is too expensive. The first `firsts` ranks belong to one side. */
 function exactChance(ranks: readonly number[], firsts: number): number | undefined {
   const all = ranks.length
   const side = 2 * firsts <= all ? ranks.slice(0, firsts) : ranks.slice(firsts)
   const chosen = side.length
   const total = sumOf(ranks)
-  // Times `all`, so that everything is a whole number.
+  // Scaled by `all` to stay in integers.
   const distance = Math.abs(all * sumOf(side) - chosen * total)
   if (distance === 0) return 1
   const [least, most] = [Math.min(...ranks), Math.max(...ranks)]
@@ -124,7 +124,7 @@ function exactChance(ranks: readonly number[], firsts: number): number | undefin
   return asFar / side.reduce((ways, _, at) => (ways * (all - at)) / (at + 1), 1)
 }
 
-/** In how many ways so many of the weights weigh no more than that together. */
+/** Counts the subsets of `chosen` weights whose sum is at most `most`. */
 function choicesUpTo(weights: readonly number[], chosen: number, most: number): number {
   if (most < 0) return 0
   const ways = Array.from({ length: chosen + 1 }, () => new Float64Array(most + 1))
@@ -148,7 +148,7 @@ function sumOf(values: Iterable<number>): number {
   return sum
 }
 
-/** With the corrections for ties and for a step function that is taken for a smooth one. */
+/** Returns the p-value by the normal approximation, with tie and continuity corrections. */
 function normalChance(ranks: readonly number[], firsts: number, u: number): number {
   const all = ranks.length
   const seconds = all - firsts
@@ -159,7 +159,7 @@ function normalChance(ranks: readonly number[], firsts: number, u: number): numb
   return deviation === 0 ? 1 : Math.min(1, 2 * normalTail(distance / deviation))
 }
 
-/** Chance of more than z, z >= 0: Abramowitz and Stegun 26.2.17, off by less than 1e-7. */
+/** Returns P(Z > z) for z >= 0, with an error below 1e-7 (Abramowitz and Stegun 26.2.17). */
 function normalTail(z: number): number {
   const t = 1 / (1 + 0.2316419 * z)
   const series = [0.31938153, -0.356563782, 1.781477937, -1.821255978, 1.330274429]
@@ -167,7 +167,7 @@ function normalTail(z: number): number {
   return (Math.exp((-z * z) / 2) / Math.sqrt(2 * Math.PI)) * sum
 }
 
-/** The position that a value has, or would get, in ascending numbers. */
+/** Returns the index at which a value is, or would be inserted, in an ascending list. */
 export function placeOf(value: number, rising: readonly number[]): number {
   let [low, high] = [0, rising.length]
   while (low < high) {

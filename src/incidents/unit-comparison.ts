@@ -1,7 +1,7 @@
 /**
- * Is a signal worse in the units that have a change than in those that have not? Units differ anyway, and all of
- * them move with the load. So what counts is the gap between both sides, interval by interval, held against what the
- * gap between the very same units was before the change.
+ * Tests whether a signal is worse in the units that have a change than in the others. Units always differ, and all of
+ * them move with the load. So the test takes the gap between the two groups in each interval, and compares it with the
+ * gap between the same units before the change.
  */
 import {
   isUnusual,
@@ -14,7 +14,7 @@ import {
   type UsualRange,
 } from './statistics.js'
 
-/** What each unit measured in one interval. */
+/** The value of each unit in one interval. */
 export interface Round {
   readonly at: number
   readonly values: ReadonlyMap<string, number>
@@ -22,42 +22,42 @@ export interface Round {
 
 interface Split {
   readonly direction: Direction
-  /** Undefined: nobody can tell, so the unit is left out. */
+  /** Returns whether a unit has the change. Undefined means unknown, and the unit is then ignored. */
   readonly has: (unit: string) => boolean | undefined
-  /** Rounds before anybody had the change. */
+  /** The rounds from before any unit had the change. */
   readonly before: readonly Round[]
 }
 
 export interface UnitsFound {
-  /** `silent`: nothing comes any more from the units that have the change, while the others are heard. */
+  /** `silent` means that the units with the change have stopped reporting while the others still report. */
   readonly verdict: 'worse' | 'silent' | 'no difference' | 'no data'
-  /** Units heard lately. */
+  /** The number of units that reported recently. */
   readonly units: { readonly with: number; readonly without: number }
-  /** Intervals in which both sides were heard, since the stage began. */
+  /** The number of intervals since the start of the stage in which both groups reported. */
   readonly rounds: number
-  /** How much higher the units with the change are than before, beside what moved all. */
+  /** How much the units with the change have risen relative to the other units. */
   readonly shift: number
-  /** What the signal of one unit usually is. */
+  /** The baseline value of one unit. */
   readonly usual: number
-  /** Chance of such a difference when the change does nothing; 1 where it is too small, or there is too little data. */
+  /** The p-value of the difference. It is 1 if the difference is too small or there is too little data. */
   readonly p: number
-  /** First of the latest intervals that are all out of the usual; null while the verdict is fine. */
+  /** The start of the current run of unusual intervals. Null unless the verdict is bad. */
   readonly worseSince: number | null
 }
 
-/** A healthy stage is called worse in one of a hundred, however long it lasts and however often one looks. */
+/** The false alarm rate of a whole stage, however long it lasts and however often it is tested. */
 const chanceMax = 0.01
-/** Of the first look. Fewer would be chance, and more would be seconds in which users suffer. */
+/** Intervals needed for a first verdict. Fewer give false alarms; more delay the rollback. */
 const roundsMin = 3
-/** By which it is known what is usual. */
+/** Intervals from before the change that the baseline needs. */
 const pastMin = 20
-/** Only the latest ones count, so that harm that comes late is not hidden by the hours before it. */
+/** Only this many recent intervals are compared, so that hours of good data do not hide a late fault. */
 const roundsCompared = 12
-/** Of what is usual: what is certain but smaller is no reason to roll a change back. */
+/** The minimum shift, as a share of the baseline. A smaller one does not justify a rollback, even if significant. */
 const shareMin = 0.1
-/** Beyond the usual range of the gap (Tukey's outer fence): a gap that always wandered says nothing. */
+/** The minimum shift in interquartile ranges of the gap (Tukey's outer fence). A noisy gap needs a larger shift. */
 const spreadsMin = 3
-/** Rounds without a word, as of any other source. */
+/** Rounds without a sample after which units count as silent, as for any other source. */
 const silentMin = 3
 const keptMax = 120
 
@@ -65,9 +65,9 @@ const nothingToSay = { verdict: 'no data', shift: 0, p: 1, worseSince: null } as
 
 interface Gap {
   readonly at: number
-  /** Between the medians of both sides. */
+  /** The difference between the medians of the two groups. */
   readonly gap: number
-  /** Between their means. */
+  /** The difference between their means. */
   readonly meanGap: number
   readonly others: number
 }
@@ -78,11 +78,11 @@ export class UnitComparison {
   readonly #before: readonly Gap[]
   readonly #usualGap: UsualRange | undefined
   readonly #usualOthers: UsualRange | undefined
-  /** Units that have the change and were heard, before or since. */
+  /** The units with the change that have reported, before or since. */
   readonly #known: Set<string>
   #since: readonly Gap[] = []
   #rounds = 0
-  /** Times of the latest rounds in which only the others were heard. */
+  /** The times of the rounds in which only the units without the change reported. */
   #silent: readonly number[] = []
   #found: UnitsFound
 
@@ -123,7 +123,7 @@ export class UnitComparison {
     this.#found = { ...compared, ...(isSilent && silence), units, rounds: this.#rounds }
   }
 
-  /** Those without the change suffer as well since then, and no less: so it is not the change. */
+  /** Returns true if the units without the change have been just as bad since then, which rules the change out. */
   suffersAlike(since: number): boolean {
     const latest = this.#since.filter(({ at }) => at >= since)
     const usual = this.#usualOthers
@@ -134,8 +134,8 @@ export class UnitComparison {
   }
 
   /**
-   * How much worse all units with the change are together. It grows with the number of sick ones, while the medians
-   * only say whether most are sick: so of two changes that share units, the one that did it has more.
+   * How much worse the units with the change are on average. Unlike the median, it grows with the number of unhealthy
+   * units. So if two changes share units, the one that caused the problem has the higher value.
    */
   get harm(): number {
     if (this.#found.verdict === 'silent') return Number.POSITIVE_INFINITY
@@ -147,8 +147,8 @@ export class UnitComparison {
   }
 
   /**
-   * At every round, and yet one chance in all: the k-th look may err with 1/k(k+1) of it, which sums up to 1. A
-   * real difference is so certain after a few samples that it does not matter.
+   * Tests after every round with alpha spending: the k-th test may use 1/(k(k+1)) of the false alarm rate, and these
+   * shares add up to 1. A real difference is significant after a few samples despite the stricter level.
    */
   #compare(): Omit<UnitsFound, 'units' | 'rounds' | 'usual'> {
     const look = this.#rounds - roundsMin + 1
@@ -167,7 +167,7 @@ export class UnitComparison {
     const fine = { verdict: 'no difference', shift, p: 1, worseSince: null } as const
     if (harm <= 0 || harm < leastHarm) return fine
     const { p } = mannWhitney(since, before)
-    // Said once, it holds as long as the difference does.
+    // Once reached, the verdict stays for as long as the difference does.
     const isCertain = this.#found.verdict === 'worse' || p <= chanceMax / (look * (look + 1))
     if (!isCertain) return { ...fine, p }
     const lastFine = since.findLastIndex((gap) => !this.#isGapUnusual(gap))
@@ -200,7 +200,7 @@ export class UnitComparison {
   }
 }
 
-/** One odd unit does not speak for its side. */
+/** The median keeps one outlying unit from deciding for its group. */
 function medianOf(values: readonly number[]): number {
   return quantile(Float64Array.from(values).sort(), 0.5)
 }

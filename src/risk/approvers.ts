@@ -1,4 +1,4 @@
-/** What a change of people, keys or policies does to the approvals of later changes, in words. */
+/** Reports how a change to people, keys or policies would hinder the approval of later changes. */
 import type { ApprovalGap, Line, WaitingApprover } from '../approval/index.js'
 import { groupedBy } from '../base/grouped-by.js'
 import type { Finding, Subject } from './subject.js'
@@ -10,7 +10,7 @@ export function findApprovalGaps({
 }: Pick<Subject, 'approvals' | 'now'>): readonly Finding[] {
   if (approvals === undefined) return []
   const { gaps, coolOff } = approvals
-  // Log time may have stood still when they were worked out.
+  // The gaps were computed at log time, which may lag behind. Drop those that have already ended.
   const ahead = gaps.filter(({ until }) => until === undefined || until > now)
   const alike = groupedBy(ahead, ({ kind, need, authors, free, approvers, until }) =>
     JSON.stringify([kind, need, authors, free, approvers, until]),
@@ -58,7 +58,7 @@ function needed(need: readonly Line[]): string {
   return `A change needs ${listed(each, 'and')}.`
 }
 
-/** ` The new key of bob counts ...`; empty when nobody waits. */
+/** Returns ` The new key of bob counts ...` for each key in its cool-off period. */
 function waitingText(waiting: readonly WaitingApprover[], coolOff: string): string {
   return waiting
     .map(({ person, countsFrom }) =>

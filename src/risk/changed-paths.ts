@@ -2,12 +2,12 @@ import { shortId } from '../base/short-id.js'
 import { isSame, type Finding, type PastChange, type Subject } from './subject.js'
 import { utcText } from './utc-text.js'
 
-/** More than an approver compares one by one. */
+/** More paths than an approver will compare one by one. */
 const manyPaths = 20
-/** More than one person can have in view. */
+/** More paths than one person can keep track of. */
 const veryManyPaths = 100
 
-/** How much a change touches at once: the plainest sign of risk, and hard to beat. */
+/** Reports large changes and deletions. Size is the simplest predictor of risk, and hard to beat. */
 export function checkExtent({ edits }: Pick<Subject, 'edits'>): readonly Finding[] {
   const findings: Finding[] = []
   const count = edits.length
@@ -32,7 +32,9 @@ export function checkExtent({ edits }: Pick<Subject, 'edits'>): readonly Finding
   return findings
 }
 
-/** A sealed value may be anything. The top tier keeps it from lowering the bar for the whole change. */
+/**
+ * A sealed value cannot be checked. It gets the highest severity, so that sealing cannot lower a change's risk tier.
+ */
 export function findSealed({ sealed = [] }: Pick<Subject, 'sealed'>): readonly Finding[] {
   return sealed.map((path) => ({
     ruleId: 'values.sealed',
@@ -43,7 +45,7 @@ export function findSealed({ sealed = [] }: Pick<Subject, 'sealed'>): readonly F
   }))
 }
 
-/** What became of earlier changes of the same paths: the latest that ended badly, for each path. */
+/** Reports, for each path, the latest earlier change that was rolled back or blamed. */
 export function recallEarlierChanges({
   edits,
   history,
@@ -53,7 +55,7 @@ export function recallEarlierChanges({
   for (const { path, after } of edits) {
     const past = badly.findLast((one) => one.edits.some((edit) => edit.path === path))
     const then = past?.edits.find((edit) => edit.path === path)?.after
-    // The same value once more is a finding of its own: values.failed-before.
+    // Writing the same value again is reported separately, as values.failed-before.
     if (past === undefined || (after !== undefined && isSame(then, after))) continue
     const paths = pathsOf.get(past)
     if (paths === undefined) pathsOf.set(past, [path])

@@ -11,9 +11,8 @@ import {
 import { utcText } from './utc-text.js'
 
 /**
- * Where this change and other open ones conflict, whatever the order in which they become
- * active. `invariants` are sentences about several values; one is reported here when this change breaks it
- * only together with others.
+ * Reports conflicts with other open changes, in any order of activation. An invariant, which constrains several values,
+ * is reported here only if this change breaks it in combination with others.
  */
 export function findConflicts(
   subject: Pick<
@@ -134,26 +133,26 @@ function andMore(paths: readonly string[]): string {
   return paths.length > 1 ? ` (and ${paths.length - 1} more)` : ''
 }
 
-/** A change by what it writes. */
+/** The part of a change that says which paths it writes. */
 interface Writer {
   readonly edits: readonly { readonly path: string }[]
 }
 
 interface Meeting<Other extends Writer = OpenChange> {
   readonly other: Other
-  /** Paths that both write. */
+  /** The paths that both changes write. */
   readonly same: readonly string[]
-  /** Paths of this change above or below one of the other. */
+  /** The paths of this change that are a parent or child of a path of the other. */
   readonly nested: readonly string[]
 }
 
-/** The changes that write where this one writes. One look at each path of them. */
+/** Finds the changes whose paths overlap with this one's, in one pass over their paths. */
 function meetingPaths<Other extends Writer>(
   change: Writer,
   others: Iterable<Other>,
 ): readonly Meeting<Other>[] {
   const own = new Set(change.edits.map(({ path }) => path))
-  /** From each path above one of ours to the first of ours below it. */
+  /** Maps each ancestor of this change's paths to the first such path under it. */
   const above = new Map<string, string>()
   for (const path of own) {
     for (const parent of parentsOf(path)) if (!above.has(parent)) above.set(parent, path)
@@ -180,8 +179,8 @@ function* parentsOf(path: string): Iterable<string> {
 }
 
 /**
- * Changes that are still watched, beside this one. Written over, or altered in what has to go together
- * with it, nobody can say any more which of the two does harm; and they can no longer be rolled back.
+ * Reports changes that are still baking and whose paths, or related values, this change writes. A problem could then
+ * not be attributed to either change, and an overwritten change cannot be rolled back.
  */
 function bakesBeside(
   subject: Pick<Subject, 'edits' | 'baking'>,

@@ -1,8 +1,8 @@
 /**
- * Which change did it. Four votes speak for a change: it went live when the symptom began, the alerted service
- * depends on it, the symptom begins in a service that it touches, units that have it are worse off than others.
- * A veto wins over any sum of votes. Vote and veto follow Gandalf (Li et al., NSDI 2020), nearness in time and
- * in the call graph ChangeRCA (Yu et al., FSE 2024).
+ * Ranks the changes that may have caused an incident. Four votes count against a change: it went live when the symptom
+ * began, the alerted service depends on a service that it touches, the symptom originates in such a service, and units
+ * with the change do worse than the others. A veto outweighs any votes. Votes and vetoes follow Gandalf (Li et al.,
+ * NSDI 2020); proximity in time and in the call graph follows ChangeRCA (Yu et al., FSE 2024).
  */
 import { groupedBy } from '../../base/grouped-by.js'
 import { isUnusual, usualRange } from '../statistics.js'
@@ -22,30 +22,30 @@ import * as reasons from './reasons.js'
 
 interface Vote {
   readonly kind: 'time' | 'calls' | 'place' | 'units'
-  /** What it adds to the score. */
+  /** The contribution to the score, in parts per million. */
   readonly ppm: number
   readonly reason: string
 }
 
 export interface SuspectVerdict {
   readonly id: string
-  /** Parts per million of what a change gets for which all there is to know speaks. */
+  /** The sum of the votes, in parts per million of the maximum. */
   readonly score: number
   readonly votes: readonly Vote[]
-  /** Why it cannot have been this one; empty: nothing speaks against it. */
+  /** Reasons why this change cannot be the cause. Empty if there are none. */
   readonly vetoes: readonly string[]
 }
 
 interface Blame {
-  /** The first of the ranking, when enough speaks for it and it leads clearly; else it is a guess. */
+  /** The top-ranked change, if its score is high enough and its lead is clear. */
   readonly culprit: string | undefined
-  /** The most suspicious first; those with a veto behind all others. */
+  /** The most suspicious change comes first. Vetoed changes come last. */
   readonly ranking: readonly SuspectVerdict[]
-  /** How far the first is before the second, in parts per million; 0 also when every change has a veto. */
+  /** The first change's lead over the second, in parts per million. It is 0 if every change is vetoed. */
   readonly lead: number
 }
 
-/** How much each vote can weigh, a million in all: what is seen on the units themselves counts most. */
+/** The maximum weight of each vote; they add up to one million. Evidence from the units counts most. */
 const weights: Readonly<Record<Vote['kind'], number>> = {
   time: 140_000,
   calls: 140_000,
@@ -53,14 +53,14 @@ const weights: Readonly<Record<Vote['kind'], number>> = {
   units: 430_000,
 }
 
-/** So much more often must units that have a change be sick than those that lack it. */
+/** Units with a change must be unhealthy at least this many times as often as units without it. */
 const liftMin = 1.5
 
-/** From here on a change is called the culprit (docs/rollback.md says how often that is right). */
+/** The score and lead that make a change the culprit. docs/rollback.md gives the resulting accuracy. */
 const scoreMin = 450_000
 const leadMin = 100_000
 
-/** Pure, and the order of the suspects changes nothing. */
+/** The result does not depend on the order of the suspects. */
 export function blame(incident: Incident): Blame {
   const { alert, suspects, calls, series } = untilAlert(incident)
   const onset = findOnset(alert, series)
@@ -111,18 +111,19 @@ const vote = (kind: Vote['kind'], share: number, reason: string): Vote => ({
   reason,
 })
 
-/** Most faults show at once: of those in the same interval the latest is ahead by up to this share. */
+/** Most faults appear immediately, so the latest change within one interval gets up to this share more. */
 const latestFirst = 0.1
 
 /**
- * Nearly all of it for what went live between the last good sample and the first bad one. What had been live for
- * longer without harm gets less and less; what is under way may not have reached those who suffer.
+ * A change that went live between the last good sample and the first bad one gets almost the full vote. The vote decays
+ * with the time for which the change was live without harm. It is halved for a stage in progress, which may not have
+ * reached the affected units.
  */
 function voteOfTime({ stages }: Suspect, alert: Alert, { lastGood, firstBad }: Onset): Vote {
   const before = stages.filter(({ at }) => at <= firstBad)
   const best = before
     .map((stage) => {
-      // In intervals between two samples, up to the first bad one: at most one of them was bad.
+      // The age at the first bad sample, in sampling intervals. The symptom was absent in all but the last.
       const age = Math.max(firstBad - liveAt(stage, alert), 0) / (firstBad - lastGood)
       const harmless = Math.max(age - 1, 0)
       const share = (1 - latestFirst * Math.min(age, 1)) / (1 + harmless)
@@ -156,7 +157,7 @@ function voteOfCalls(
 function voteOfPlace({ services }: Suspect, places: readonly Place[]): Vote {
   const own = places.filter(({ service }) => services.includes(service))
   const share = own.reduce((sum, place) => sum + place.share, 0)
-  // Half for being a place where it begins at all: a small service may spoil a large one.
+  // Any origin gets at least half of the vote, because a small service can degrade a large one.
   return vote('place', share > 0 ? (1 + share) / 2 : 0, reasons.beginsIn(own, share))
 }
 
@@ -166,22 +167,22 @@ function voteOfUnits(
   hops: ReadonlyMap<string, number>,
 ): Vote {
   if (!services.some((service) => hops.has(service))) return vote('units', 0, '')
-  // With nobody to compare with, sick units say no more than that their service is sick.
+  // Without a control group, unhealthy units show only that their service is unhealthy.
   if (lacking === undefined) return vote('units', 0, '')
   return vote('units', Math.max(having - lacking, 0), reasons.sickUnits(having, lacking, silent))
 }
 
-/** Shares of the samples that show the symptom, 0 to 1; undefined: no unit was measured. */
+/** The shares of samples with the symptom (0 to 1) in units with and without the change. Undefined without samples. */
 interface Contrast {
   readonly having: number | undefined
   readonly lacking: number | undefined
-  /** Units that have the change and were never heard of since. */
+  /** The number of units that got the change and have not reported since. */
   readonly silent: number
 }
 
 /**
- * Whether the units that have a change are sick while those that lack it are well, in the same minutes. What
- * hits both alike is not the change: a difference of differences, each unit held against what was usual.
+ * Compares units with and without a change over the same minutes, each against the baseline (a difference in
+ * differences). A problem that affects both groups alike is not caused by the change.
  */
 function contrastUnits(
   alert: Alert,
@@ -196,7 +197,7 @@ function contrastUnits(
   const having: number[] = []
   const lacking: number[] = []
   const measured = own.filter(({ signal }) => signal === alert.signal)
-  // Only what one caller sees of one service can be compared.
+  // Series are comparable only if they have the same service and the same caller.
   const comparable = groupedBy(measured, ({ service, caller = '' }) => `${service} ${caller}`)
   for (const group of comparable.values()) {
     const past = group.flatMap(({ samples }) => samples.filter(({ at }) => at <= begin))
@@ -225,7 +226,7 @@ function contrastUnits(
   }
 }
 
-/** When a unit got the change; infinity: it has not. */
+/** Returns a function that gives the time at which a unit got the change, or infinity if it has not. */
 function timesOfJoining(stages: readonly Stage[]): (unit: string | undefined) => number {
   const never = Number.POSITIVE_INFINITY
   const everyone = stages.find(({ units }) => units === undefined)?.at ?? never
@@ -236,7 +237,7 @@ function timesOfJoining(stages: readonly Stage[]): (unit: string | undefined) =>
   return (unit = '') => Math.min(joined.get(unit) ?? never, everyone)
 }
 
-/** Units are not measured at the same moment: the nearest sample counts, unless it is from another interval. */
+/** Returns the sample nearest to `moment`, if it is in the same interval. Units are not sampled simultaneously. */
 function valueAround(
   moment: number,
   samples: Series['samples'],
@@ -248,8 +249,8 @@ function valueAround(
 }
 
 /**
- * Units that have the change and were never heard of since, by any signal, while others of their service were:
- * no news is bad news. One missing sample may be chance, so its certainty is one half, that of three 3/4.
+ * Finds units that got the change and have sent no signal since, while other units kept reporting. Returns a confidence
+ * for each that it is unhealthy: 1/2 after one missed sample, which may be chance, and 3/4 after three.
  */
 function silentUnits(stages: readonly Stage[], series: readonly Series[]): readonly number[] {
   const heardSince = (time: number, isMeant: (unit: string) => boolean): number =>

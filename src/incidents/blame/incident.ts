@@ -1,27 +1,27 @@
 import { isUnusual, usualRange, type Direction, type Sample } from '../statistics.js'
 
 export interface Alert {
-  /** When it was raised; milliseconds since 1970, as every time here. Nothing later is looked at. */
+  /** The time of the alert. All times here are milliseconds since the Unix epoch. Later data is ignored. */
   readonly at: number
   readonly service: string
   readonly signal: string
-  /** Which way the signal went. */
+  /** The direction in which the signal moved. */
   readonly direction: Direction
 }
 
 export interface Measurement extends Sample {
-  /** How many requests the value is the mean of: a slow service that few ask delays few. */
+  /** The number of requests that the value is averaged over. A slow service with few requests does little harm. */
   readonly requests?: number
 }
 
-/** One signal of a service: as a whole, or only as one caller sees it, or only of one unit. */
+/** The samples of one signal of a service: overall, as one caller sees it, or for one unit. */
 export interface Series {
   readonly service: string
   readonly signal: string
   readonly caller?: string
   /** A process, container or host that runs the service. */
   readonly unit?: string
-  /** In the order of time. */
+  /** Oldest first. */
   readonly samples: readonly Measurement[]
 }
 
@@ -33,18 +33,18 @@ export interface Call {
 /** A step of a rollout. */
 export interface Stage {
   readonly at: number
-  /** When all units of the step had the change; undefined: under way, or all at once. */
+  /** The time by which all units of the stage had the change. Absent if the stage is in progress or was instant. */
   readonly done?: number
-  /** Those that the step gives the change; undefined: all there are, at once. */
+  /** The units that get the change in this stage. If absent, all units get it at once. */
   readonly units?: readonly string[]
 }
 
-/** A change that went live, or began to, and may be guilty. */
+/** A change that went live, fully or in part, and may have caused the incident. */
 export interface Suspect {
   readonly id: string
-  /** Those that run what was changed, or read it. */
+  /** The services that run or read what was changed. */
   readonly services: readonly string[]
-  /** In the order of time. */
+  /** Oldest first. */
   readonly stages: readonly Stage[]
 }
 
@@ -74,20 +74,20 @@ export function untilAlert({ alert, suspects, calls, series }: Incident): Incide
 
 const underWay = ({ at, units = [] }: Stage): Stage => ({ at, units })
 
-/** Samples say between which two moments a symptom began, and no more. */
+/** The samples that bracket the start of a symptom. */
 export interface Onset {
   readonly lastGood: number
   readonly firstBad: number
-  /** A second bad sample in a row: what begins later did not begin it. */
+  /** The time of the second bad sample in a row. A change that starts later cannot be the cause. */
   readonly confirmed: number
 }
 
-/** Assumed where samples do not say how far apart they are. */
+/** The sampling interval to assume if the samples do not reveal it, in milliseconds. */
 const usualInterval = 60_000
 
 /**
- * The series that show the symptom: how the alerted service does, or, when nobody measures that, how it does with
- * those that it calls.
+ * Returns the series that show the symptom: those of the alerted service or, if there are none, those of its calls to
+ * other services.
  */
 export function symptomSeries(
   { service, signal }: Alert,
@@ -98,11 +98,11 @@ export function symptomSeries(
   return own.length > 0 ? own : whole.filter(({ caller }) => caller === service)
 }
 
-/** Back from the alert, as long as the signal was worse than usual. */
+/** Finds the onset by walking back from the alert for as long as the signal was worse than usual. */
 export function findOnset(alert: Alert, series: readonly Series[]): Onset {
   const isBad = new Map<number, boolean>()
   for (const { samples } of symptomSeries(alert, series)) {
-    // The older half: an incident that lasts must not teach what is usual.
+    // The baseline uses only the older half, so that a long incident does not distort it.
     const calm = samples.slice(0, Math.ceil(samples.length / 2))
     const usual = usualRange(calm.map(({ value }) => value))
     for (const { at, value } of samples) {
@@ -112,7 +112,7 @@ export function findOnset(alert: Alert, series: readonly Series[]): Onset {
   }
   const times = [...isBad.keys()].sort((a, b) => b - a)
   const [latest = alert.at, before = latest - usualInterval] = times
-  // The alert speaks of the latest sample, whatever that says, unless the next one was nearly due.
+  // Treat the latest sample as bad, because it raised the alert, unless it is more than half an interval old.
   const isOwn = alert.at - latest <= (latest - before) / 2
   let firstBad = isOwn ? latest : alert.at
   let confirmed = alert.at
@@ -126,7 +126,7 @@ export function findOnset(alert: Alert, series: readonly Series[]): Onset {
 
 export interface CallGraph {
   readonly calleesOf: (service: string) => readonly string[]
-  /** Calls between a service and each that it depends on, directly or not; itself has 0. */
+  /** Returns the distance in calls from a service to each of its direct and indirect dependencies, and 0 for itself. */
   readonly hopsFrom: (service: string) => ReadonlyMap<string, number>
 }
 
@@ -141,7 +141,7 @@ export function callGraph(calls: readonly Call[]): CallGraph {
   return {
     calleesOf,
     hopsFrom: (service) => {
-      // A map is walked in the order of insertion, also through what is added on the way.
+      // Breadth-first search: iterating over a Map also visits the entries that are added meanwhile.
       const hops = new Map([[service, 0]])
       for (const [reached, far] of hops) {
         for (const callee of calleesOf(reached)) if (!hops.has(callee)) hops.set(callee, far + 1)

@@ -1,7 +1,7 @@
 /**
- * In which service a symptom begins. What a caller suffers is the sum of what its callees do to it and what
- * it does itself: the seconds that a callee takes longer, its caller waits longer. So each service answers
- * for what its callees do not explain, and a callee explains only what happens when the symptom does.
+ * Finds the services in which a symptom originates. A caller's degradation is its own plus that of its callees: if a
+ * callee takes a second longer, its caller waits a second longer. So each service is attributed the part that its
+ * callees do not explain. A callee explains only degradation that coincides with the symptom.
  */
 import {
   callGraph,
@@ -16,34 +16,34 @@ import { isUnusual, usualRange, worsening } from '../statistics.js'
 
 export interface Place {
   readonly service: string
-  /** Its part of all that nobody's callees explain; the parts add up to 1. */
+  /** The part of the symptom that originates in this service. The shares add up to 1. */
   readonly share: number
 }
 
-/** What is worse than usual, in each interval between two samples of the symptom. */
+/** How much worse than usual a signal is, for each sampling interval of the symptom. */
 type Excess = readonly number[]
 
-/** Without an entry: nobody measured it. */
+/** The excesses by service. A service that was not measured has no entry. */
 interface Excesses {
   readonly of: ReadonlyMap<string, Excess>
-  /** By caller, then by callee: what the caller sees. */
+  /** The excess that each caller sees, by caller and then by callee. */
   readonly between: ReadonlyMap<string, ReadonlyMap<string, Excess>>
 }
 
-/** Which share of the stretches of the past may have been as bad, of the alerted service and of the others. */
+/** The largest share of past windows that may have been equally bad, for the alerted service and for the others. */
 interface Rarity {
   readonly alerted: number
   readonly others: number
 }
 
 const rare: Rarity = { alerted: 0.05, others: 0.05 }
-/** The more ordinary the symptom, the clearer must be where it comes from. */
+/** A less rare symptom needs clearer evidence of its origin. */
 const ordinary: Rarity = { alerted: 0.2, others: 0.02 }
 
 /**
- * The services that the alerted one depends on, itself among them, by how much of the symptom begins there.
- * Empty when there is none to be seen between `since` and the alert. A symptom as on many a day never begins in
- * the alerted service itself: that would be nothing to raise an alert for.
+ * Ranks the alerted service and its dependencies by the share of the symptom that originates in each. The result is
+ * empty if no symptom is visible between `since` and the alert. An everyday symptom is never attributed to the alerted
+ * service itself, because it would not have raised an alert.
  */
 export function localise(
   alert: Alert,
@@ -60,7 +60,7 @@ export function localise(
 
 interface Origin {
   readonly service: string
-  /** What its callees do not explain. */
+  /** The excess that the service's callees do not explain. */
   readonly rest: number
 }
 
@@ -120,7 +120,7 @@ function excessOf(
   const usual = usualRange(past.map(({ value }) => value))
   if (usual === undefined || now.length === 0) return undefined
   const worse = ({ value, requests = 1 }: Measurement): number => {
-    // That the alerted service does badly is known: there is no need to prove it sample by sample.
+    // The alerted service is known to be unhealthy, so its samples count even if they are not individually unusual.
     const counts = service === alerted || isUnusual(value, usual, direction)
     return counts ? Math.max(worsening(value, usual, direction), 0) * requests : 0
   }
@@ -132,7 +132,7 @@ function excessOf(
   })
 }
 
-/** Whether hardly any stretch of the past, as long as this one, was as bad. */
+/** Returns true if at most the share `rareMax` of equally long past windows was as bad as the current one. */
 function isRare(now: Excess, past: Excess, rareMax: number): boolean {
   const excess = total(now)
   const stretches = Math.max(past.length - now.length + 1, 1)
@@ -144,8 +144,8 @@ function isRare(now: Excess, past: Excess, rareMax: number): boolean {
 }
 
 /**
- * Of each excess what goes with the symptom: no more than the alerted service suffers at that time, and the
- * less, the more there is beside it (the Ruzicka similarity of both).
+ * Reduces each excess to the part that coincides with the symptom. The excess is capped at the alerted service's in
+ * each interval, and scaled by the Ruzicka similarity of the two series.
  */
 function goingWith(alerted: string, { of, between }: Excesses): Excesses {
   const symptom = of.get(alerted) ?? []
@@ -162,7 +162,7 @@ function goingWith(alerted: string, { of, between }: Excesses): Excesses {
   }
 }
 
-/** Down the calls, as long as the symptom goes on; what nobody measured is passed through. */
+/** Follows the calls downstream for as long as the symptom is present. Unmeasured services are passed through. */
 function affected(
   service: string,
   { calleesOf }: CallGraph,
@@ -172,7 +172,7 @@ function affected(
     const excess = of.get(one)
     return excess === undefined || total(excess) > 0
   }
-  // A set is walked in the order of insertion, also through what is added on the way.
+  // Breadth-first search: iterating over a Set also visits the items that are added meanwhile.
   const reached = new Set(goesOn(service) ? [service] : [])
   for (const one of reached) {
     for (const callee of calleesOf(one)) if (goesOn(callee)) reached.add(callee)
@@ -180,7 +180,7 @@ function affected(
   return reached
 }
 
-/** The next ones below that were measured. */
+/** Returns the nearest measured callees, skipping over unmeasured ones. */
 function measuredCallees(
   service: string,
   { calleesOf }: CallGraph,
@@ -195,7 +195,7 @@ function measuredCallees(
 
 const total = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0)
 
-/** Of several series, interval by interval. */
+/** Adds several series, interval by interval. */
 const sumOf = (excesses: readonly Excess[]): Excess =>
   (excesses[0] ?? []).map((_, slot) => total(excesses.map((excess) => excess[slot] ?? 0)))
 

@@ -1,4 +1,4 @@
-/** Reasons of votes and vetoes in words, for the person on call. */
+/** The texts that explain votes and vetoes to the person on call. */
 import type { Place } from './localise.js'
 
 export const notBegun = 'it went live after the alert'

@@ -1,6 +1,7 @@
 /**
- * What is looked at in a signal. A spike shows in the value, a new normal in the levels, a jump within the
- * usual range (a night that is suddenly as busy as noon) in the shift, a signal that flutters in the unrest.
+ * The features that the detector derives from a signal. `value` shows a spike, and the two levels show a lasting
+ * change. `shift` shows a jump within the usual range, such as a night that is suddenly as busy as noon. `unrest` shows
+ * jitter.
  */
 import { placeOf } from '../statistics.js'
 
@@ -26,17 +27,17 @@ export interface LatestState {
   readonly values: readonly number[]
   readonly steps: readonly number[]
   readonly levels: readonly number[]
-  /** In a row, until now. */
+  /** The current number of consecutive missing samples. */
   readonly missing: number
 }
 
 const nothing: LatestState = { values: [], steps: [], levels: [], missing: 0 }
 
-/** The latest samples, and what they are like. */
+/** A sliding window over the latest samples, which computes their aspects. */
 export class Latest {
   #short: Recent
   #long: Recent
-  /** From sample to sample, without their sign. */
+  /** The absolute differences between consecutive samples. */
   #steps: Recent
   #levels: number[]
   #missing: number
@@ -49,12 +50,12 @@ export class Latest {
     this.#missing = missing
   }
 
-  /** Of the samples before; undefined when there are too few. */
+  /** The level of the samples so far. Undefined while there are too few. */
   get level(): number | undefined {
     return this.#levels.at(-1)
   }
 
-  /** Undefined is what would need more samples. */
+  /** Adds a sample and returns the aspects. An aspect is undefined until it has enough samples. */
   next(value: number): ByAspect<number | undefined> {
     this.#missing = 0
     const last = this.#short.last
@@ -73,7 +74,7 @@ export class Latest {
     }
   }
 
-  /** After a long gap, what was before it is no longer the latest: the signal has moved on unseen. */
+  /** Records a missing sample. A long gap empties the windows, because the signal may have moved in the meantime. */
   miss(): void {
     this.#missing += 1
     if (this.#missing !== levelSamples) return
@@ -93,10 +94,10 @@ export class Latest {
   }
 }
 
-/** Of so many at each end: one wrong sample makes two large steps. */
+/** Values dropped at each end of the trimmed mean. It is two because one outlier causes two large steps. */
 const trimmed = 2
 
-/** The latest values, and their mean without the extremes: no spike of one sample moves it. */
+/** The trimmed mean of the latest values, which a spike of one sample does not move. */
 class Recent {
   readonly #length: number
   readonly #inOrder: number[]
@@ -119,7 +120,7 @@ class Recent {
     if (oldest !== undefined) this.#rising.splice(placeOf(oldest, this.#rising), 1)
   }
 
-  /** Undefined while there are fewer values than wanted. */
+  /** Returns undefined until the window is full. */
   mean(): number | undefined {
     if (this.#rising.length < this.#length) return undefined
     let sum = 0

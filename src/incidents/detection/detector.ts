@@ -1,6 +1,6 @@
 /**
- * Detects anomalies in a signal. It gets one sample at a time and knows nothing but the past; the
- * same samples give the same verdicts on every machine. docs/rollback.md has the design notes.
+ * Detects anomalies in a signal online, one sample at a time. The same samples give the same verdicts on every machine.
+ * docs/rollback.md has the design notes.
  */
 import type { Direction, Sample } from '../statistics.js'
 import {
@@ -23,11 +23,11 @@ import { Experience, type Comparison, type ExperienceState } from './experience.
 
 export interface DetectorSettings extends AlarmSettings {
   readonly direction: Direction
-  /** A sample is suspicious when one so unlike all others comes once in so many. */
+  /** A sample is suspicious if such a deviation is expected at most once in this many samples. */
   readonly onceIn: number
-  /** One that comes once in so many is an alert alone, whatever the others are like. */
+  /** A single sample that is expected at most once in this many raises an alert by itself. */
   readonly aloneOnceIn: number
-  /** Of a critical signal: to have none is as bad as a wrong one. */
+  /** Set for a critical signal, where a missing sample counts as a bad one. */
   readonly missingIsBad: boolean
 }
 
@@ -43,11 +43,11 @@ export const usualSettings: DetectorSettings = {
 const slowIntervalMs = 60_000
 const slowAloneOnceIn = 100_000
 
-/** What lasts for a minute is in many samples of a fast signal, and in one of a slow one. */
+/** A one-minute fault affects only one sample of a slow signal, so there a single extreme sample can raise an alert. */
 export const settingsFor = (intervalMs: number): DetectorSettings =>
   intervalMs < slowIntervalMs ? usualSettings : { ...usualSettings, aloneOnceIn: slowAloneOnceIn }
 
-/** Plain data: a detector made from it goes on as if it had never stopped. */
+/** Plain data from which a detector resumes exactly where it stopped. */
 interface DetectorState {
   readonly latest: LatestState
   readonly experience: ByAspect<ExperienceState>
@@ -55,7 +55,7 @@ interface DetectorState {
   readonly alarm: AlarmState
 }
 
-/** In usual deviations. Noise goes a little beyond all that is known again and again. */
+/** The minimum distance from known values, in usual deviations. Noise often exceeds the known range by a little. */
 const deviationsMin = 1
 
 export class Detector {
@@ -68,7 +68,7 @@ export class Detector {
   constructor(settings: DetectorSettings = usualSettings, state?: DetectorState) {
     this.#settings = settings
     this.#latest = new Latest(state?.latest)
-    // A level is compared with others that share no sample with it.
+    // Delay learning, so that a level is compared only with levels that share no sample with it.
     const settlesAfter = (aspect: Aspect): number =>
       aspect === 'value' ? settings.persistence.samples : levelSamples
     this.#experience = byAspect(
@@ -78,7 +78,7 @@ export class Detector {
     this.#alarm = new AlarmBell(settings, state?.alarm)
   }
 
-  /** While it learns, nothing is suspicious; that does not mean that all is well. */
+  /** True during the initial learning phase, in which nothing is reported even if the signal is bad. */
   get learning(): boolean {
     return this.#experience.value.begins
   }
@@ -126,7 +126,10 @@ export class Detector {
     return { kind: 'unlike', ...clearest, deviations }
   }
 
-  /** Of two suspicious aspects the one that is farther off, which people see at once; else the rarer one. */
+  /**
+   * If both aspects are suspicious, prefers the larger distance, which people can see in a chart. Otherwise prefers the
+   * rarer one.
+   */
   #isClearer(one: Comparison, other: Comparison): boolean {
     const areSuspicious = Math.min(one.onceIn, other.onceIn) >= this.#settings.onceIn
     if (!areSuspicious) return one.onceIn > other.onceIn
@@ -143,7 +146,10 @@ export class Detector {
   }
 }
 
-/** As in a signal document: `milli` thousandths of the unit, in `of` of `samples`. */
+/**
+ * As in a signal document: the limit is `milli` thousandths of the unit, and must be crossed in `of` of the last
+ * `samples` samples.
+ */
 export interface Threshold {
   readonly milli: number
   readonly of: number
@@ -152,14 +158,14 @@ export interface Threshold {
 
 interface ThresholdSettings {
   readonly threshold: Threshold
-  /** With `either` the distance from 0 counts. */
+  /** With `either`, the absolute value is compared with the threshold. */
   readonly direction: Direction
-  /** So many samples after an alert there is no other. */
+  /** The number of samples after an alert during which no further alert is raised. */
   readonly refractory: number
   readonly missingIsBad: boolean
 }
 
-/** The plain rule that people put into a signal and sign: beyond a value in so many of the latest samples. */
+/** Applies the threshold that people have signed in a signal document. */
 export class ThresholdDetector {
   readonly #settings: ThresholdSettings
   readonly #alarm: AlarmBell
@@ -198,13 +204,13 @@ interface UsualDeviationState {
 }
 
 const wildFrom = 3
-/** So many are taken as they are: there is no usual one yet. */
+/** This many initial samples are not clipped, because there is no usual deviation yet. */
 const firstSamples = 100
 const freshness = 1 / 2000
 
 /**
- * How far a sample is from the level before it, usually: the unit in which distances are given. A running mean
- * in which one wild sample counts as three usual ones.
+ * The usual distance of a sample from the preceding level, which is the unit of all distances. It is a running mean in
+ * which an outlier is clipped to three times the mean.
  */
 class UsualDeviation {
   #mean: number

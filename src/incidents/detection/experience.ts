@@ -1,4 +1,4 @@
-/** What one aspect of a signal was like so far: has it ever been like this, and how rare is it to be so far off? */
+/** The history of one aspect of a signal. It tells how far a value is from all earlier ones, and how rare that is. */
 import { placeOf } from '../statistics.js'
 
 export interface ExperienceState {
@@ -10,24 +10,24 @@ export interface ExperienceState {
 
 export interface Comparison {
   readonly seen: number
-  /** What is known and comes nearest. */
+  /** The nearest known value. */
   readonly nearest: number
-  /** To be so far from all that is known happens once in so many samples; 1: it is nothing special. */
+  /** Such a distance is expected once in this many samples. It is 1 for an ordinary value. */
   readonly onceIn: number
 }
 
-/** While so little is known, everything is new, and says nothing about how rare that is later. */
+/** The distances of this many initial samples are not learned, because every value is new at first. */
 const firstSamples = 100
 
 export class Experience {
   readonly #known: KnownValues
-  /** Not known yet: what has just begun must not excuse itself. */
+  /** Recent values that do not count as known yet, so that a starting anomaly does not mask itself. */
   readonly #settling: number[]
   readonly #settlesAfter: number
   readonly #rarity: Rarity
   #seen: number
 
-  /** What was seen counts as known from so many samples on. */
+  /** A value counts as known after `settlesAfter` samples. */
   constructor(settlesAfter: number, state?: ExperienceState) {
     this.#settlesAfter = settlesAfter
     this.#known = new KnownValues(state?.known)
@@ -36,7 +36,7 @@ export class Experience {
     this.#seen = state?.seen ?? 0
   }
 
-  /** While it is, nothing is rare. */
+  /** True until enough distances have been seen to call any of them rare. */
   get begins(): boolean {
     return !this.#rarity.known
   }
@@ -66,8 +66,8 @@ export class Experience {
 const valuesMax = 64
 
 /**
- * What a measurement has ever been like, in a bounded number of values. When they get too many, the one goes
- * whose neighbours stand for it best: so rare values stay, and a thousand alike take no more room than two.
+ * A bounded summary of all past values. When it is full, the value whose neighbours are closest together is dropped. So
+ * rare values are kept, and a thousand similar ones take no more room than two.
  */
 class KnownValues {
   readonly #rising: number[]
@@ -76,7 +76,7 @@ class KnownValues {
     this.#rising = [...rising]
   }
 
-  /** Undefined while nothing is known. */
+  /** Returns undefined while no value is known. */
   nearestTo(value: number): number | undefined {
     const place = placeOf(value, this.#rising)
     const [below, above] = [this.#rising[place - 1], this.#rising[place]]
@@ -95,7 +95,7 @@ class KnownValues {
     return [...this.#rising]
   }
 
-  /** Never the smallest or the largest. */
+  /** Returns the index of the value to drop, which is never the smallest or the largest. */
   #mostCrowded(): number {
     let crowded = 0
     let room = Number.POSITIVE_INFINITY
@@ -118,24 +118,24 @@ interface RarityState {
   readonly largest: readonly number[]
 }
 
-/** One in so many distances belongs to the tail. */
+/** The largest one in this many distances form the tail. */
 const tailOneIn = 10
-/** With fewer, nothing is called rare. */
+/** Distances needed before any is called rare. */
 const seenMin = 50
-/** From so many on, what was seen before counts half: signals change their habits. */
+/** At this count the history is halved, so that the estimate follows a signal whose behaviour changes. */
 const seenMax = 2000
-/** The tail, and where it begins. */
+/** Room for the tail and the threshold at which it begins. */
 const largestMax = seenMax / tailOneIn + 2
 const onceInMax = 1e9
 
 /**
- * How rare a distance is among those before it. Beyond the largest tenth of them an exponential tail is
- * assumed, as in the method of peaks over a threshold; its scale is known from few distances only, which
- * makes the prediction heavier (a Lomax tail). No logarithm: the same bits on every machine.
+ * Estimates how rare a distance is among the earlier ones. The largest tenth is modelled as an exponential tail (peaks
+ * over threshold). Its scale is estimated from few values, which makes the predictive tail heavier (a Lomax
+ * distribution). No logarithm is used, so the result is bit-identical on every machine.
  */
 export class Rarity {
   #seen: number
-  /** Rising. */
+  /** In ascending order. */
   #largest: number[]
 
   constructor(state: RarityState = { seen: 0, largest: [] }) {
@@ -147,7 +147,7 @@ export class Rarity {
     return this.#seen >= seenMin
   }
 
-  /** So large a distance comes once in so many samples; 1: it is nothing special. */
+  /** Returns n such that this distance is expected once in n samples, or 1 for an ordinary distance. */
   onceIn(distance: number): number {
     const tail = Math.min(Math.ceil(this.#seen / tailOneIn), this.#largest.length - 1)
     const begin = this.#largest[this.#largest.length - tail - 1] ?? 0
@@ -161,7 +161,7 @@ export class Rarity {
 
   learn(distance: number): void {
     const place = placeOf(distance, this.#largest)
-    // Once some have been left out, a smaller one does not belong to the largest either.
+    // Once values have been dropped, a distance below all the kept ones cannot be among the largest.
     const hasAll = this.#seen === this.#largest.length
     if (place > 0 || hasAll) this.#largest.splice(place, 0, distance)
     this.#seen += 1
@@ -177,7 +177,7 @@ export class Rarity {
   }
 }
 
-/** By squaring: `**` may differ between builds of V8. */
+/** Exponentiation by squaring, because the result of `**` may differ between builds of V8. */
 function power(base: number, exponent: number): number {
   let [result, square] = [1, base]
   for (let left = exponent; left > 0; left = left >> 1) {

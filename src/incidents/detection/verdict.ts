@@ -1,6 +1,6 @@
 import { levelSamples, longLevelSamples, type Aspect } from './aspects.js'
 
-/** What there is to say about a sample. */
+/** The classification of one sample. */
 export type Why =
   | { readonly kind: 'usual' }
   | { readonly kind: 'missing' }
@@ -9,11 +9,11 @@ export type Why =
       readonly kind: 'unlike'
       readonly aspect: Aspect
       readonly seen: number
-      /** What was known before and comes nearest. */
+      /** The nearest known value. */
       readonly nearest: number
-      /** How far apart they are, in usual deviations of a sample; null: there were none so far. */
+      /** The distance between the two, in usual deviations. Null if the signal has been constant so far. */
       readonly deviations: number | null
-      /** To be so far from all that is known happens once in so many samples. */
+      /** Such a distance is expected once in this many samples. */
       readonly onceIn: number
     }
 
@@ -30,7 +30,7 @@ const subjects: Readonly<Record<Aspect, string>> = {
   unrest: `the jitter of ${levelSamples} samples`,
 }
 
-/** A verdict in words, for the person on call: "the value is 98.2 ms, the closest seen before is 61.4 ms ..." */
+/** Explains a verdict to the person on call: "the value is 98.2 ms, the closest seen before is 61.4 ms ..." */
 export function explain({ why, suspicious }: Verdict, unit = ''): string {
   const shown = (value: number): string =>
     `${Number(value.toPrecision(3))}${unit === '' ? '' : ` ${unit}`}`
@@ -52,7 +52,7 @@ export function explain({ why, suspicious }: Verdict, unit = ''): string {
   }
 }
 
-/** Nobody has seen so many samples: what is beyond is only said to be more. */
+/** An estimate above this is an extrapolation, so no exact figure is shown. */
 const manySamples = 1_000_000
 
 function roughly(samples: number): string {
@@ -61,20 +61,20 @@ function roughly(samples: number): string {
 }
 
 export interface Persistence {
-  /** So many ... */
+  /** The number of suspicious samples that raise an alert. */
   readonly of: number
-  /** ... of so many latest samples. */
+  /** The length of the window in which they are counted. */
   readonly samples: number
 }
 
 export interface AlarmSettings {
   readonly persistence: Persistence
-  /** So many samples after an alert there is no other. */
+  /** The number of samples after an alert during which no further alert is raised. */
   readonly refractory: number
 }
 
 export interface AlarmState {
-  /** The latest samples, oldest first: when, if it was suspicious. */
+  /** The window, oldest first: the time of each suspicious sample, and null for each normal one. */
   readonly latest: readonly (number | null)[]
   readonly resting: number
 }
@@ -82,14 +82,11 @@ export interface AlarmState {
 interface Alarm {
   readonly alert: boolean
   readonly suspicious: number
-  /** When the first suspicious one of the latest samples was taken; null: there is none. */
+  /** The time of the first suspicious sample in the window, or null. */
   readonly since: number | null
 }
 
-/**
- * Turns suspicious samples into alerts: when some of the latest are, or one is so much that it is enough alone;
- * and not again for a while.
- */
+/** Raises an alert when enough recent samples are suspicious or one is extreme, and then stays quiet for a while. */
 export class AlarmBell {
   readonly #settings: AlarmSettings
   readonly #latest: (number | null)[]

@@ -3,8 +3,8 @@ import { modelLoad, type ServiceLoad } from './load-model.js'
 import { amountPaths, readServices, servicesPrefix, type Services } from './services.js'
 
 /**
- * Who feels the change, and what it does to the load of the described services. Hand in `services` when
- * several analyses ask for them.
+ * Reports the services that a change affects, and its effect on their load. Pass `services` to share them between
+ * analyses.
  */
 export function findImpact(
   subject: Pick<Subject, 'edits' | 'configuration' | 'consumers'>,
@@ -17,9 +17,9 @@ export function findImpact(
 }
 
 interface BlastRadius {
-  /** Services that read a changed path: as they are described, or as they watch. */
+  /** The services that read a changed path, according to their documents or their watches. */
   readonly readers: readonly string[]
-  /** Services that call those, directly or not; without the readers themselves. */
+  /** Their direct and indirect callers, excluding the readers themselves. */
   readonly dependants: readonly string[]
 }
 
@@ -32,13 +32,13 @@ export function blastRadius(
     ...edits.flatMap(({ path }) => services.readersOf(path).map(({ name }) => name)),
     ...consumers,
   ])
-  // A set is walked in the order of insertion, also through what is added on the way.
+  // Breadth-first search: iterating over a Set also visits the items that are added meanwhile.
   const reached = new Set(readers)
   for (const name of reached) for (const caller of services.callersOf(name)) reached.add(caller)
   return { readers: [...readers], dependants: [...reached].slice(readers.size) }
 }
 
-/** From here on a mistake is felt all over, and people beside the owners should know. */
+/** With this many affected services, people other than the owners should know about the change. */
 const manyServices = 10
 const namedMax = 5
 
@@ -75,28 +75,28 @@ function bottlenecks(
     modelLoad(services.byName, configuration),
     modelLoad(described.byName, after),
   )
-  // With several of them nobody can say which one it was.
+  // If several edits affect the load, a finding cannot be attributed to one path.
   const path = moving.length === 1 ? moving[0]?.path : undefined
   return findings.map((finding) => (path === undefined ? finding : { ...finding, path }))
 }
 
-/** Whether the load depends on this value. */
+/** Returns a test for the edits on which the load model depends. */
 function isAmountOf({ byName }: Services): (edit: Edit) => boolean {
   const paths = new Set<string>()
   for (const service of byName.values()) for (const path of amountPaths(service)) paths.add(path)
   return ({ path }) => path.startsWith(servicesPrefix) || paths.has(path)
 }
 
-/** Above it, waiting grows much faster than load. */
+/** Above this utilisation, waiting time grows much faster than load. */
 const busyFrom = 0.8
 const amplificationMax = 2
-/** What was flagged before is said again only when it got worse by this share. */
+/** An existing problem is reported only if the change makes it worse by this share. */
 const worse = 0.1
 
 interface Flag {
   readonly ruleId: string
   readonly severity: Severity
-  /** Grows as it gets worse. */
+  /** A higher value is worse. */
   readonly measure: number
   readonly message: string
   readonly advice: string
@@ -104,7 +104,7 @@ interface Flag {
 
 type Loads = ReadonlyMap<string, ServiceLoad>
 
-/** What a change makes of the load: flags that are new, or clearly worse than before. */
+/** Returns the load problems that are new, or clearly worse than before the change. */
 function newBottlenecks(before: Loads, after: Loads): readonly Omit<Finding, 'path'>[] {
   const old = flagsOf(before)
   return [...flagsOf(after)].flatMap(([name, { measure, ...finding }]) =>

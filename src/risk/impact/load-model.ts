@@ -1,12 +1,12 @@
 /**
- * How busy the described services are, and how long they take. Each is an M/M/c queue (Poisson arrivals,
- * exponential work, c servers); after its own work a request calls others, one after the other, and holds no
- * server meanwhile. Timeouts and retries make load of their own, which makes more timeouts: so load and
- * response are worked out in turn until they agree.
+ * Models the utilisation and response time of the described services. Each is an M/M/c queue (Poisson arrivals,
+ * exponential service time, c servers). After its own work, a request calls other services in sequence without holding
+ * a server. Timeouts cause retries, which add load and cause more timeouts, so load and response time are iterated to a
+ * fixed point.
  *
- * There may be two states that last. Begun without timeouts, load only rises, up to the calmer one. Begun with
- * nothing but timeouts it only falls, and where it stays above what a service can do, an outage of seconds
- * does not end by itself (a metastable failure; Bronson and others, HotOS 2021).
+ * There may be two stable states. Starting with no timeouts, the load rises to the lower one. Starting with every call
+ * timing out, it falls. If it then stays above a service's capacity, even a brief outage does not end by itself (a
+ * metastable failure; Bronson et al., HotOS 2021).
  */
 import type { Service } from '../../approval/index.js'
 import type { ConfigurationView } from '../subject.js'
@@ -16,13 +16,13 @@ import { amountOf } from './services.js'
 export interface ServiceLoad {
   readonly service: Service
   readonly arrivalsPerSecond: number
-  /** Of its servers; undefined when its capacity is not known. From 1 on its queue grows for ever. */
+  /** Undefined if the capacity is unknown. At 1 or more, the queue grows without bound. */
   readonly utilisation: number | undefined
-  /** With all calls; null when nothing comes to an end. */
+  /** The mean response time, including calls to other services. Null if the service is overloaded. */
   readonly responseMs: number | null
-  /** Arrivals, with those that retries add, to arrivals without them. */
+  /** The ratio of arrivals with retries to arrivals without them. */
   readonly amplification: number
-  /** Whether it recovers after everything was too late for a while. */
+  /** True if the service recovers from a period in which every call timed out. */
   readonly recovers: boolean
   readonly calls: readonly CallLoad[]
 }
@@ -30,7 +30,7 @@ export interface ServiceLoad {
 interface CallLoad {
   readonly service: string
   readonly timeoutMs: number
-  /** Calls that are under way at once, on average. */
+  /** The mean number of concurrent calls. */
   readonly underWay: number
   readonly pool: number | undefined
 }
@@ -76,13 +76,13 @@ function settle(stations: readonly Station[]): void {
   }
 }
 
-/** Near the edge of what is possible it converges slowly; there the flags are up long before. */
+/** Convergence is slow only near saturation, which is flagged long before. */
 const roundsMax = 60
 const precision = 1e-4
 
 interface Station {
   readonly service: Service
-  /** For each millisecond. */
+  /** External requests per millisecond. */
   readonly fromOutside: number
   readonly capacity: { readonly servers: number; readonly workMs: number } | undefined
   readonly calls: Call[]
@@ -92,14 +92,14 @@ interface Station {
 
 interface Call {
   readonly service: string
-  /** For each request. */
+  /** Calls per request. */
   readonly count: number
   readonly timeoutMs: number
   readonly retries: number
   readonly pool: number | undefined
   callee: Station | undefined
   outcome: Outcome
-  /** The response that the outcome was worked out from. */
+  /** The callee's response from which `outcome` was computed. */
   from: Delay | null | undefined
 }
 
@@ -129,19 +129,19 @@ function stationOf(service: Service, configuration: Pick<ConfigurationView, 'val
   }
 }
 
-/** Where a timeout is not known, an hour is as good as none. */
+/** An unknown timeout is modelled as one hour, which is effectively none. */
 const patienceWithoutLimitMs = 3_600_000
-/** More tries than these change nothing that is not flagged already. */
+/** More retries would not change the findings. */
 const retriesMax = 100
 
-/** Callers before those that they call: one pass is enough where nobody calls in a circle. */
+/** Propagates arrivals from callers to callees. One pass is exact if the call graph has no cycles. */
 function spreadArrivals(stations: readonly Station[]): void {
   const arrivals = new Map(stations.map((station) => [station, station.fromOutside]))
   for (let at = stations.length - 1; at >= 0; at--) {
     const station = stations[at] as Station
     station.arrivals = arrivals.get(station) ?? 0
     const { capacity } = station
-    // An overloaded service hands on what it can do, not what reaches it.
+    // An overloaded service passes on only as many requests as it can handle.
     const most = capacity === undefined ? Infinity : capacity.servers / capacity.workMs
     const done = Math.min(station.arrivals, most)
     for (const { callee, count, outcome } of station.calls) {
@@ -151,7 +151,7 @@ function spreadArrivals(stations: readonly Station[]): void {
   }
 }
 
-/** Works out its calls and its response; returns by how much they moved, as a share. */
+/** Recomputes a service's calls and response time. Returns the largest relative change. */
 function respond(station: Station): number {
   const { capacity, arrivals, calls } = station
   let moved = 0
@@ -170,7 +170,7 @@ function respond(station: Station): number {
     own && sum(own, ...calls.map(({ outcome, count }) => times(outcome.delay, count)))
   const [old, now] = [station.response?.mean ?? Infinity, response?.mean ?? Infinity]
   const change = old === now ? 0 : Math.abs(now - old) / Math.max(now, old)
-  // One that stands still keeps its object, by which its callers see that they have nothing to do.
+  // Keep the same object if the response has converged, so that callers can skip their recomputation.
   if (!(change < precision / 100)) station.response = response
   return Math.max(moved, change)
 }
@@ -193,7 +193,7 @@ function loadOf(station: Station, withoutRetries: number, recovers: boolean): Se
   }
 }
 
-/** In an order in which a service comes after those that it calls, as far as there is one. */
+/** Sorts services so that each comes after those that it calls, as far as cycles allow. */
 function calleesFirst(services: ReadonlyMap<string, Service>): readonly Service[] {
   const ordered: Service[] = []
   const seen = new Set<string>()

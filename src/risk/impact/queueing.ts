@@ -1,14 +1,14 @@
 interface Queue {
-  /** For each millisecond. */
+  /** Requests per millisecond. */
   readonly arrivals: number
   readonly servers: number
-  /** The mean work on one request. */
+  /** The mean service time of one request. */
   readonly workMs: number
 }
 
 /**
- * The share of requests that have to wait (Erlang C), for an offered load below the number of servers.
- * By the recursion of Erlang B, because the factorials of the textbook overflow at 171 servers.
+ * Returns the share of requests that must wait (Erlang C), for an offered load below the number of servers. It uses the
+ * Erlang B recursion, because the factorials of the textbook formula overflow at 171 servers.
  */
 export function erlangC(servers: number, offered: number): number {
   let blocked = 1
@@ -16,7 +16,7 @@ export function erlangC(servers: number, offered: number): number {
   return blocked / (1 - (offered / servers) * (1 - blocked))
 }
 
-/** Waiting and work in an M/M/c queue; null when it grows without end. */
+/** Returns the waiting plus service time of an M/M/c queue, or null if the queue is unstable. */
 export function responseOf({ arrivals, servers, workMs }: Queue): Delay | null {
   const offered = arrivals * workMs
   if (offered >= servers) return null
@@ -30,15 +30,15 @@ export function responseOf({ arrivals, servers, workMs }: Queue): Delay | null {
 }
 
 export interface Outcome {
-  /** Tries for each call. */
+  /** The mean number of attempts per call. */
   readonly tries: number
-  /** Until an answer, or until the last try is given up. */
+  /** The time until a response arrives or the last attempt times out. */
   readonly delay: Delay
 }
 
 /**
- * A call that is tried again after each timeout, up to `retries` times. `response` is null when the called
- * service is overloaded: then no answer comes in time.
+ * Models a call that is retried after each timeout, up to `retries` times. `response` is null if the callee is
+ * overloaded, in which case every attempt times out.
  */
 export function outcomeOf(
   response: Delay | null,
@@ -49,12 +49,12 @@ export function outcomeOf(
   let tries = 0
   let mean = 0
   let square = 0
-  /** The chance that this many tries were too late. */
+  /** The probability that all attempts so far timed out. */
   let reached = 1
   for (let failed = 0; failed <= retries; failed++) {
     const lost = failed * timeoutMs
     tries += reached
-    // The answer comes in this try, after all that was lost.
+    // Add the case that this attempt succeeds, after the time lost on earlier ones.
     mean += reached * (lost * (1 - late) + inTime)
     square += reached * (lost * lost * (1 - late) + 2 * lost * inTime + inTimeSquare)
     reached *= late
@@ -66,9 +66,8 @@ export function outcomeOf(
 }
 
 /**
- * How long something takes, as a distribution of which mean and variance are known. Sums of waiting and
- * work are near enough to a gamma distribution to tell how often they exceed a timeout; for one server,
- * whose response is exponential, it is exact.
+ * A duration, described by its mean and variance. To estimate how often it exceeds a timeout, it is approximated by a
+ * gamma distribution. That is exact for a single server, whose response time is exponential.
  */
 export interface Delay {
   readonly mean: number
@@ -84,17 +83,17 @@ export function sum(...delays: readonly Delay[]): Delay {
   )
 }
 
-/** A whole number of times, and once more with the probability that is left. */
+/** Repeats a delay `count` times. A fractional part is the probability of one more repetition. */
 export function times({ mean, variance }: Delay, count: number): Delay {
   const rest = count - Math.floor(count)
   return { mean: mean * count, variance: variance * count + rest * (1 - rest) * mean * mean }
 }
 
-/** What a caller sees who gives up after `limit`. */
+/** A delay as seen by a caller with a timeout. */
 interface Cut {
-  /** The share that takes longer. */
+  /** The share of calls that time out. */
   readonly late: number
-  /** Mean and mean square of the rest, each counted into the whole. */
+  /** The partial first and second moments, over the calls that finish in time. */
   readonly inTime: number
   readonly inTimeSquare: number
 }
@@ -108,7 +107,7 @@ function cutAt({ mean, variance }: Delay, limit: number): Cut {
   }
   const shape = (mean * mean) / variance
   const x = (limit * mean) / variance
-  // P(k + 1, x) = P(k, x) - x^k e^-x / Gamma(k + 1) gives both moments out of one evaluation.
+  // P(k + 1, x) = P(k, x) - x^k e^-x / Gamma(k + 1) gives both moments from one evaluation.
   const first = lowerGamma(shape, x)
   const step = Math.exp(shape * Math.log(x) - x - logGamma(shape + 1))
   const second = Math.max(0, first - step)
@@ -122,7 +121,10 @@ function cutAt({ mean, variance }: Delay, limit: number): Cut {
 
 const precision = 1e-10
 
-/** Regularised: the series below the mean, the continued fraction above (Abramowitz and Stegun 6.5). */
+/**
+ * The regularised lower incomplete gamma function: a series below the mean, and a continued fraction above it
+ * (Abramowitz and Stegun 6.5).
+ */
 function lowerGamma(shape: number, x: number): number {
   const scale = Math.exp(shape * Math.log(x) - x - logGamma(shape))
   if (x < shape + 1) {
@@ -134,7 +136,7 @@ function lowerGamma(shape: number, x: number): number {
     }
     return scale * total
   }
-  // Lentz's method, from the front.
+  // Evaluate the continued fraction with Lentz's method.
   let b = x + 1 - shape
   let c = Number.MAX_VALUE
   let d = 1 / b
@@ -150,7 +152,7 @@ function lowerGamma(shape: number, x: number): number {
   return 1 - scale * fraction
 }
 
-/** Stirling's series, from 8 on, where four terms give ten digits; below by its recurrence. */
+/** Uses Stirling's series from 8 on, where four terms give ten digits, and the recurrence for smaller arguments. */
 function logGamma(x: number): number {
   let shift = 0
   let at = x

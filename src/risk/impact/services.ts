@@ -1,4 +1,4 @@
-/** The services that are described under `/sys/services/`: who reads a path, and who calls whom. */
+/** An index of the service documents under `/sys/services/`: which services read a path, and which call each other. */
 import {
   globMatches,
   parseGlob,
@@ -16,13 +16,13 @@ export const servicesPrefix = '/sys/services/'
 export interface Services {
   readonly byName: ReadonlyMap<string, Service>
   readersOf(path: string): readonly Service[]
-  /** Whether a service says that this value cannot go back. */
+  /** Returns true if a service declares that a change of this value cannot be undone. */
   isOneWay(path: string): boolean
-  /** The names of those that call it. */
+  /** Returns the names of the services that call this one. */
   callersOf(name: string): readonly string[]
 }
 
-/** Reads the documents once; hand the result to whatever asks more than once. */
+/** Builds the index. Reuse the result when several analyses need it. */
 export function readServices(configuration: ConfigurationView): Services {
   const byName = new Map<string, Service>()
   for (const [, value] of configuration.under(servicesPrefix)) {
@@ -49,7 +49,7 @@ export function readServices(configuration: ConfigurationView): Services {
   }
 }
 
-/** Undefined when the path holds no number. */
+/** Resolves an amount, which is a number or the path of one. Returns undefined if the path holds no valid number. */
 export function amountOf(
   amount: Amount,
   configuration: Pick<ConfigurationView, 'valueAt'>,
@@ -59,7 +59,7 @@ export function amountOf(
   return typeof value === 'number' && value >= 0 ? value : undefined
 }
 
-/** The paths of the numbers that are kept elsewhere. */
+/** Yields the paths from which a service takes its amounts. */
 export function* amountPaths({ calls, capacity, milliRequestsPerSecond }: Service): Iterable<Path> {
   const amounts = [
     ...calls.flatMap(({ timeoutMs, retries, pool }) => [timeoutMs, retries, pool]),
@@ -68,7 +68,7 @@ export function* amountPaths({ calls, capacity, milliRequestsPerSecond }: Servic
   for (const amount of amounts) if (typeof amount === 'string') yield amount
 }
 
-/** A document is checked once, however many changes are analysed beside it. */
+/** Caches validated documents, so that each is checked once however many changes are analysed. */
 const known = new WeakMap<object, Service | null>()
 
 function serviceOf(value: Json): Service | null {
@@ -81,7 +81,7 @@ function serviceOf(value: Json): Service | null {
   return service
 }
 
-/** Globs by the names that they begin with, so that a path meets few of thousands. */
+/** Indexes globs by their literal prefix, so that a path is matched against only a few of thousands. */
 class GlobIndex {
   readonly #byStart = new Map<string, { glob: ParsedGlob; service: Service }[]>()
 
