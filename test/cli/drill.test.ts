@@ -6,28 +6,28 @@ import { epochPath } from '../../src/approval/index.js'
 import { signerFor } from '../../src/cli/drill.js'
 import { composePropose, signAsync, type CountersignClient } from '../../src/client/index.js'
 import type { ChangeView } from '../../src/state-machine/index.js'
-import { ReceiptWorld } from '../support/state-machine/receipt-harness.js'
+import { ReceiptHarness } from '../support/state-machine/receipt-harness.js'
 import { minute, signerOf } from '../support/state-machine/harness.js'
-import { worldTerminal } from './harness-terminal.js'
+import { harnessTerminal } from './harness-terminal.js'
 
 const [production, drill] = [false, true].map((isDrill) => {
-  const world = new ReceiptWorld({}, 8)
-  world.tick(minute)
-  if (isDrill) world.restore('lives')
-  return world
-}) as [ReceiptWorld, ReceiptWorld]
+  const harness = new ReceiptHarness({}, 8)
+  harness.tick(minute)
+  if (isDrill) harness.restore('lives')
+  return harness
+}) as [ReceiptHarness, ReceiptHarness]
 
-function openIn(world: ReceiptWorld): ChangeView {
-  const { command, changeId } = world.propose({ by: 'alice', set: { '/prod/limit': 1 } })
-  world.apply(command)
-  return world.change(changeId)
+function openIn(harness: ReceiptHarness): ChangeView {
+  const { command, changeId } = harness.propose({ by: 'alice', set: { '/prod/limit': 1 } })
+  harness.apply(command)
+  return harness.change(changeId)
 }
 
 const [real, practice] = [openIn(production), openIn(drill)]
 
 /** Production's node, behind a cluster.json with these fields. */
 async function terminal(t: Test, fields: object) {
-  const { cs, client, sent, directory } = await worldTerminal(production, t.testdir())
+  const { cs, client, sent, directory } = await harnessTerminal(production, t.testdir())
   const file = path.join(directory, 'cluster.json')
   const cluster = JSON.parse(await readFile(file, 'utf8')) as object
   await writeFile(file, JSON.stringify({ ...cluster, ...fields }))

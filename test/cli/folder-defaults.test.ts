@@ -5,7 +5,7 @@ import t from 'tap'
 import type { CountersignClient } from '../../src/client/index.js'
 import { CountersignError } from '../../src/base/errors.js'
 import { detachedDigest, encodeCanonical, type Json } from '../../src/signing/index.js'
-import { AuditedWorld, story } from '../support/state-machine/audit-harness.js'
+import { AuditHarness, story } from '../support/state-machine/audit-harness.js'
 import { loneMachine } from './lone-machine.js'
 import { StaticLog } from './static-log.js'
 import { run } from './terminal.js'
@@ -14,17 +14,17 @@ const away = () => Promise.reject(new CountersignError('UNREACHABLE', 'nobody an
 const nobody = { get: away, list: away, close: () => undefined } as unknown as CountersignClient
 
 await t.test('the audit commands find log, mirror and whom to trust', async (t) => {
-  const world = new AuditedWorld()
-  story(world)
-  const log = new StaticLog(world.leaves.map(({ bytes }) => bytes))
+  const harness = new AuditHarness()
+  story(harness)
+  const log = new StaticLog(harness.leaves.map(({ bytes }) => bytes))
   const cosigners = ['node-1', 'node-2', 'node-3']
-  log.checkpoint = new TextDecoder().decode(world.checkpointCommand({ cosigners }).note)
-  for (const part of world.leaves.flatMap(({ parts }) => parts)) {
+  log.checkpoint = new TextDecoder().decode(harness.checkpointCommand({ cosigners }).note)
+  for (const part of harness.leaves.flatMap(({ parts }) => parts)) {
     log.parts.set(detachedDigest(part), part)
   }
   const { host } = new URL(await log.listen())
   t.teardown(() => log.close())
-  const { clusterId, genesis } = world
+  const { clusterId, genesis } = harness
   const nodes = [
     { id: 'node-1', client: '127.0.0.1:1', status: '127.0.0.1:1' },
     { id: 'node-2', client: '127.0.0.1:1', status: host },
@@ -42,7 +42,7 @@ await t.test('the audit commands find log, mirror and whom to trust', async (t) 
     return ran
   }
   const policy = await cs('policy')
-  t.equal(policy.stdout, world.trustPolicy())
+  t.equal(policy.stdout, harness.trustPolicy())
   t.match(policy.stderr, /Trusting .*\.countersign\/genesis\.json/)
   const monitor = await cs('monitor --once')
   t.match(monitor.stdout, `following http://${host}/tlog`, 'the first node is away')
@@ -51,7 +51,7 @@ await t.test('the audit commands find log, mirror and whom to trust', async (t) 
   t.match((await cs('replay')).stdout, /all \d+ leaves verified/)
   t.match((await cs('export')).stdout, /"index":0/)
   await cs('proof --index 0 --out first.tlog-proof')
-  await writeFile(path.join(workingDirectory, 'leaf'), world.leaves[0]?.bytes ?? '')
+  await writeFile(path.join(workingDirectory, 'leaf'), harness.leaves[0]?.bytes ?? '')
   t.match((await cs('verify first.tlog-proof --leaf leaf')).stdout, /^valid/)
 })
 

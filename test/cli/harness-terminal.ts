@@ -4,14 +4,14 @@ import path from 'node:path'
 import type { CountersignClient, SignedMessage } from '../../src/client/index.js'
 import { encodeCanonical, verifyStrict } from '../../src/signing/index.js'
 import { writeKeyFile } from '../../src/signing/key-file.js'
-import { day, json, signerOf, type World } from '../support/state-machine/harness.js'
+import { day, json, signerOf, type StateMachineHarness } from '../support/state-machine/harness.js'
 import { loneMachine } from './lone-machine.js'
 import { run, type TerminalOptions } from './terminal.js'
 
-export async function worldTerminal(world: World, workingDirectory: string) {
+export async function harnessTerminal(harness: StateMachineHarness, workingDirectory: string) {
   const directory = path.join(workingDirectory, '.countersign')
   mkdirSync(path.join(directory, 'people'), { recursive: true })
-  const { clusterId, genesis } = world
+  const { clusterId, genesis } = harness
   const nodes = [{ id: 'node-1', client: 'lone:1', status: 'lone:2' }]
   const cluster = { format: 1, clusterId, name: genesis.name, ca: 'ca.pem', nodes }
   writeFileSync(path.join(directory, 'cluster.json'), JSON.stringify(cluster))
@@ -28,19 +28,19 @@ export async function worldTerminal(world: World, workingDirectory: string) {
     }
   }
   const lone = await loneMachine(directory)
-  for (const [at, command] of world.log.entries()) {
+  for (const [at, command] of harness.log.entries()) {
     if (command !== null) lone.machine.apply({ index: at + 1, term: 1, command }, verifyStrict)
   }
   const sent: SignedMessage[] = []
   const keep = (message: SignedMessage) => {
     sent.push(message)
-    return Promise.resolve({ index: world.index, repeated: false })
+    return Promise.resolve({ index: harness.index, repeated: false })
   }
   const client: CountersignClient = {
     ...lone,
     ...{ propose: keep, decide: keep, withdraw: keep, activate: keep },
     ...{ rollback: keep, stage: keep, acknowledge: keep },
-    notAfter: () => Promise.resolve(world.machine.logTime + day),
+    notAfter: () => Promise.resolve(harness.machine.logTime + day),
   }
   const cs = (argv: readonly string[], more: Partial<TerminalOptions> = {}) =>
     run(argv, { workingDirectory, client, environment: { COUNTERSIGN_AS: 'carol' }, ...more })

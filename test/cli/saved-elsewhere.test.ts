@@ -5,21 +5,21 @@ import t from 'tap'
 import { encodeCanonical, type Json } from '../../src/signing/index.js'
 import { secretIn } from '../../src/cli/sealing/seal-ops.js'
 import { savedForms } from '../support/saved-forms.js'
-import { AuditedWorld } from '../support/state-machine/audit-harness.js'
-import { ReceiptWorld } from '../support/state-machine/receipt-harness.js'
+import { AuditHarness } from '../support/state-machine/audit-harness.js'
+import { ReceiptHarness } from '../support/state-machine/receipt-harness.js'
 import { minute } from '../support/state-machine/harness.js'
 import { loneMachine } from './lone-machine.js'
 import { StaticLog } from './static-log.js'
 import { run } from './terminal.js'
 
-const world = new ReceiptWorld()
-world.tick(minute)
-const changeId = world.activated({ '/prod/limit': 25 }, { title: 'Größer' })
+const harness = new ReceiptHarness()
+harness.tick(minute)
+const changeId = harness.activated({ '/prod/limit': 25 }, { title: 'Größer' })
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes)
 
 const workingDirectory = t.testdir({
-  'change.receipt.json': text(await world.receiptBytes(changeId)),
-  'genesis.json': text(encodeCanonical(world.genesis as unknown as Json)),
+  'change.receipt.json': text(await harness.receiptBytes(changeId)),
+  'genesis.json': text(encodeCanonical(harness.genesis as unknown as Json)),
   'prod.yaml':
     'format: 1\nrules:\n  - id: all\n    paths: [/prod/**]\n    need: [{count: 2, group: ops}]\n',
   'limit.yaml': 'paths: [/prod/limit]\nschema:\n  type: integer\n',
@@ -35,7 +35,7 @@ await writeFile(at('export.jsonl'), await exported())
 
 /** The leaves of a small log, as `audit export` writes them. */
 async function exported(): Promise<string> {
-  const audited = new AuditedWorld()
+  const audited = new AuditHarness()
   audited.tick(minute)
   const log = new StaticLog(audited.leaves.map(({ bytes }) => bytes))
   log.checkpoint = text(audited.checkpointCommand().note)

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import net from 'node:net'
 import t, { type Test } from 'tap'
 import { connect } from '../../src/client/index.js'
-import { stage } from '../support/grpc-harness.js'
+import { grpcHarness } from '../support/grpc-harness.js'
 
 async function listening(t: Test, taken: (socket: net.Socket) => void): Promise<string> {
   const sockets = new Set<net.Socket>()
@@ -43,7 +43,7 @@ const advertised = {
 
 for (const [name, where] of Object.entries(advertised)) {
   await t.test(`the leader is found behind it when the nodes name ${name}`, async (t) => {
-    const on = await stage(t)
+    const on = await grpcHarness(t)
     const { address, dealt } = await balancer(t, on.addresses)
     const told = await where(t, address)
     const message = await on.propose('alice', [{ action: 'put', path: '/prod/a', value: 1 }])

@@ -12,8 +12,8 @@ import {
   streamedBytesMax,
   type StreamedAnswer,
 } from '../../src/wire/index.js'
-import { stage } from '../support/grpc-harness.js'
-import { AuditedWorld } from '../support/state-machine/audit-harness.js'
+import { grpcHarness } from '../support/grpc-harness.js'
+import { AuditHarness } from '../support/state-machine/audit-harness.js'
 import { json, signerOf } from '../support/state-machine/harness.js'
 
 const known = '/sys/people/alice'
@@ -41,7 +41,7 @@ function rawClient(t: Test, address: string): Client {
 await t.test(
   'the first calls go by themselves, then all kinds of answers share a stream',
   async (t) => {
-    const on = await stage(t, { size: 1 })
+    const on = await grpcHarness(t, { size: 1 })
     const message = await on.propose('alice', put('/prod/a'))
     const alone = await on.client.get('/prod/none').catch((error: unknown) => error)
     await makeBusy(on.client)
@@ -62,7 +62,7 @@ await t.test(
 )
 
 await t.test('a call on the stream follows the leader', async (t) => {
-  const on = await stage(t)
+  const on = await grpcHarness(t)
   const message = await on.propose('alice', put('/prod/a'))
   await makeBusy(on.client)
   on.cluster.elect('node-2')
@@ -73,7 +73,7 @@ await t.test('a call on the stream follows the leader', async (t) => {
 await t.test(
   'a command without an answer has an unknown outcome; one can be cancelled',
   async (t) => {
-    const on = await stage(t, { size: 1 })
+    const on = await grpcHarness(t, { size: 1 })
     const message = await on.propose('alice', put('/prod/a'))
     const never = () => new Promise<never>(() => undefined)
     on.cluster.first.twists.push(never, never, never)
@@ -88,7 +88,7 @@ await t.test(
 )
 
 await t.test('a node that stops answers what it has taken', async (t) => {
-  const on = await stage(t, { size: 1, limits: { stopGraceMs: 60_000 } })
+  const on = await grpcHarness(t, { size: 1, limits: { stopGraceMs: 60_000 } })
   const message = await on.propose('alice', put('/prod/a'))
   let stopped: Promise<void> | undefined
   on.cluster.first.twists.push(async (_command, run) => {
@@ -102,11 +102,11 @@ await t.test('a node that stops answers what it has taken', async (t) => {
 })
 
 await t.test('a reader whose key is revoked meanwhile is told so', async (t) => {
-  const world = new AuditedWorld({ humans: ['alice', 'bob', 'carol', 'dan'] }, 8)
-  world.tickTo(Date.now())
-  const on = await stage(t, { size: 1, world })
+  const harness = new AuditHarness({ humans: ['alice', 'bob', 'carol', 'dan'] }, 8)
+  harness.tickTo(Date.now())
+  const on = await grpcHarness(t, { size: 1, harness })
   const heard: string[] = []
-  const readAs = { clusterId: world.clusterId, person: 'alice', signer: signerOf('alice') }
+  const readAs = { clusterId: harness.clusterId, person: 'alice', signer: signerOf('alice') }
   const [lenient, strict] = [
     { ...readAs, notCounted: (why: string) => heard.push(why) },
     { ...readAs, isRequired: true },
@@ -115,8 +115,8 @@ await t.test('a reader whose key is revoked meanwhile is told so', async (t) => 
   await makeBusy(lenient!)
   await makeBusy(strict!)
   const path = `/sys/keys/${signerOf('alice').keyId}`
-  const revoked = json({ ...(world.value(path) as object), status: 'revoked' })
-  world.carry({ by: 'alice', set: { [path]: revoked } }, ['bob', 'carol'])
+  const revoked = json({ ...(harness.value(path) as object), status: 'revoked' })
+  harness.carry({ by: 'alice', set: { [path]: revoked } }, ['bob', 'carol'])
   await Promise.all([
     t.rejects(strict!.get(known), { code: 'TOKEN_REFUSED', message: /is revoked/ }),
     lenient!.get(known),
@@ -125,9 +125,9 @@ await t.test('a reader whose key is revoked meanwhile is told so', async (t) => 
 })
 
 await t.test('a large answer comes by a call of its own', async (t) => {
-  const on = await stage(t, { size: 1 })
+  const on = await grpcHarness(t, { size: 1 })
   const value = 'x'.repeat(streamedBytesMax)
-  on.cluster.world.carry({ by: 'alice', set: { '/prod/large': value } }, ['bob', 'carol'])
+  on.cluster.harness.carry({ by: 'alice', set: { '/prod/large': value } }, ['bob', 'carol'])
   await makeBusy(on.client)
   const before = single
   t.match(await on.client.get('/prod/large'), { value: { content: { value } } })
@@ -137,7 +137,7 @@ await t.test('a large answer comes by a call of its own', async (t) => {
 await t.test(
   'a node declines other methods, and ends a stream with too long a batch',
   async (t) => {
-    const on = await stage(t, { size: 1 })
+    const on = await grpcHarness(t, { size: 1 })
     const { path, request, response } = callsMethods.stream
     const stream = rawClient(t, on.addresses[0]!).makeBidiStreamRequest(path, asIs, asIs)
     const call = {

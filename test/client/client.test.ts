@@ -11,13 +11,13 @@ import {
 import { CountersignError } from '../../src/base/errors.js'
 import { signerOf } from '../support/state-machine/harness.js'
 import type { Twist } from '../support/fake-cluster.js'
-import { proposal, stage, type Stage } from '../support/grpc-harness.js'
+import { proposal, grpcHarness, type GrpcHarness } from '../support/grpc-harness.js'
 import { callClock, plentyMs } from './call-clock.js'
 
 const put = (path: string, value: string | number) => ({ action: 'put', path, value }) as const
 
 async function decision(
-  { client, cluster }: Stage,
+  { client, cluster }: GrpcHarness,
   by: string,
   changeId: string,
   word: 'approve' | 'reject' | 'revoke' = 'approve',
@@ -25,7 +25,7 @@ async function decision(
   const { value: change } = await client.getChange(changeId, { asker: by })
   const signer = signerOf(by)
   const composed = composeDecision({
-    clusterId: cluster.world.clusterId,
+    clusterId: cluster.harness.clusterId,
     person: by,
     keyId: signer.keyId,
     decision: word,
@@ -35,7 +35,7 @@ async function decision(
   return sign(composed, signer)
 }
 
-async function activated(on: Stage, path: string, value: string | number): Promise<number> {
+async function activated(on: GrpcHarness, path: string, value: string | number): Promise<number> {
   const { changeId = '' } = await on.client.propose(await on.propose('alice', [put(path, value)]))
   await on.client.decide(await decision(on, 'bob', changeId))
   const { activatedAt } = await on.client.decide(await decision(on, 'carol', changeId))
@@ -50,7 +50,7 @@ async function codeOf(promise: Promise<unknown>): Promise<string> {
 }
 
 await t.test('a change goes live through every call of the API', async (t) => {
-  const on = await stage(t)
+  const on = await grpcHarness(t)
   const { client, cluster } = on
   const message = await on.propose('alice', [put('/prod/a', 1), put('/prod/b', 'two')])
 
@@ -88,11 +88,11 @@ await t.test('a change goes live through every call of the API', async (t) => {
   t.match(history, [{ author: 'alice', approvers: ['bob', 'carol'], modRevision: two.index }])
 
   const { value: change } = await client.getChange(changeId)
-  const shown = cluster.world.machine.reads.change(changeId)
+  const shown = cluster.harness.machine.reads.change(changeId)
   t.same(change, shown, 'a change crosses the wire whole')
   t.equal(await codeOf(client.getChange('0'.repeat(32))), 'UNKNOWN_CHANGE')
   const { value: changes } = await client.listChanges({ states: ['ACTIVE'], author: 'alice' })
-  t.same(changes, cluster.world.machine.reads.changes({ limit: 10 }))
+  t.same(changes, cluster.harness.machine.reads.changes({ limit: 10 }))
   for (const idPrefix of [changeId.slice(0, 4), changeId]) {
     t.same((await client.listChanges({ idPrefix })).value, changes)
     const other = idPrefix.replace(/.$/, (digit) => (digit === '0' ? '1' : '0'))
@@ -104,11 +104,11 @@ await t.test('a change goes live through every call of the API', async (t) => {
   const status = await client.status()
   t.match(status, { nodeId: 'node-1', role: 'leader', appliedIndex: cluster.appliedIndex })
   t.match(status.peers, [{ nodeId: 'node-2', silentMs: 70 }])
-  t.equal(status.clusterId, cluster.world.clusterId)
+  t.equal(status.clusterId, cluster.harness.clusterId)
 })
 
 await t.test('a receipt comes from the leader, or from whoever is asked', async (t) => {
-  const on = await stage(t)
+  const on = await grpcHarness(t)
   const changeId = '0a'.repeat(16)
   const text = async (options: Parameters<typeof on.client.receipt>[1]): Promise<string> =>
     new TextDecoder().decode(await on.client.receipt(changeId, options))
@@ -120,12 +120,12 @@ await t.test('a receipt comes from the leader, or from whoever is asked', async 
 })
 
 await t.test('withdraw, reject, revoke, activate and ack reach the machine', async (t) => {
-  const on = await stage(t)
+  const on = await grpcHarness(t)
   const { client, cluster } = on
   const open = async (path: string): Promise<string> =>
     (await client.propose(await on.propose('alice', [put(path, 1)]))).changeId ?? ''
   const alice = signerOf('alice')
-  const head = { clusterId: cluster.world.clusterId, person: 'alice', keyId: alice.keyId }
+  const head = { clusterId: cluster.harness.clusterId, person: 'alice', keyId: alice.keyId }
 
   const first = await open('/prod/a')
   const { value: change } = await client.getChange(first, { asker: 'alice' })
@@ -146,7 +146,7 @@ await t.test('withdraw, reject, revoke, activate and ack reach the machine', asy
 })
 
 await t.test('a refusal of the machine keeps its code, its facts and its entry', async (t) => {
-  const on = await stage(t)
+  const on = await grpcHarness(t)
   const { changeId = '' } = await on.client.propose(await on.propose('alice', [put('/prod/a', 1)]))
   const own = await decision(on, 'alice', changeId)
   const error = await on.client.decide(own).catch((thrown: unknown) => thrown)
@@ -156,7 +156,7 @@ await t.test('a refusal of the machine keeps its code, its facts and its entry',
 })
 
 await t.test('the leader is found by hint, by rotation, and after a change', async (t) => {
-  const on = await stage(t)
+  const on = await grpcHarness(t)
   const { client, cluster } = on
   cluster.elect('node-3')
   await client.propose(await on.propose('alice', [put('/prod/a', 1)]))
@@ -176,7 +176,7 @@ await t.test('the leader is found by hint, by rotation, and after a change', asy
 })
 
 await t.test('a lost answer is asked for again with the same bytes', async (t) => {
-  const on = await stage(t)
+  const on = await grpcHarness(t)
   const { client, cluster } = on
   const message = await on.propose('alice', [put('/prod/a', 1)])
   cluster.first.twists.push(async (_command, run) => {
@@ -198,7 +198,7 @@ await t.test('a lost answer is asked for again with the same bytes', async (t) =
 await t.test(
   'hints of an old term are ignored, and no leader at all is said plainly',
   async (t) => {
-    const on = await stage(t, { deadlineMs: plentyMs })
+    const on = await grpcHarness(t, { deadlineMs: plentyMs })
     const { client, cluster } = on
     cluster.elect(null)
     const message = await stageMessage(on)
@@ -232,7 +232,7 @@ await t.test(
 await t.test(
   'an isolated node sends its clients elsewhere, and still tells how it fares',
   async (t) => {
-    const on = await stage(t)
+    const on = await grpcHarness(t)
     const { client, cluster } = on
     const { first } = cluster
     cluster.elect('node-2')
@@ -248,15 +248,15 @@ await t.test(
   },
 )
 
-async function stageMessage(on: Stage): Promise<SignedMessage> {
-  const { machine } = on.cluster.world
+async function stageMessage(on: GrpcHarness): Promise<SignedMessage> {
+  const { machine } = on.cluster.harness
   t.equal(machine.reads.get('/prod/q'), undefined)
   const fake = { get: () => Promise.reject(new CountersignError('UNKNOWN_PATH', '')) }
   return proposal({ ...on.client, ...fake }, on.cluster, 'alice', [put('/prod/q', 1)])
 }
 
 await t.test('nobody there: UNREACHABLE names what was tried; a lost write is open', async (t) => {
-  const on = await stage(t, { size: 1 })
+  const on = await grpcHarness(t, { size: 1 })
   const message = await on.propose('alice', [put('/prod/a', 1)])
   await on.apis[0]?.stop()
   const fresh = connect({ addresses: on.addresses, plaintext: true, deadlineMs: 300 })
@@ -277,7 +277,7 @@ await t.test('nobody there: UNREACHABLE names what was tried; a lost write is op
 })
 
 await t.test('abort and close end a call with CANCELLED', async (t) => {
-  const on = await stage(t, { size: 1 })
+  const on = await grpcHarness(t, { size: 1 })
   const message = await on.propose('alice', [put('/prod/a', 1)])
   on.cluster.first.twists.push(() => new Promise(() => undefined))
   const abort = new AbortController()
@@ -291,7 +291,7 @@ await t.test('abort and close end a call with CANCELLED', async (t) => {
 })
 
 await t.test('BUSY waits and sends again', async (t) => {
-  const on = await stage(t, { size: 1 })
+  const on = await grpcHarness(t, { size: 1 })
   const message = await on.propose('alice', [put('/prod/a', 1)])
   on.cluster.first.twists.push(() =>
     Promise.reject(new CountersignError('BUSY', 'full', { details: { retryAfterMs: 1 } })),
@@ -309,7 +309,7 @@ await t.test('connect refuses what cannot work', (t) => {
 })
 
 await t.test('a stream of proposals moves to the next leader and loses none', async (t) => {
-  const on = await stage(t)
+  const on = await grpcHarness(t)
   const { client, cluster } = on
   const messages: SignedMessage[] = []
   for (let i = 0; i < 40; i += 1) {
@@ -338,7 +338,7 @@ await t.test('a stream of proposals moves to the next leader and loses none', as
 })
 
 await t.test('many messages at once get the answers that each would get alone', async (t) => {
-  const on = await stage(t, { size: 1 })
+  const on = await grpcHarness(t, { size: 1 })
   const { client } = on
   const good: SignedMessage[] = []
   for (let i = 0; i < 20; i += 1) {
@@ -371,7 +371,7 @@ async function until<T extends WatchEvent['kind']>(
 }
 
 await t.test('a watch resumes across restarts without gap or double', async (t) => {
-  const on = await stage(t)
+  const on = await grpcHarness(t)
   const { client, cluster } = on
   const apis = [...on.apis]
   const watch = client.watch({ prefix: '/prod/', afterRevision: 0 })
@@ -404,7 +404,7 @@ await t.test(
   'activations that share a revision arrive once each, also over a resume',
   async (t) => {
     // A weakening delay makes one Tick activate several changes.
-    const on = await stage(t, {
+    const on = await grpcHarness(t, {
       prod: {
         windows: [
           { days: ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'], from: '0h', to: '24h' },
@@ -416,14 +416,14 @@ await t.test(
     await until(watch, 'started')
     const changeIds: string[] = []
     for (const path of ['/prod/a', '/prod/b', '/prod/c']) {
-      const later = cluster.world.now + 60_000
-      const { changeId } = cluster.world.propose({
+      const later = cluster.harness.now + 60_000
+      const { changeId } = cluster.harness.propose({
         by: 'alice',
         set: { [path]: 1 },
         schedule: { notBefore: later },
       })
-      cluster.world.approve('bob', changeId)
-      cluster.world.approve('carol', changeId)
+      cluster.harness.approve('bob', changeId)
+      cluster.harness.approve('carol', changeId)
       changeIds.push(changeId)
     }
     cluster.tick(120_000)
@@ -443,7 +443,7 @@ await t.test(
 )
 
 await t.test('what is no longer kept becomes a snapshot, and the watch goes on', async (t) => {
-  const on = await stage(t)
+  const on = await grpcHarness(t)
   const { client, cluster } = on
   await activated(on, '/prod/a', 1)
   cluster.compactedBelow = cluster.appliedIndex
@@ -457,7 +457,7 @@ await t.test('what is no longer kept becomes a snapshot, and the watch goes on',
 })
 
 await t.test('a watch ends on its signal, and fails on what no node can mend', async (t) => {
-  const on = await stage(t)
+  const on = await grpcHarness(t)
   const abort = new AbortController()
   const watch = on.client.watch({ prefix: '/prod/', signal: abort.signal })
   await until(watch, 'started')
@@ -468,7 +468,7 @@ await t.test('a watch ends on its signal, and fails on what no node can mend', a
 })
 
 await t.test('progress moves the resume point', async (t) => {
-  const on = await stage(t)
+  const on = await grpcHarness(t)
   const watch = on.client.watch({ prefix: '/prod/' })
   await until(watch, 'started')
   const { index } = await on.client.propose(await on.propose('alice', [put('/prod/a', 1)]))

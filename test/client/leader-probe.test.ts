@@ -1,9 +1,9 @@
 import t, { type Test } from 'tap'
 import { Connections } from '../../src/client/connections.js'
 import { LeaderSearch, LeaderProbe } from '../../src/client/leader.js'
-import { stage, type Stage } from '../support/grpc-harness.js'
+import { grpcHarness, type GrpcHarness } from '../support/grpc-harness.js'
 
-function opinionOf(t: Test, on: Stage): { opinion: LeaderProbe; search: LeaderSearch } {
+function opinionOf(t: Test, on: GrpcHarness): { opinion: LeaderProbe; search: LeaderSearch } {
   const connections = new Connections({ plaintext: true })
   const closing = new AbortController()
   t.teardown(() => {
@@ -19,7 +19,7 @@ function opinionOf(t: Test, on: Stage): { opinion: LeaderProbe; search: LeaderSe
 }
 
 await t.test('a silent leader is left once another node names another leader', async (t) => {
-  const on = await stage(t)
+  const on = await grpcHarness(t)
   const { opinion, search } = opinionOf(t, on)
   const [first = '', second = ''] = on.addresses
   search.answeredAsLeader(first)
@@ -51,7 +51,7 @@ await t.test('a silent leader is left once another node names another leader', a
 })
 
 await t.test('the same bytes go to the new leader, and are applied once', async (t) => {
-  const on = await stage(t, { deadlineMs: 30_000 })
+  const on = await grpcHarness(t, { deadlineMs: 30_000 })
   const message = await on.propose('alice', [{ action: 'put', path: '/prod/a', value: 1 }])
   // Frozen when it has taken the command: it never answers.
   const taken = new Promise<void>((resolve) => {
@@ -66,11 +66,11 @@ await t.test('the same bytes go to the new leader, and are applied once', async 
   t.match(await answer, { state: 'OPEN', repeated: false })
   const [frozenOne] = on.cluster.first.received
   t.same(on.cluster.node('node-2').received.at(-1), frozenOne)
-  t.equal(on.cluster.world.machine.reads.changes({ limit: 10 }).length, 1)
+  t.equal(on.cluster.harness.machine.reads.changes({ limit: 10 }).length, 1)
 })
 
 await t.test('every other node is told which leader is silent', async (t) => {
-  const on = await stage(t)
+  const on = await grpcHarness(t)
   const { opinion, search } = opinionOf(t, on)
   const [first = ''] = on.addresses
   search.answeredAsLeader(first)

@@ -18,16 +18,16 @@ import {
 import type { ChangeView } from '../../src/state-machine/index.js'
 import { encodeDetached, messageDigest, sha256Hex, verifyStrict } from '../../src/signing/index.js'
 import { decodePublicKey, toBase64, verifyEnvelope } from '../../src/signing/index.js'
-import { signerOf, World } from '../support/state-machine/harness.js'
+import { signerOf, StateMachineHarness } from '../support/state-machine/harness.js'
 import '../support/property-seed.js'
 
 const alice = signerOf('alice')
 const bob = signerOf('bob')
 
-function scene(): { world: World; change: ChangeView; changeId: string } {
-  const world = new World()
-  world.tick()
-  const head = { clusterId: world.clusterId, person: 'alice', keyId: alice.keyId }
+function setup(): { harness: StateMachineHarness; change: ChangeView; changeId: string } {
+  const harness = new StateMachineHarness()
+  harness.tick()
+  const head = { clusterId: harness.clusterId, person: 'alice', keyId: alice.keyId }
   const composed = composePropose({
     ...head,
     title: 'Raise the timeout',
@@ -40,20 +40,20 @@ function scene(): { world: World; change: ChangeView; changeId: string } {
       { path: '/prod/a', modRevision: 0 },
     ],
     rationale: 'It times out.\nOften.',
-    notAfter: world.now + 60_000,
+    notAfter: harness.now + 60_000,
   })
   const { envelope, detached } = sign(composed, alice)
-  const { result } = world.submit(envelope, detached)
+  const { result } = harness.submit(envelope, detached)
   if (result?.kind !== 'accepted') throw new Error(JSON.stringify(result))
   const changeId = composed.body.changeId
-  const change = world.machine.reads.change(changeId, 'bob')
+  const change = harness.machine.reads.change(changeId, 'bob')
   if (change === undefined) throw new Error('no change')
-  return { world, change, changeId }
+  return { harness, change, changeId }
 }
 
 await t.test('a proposal is sorted, complete, and passes the nodes’ own decoder', (t) => {
-  const { world, change } = scene()
-  const opened = openRevision(change, { clusterId: world.clusterId })
+  const { harness, change } = setup()
+  const opened = openRevision(change, { clusterId: harness.clusterId })
   t.same(
     opened.body.ops.map(({ path }) => path),
     ['/prod/a', '/prod/z'],
@@ -65,7 +65,7 @@ await t.test('a proposal is sorted, complete, and passes the nodes’ own decode
   const diff = diffOps({ ops: opened.body.ops, values: opened.values }, { entries: new Map() })
   t.same(diff[0], { path: '/prod/a', modRevision: 0, after: { kind: 'value', value: 2500 } })
   t.match(diff[1], { after: { kind: 'detached', value: { big: /^x+$/ } } })
-  t.same(nextRevisionOf(change, { clusterId: world.clusterId }), {
+  t.same(nextRevisionOf(change, { clusterId: harness.clusterId }), {
     changeId: change.changeId,
     revision: 2,
     previousDigest: change.contentDigest,
@@ -76,16 +76,16 @@ await t.test('a proposal is sorted, complete, and passes the nodes’ own decode
 await t.test(
   'what a change names for its way back is opened too, and missed when it is not there',
   (t) => {
-    const world = new World()
-    world.tick()
+    const harness = new StateMachineHarness()
+    harness.tick()
     const { bytes, digest, size } = encodeDetached('later', '11'.repeat(16))
     const ops = [{ action: 'put', path: '/prod/a', detached: { digest, size } }] as const
-    const { changeId } = world.propose({
+    const { changeId } = harness.propose({
       ...{ by: 'alice', set: { '/prod/a': 1 }, detached: [bytes] },
       rollback: { plan: 'ops', ops },
     })
-    const change = world.change(changeId)
-    const { clusterId } = world
+    const change = harness.change(changeId)
+    const { clusterId } = harness
     t.match(diffWayBack(openRevision(change, { clusterId })), [{ after: { value: 'later' } }])
     const revisions = change.revisions.map((one) => ({ ...one, detached: [] }))
     t.same(openRevision({ ...change, revisions }, { clusterId }).missing, [digest])
@@ -94,15 +94,15 @@ await t.test(
 )
 
 await t.test('a decision pins digests of raw data and the genesis head', (t) => {
-  const { world, change } = scene()
+  const { harness, change } = setup()
   const composed = composeDecision({
-    clusterId: world.clusterId,
+    clusterId: harness.clusterId,
     person: 'bob',
     keyId: bob.keyId,
     decision: 'reject',
     change,
     comment: 'Too high',
-    notAfter: world.now + 60_000,
+    notAfter: harness.now + 60_000,
   })
   t.match(composed.body, {
     contentDigest: change.contentDigest,
@@ -115,14 +115,14 @@ await t.test('a decision pins digests of raw data and the genesis head', (t) => 
   t.equal(composed.digest, messageDigest(envelope.type, envelope.body))
   const key = decodePublicKey(toBase64(bob.publicKeySpki))
   t.ok(key.kind === 'ok' && verifyEnvelope(envelope, key.publicKey, verifyStrict))
-  const { result } = world.submit(envelope, detached)
+  const { result } = harness.submit(envelope, detached)
   t.match(result, { kind: 'accepted' })
-  const [decision] = world.machine.reads.change(change.changeId)?.decisions ?? []
+  const [decision] = harness.machine.reads.change(change.changeId)?.decisions ?? []
   t.equal(decision && openComment(decision), 'Too high')
   t.throws(
     () =>
       composeDecision({
-        clusterId: world.clusterId,
+        clusterId: harness.clusterId,
         person: 'bob',
         keyId: bob.keyId,
         decision: 'reject',
@@ -134,8 +134,8 @@ await t.test('a decision pins digests of raw data and the genesis head', (t) => 
 })
 
 await t.test('who says what was read signs no other revision', (t) => {
-  const { world, change } = scene()
-  const { clusterId } = world
+  const { harness, change } = setup()
+  const { clusterId } = harness
   const compose = (contentDigest: string): readonly (() => unknown)[] => {
     const input = { clusterId, person: 'bob', keyId: bob.keyId, change, contentDigest }
     return [
@@ -151,7 +151,7 @@ await t.test('who says what was read signs no other revision', (t) => {
 })
 
 await t.test('nothing is signed when the server lies', (t) => {
-  const { world, change } = scene()
+  const { harness, change } = setup()
   const other = '11'.repeat(32)
   const [revision] = change.revisions
   const [rule] = change.rules
@@ -204,7 +204,7 @@ await t.test('nothing is signed when the server lies', (t) => {
     'another rules digest': { change: { ...change, rulesDigest: other }, code: 'RULES_CHANGED' },
     'a risk report': { change: { ...change, riskDigest: other }, code: 'RISK_CHANGED' },
   }
-  const decide = (shown: ChangeView, clusterId = world.clusterId): unknown =>
+  const decide = (shown: ChangeView, clusterId = harness.clusterId): unknown =>
     composeDecision({
       clusterId,
       person: 'bob',

@@ -7,7 +7,7 @@ import { encodeCanonical, type Json } from '../../src/signing/index.js'
 import type { WatchResponse } from '../../src/wire/index.js'
 import { broken, withEmergencies } from '../support/state-machine/emergencies.js'
 import { minute } from '../support/state-machine/harness.js'
-import { ReceiptWorld } from '../support/state-machine/receipt-harness.js'
+import { ReceiptHarness } from '../support/state-machine/receipt-harness.js'
 
 type Batch = Extract<WatchResponse, { kind: 'batch' }>
 
@@ -21,75 +21,75 @@ const stages: readonly Stage[] = [
   { share: 100, bake: '5m' },
 ]
 
-function worldOf(): ReceiptWorld {
-  const world = new ReceiptWorld({ ...withEmergencies, prod }, 7)
-  world.tick(minute)
-  world.activated({ '/prod/a': 1, '/prod/b': 1 })
-  world.tick(minute)
-  world.tick(10 * minute)
-  return world
+function harnessOf(): ReceiptHarness {
+  const harness = new ReceiptHarness({ ...withEmergencies, prod }, 7)
+  harness.tick(minute)
+  harness.activated({ '/prod/a': 1, '/prod/b': 1 })
+  harness.tick(minute)
+  harness.tick(10 * minute)
+  return harness
 }
 
 /** All that the nodes tell this reader from the beginning. */
-async function toldTo(world: ReceiptWorld, reader: Reader | undefined): Promise<Batch[]> {
+async function toldTo(harness: ReceiptHarness, reader: Reader | undefined): Promise<Batch[]> {
   const told: Batch[] = []
-  for (const batch of world.machine.writtenSince(0, '/prod/', reader)) {
-    const receipt = await world.receiptBytes(batch.changeId)
+  for (const batch of harness.machine.writtenSince(0, '/prod/', reader)) {
+    const receipt = await harness.receiptBytes(batch.changeId)
     told.push({ kind: 'batch', more: false, ...batch, receipt })
   }
   return told
 }
 
-function cursorOf(world: ReceiptWorld): ProvenCursor {
-  const genesis = encodeCanonical(world.genesis as unknown as Json)
+function cursorOf(harness: ReceiptHarness): ProvenCursor {
+  const genesis = encodeCanonical(harness.genesis as unknown as Json)
   return new ProvenCursor(0, '/prod/', new Proofs({ genesis }))
 }
 
-const stories: Readonly<Record<string, (world: ReceiptWorld, changeId: string) => void>> = {
-  'it reaches everybody': (world) => {
-    world.tick(minute)
-    world.tick(10 * minute)
+const stories: Readonly<Record<string, (harness: ReceiptHarness, changeId: string) => void>> = {
+  'it reaches everybody': (harness) => {
+    harness.tick(minute)
+    harness.tick(10 * minute)
   },
-  'it is taken back before': (world, changeId) => {
-    world.askBack('alice', changeId)
+  'it is taken back before': (harness, changeId) => {
+    harness.askBack('alice', changeId)
   },
-  'an emergency writes over a part of it': (world, changeId) => {
-    broken(world, { '/prod/a': 9 })
-    world.steer('resume', 'alice', changeId)
-    world.tick(minute)
-    world.tick(10 * minute)
+  'an emergency writes over a part of it': (harness, changeId) => {
+    broken(harness, { '/prod/a': 9 })
+    harness.steer('resume', 'alice', changeId)
+    harness.tick(minute)
+    harness.tick(10 * minute)
   },
 }
 
 for (const [story, tell] of Object.entries(stories)) {
   await t.test(`${story}: each reader can prove all that it is told`, async (t) => {
-    const world = worldOf()
-    const changeId = world.activated({ '/prod/a': 2, '/prod/b': 2 }, { stages })
-    tell(world, changeId)
-    world.certify()
+    const harness = harnessOf()
+    const changeId = harness.activated({ '/prod/a': 2, '/prod/b': 2 }, { stages })
+    tell(harness, changeId)
+    harness.certify()
     for (const reader of [early, undefined]) {
-      const cursor = cursorOf(world)
+      const cursor = cursorOf(harness)
       const has = new Map<string, Json | undefined>()
-      for (const batch of await toldTo(world, reader)) {
+      for (const batch of await toldTo(harness, reader)) {
         t.equal(cursor.takes(batch), true, `revision ${batch.revision}`)
         for (const { path, content } of batch.written) {
           has.set(path, 'value' in content ? content.value : undefined)
         }
       }
       for (const [path, value] of has) {
-        t.match(world.machine.reads.get(path, reader)?.content, { value }, path)
+        t.match(harness.machine.reads.get(path, reader)?.content, { value }, path)
       }
     }
   })
 }
 
 await t.test('a node that leaves out a part of what a stage brings is not believed', async (t) => {
-  const world = worldOf()
-  const changeId = world.activated({ '/prod/a': 2, '/prod/b': 2 }, { stages })
-  stories['it reaches everybody']?.(world, changeId)
-  world.certify()
-  const cursor = cursorOf(world)
-  const [first, last] = await toldTo(world, undefined)
+  const harness = harnessOf()
+  const changeId = harness.activated({ '/prod/a': 2, '/prod/b': 2 }, { stages })
+  stories['it reaches everybody']?.(harness, changeId)
+  harness.certify()
+  const cursor = cursorOf(harness)
+  const [first, last] = await toldTo(harness, undefined)
   if (first === undefined || last === undefined) throw new Error('Too few batches.')
   t.equal(cursor.takes(first), true)
   t.match(cursor.takes({ ...last, written: last.written.slice(1) }), { code: 'UNPROVEN' })
@@ -97,15 +97,15 @@ await t.test('a node that leaves out a part of what a stage brings is not believ
 })
 
 await t.test('a node cannot say that a stage began when it did not', async (t) => {
-  const world = worldOf()
-  const changeId = world.activated({ '/prod/a': 2 }, { stages })
-  stories['it reaches everybody']?.(world, changeId)
-  world.activated({ '/prod/b': 3 })
-  const told = await toldTo(world, undefined)
+  const harness = harnessOf()
+  const changeId = harness.activated({ '/prod/a': 2 }, { stages })
+  stories['it reaches everybody']?.(harness, changeId)
+  harness.activated({ '/prod/b': 3 })
+  const told = await toldTo(harness, undefined)
   const last = told.find((batch) => batch.changeId === changeId)
   if (last === undefined) throw new Error('The change reached nobody.')
   // Whoever believed it would wait behind that revision, and miss all that comes before.
-  const cursor = cursorOf(world)
+  const cursor = cursorOf(harness)
   for (const revision of [last.revision + 1, 1_000_000_000]) {
     t.match(cursor.takes({ ...last, revision }), { code: 'UNPROVEN' })
     t.match(cursor.takes({ ...last, revision, at: last.at + minute }), { code: 'UNPROVEN' })

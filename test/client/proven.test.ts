@@ -12,13 +12,13 @@ import { CountersignError } from '../../src/base/errors.js'
 import type { ConfigReads, Consistency, WatchBatch } from '../../src/node/ports/index.js'
 import { encodeCanonical, type Json } from '../../src/signing/index.js'
 import type { FakeNode } from '../support/fake-cluster.js'
-import { stage, type Stage } from '../support/grpc-harness.js'
+import { grpcHarness, type GrpcHarness } from '../support/grpc-harness.js'
 import { minute } from '../support/state-machine/harness.js'
 import { join } from '../audit/receipt/lineage-cases.js'
-import { ReceiptWorld } from '../support/state-machine/receipt-harness.js'
+import { ReceiptHarness } from '../support/state-machine/receipt-harness.js'
 
-interface Scene extends Stage {
-  readonly world: ReceiptWorld
+interface Setup extends GrpcHarness {
+  readonly harness: ReceiptHarness
   readonly genesis: Uint8Array
   /** A client that begins with the first node. */
   trusting(trust?: TrustOptions, options?: Partial<ConnectOptions>): CountersignClient
@@ -26,17 +26,17 @@ interface Scene extends Stage {
   write(path: string, value: Json): number
 }
 
-async function scene(t: Test, limits: Parameters<typeof stage>[1] = {}): Promise<Scene> {
-  const world = new ReceiptWorld()
-  world.tick(minute)
-  const on = await stage(t, { ...limits, world })
+async function setup(t: Test, limits: Parameters<typeof grpcHarness>[1] = {}): Promise<Setup> {
+  const harness = new ReceiptHarness()
+  harness.tick(minute)
+  const on = await grpcHarness(t, { ...limits, harness })
   for (const node of on.cluster.nodes) {
-    node.receipt = (changeId, { level, lineage }) => world.receiptBytes(changeId, level, lineage)
+    node.receipt = (changeId, { level, lineage }) => harness.receiptBytes(changeId, level, lineage)
   }
   t.intercept(Math, 'random', { value: () => 0 })
-  const genesis = encodeCanonical(world.genesis as unknown as Json)
+  const genesis = encodeCanonical(harness.genesis as unknown as Json)
   return {
-    ...{ ...on, world, genesis },
+    ...{ ...on, harness, genesis },
     trusting(trust = { genesis }, options = {}) {
       const { addresses } = on
       const client = connect({ addresses, plaintext: true, trust, ...options })
@@ -46,9 +46,9 @@ async function scene(t: Test, limits: Parameters<typeof stage>[1] = {}): Promise
       return client
     },
     write(path, value) {
-      const changeId = world.activated({ [path]: value })
+      const changeId = harness.activated({ [path]: value })
       on.cluster.deliver()
-      return world.machine.reads.change(changeId)?.activation?.index ?? 0
+      return harness.machine.reads.change(changeId)?.activation?.index ?? 0
     },
   }
 }
@@ -109,7 +109,7 @@ function forged(batch: WatchBatch): WatchBatch {
 }
 
 await t.test('what is proven is handed out with its receipt', async (t) => {
-  const on = await scene(t)
+  const on = await setup(t)
   const first = on.write('/prod/a', 1)
   on.write('/prod/large', 'x'.repeat(20_000))
   const client = on.trusting()
@@ -128,7 +128,7 @@ await t.test('what is proven is handed out with its receipt', async (t) => {
   const watch = client.watch({ prefix: '/prod/', afterRevision: 0 })
   t.same(valuesOf(await next(watch)), [['/prod/a', 1]])
   t.equal((await next(watch)).written[0]?.path, '/prod/large')
-  on.world.activated(undefined, { ops: [{ action: 'delete', path: '/prod/a' }] })
+  on.harness.activated(undefined, { ops: [{ action: 'delete', path: '/prod/a' }] })
   on.cluster.deliver()
   const deleted = await next(watch)
   t.same(valuesOf(deleted), [['/prod/a', 'deleted']])
@@ -139,7 +139,7 @@ await t.test('what is proven is handed out with its receipt', async (t) => {
 })
 
 await t.test('a leader that lies is passed over, and others answer', async (t) => {
-  const on = await scene(t)
+  const on = await setup(t)
   on.write('/prod/a', 1)
   on.write('/prod/b', 2)
   const client = on.trusting()
@@ -166,8 +166,8 @@ await t.test('a leader that lies is passed over, and others answer', async (t) =
     [
       'the receipt of another change',
       () => {
-        const other = on.world.machine.reads.get('/prod/b')?.changeId ?? ''
-        liar.receipt = (_changeId, { level }) => on.world.receiptBytes(other, level)
+        const other = on.harness.machine.reads.get('/prod/b')?.changeId ?? ''
+        liar.receipt = (_changeId, { level }) => on.harness.receiptBytes(other, level)
       },
     ],
     [
@@ -200,7 +200,7 @@ await t.test('a leader that lies is passed over, and others answer', async (t) =
 })
 
 await t.test('a watch leaves a node that lies, and misses nothing', async (t) => {
-  const lies: Readonly<Record<string, (node: FakeNode, on: Scene) => void>> = {
+  const lies: Readonly<Record<string, (node: FakeNode, on: Setup) => void>> = {
     'another value': (node) => {
       twisted(node, forged)
     },
@@ -211,8 +211,8 @@ await t.test('a watch leaves a node that lies, and misses nothing', async (t) =>
       twisted(node, (batch) => ({ ...batch, changeId: 'f'.repeat(32) }))
     },
     'the receipt of another change': (node, on) => {
-      const other = on.world.activated({ '/prod/other': 1 })
-      node.receipt = (_changeId, { level }) => on.world.receiptBytes(other, level)
+      const other = on.harness.activated({ '/prod/other': 1 })
+      node.receipt = (_changeId, { level }) => on.harness.receiptBytes(other, level)
     },
     'no receipt': (node) => {
       node.receipt = () => Promise.resolve(new Uint8Array(0))
@@ -220,7 +220,7 @@ await t.test('a watch leaves a node that lies, and misses nothing', async (t) =>
   }
   for (const [lie, tell] of Object.entries(lies)) {
     await t.test(lie, async (t) => {
-      const on = await scene(t)
+      const on = await setup(t)
       for (const node of on.cluster.nodes.slice(0, 2)) tell(node, on)
       const watch = on.trusting().watch({ prefix: '/prod/a', afterRevision: 0 })
       on.write('/prod/a', 1)
@@ -239,7 +239,7 @@ await t.test('a watch leaves a node that lies, and misses nothing', async (t) =>
 })
 
 await t.test('nodes that make up a restore keep nothing from a watch', async (t) => {
-  const on = await scene(t)
+  const on = await setup(t)
   for (const node of on.cluster.nodes.slice(0, 2)) {
     twisted(node, (batch) => ({ ...batch, changeId: restoreId }))
   }
@@ -252,7 +252,7 @@ await t.test('nodes that make up a restore keep nothing from a watch', async (t)
 })
 
 await t.test('a node cannot have a watch begin in the future', async (t) => {
-  const on = await scene(t)
+  const on = await setup(t)
   const first = on.write('/prod/a', 1)
   for (const node of on.cluster.nodes) {
     const status = node.status.bind(node)
@@ -269,7 +269,7 @@ await t.test('a node cannot have a watch begin in the future', async (t) => {
 })
 
 await t.test('what a node kept back shows with the next write of the path', async (t) => {
-  const on = await scene(t)
+  const on = await setup(t)
   const [silent] = on.cluster.nodes
   if (silent === undefined) throw new Error('no node')
   const kept = on.write('/prod/a', 1)
@@ -289,7 +289,7 @@ await t.test(
   'a change that nobody has certified yet is late, and so is what follows',
   async (t) => {
     const limits = { watchReceiptRetryMs: 1, watchQueueBatchesMax: 1 }
-    const on = await scene(t, { limits, size: 1 })
+    const on = await setup(t, { limits, size: 1 })
     const [node] = on.cluster.nodes
     if (node === undefined) throw new Error('no node')
     const receipt = node.receipt.bind(node)
@@ -314,7 +314,7 @@ await t.test(
 )
 
 await t.test('what a service trusts is judged when it connects', async (t) => {
-  const on = await scene(t)
+  const on = await setup(t)
   on.write('/prod/a', 1)
   const codeIn = (trust: TrustOptions): string => {
     try {
@@ -329,7 +329,7 @@ await t.test('what a service trusts is judged when it connects', async (t) => {
   t.equal(codeIn({ policy: 'trust me' }), 'TRUST_POLICY_INVALID')
   t.equal(codeIn({ genesis: on.genesis, level: 'witnessed' }), 'INPUT_INVALID')
   const other = encodeCanonical(
-    new ReceiptWorld({ genesis: { name: 'other' } }).genesis as unknown as Json,
+    new ReceiptHarness({ genesis: { name: 'other' } }).genesis as unknown as Json,
   )
   t.equal(await codeOf(on.trusting({ genesis: other }).get('/prod/a')), 'UNPROVEN')
   const nobody = on.trusting({ policy: 'quorum none\n' })
@@ -342,14 +342,14 @@ await t.test('what a service trusts is judged when it connects', async (t) => {
 })
 
 await t.test('reads and watches ask for the lineage only if the policy requires it', async (t) => {
-  const on = await scene(t)
-  const { world } = on
-  join(world, 'frank', ['operators'])
-  const afterRevision = world.index
-  world.carry({ by: 'alice', set: { '/prod/a': 1 } }, ['bob', 'frank'])
-  world.certify()
+  const on = await setup(t)
+  const { harness } = on
+  join(harness, 'frank', ['operators'])
+  const afterRevision = harness.index
+  harness.carry({ by: 'alice', set: { '/prod/a': 1 } }, ['bob', 'frank'])
+  harness.certify()
   on.cluster.deliver()
-  const policy = `${world.trustPolicy()}require lineage\n`
+  const policy = `${harness.trustPolicy()}require lineage\n`
   for (const [client, isAsked] of [
     [on.trusting(), false],
     [on.trusting({ policy }), true],
@@ -361,7 +361,7 @@ await t.test('reads and watches ask for the lineage only if the policy requires 
     }
     await watch.return?.()
   }
-  for (const node of on.cluster.nodes) node.receipt = (changeId) => world.receiptBytes(changeId)
+  for (const node of on.cluster.nodes) node.receipt = (changeId) => harness.receiptBytes(changeId)
   const refused = on.trusting({ policy }).get('/prod/a', { deadlineMs: 500 })
   t.equal(await codeOf(refused), 'UNPROVEN', 'older nodes cannot prove it')
 })

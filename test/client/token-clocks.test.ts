@@ -31,7 +31,7 @@ async function served(t: Test, aheadMs: readonly number[]) {
   const client = connect({
     ...{ addresses, plaintext: true, deadlineMs: 30_000 },
     readAs: {
-      ...{ clusterId: cluster.world.clusterId, person: 'alice', signer: signerOf('alice') },
+      ...{ clusterId: cluster.harness.clusterId, person: 'alice', signer: signerOf('alice') },
       clockWrong: (problem) => said.push(problem.replace(addresses[0] ?? '', 'LEADER')),
     },
   })

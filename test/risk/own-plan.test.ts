@@ -8,26 +8,37 @@ import { AnalysisThread } from '../../src/node/analysis/analysis-thread.js'
 import { assess, type RiskReport, type Subject } from '../../src/risk/index.js'
 import { encodeDetached, type Json } from '../../src/signing/index.js'
 import '../support/property-seed.js'
-import { group, json, minute, World, type ProposeFields } from '../support/state-machine/harness.js'
+import {
+  group,
+  json,
+  minute,
+  StateMachineHarness,
+  type ProposeFields,
+} from '../support/state-machine/harness.js'
 
 const path = '/prod/mail'
 const put = (value: Json, at = path): Op => ({ action: 'put', path: at, value })
 const sealed: Op = { action: 'put', path, sealed: { ciphertext: 'AAAA', keyReference: 'vault' } }
 
-function worldWith(set?: Readonly<Record<string, Json>>): World {
-  const world = new World({
+function harnessWith(set?: Readonly<Record<string, Json>>): StateMachineHarness {
+  const harness = new StateMachineHarness({
     humans: ['alice', 'bob', 'carol', 'dave'],
     genesis: { featureLevel: 5 },
   })
-  world.tick(minute)
-  if (set !== undefined) world.carry({ by: 'alice', set }, ['bob', 'carol'])
-  return world
+  harness.tick(minute)
+  if (set !== undefined) harness.carry({ by: 'alice', set }, ['bob', 'carol'])
+  return harness
 }
 
-function subjectOf(world: World, ops: Op[], plan?: Op[], more?: Partial<ProposeFields>): Subject {
+function subjectOf(
+  harness: StateMachineHarness,
+  ops: Op[],
+  plan?: Op[],
+  more?: Partial<ProposeFields>,
+): Subject {
   const rollback = plan && { rollback: { plan: 'ops', ops: plan } as const }
-  const command = world.proposeCommand({ by: 'alice', ops, ...rollback, ...more })
-  const subject = atOnce(world.machine.reads.proposedSubject(command))
+  const command = harness.proposeCommand({ by: 'alice', ops, ...rollback, ...more })
+  const subject = atOnce(harness.machine.reads.proposedSubject(command))
   if (subject === undefined) throw new Error('there is no subject')
   return subject
 }
@@ -41,7 +52,7 @@ const inPlan = ({ findings }: RiskReport): string[] =>
 
 await t.test('each kind of fault is found in a plan, once, and is said to be there', (t) => {
   const now = { skip_tls_verify: false, allow: '10.0.0.0/8', port: 25 }
-  const world = worldWith({ [path]: now })
+  const harness = harnessWith({ [path]: now })
   const cases: readonly (readonly [Op, string, string])[] = [
     [put({ ...now, skip_tls_verify: true }), 'security.certificate-off', 'high'],
     [put({ ...now, allow: '0.0.0.0/0' }), 'security.wider-network', 'high'],
@@ -51,54 +62,54 @@ await t.test('each kind of fault is found in a plan, once, and is said to be the
     [sealed, 'values.sealed', 'high'],
   ]
   const ops = [put({ ...now, port: 587 })]
-  t.equal(rated(subjectOf(world, ops)).tier, 'low')
+  t.equal(rated(subjectOf(harness, ops)).tier, 'low')
   for (const [op, ruleId, tier] of cases) {
-    const report = rated(subjectOf(world, ops, [op]))
+    const report = rated(subjectOf(harness, ops, [op]))
     t.same([inPlan(report), report.tier], [[ruleId], tier], ruleId)
   }
   t.end()
 })
 
 await t.test('the report of a proposed change reads a detached value of its plan', (t) => {
-  const world = worldWith()
+  const harness = harnessWith()
   const { bytes, digest, size } = encodeDetached({ tls: false }, '11'.repeat(16))
   const rollback = {
     plan: 'ops',
     ops: [{ action: 'put', path, detached: { digest, size } }],
   } as const
   const fields = { by: 'alice', ops: [put({ tls: true })], rollback }
-  t.equal(atOnce(world.machine.reads.proposedSubject(world.proposeCommand(fields))), undefined)
-  const { changeId } = world.propose({ ...fields, detached: [bytes] })
-  t.same(inPlan(rated(atOnce(world.machine.reads.subject(changeId))!)), ['security.tls-off'])
+  t.equal(atOnce(harness.machine.reads.proposedSubject(harness.proposeCommand(fields))), undefined)
+  const { changeId } = harness.propose({ ...fields, detached: [bytes] })
+  t.same(inPlan(rated(atOnce(harness.machine.reads.subject(changeId))!)), ['security.tls-off'])
   t.end()
 })
 
 await t.test('a plan may restore all that stands, but a part of it is a new state', (t) => {
   const [on, tls] = ['/prod/mail/enabled', '/prod/mail/tls']
-  const world = worldWith({ [on]: false, [tls]: false })
+  const harness = harnessWith({ [on]: false, [tls]: false })
   const ops = [put(true, on), put(true, tls)]
-  t.equal(rated(subjectOf(world, ops, [put(false, on), put(false, tls)])).tier, 'low')
-  t.equal(rated(subjectOf(world, ops, [put(false, tls)])).tier, 'high')
+  t.equal(rated(subjectOf(harness, ops, [put(false, on), put(false, tls)])).tier, 'low')
+  t.equal(rated(subjectOf(harness, ops, [put(false, tls)])).tier, 'high')
   t.end()
 })
 
 await t.test('a plan for a group is rated by whom it lets in, and whom it leaves', (t) => {
-  const world = worldWith()
+  const harness = harnessWith()
   const members = (...names: string[]) =>
     put(json(group('operators', names)), '/sys/groups/operators')
   const ops = [members('alice', 'bob', 'carol', 'dave', 'agent')]
-  const found = inPlan(rated(subjectOf(world, ops, [members('alice', 'bob', 'carol')])))
+  const found = inPlan(rated(subjectOf(harness, ops, [members('alice', 'bob', 'carol')])))
   t.ok(found.includes('people.approvals-tight'), found.join())
   t.end()
 })
 
 await t.test('a sealed value does not hide the findings about the others', (t) => {
-  const report = rated(subjectOf(worldWith(), [sealed, put({ tls: false }, '/prod/web')]))
+  const report = rated(subjectOf(harnessWith(), [sealed, put({ tls: false }, '/prod/web')]))
   t.same(
     report.findings.map(({ ruleId }) => ruleId),
     ['security.tls-off', 'values.sealed'],
   )
-  t.equal(rated(subjectOf(worldWith(), [sealed, put(1, '/prod/web')])).tier, 'high')
+  t.equal(rated(subjectOf(harnessWith(), [sealed, put(1, '/prod/web')])).tier, 'high')
   t.end()
 })
 
@@ -107,7 +118,7 @@ await t.test('secrets of known form are looked for in a plan', async (t) => {
   t.teardown(() => thread.close())
   // Written in parts, so that nobody who searches this file takes it for one.
   const token = ['xoxb', '123456789012', '123456789012', 'abcdefghijklmnopqrstuvwx'].join('-')
-  const report = await thread.assess(subjectOf(worldWith(), [put('none')], [put(token)]))
+  const report = await thread.assess(subjectOf(harnessWith(), [put('none')], [put(token)]))
   t.same([report.findings.length, inPlan(report)], [1, ['security.secret']])
   t.notMatch(JSON.stringify(report), token)
 })
@@ -122,10 +133,10 @@ await t.test('a value never scores less in a plan than as a change', (t) => {
     { requiredKeys: [] },
   )
   const now = { tls: true, port: 465, allow: '10.0.0.0/8' }
-  const worlds = [worldWith(), worldWith({ [path]: now })]
+  const harnesses = [harnessWith(), harnessWith({ [path]: now })]
   fc.assert(
-    fc.property(fc.constantFrom(...worlds), value, value, (world, first, planned) => {
-      const score = (ops: Op[], plan?: Op[]) => rated(subjectOf(world, ops, plan)).scorePpm
+    fc.property(fc.constantFrom(...harnesses), value, value, (harness, first, planned) => {
+      const score = (ops: Op[], plan?: Op[]) => rated(subjectOf(harness, ops, plan)).scorePpm
       const both = score([put({ ...first })], [put({ ...planned })])
       return both >= score([put({ ...first })]) && both >= score([put({ ...planned })])
     }),

@@ -1,7 +1,7 @@
 import t from 'tap'
 import type { ChangeKind, Signal } from '../../src/approval/index.js'
 import type { Json } from '../../src/signing/index.js'
-import { World, json } from '../support/state-machine/harness.js'
+import { StateMachineHarness, json } from '../support/state-machine/harness.js'
 
 const errors: Signal = {
   ...{ name: 'errors', unit: '1/s', direction: 'up', critical: 'no', interval: '5s' },
@@ -27,15 +27,15 @@ const cases: readonly Case[] = [
 ]
 
 function stateAfterBlinding({ kind, path, before, after }: Case, featureLevel: number): string {
-  const world = new World({
+  const harness = new StateMachineHarness({
     ...{ genesis: { featureLevel }, governance: { weakeningDelay: '24h' } },
     ...{ humans: ['alice', 'bob', 'carol'], prod: { bake: { for: '5m', watch: ['errors'] } } },
   })
   // To watch more is no weakening: it does not wait.
-  world.carry({ by: 'alice', kind, set: { [path]: before } }, ['bob', 'carol'])
-  const { changeId } = world.propose({ by: 'alice', kind, set: { [path]: after } })
-  for (const approver of ['bob', 'carol']) world.approve(approver, changeId)
-  return world.state(changeId)
+  harness.carry({ by: 'alice', kind, set: { [path]: before } }, ['bob', 'carol'])
+  const { changeId } = harness.propose({ by: 'alice', kind, set: { [path]: after } })
+  for (const approver of ['bob', 'carol']) harness.approve(approver, changeId)
+  return harness.state(changeId)
 }
 
 for (const each of cases) {

@@ -8,7 +8,7 @@ import { createMachine } from '../../src/state-machine/index.js'
 import type { Applied, Command, CommandResult, StateWrite } from '../../src/state-machine/index.js'
 import { messageDigest } from '../../src/signing/index.js'
 import { play, scripts } from './script.js'
-import { World, day } from '../support/state-machine/harness.js'
+import { StateMachineHarness, day } from '../support/state-machine/harness.js'
 import { casesOf } from '../support/property-seed.js'
 
 const humans = ['alice', 'bob', 'carol', 'dave']
@@ -26,25 +26,25 @@ await t.test('one effect and one result, in any interleaving of retries', (t) =>
   let repeated = 0
   fc.assert(
     fc.property(scripts, retries, (script, again: readonly Retry[]) => {
-      const world = new World({ humans, genesis: { featureLevel: 2 } })
+      const harness = new StateMachineHarness({ humans, genesis: { featureLevel: 2 } })
       const first = new Map<string, CommandResult>()
-      play(world, script, (command) => (applied) => {
+      play(harness, script, (command) => (applied) => {
         note(first, command, applied)
       })
-      const sent = world.log.flatMap((command) => (command?.kind === 'submit' ? [command] : []))
+      const sent = harness.log.flatMap((command) => (command?.kind === 'submit' ? [command] : []))
       for (const { entry, restart } of again) {
         const command = sent[entry % Math.max(1, sent.length)]
         const known = command === undefined ? undefined : first.get(digestOf(command))
         if (command === undefined || known === undefined) continue
-        if (restart) restartFromSnapshot(world)
-        const before = effectsOf(world)
-        const { result } = world.apply(command)
-        t.same(effectsOf(world), before, 'no second effect')
+        if (restart) restartFromSnapshot(harness)
+        const before = effectsOf(harness)
+        const { result } = harness.apply(command)
+        t.same(effectsOf(harness), before, 'no second effect')
         if (result?.repeated === false) {
           // Forgotten after its `notAfter`, and refused from then on: only what had no effect is.
           t.equal(known.kind, 'refused')
           t.equal(result.kind, 'refused')
-          t.ok(notAfterOf(command) < world.machine.logTime)
+          t.ok(notAfterOf(command) < harness.machine.logTime)
           continue
         }
         repeated += 1
@@ -58,11 +58,11 @@ await t.test('one effect and one result, in any interleaving of retries', (t) =>
 })
 
 await t.test('a retry of what was accepted outlives `notAfter`', (t) => {
-  const world = new World()
-  const { command, result } = world.propose({ by: 'alice' })
-  world.tick(2 * day)
-  restartFromSnapshot(world)
-  t.same(world.apply(command).result, { ...result, repeated: true })
+  const harness = new StateMachineHarness()
+  const { command, result } = harness.propose({ by: 'alice' })
+  harness.tick(2 * day)
+  restartFromSnapshot(harness)
+  t.same(harness.apply(command).result, { ...result, repeated: true })
   t.end()
 })
 
@@ -85,7 +85,7 @@ function note(first: Map<string, CommandResult>, command: Command, applied: Appl
 }
 
 /** Everything that people can see, but for the counters of attempts. */
-function effectsOf({ machine }: World): object {
+function effectsOf({ machine }: StateMachineHarness): object {
   const { logTime, featureLevel, changesByState } = machine.status()
   return {
     status: { logTime, featureLevel, changesByState },
@@ -99,8 +99,8 @@ function effectsOf({ machine }: World): object {
 }
 
 /** A machine that knows what the records say and nothing else. */
-function restartFromSnapshot(world: World): void {
-  const replay = createMachine(world.genesis, world.clusterId)
+function restartFromSnapshot(harness: StateMachineHarness): void {
+  const replay = createMachine(harness.genesis, harness.clusterId)
   const records = new Map<string, Uint8Array>()
   const keep = (writes: readonly StateWrite[]): void => {
     for (const { key, value } of writes) {
@@ -109,7 +109,7 @@ function restartFromSnapshot(world: World): void {
     }
   }
   keep(replay.genesisWrites())
-  world.log.forEach((command, i) => {
+  harness.log.forEach((command, i) => {
     const index = i + 1
     const applied =
       command === null
@@ -117,7 +117,7 @@ function restartFromSnapshot(world: World): void {
         : replay.apply({ index, term: 1, command }, () => true)
     keep(applied.writes)
   })
-  const { appliedIndex: index, stateDigest: digest } = world.machine.status()
-  world.machine = createMachine(world.genesis, world.clusterId)
-  world.machine.replaceState(records, { index, digest })
+  const { appliedIndex: index, stateDigest: digest } = harness.machine.status()
+  harness.machine = createMachine(harness.genesis, harness.clusterId)
+  harness.machine.replaceState(records, { index, digest })
 }

@@ -6,9 +6,9 @@ import fc from 'fast-check'
 import t from 'tap'
 import { encodeCanonical, payloadType, signBody } from '../../src/signing/index.js'
 import type { Json, JsonObject } from '../../src/signing/index.js'
-import { AuditedWorld } from '../support/state-machine/audit-harness.js'
+import { AuditHarness } from '../support/state-machine/audit-harness.js'
 import {
-  World,
+  StateMachineHarness,
   day,
   exampleAgent,
   group,
@@ -66,8 +66,8 @@ const rich = rule('prod', ['/prod/**', '/x/*'], {
   rollback: { plan: 'inverse', by: [{ count: 1, group: 'leads' }], freeze: '30m' },
 })
 
-const documents = (world: World): Readonly<Record<string, Json>> => {
-  const key = world.newKey('erin')
+const documents = (harness: StateMachineHarness): Readonly<Record<string, Json>> => {
+  const key = harness.newKey('erin')
   return {
     '/prod/a': { list: [1, { a: 'b' }] },
     '/sys/policies/prod': json(policy(rich)),
@@ -84,8 +84,8 @@ const documents = (world: World): Readonly<Record<string, Json>> => {
     '/sys/groups/leads': json(group('leads', ['alice', 'dave'])),
     '/sys/freezes/f': {
       paths: ['/prod/**'],
-      from: world.now,
-      until: world.now + hour,
+      from: harness.now,
+      until: harness.now + hour,
       reason: 'x',
     },
     '/sys/cluster/featureLevel': 1,
@@ -139,16 +139,16 @@ await t.test('mutated messages are judged without an exception', (t) => {
       ),
       fc.array(mutation, { minLength: 1, maxLength: 2 }),
       (which, word, mutations) => {
-        const world = new World({
+        const harness = new StateMachineHarness({
           humans: ['alice', 'bob', 'carol', 'dave'],
           groups: [group('leads', ['alice'])],
         })
-        const [path, value] = Object.entries(documents(world))[which] as [string, Json]
-        const proposal = world.proposeBody({
+        const [path, value] = Object.entries(documents(harness))[which] as [string, Json]
+        const proposal = harness.proposeBody({
           by: 'alice',
           set: { [path]: value },
           asserts: [{ path: '/prod/z', modRevision: 0 }],
-          schedule: { notBefore: world.now },
+          schedule: { notBefore: harness.now },
           open: '70h',
           rollback: { plan: 'inverse', triggers: ['errors'], until: '5m' },
         }) as unknown as JsonObject
@@ -156,28 +156,28 @@ await t.test('mutated messages are judged without an exception', (t) => {
           mutations.reduce<Json>((now, { at, by }) => replaced(now, at, by), body) as JsonObject
         const send = (kind: Parameters<typeof payloadType>[0], body: JsonObject): void => {
           const signer = signerOf(body['person'] === 'bob' ? 'bob' : 'alice')
-          world.submit(signBody(payloadType(kind), body, signer))
+          harness.submit(signBody(payloadType(kind), body, signer))
         }
         const changeId = proposal['changeId'] as string
         send('propose', word === 'propose' ? mutate(proposal) : proposal)
         if (word !== 'propose') {
           const command =
             word === 'ack'
-              ? { envelope: world.ackEnvelope('bob') }
+              ? { envelope: harness.ackEnvelope('bob') }
               : word === 'withdraw' || word === 'activate'
-                ? world.actionCommand(word, 'bob', changeId)
-                : world.decisionCommand(word, 'bob', changeId)
+                ? harness.actionCommand(word, 'bob', changeId)
+                : harness.decisionCommand(word, 'bob', changeId)
           const body = JSON.parse(new TextDecoder().decode(command.envelope.body)) as JsonObject
           send(word, mutate(body))
         }
-        world.tick()
-        for (const by of ['bob', 'carol', 'dave']) world.approve(by, changeId)
-        const other = world.propose({ by: 'bob', set: { '/prod/b': 1 } })
-        for (const by of ['alice', 'carol', 'dave']) world.approve(by, other.changeId)
-        for (const ms of [hour, day, 3 * day, 40 * day]) world.tick(ms)
-        world.machine.reads.change(changeId)
-        world.machine.timedPending()
-        return world.machine.status().stateDigest === world.machine.recomputeDigest()
+        harness.tick()
+        for (const by of ['bob', 'carol', 'dave']) harness.approve(by, changeId)
+        const other = harness.propose({ by: 'bob', set: { '/prod/b': 1 } })
+        for (const by of ['alice', 'carol', 'dave']) harness.approve(by, other.changeId)
+        for (const ms of [hour, day, 3 * day, 40 * day]) harness.tick(ms)
+        harness.machine.reads.change(changeId)
+        harness.machine.timedPending()
+        return harness.machine.status().stateDigest === harness.machine.recomputeDigest()
       },
     ),
     { numRuns: casesOf(150) },
@@ -218,11 +218,11 @@ await t.test('so are those of the newest level, with ways back, detectors and st
       (which, word, hasPlan, mutations) => {
         const groups = [group('leads', ['alice']), group('detectors', detectors)]
         const options = { humans: ['alice', 'bob', 'carol', 'dave'], people, groups }
-        const world = new AuditedWorld({ ...options, prod: taken, governance: taken }, 7)
-        world.tick()
-        const [path, value] = Object.entries(documents(world))[which] as [string, Json]
+        const harness = new AuditHarness({ ...options, prod: taken, governance: taken }, 7)
+        harness.tick()
+        const [path, value] = Object.entries(documents(harness))[which] as [string, Json]
         const ops = [{ action: 'put', path, value }] as const
-        const proposal = world.proposeBody({
+        const proposal = harness.proposeBody({
           ...{ by: 'alice', set: { [path]: value } },
           ...(/services|signals/.test(path) && { kind: 'policy' }),
           ...(path.startsWith('/prod/') && { stages }),
@@ -232,26 +232,26 @@ await t.test('so are those of the newest level, with ways back, detectors and st
           mutations.reduce<Json>((now, { at, by }) => replaced(now, at, by), body) as JsonObject
         const changeId = proposal['changeId'] as string
         const mine = word === 'propose' ? mutate(proposal) : proposal
-        world.submit(signBody(payloadType('propose'), mine, signerOf('alice')))
-        for (const by of ['bob', 'carol', 'dave']) world.approve(by, changeId)
+        harness.submit(signBody(payloadType('propose'), mine, signerOf('alice')))
+        for (const by of ['bob', 'carol', 'dave']) harness.approve(by, changeId)
         if (word !== 'propose') {
           const by = word === 'detect' ? 'detector-1' : 'bob'
           const { envelope, detached } =
             word === 'detect'
-              ? world.detectCommand(by, changeId)
+              ? harness.detectCommand(by, changeId)
               : word === 'stage'
-                ? world.stageCommand('pause', by, changeId)
-                : world.actionCommand(word, by, changeId)
+                ? harness.stageCommand('pause', by, changeId)
+                : harness.actionCommand(word, by, changeId)
           const body = JSON.parse(new TextDecoder().decode(envelope.body)) as JsonObject
-          world.submit(signBody(payloadType(word), mutate(body), signerOf(by)), detached)
+          harness.submit(signBody(payloadType(word), mutate(body), signerOf(by)), detached)
         }
-        world.propose({ by: 'bob', set: { '/prod/a': { list: ['x', 1] }, '/prod/b': 'y' } })
-        for (const by of detectors) world.detect(by, changeId, { action: 'freeze' })
-        for (const by of detectors) world.detect(by, changeId)
-        for (const ms of [hour, day]) world.tick(ms)
-        world.machine.reads.change(changeId)
-        world.machine.timedPending()
-        return world.machine.status().stateDigest === world.machine.recomputeDigest()
+        harness.propose({ by: 'bob', set: { '/prod/a': { list: ['x', 1] }, '/prod/b': 'y' } })
+        for (const by of detectors) harness.detect(by, changeId, { action: 'freeze' })
+        for (const by of detectors) harness.detect(by, changeId)
+        for (const ms of [hour, day]) harness.tick(ms)
+        harness.machine.reads.change(changeId)
+        harness.machine.timedPending()
+        return harness.machine.status().stateDigest === harness.machine.recomputeDigest()
       },
     ),
     { numRuns: casesOf(60) },

@@ -3,7 +3,7 @@ import { createMachine, featureLevelMax } from '../../src/state-machine/index.js
 import { payloadType, signBody, verifyStrict } from '../../src/signing/index.js'
 import type { Json, JsonObject } from '../../src/signing/index.js'
 import {
-  World,
+  StateMachineHarness,
   day,
   group,
   hour,
@@ -19,7 +19,7 @@ import {
   signerOf,
   transitions,
 } from '../support/state-machine/harness.js'
-import type { WorldOptions } from '../support/state-machine/harness.js'
+import type { HarnessOptions } from '../support/state-machine/harness.js'
 
 const five = ['alice', 'bob', 'carol', 'dave', 'erin']
 const buildsOf = (...levels: readonly (number | null)[]) =>
@@ -33,16 +33,16 @@ await t.test('two keys of one person are one approval', async (t) => {
     keyOf('bob second', { person: 'bob' }),
   ]
   const people = ['alice', 'bob', 'carol'].map((name) => person(name))
-  const world = new World({ people, keys })
-  const { changeId } = world.propose({ by: 'alice' })
-  world.approve('bob', changeId)
-  t.equal(outcome(world.decide('approve', 'bob', changeId, {}, second)), 'OPEN')
-  t.equal(world.change(changeId).approvals, 1)
-  t.equal(outcome(world.approve('carol', changeId)), 'ACTIVE')
+  const harness = new StateMachineHarness({ people, keys })
+  const { changeId } = harness.propose({ by: 'alice' })
+  harness.approve('bob', changeId)
+  t.equal(outcome(harness.decide('approve', 'bob', changeId, {}, second)), 'OPEN')
+  t.equal(harness.change(changeId).approvals, 1)
+  t.equal(outcome(harness.approve('carol', changeId)), 'ACTIVE')
 })
 
 await t.test('two seats want two persons, and greedy filling does not lose one', async (t) => {
-  const options: WorldOptions = {
+  const options: HarnessOptions = {
     humans: five,
     groups: [
       group('platform', ['bob', 'carol', 'dave', 'erin']),
@@ -56,20 +56,20 @@ await t.test('two seats want two persons, and greedy filling does not lose one',
     },
   }
   await t.test('one person in both groups fills one seat', async (t) => {
-    const world = new World(options)
-    const { changeId } = world.propose({ by: 'alice' })
-    t.equal(outcome(world.approve('bob', changeId)), 'OPEN')
-    t.equal(world.change(changeId).explanation.seats.filter((seat) => seat.filledBy).length, 1)
+    const harness = new StateMachineHarness(options)
+    const { changeId } = harness.propose({ by: 'alice' })
+    t.equal(outcome(harness.approve('bob', changeId)), 'OPEN')
+    t.equal(harness.change(changeId).explanation.seats.filter((seat) => seat.filledBy).length, 1)
   })
   for (const order of [
     ['bob', 'carol'],
     ['carol', 'bob'],
   ]) {
     await t.test(`bob holds both, carol one: ${order.join(' then ')}`, async (t) => {
-      const world = new World(options)
-      const { changeId } = world.carry({ by: 'alice' }, order)
+      const harness = new StateMachineHarness(options)
+      const { changeId } = harness.carry({ by: 'alice' }, order)
       t.same(
-        world
+        harness
           .change(changeId)
           .activation?.counted.map(({ person, seats }) => [person, seats.map(({ line }) => line)]),
         [
@@ -83,105 +83,108 @@ await t.test('two seats want two persons, and greedy filling does not lose one',
 })
 
 await t.test('an approver who goes before activation takes the approval along', async (t) => {
-  const world = new World({ humans: five })
-  const { changeId } = world.propose({ by: 'alice', activate: 'manual' })
-  world.approve('bob', changeId)
-  t.equal(outcome(world.approve('carol', changeId)), 'APPROVED')
+  const harness = new StateMachineHarness({ humans: five })
+  const { changeId } = harness.propose({ by: 'alice', activate: 'manual' })
+  harness.approve('bob', changeId)
+  t.equal(outcome(harness.approve('carol', changeId)), 'APPROVED')
   const suspended = json(person('carol', { status: 'suspended' }))
-  const out = world.propose({ by: 'alice', set: { '/sys/people/carol': suspended } })
-  world.approve('dave', out.changeId)
-  t.same(transitions(world.approve('erin', out.changeId)).slice(2), [
+  const out = harness.propose({ by: 'alice', set: { '/sys/people/carol': suspended } })
+  harness.approve('dave', out.changeId)
+  t.same(transitions(harness.approve('erin', out.changeId)).slice(2), [
     '0001 APPROVED->OPEN NOT_APPROVED',
   ])
-  t.equal(outcome(world.activate('alice', changeId)), 'NOT_APPROVED')
+  t.equal(outcome(harness.activate('alice', changeId)), 'NOT_APPROVED')
   t.match(
-    world.change(changeId).decisions.find((one) => one.person === 'carol'),
+    harness.change(changeId).decisions.find((one) => one.person === 'carol'),
     { counts: false, whyNot: { code: 'PERSON_INACTIVE' } },
   )
-  t.equal(outcome(world.approve('dave', changeId)), 'APPROVED')
+  t.equal(outcome(harness.approve('dave', changeId)), 'APPROVED')
 })
 
 await t.test('so does a revoked key, and leaving the group', async (t) => {
-  const world = new World({ humans: five, groups: [group('payments', ['bob', 'carol', 'dave'])] })
+  const harness = new StateMachineHarness({
+    humans: five,
+    groups: [group('payments', ['bob', 'carol', 'dave'])],
+  })
   const waiting = (path: string): string => {
     const schedule = { notBefore: monday + day }
-    const { changeId } = world.propose({ by: 'alice', set: { [path]: 1 }, schedule })
-    world.approve('bob', changeId)
-    t.equal(outcome(world.approve('carol', changeId)), 'APPROVED')
+    const { changeId } = harness.propose({ by: 'alice', set: { [path]: 1 }, schedule })
+    harness.approve('bob', changeId)
+    t.equal(outcome(harness.approve('carol', changeId)), 'APPROVED')
     return changeId
   }
   const first = waiting('/prod/a')
   const fewer = json(group('operators', ['alice', 'bob', 'dave', 'erin']))
-  world.carry({ by: 'alice', set: { '/sys/groups/operators': fewer } }, ['bob', 'dave'])
-  t.equal(world.state(first), 'OPEN')
+  harness.carry({ by: 'alice', set: { '/sys/groups/operators': fewer } }, ['bob', 'dave'])
+  t.equal(harness.state(first), 'OPEN')
   const all = json(group('operators', five))
-  world.carry({ by: 'alice', set: { '/sys/groups/operators': all } }, ['bob', 'dave'])
-  t.equal(world.state(first), 'APPROVED', 'who is back in the group counts again')
+  harness.carry({ by: 'alice', set: { '/sys/groups/operators': all } }, ['bob', 'dave'])
+  t.equal(harness.state(first), 'APPROVED', 'who is back in the group counts again')
   const { keyId } = signerOf('carol')
   const revoked = json(keyOf('carol', { status: 'revoked' }))
-  world.carry({ by: 'alice', set: { [`/sys/keys/${keyId}`]: revoked } }, ['bob', 'dave'])
-  t.equal(world.state(first), 'OPEN')
-  t.equal(outcome(world.approve('carol', first)), 'KEY_REVOKED')
-  world.tick(day)
-  t.equal(world.state(first), 'OPEN')
+  harness.carry({ by: 'alice', set: { [`/sys/keys/${keyId}`]: revoked } }, ['bob', 'dave'])
+  t.equal(harness.state(first), 'OPEN')
+  t.equal(outcome(harness.approve('carol', first)), 'KEY_REVOKED')
+  harness.tick(day)
+  t.equal(harness.state(first), 'OPEN')
 })
 
 await t.test('rules tightened after the quorum', async (t) => {
-  const world = new World({ humans: five })
-  const { changeId } = world.propose({ by: 'alice', activate: 'manual' })
-  world.approve('bob', changeId)
-  world.approve('carol', changeId)
+  const harness = new StateMachineHarness({ humans: five })
+  const { changeId } = harness.propose({ by: 'alice', activate: 'manual' })
+  harness.approve('bob', changeId)
+  harness.approve('carol', changeId)
   const tight = policy(rule('prod', ['/prod/**'], { need: [{ count: 3, group: 'operators' }] }))
-  const tightening = world.propose({ by: 'dave', set: { '/sys/policies/prod': json(tight) } })
-  world.approve('bob', tightening.changeId)
-  const { rulesDigest } = world.change(changeId)
-  t.same(transitions(world.approve('carol', tightening.changeId)).slice(2), [
+  const tightening = harness.propose({ by: 'dave', set: { '/sys/policies/prod': json(tight) } })
+  harness.approve('bob', tightening.changeId)
+  const { rulesDigest } = harness.change(changeId)
+  t.same(transitions(harness.approve('carol', tightening.changeId)).slice(2), [
     '0001 APPROVED->OPEN RULES_CHANGED',
   ])
-  t.not(world.change(changeId).rulesDigest, rulesDigest)
-  t.match(world.change(changeId).decisions, [
+  t.not(harness.change(changeId).rulesDigest, rulesDigest)
+  t.match(harness.change(changeId).decisions, [
     { counts: false, whyNot: { code: 'RULES_CHANGED' } },
     { counts: false, whyNot: { code: 'RULES_CHANGED' } },
   ])
-  t.equal(outcome(world.approve('dave', changeId, { rulesDigest })), 'RULES_CHANGED')
-  for (const by of ['bob', 'carol', 'dave']) world.approve(by, changeId)
-  t.equal(world.state(changeId), 'APPROVED')
+  t.equal(outcome(harness.approve('dave', changeId, { rulesDigest })), 'RULES_CHANGED')
+  for (const by of ['bob', 'carol', 'dave']) harness.approve(by, changeId)
+  t.equal(harness.state(changeId), 'APPROVED')
 })
 
 await t.test('a policy edit that leaves the effective rules alone voids nothing', async (t) => {
-  const world = new World({ humans: five })
-  const { changeId } = world.propose({ by: 'alice' })
-  world.approve('bob', changeId)
+  const harness = new StateMachineHarness({ humans: five })
+  const { changeId } = harness.propose({ by: 'alice' })
+  harness.approve('bob', changeId)
   const noted = policy(
     rule('prod', ['/prod/**'], {
       propose: { groups: ['operators'], agents: 'sponsored' },
       note: 'Only the note has changed.',
     }),
   )
-  world.carry({ by: 'dave', set: { '/sys/policies/prod': json(noted) } }, ['bob', 'carol'])
-  t.equal(outcome(world.approve('carol', changeId)), 'ACTIVE')
+  harness.carry({ by: 'dave', set: { '/sys/policies/prod': json(noted) } }, ['bob', 'carol'])
+  t.equal(outcome(harness.approve('carol', changeId)), 'ACTIVE')
 })
 
 await t.test('a base that moves between approval and window', async (t) => {
   const windows = [{ days: ['tue'], from: '8h', to: '15h' }] as const
-  const world = new World({
+  const harness = new StateMachineHarness({
     humans: five,
     policies: [
       { name: 'narrow', document: policy({ id: 'narrow', paths: ['/prod/slow/**'], windows }) },
     ],
   })
   const both = { '/prod/fast': 1, '/prod/slow/x': 1 }
-  const { changeId } = world.propose({ by: 'alice', set: both })
-  world.approve('bob', changeId)
-  t.equal(outcome(world.approve('carol', changeId)), 'APPROVED')
-  const fast = world.propose({ by: 'dave', set: { '/prod/fast': 2 } })
-  world.approve('bob', fast.changeId)
-  const last = world.approve('carol', fast.changeId)
+  const { changeId } = harness.propose({ by: 'alice', set: both })
+  harness.approve('bob', changeId)
+  t.equal(outcome(harness.approve('carol', changeId)), 'APPROVED')
+  const fast = harness.propose({ by: 'dave', set: { '/prod/fast': 2 } })
+  harness.approve('bob', fast.changeId)
+  const last = harness.approve('carol', fast.changeId)
   t.same(transitions(last).at(-1), '0001 APPROVED->STALE STALE_BASE')
-  world.tick(day + 9 * hour)
-  t.equal(world.state(changeId), 'STALE')
-  t.equal(world.value('/prod/fast'), 2)
-  t.match(world.change(changeId).closed, {
+  harness.tick(day + 9 * hour)
+  t.equal(harness.state(changeId), 'STALE')
+  t.equal(harness.value('/prod/fast'), 2)
+  t.match(harness.change(changeId).closed, {
     reason: {
       code: 'STALE_BASE',
       details: { paths: [{ path: '/prod/fast', expected: 0, actual: last.events.length && 7 }] },
@@ -190,37 +193,47 @@ await t.test('a base that moves between approval and window', async (t) => {
 })
 
 await t.test('an assert that moves, and a base that has moved already', async (t) => {
-  const world = new World({ humans: five })
+  const harness = new StateMachineHarness({ humans: five })
   const asserts = [{ path: '/prod/limit', modRevision: 0 }]
-  const { changeId } = world.propose({ by: 'alice', set: { '/prod/a': 1 }, asserts })
-  world.carry({ by: 'bob', set: { '/prod/limit': 5 } }, ['carol', 'dave'])
-  t.equal(world.state(changeId), 'STALE')
-  t.match(world.change(changeId).closed?.reason, { code: 'ASSERT_FAILED' })
-  t.equal(outcome(world.propose({ by: 'alice', set: { '/prod/a': 1 }, asserts })), 'ASSERT_FAILED')
+  const { changeId } = harness.propose({ by: 'alice', set: { '/prod/a': 1 }, asserts })
+  harness.carry({ by: 'bob', set: { '/prod/limit': 5 } }, ['carol', 'dave'])
+  t.equal(harness.state(changeId), 'STALE')
+  t.match(harness.change(changeId).closed?.reason, { code: 'ASSERT_FAILED' })
+  t.equal(
+    outcome(harness.propose({ by: 'alice', set: { '/prod/a': 1 }, asserts })),
+    'ASSERT_FAILED',
+  )
   const base = [{ path: '/prod/limit', modRevision: 0 }]
-  const late = world.propose({ by: 'alice', set: { '/prod/limit': 6 }, base })
+  const late = harness.propose({ by: 'alice', set: { '/prod/limit': 6 }, base })
   t.equal(outcome(late), 'STALE_BASE')
 })
 
 await t.test('a yes that comes again after its revoke', async (t) => {
-  const world = new World()
-  const { changeId } = world.propose({ by: 'alice' })
-  const yes = world.decisionCommand('approve', 'bob', changeId)
-  world.apply(yes)
-  world.revoke('bob', changeId)
-  t.match(world.apply(yes).result, { kind: 'accepted', repeated: true })
-  t.equal(world.change(changeId).approvals, 0)
-  t.equal(outcome(world.approve('carol', changeId)), 'OPEN')
-  t.equal(outcome(world.approve('bob', changeId, { seq: 1, notAfter: monday + hour })), 'REPLAYED')
-  t.equal(outcome(world.approve('bob', changeId, { seq: 2 })), 'REPLAYED')
-  world.tick(day + minute)
-  t.match(world.apply(yes).result, { repeated: true }, 'also when the replay set has forgotten it')
-  t.equal(world.state(changeId), 'OPEN')
+  const harness = new StateMachineHarness()
+  const { changeId } = harness.propose({ by: 'alice' })
+  const yes = harness.decisionCommand('approve', 'bob', changeId)
+  harness.apply(yes)
+  harness.revoke('bob', changeId)
+  t.match(harness.apply(yes).result, { kind: 'accepted', repeated: true })
+  t.equal(harness.change(changeId).approvals, 0)
+  t.equal(outcome(harness.approve('carol', changeId)), 'OPEN')
+  t.equal(
+    outcome(harness.approve('bob', changeId, { seq: 1, notAfter: monday + hour })),
+    'REPLAYED',
+  )
+  t.equal(outcome(harness.approve('bob', changeId, { seq: 2 })), 'REPLAYED')
+  harness.tick(day + minute)
+  t.match(
+    harness.apply(yes).result,
+    { repeated: true },
+    'also when the replay set has forgotten it',
+  )
+  t.equal(harness.state(changeId), 'OPEN')
 })
 
 await t.test('a signature made for staging means nothing in production', async (t) => {
-  const staging = new World({ genesis: { name: 'staging' } })
-  const production = new World({ genesis: { name: 'production' } })
+  const staging = new StateMachineHarness({ genesis: { name: 'staging' } })
+  const production = new StateMachineHarness({ genesis: { name: 'production' } })
   const { changeId, command } = staging.propose({ by: 'alice' })
   t.equal(outcome(production.apply(command)), 'WRONG_CLUSTER')
   production.propose({ by: 'alice', changeId })
@@ -232,118 +245,124 @@ await t.test('a signature made for staging means nothing in production', async (
 })
 
 await t.test('an agent and its sponsor fill no seat', async (t) => {
-  const world = new World({ humans: ['alice', 'bob', 'carol'] })
-  const { changeId } = world.propose({ by: 'agent', sponsor: 'alice', provenance })
-  t.equal(world.state(changeId), 'OPEN')
-  t.equal(outcome(world.approve('agent', changeId)), 'AGENT_CANNOT_APPROVE')
-  t.equal(outcome(world.approve('alice', changeId)), 'SELF_APPROVAL')
-  world.approve('bob', changeId)
-  t.equal(outcome(world.approve('carol', changeId)), 'ACTIVE')
+  const harness = new StateMachineHarness({ humans: ['alice', 'bob', 'carol'] })
+  const { changeId } = harness.propose({ by: 'agent', sponsor: 'alice', provenance })
+  t.equal(harness.state(changeId), 'OPEN')
+  t.equal(outcome(harness.approve('agent', changeId)), 'AGENT_CANNOT_APPROVE')
+  t.equal(outcome(harness.approve('alice', changeId)), 'SELF_APPROVAL')
+  harness.approve('bob', changeId)
+  t.equal(outcome(harness.approve('carol', changeId)), 'ACTIVE')
 })
 
 await t.test('the registered sponsor is out, whoever is named', async (t) => {
-  const world = new World({ humans: five })
-  const { changeId } = world.propose({ by: 'agent', sponsor: 'bob', provenance })
-  t.equal(outcome(world.approve('alice', changeId)), 'SELF_APPROVAL')
-  t.equal(outcome(world.approve('bob', changeId)), 'SELF_APPROVAL')
+  const harness = new StateMachineHarness({ humans: five })
+  const { changeId } = harness.propose({ by: 'agent', sponsor: 'bob', provenance })
+  t.equal(outcome(harness.approve('alice', changeId)), 'SELF_APPROVAL')
+  t.equal(outcome(harness.approve('bob', changeId)), 'SELF_APPROVAL')
   const outside = { by: 'agent', sponsor: 'alice', provenance, set: { '/other/x': 1 } }
-  t.equal(outcome(world.propose(outside)), 'AUTHOR_NOT_ALLOWED')
+  t.equal(outcome(harness.propose(outside)), 'AUTHOR_NOT_ALLOWED')
   const governed = {
     by: 'agent',
     sponsor: 'alice',
     provenance,
     set: { '/sys/groups/x': json(group('x', [])) },
   }
-  t.equal(outcome(world.propose(governed)), 'AUTHOR_NOT_ALLOWED')
+  t.equal(outcome(harness.propose(governed)), 'AUTHOR_NOT_ALLOWED')
 })
 
 await t.test('a sock puppet registered after the change was opened', async (t) => {
-  const world = new World({ humans: five, genesis: { coolOff: '24h' } })
-  world.tick(minute)
-  const before = world.propose({ by: 'alice', set: { '/prod/a': 1 } })
+  const harness = new StateMachineHarness({ humans: five, genesis: { coolOff: '24h' } })
+  harness.tick(minute)
+  const before = harness.propose({ by: 'alice', set: { '/prod/a': 1 } })
   const set = {
     '/sys/people/frank': json(person('frank')),
-    [`/sys/keys/${signerOf('frank').keyId}`]: json(world.newKey('frank')),
+    [`/sys/keys/${signerOf('frank').keyId}`]: json(harness.newKey('frank')),
     '/sys/groups/operators': json(group('operators', [...five, 'frank'])),
   }
-  world.carry({ by: 'alice', set }, ['bob', 'carol'])
-  t.equal(outcome(world.approve('frank', before.changeId)), 'KEY_PENDING')
-  t.equal(outcome(world.acknowledge('frank')), 'accepted')
-  t.equal(outcome(world.approve('frank', before.changeId)), 'KEY_TOO_NEW')
-  world.tick(minute)
-  t.equal(outcome(world.approve('frank', before.changeId)), 'KEY_TOO_NEW')
-  world.tick(day - 1)
-  const early = world.propose({ by: 'alice', set: { '/prod/b': 1 } })
-  t.equal(outcome(world.approve('frank', early.changeId)), 'KEY_TOO_NEW')
-  world.tick(1)
-  const later = world.propose({ by: 'alice', set: { '/prod/c': 1 } })
-  t.equal(outcome(world.approve('frank', later.changeId)), 'OPEN')
-  t.equal(outcome(world.approve('frank', before.changeId)), 'KEY_TOO_NEW', 'for ever')
-  t.equal(outcome(world.revise(early.changeId, { by: 'alice' })), 'OPEN')
-  t.equal(outcome(world.approve('frank', early.changeId)), 'KEY_TOO_NEW', 'revisions do not help')
+  harness.carry({ by: 'alice', set }, ['bob', 'carol'])
+  t.equal(outcome(harness.approve('frank', before.changeId)), 'KEY_PENDING')
+  t.equal(outcome(harness.acknowledge('frank')), 'accepted')
+  t.equal(outcome(harness.approve('frank', before.changeId)), 'KEY_TOO_NEW')
+  harness.tick(minute)
+  t.equal(outcome(harness.approve('frank', before.changeId)), 'KEY_TOO_NEW')
+  harness.tick(day - 1)
+  const early = harness.propose({ by: 'alice', set: { '/prod/b': 1 } })
+  t.equal(outcome(harness.approve('frank', early.changeId)), 'KEY_TOO_NEW')
+  harness.tick(1)
+  const later = harness.propose({ by: 'alice', set: { '/prod/c': 1 } })
+  t.equal(outcome(harness.approve('frank', later.changeId)), 'OPEN')
+  t.equal(outcome(harness.approve('frank', before.changeId)), 'KEY_TOO_NEW', 'for ever')
+  t.equal(outcome(harness.revise(early.changeId, { by: 'alice' })), 'OPEN')
+  t.equal(outcome(harness.approve('frank', early.changeId)), 'KEY_TOO_NEW', 'revisions do not help')
 })
 
 await t.test('both orders of two conflicting approved changes', async (t) => {
   for (const first of [0, 1] as const) {
-    const world = new World({ humans: five })
+    const harness = new StateMachineHarness({ humans: five })
     const ids = [1, 2].map(
       (value) =>
-        world.propose({ by: 'alice', set: { '/prod/x': value }, activate: 'manual' }).changeId,
+        harness.propose({ by: 'alice', set: { '/prod/x': value }, activate: 'manual' }).changeId,
     )
     for (const changeId of ids) {
-      world.approve('bob', changeId)
-      world.approve('carol', changeId)
+      harness.approve('bob', changeId)
+      harness.approve('carol', changeId)
     }
     const [winner, loser] = [ids[first] ?? '', ids[1 - first] ?? '']
-    t.equal(outcome(world.activate('dave', winner)), 'ACTIVE')
-    t.equal(world.state(loser), 'STALE')
-    t.match(world.activate('dave', loser).result, {
+    t.equal(outcome(harness.activate('dave', winner)), 'ACTIVE')
+    t.equal(harness.state(loser), 'STALE')
+    t.match(harness.activate('dave', loser).result, {
       refusal: { code: 'NOT_OPEN', details: { state: 'STALE', reason: 'STALE_BASE' } },
     })
-    t.equal(world.value('/prod/x'), first + 1)
+    t.equal(harness.value('/prod/x'), first + 1)
   }
 })
 
 await t.test('first changes: two to one path, and a new person who approves', async (t) => {
-  const world = new World()
-  world.carry({ by: 'alice' }, ['bob', 'carol'])
-  world.carry({ by: 'bob', set: { '/prod/payments/timeout_ms': 3000 } }, ['alice', 'carol'])
-  t.equal(world.value('/prod/payments/timeout_ms'), 3000)
+  const harness = new StateMachineHarness()
+  harness.carry({ by: 'alice' }, ['bob', 'carol'])
+  harness.carry({ by: 'bob', set: { '/prod/payments/timeout_ms': 3000 } }, ['alice', 'carol'])
+  t.equal(harness.value('/prod/payments/timeout_ms'), 3000)
   const set = {
     '/sys/people/dave': json(person('dave')),
-    [`/sys/keys/${signerOf('dave').keyId}`]: json(world.newKey('dave')),
+    [`/sys/keys/${signerOf('dave').keyId}`]: json(harness.newKey('dave')),
     '/sys/groups/operators': json(group('operators', ['alice', 'bob', 'carol', 'dave'])),
   }
-  world.carry({ by: 'alice', set }, ['bob', 'carol'])
-  t.equal(outcome(world.acknowledge('dave')), 'accepted')
-  t.equal(outcome(world.acknowledge('dave')), 'accepted', 'the same bytes again')
-  world.tick(minute)
-  world.carry({ by: 'alice', set: { '/prod/a': 1 } }, ['bob', 'dave'])
-  t.equal(outcome(world.propose({ by: 'dave', set: { '/prod/b': 1 } })), 'OPEN')
+  harness.carry({ by: 'alice', set }, ['bob', 'carol'])
+  t.equal(outcome(harness.acknowledge('dave')), 'accepted')
+  t.equal(outcome(harness.acknowledge('dave')), 'accepted', 'the same bytes again')
+  harness.tick(minute)
+  harness.carry({ by: 'alice', set: { '/prod/a': 1 } }, ['bob', 'dave'])
+  t.equal(outcome(harness.propose({ by: 'dave', set: { '/prod/b': 1 } })), 'OPEN')
 })
 
 await t.test('a change is VOIDED when its author or its quorum is gone', async (t) => {
   await t.test('the author is suspended', async (t) => {
-    const world = new World({ humans: five })
-    const { changeId } = world.propose({ by: 'alice' })
+    const harness = new StateMachineHarness({ humans: five })
+    const { changeId } = harness.propose({ by: 'alice' })
     const suspended = json(person('alice', { status: 'suspended' }))
-    world.carry({ by: 'bob', set: { '/sys/people/alice': suspended } }, ['carol', 'dave'])
-    t.match(world.change(changeId).closed?.reason, { code: 'PERSON_INACTIVE' })
+    harness.carry({ by: 'bob', set: { '/sys/people/alice': suspended } }, ['carol', 'dave'])
+    t.match(harness.change(changeId).closed?.reason, { code: 'PERSON_INACTIVE' })
   })
   await t.test('the rules no longer let the author propose there', async (t) => {
-    const world = new World({ humans: five, groups: [group('few', ['bob', 'carol', 'dave'])] })
-    const { changeId } = world.propose({ by: 'alice' })
+    const harness = new StateMachineHarness({
+      humans: five,
+      groups: [group('few', ['bob', 'carol', 'dave'])],
+    })
+    const { changeId } = harness.propose({ by: 'alice' })
     const few = json(policy(rule('prod', ['/prod/**'], { propose: { groups: ['few'] } })))
-    world.carry({ by: 'bob', set: { '/sys/policies/prod': few } }, ['carol', 'dave'])
-    t.match(world.change(changeId).closed?.reason, { code: 'AUTHOR_NOT_ALLOWED' })
+    harness.carry({ by: 'bob', set: { '/sys/policies/prod': few } }, ['carol', 'dave'])
+    t.match(harness.change(changeId).closed?.reason, { code: 'AUTHOR_NOT_ALLOWED' })
   })
   await t.test('too few can still approve', async (t) => {
-    const world = new World({ humans: five, groups: [group('few', ['bob', 'carol', 'dave'])] })
-    const { changeId } = world.propose({ by: 'bob' })
-    world.revise(changeId, { by: 'carol' })
+    const harness = new StateMachineHarness({
+      humans: five,
+      groups: [group('few', ['bob', 'carol', 'dave'])],
+    })
+    const { changeId } = harness.propose({ by: 'bob' })
+    harness.revise(changeId, { by: 'carol' })
     const few = json(policy(rule('prod', ['/prod/**'], { need: [{ count: 2, group: 'few' }] })))
-    world.carry({ by: 'alice', set: { '/sys/policies/prod': few } }, ['bob', 'dave'])
-    t.match(world.change(changeId).closed?.reason, { code: 'POLICY_UNSATISFIABLE' })
+    harness.carry({ by: 'alice', set: { '/sys/policies/prod': few } }, ['bob', 'dave'])
+    t.match(harness.change(changeId).closed?.reason, { code: 'POLICY_UNSATISFIABLE' })
   })
 })
 
@@ -353,19 +372,19 @@ await t.test('a veto ends the revision; another reject only takes the approval b
     groups: [group('leads', ['dave', 'erin'])],
     prod: { veto: [{ count: 2, group: 'leads' }] },
   }
-  const world = new World(options)
-  const { changeId } = world.propose({ by: 'alice', activate: 'manual' })
-  world.approve('bob', changeId)
-  world.approve('carol', changeId)
-  t.equal(outcome(world.reject('bob', changeId)), 'OPEN')
-  t.equal(outcome(world.approve('bob', changeId)), 'APPROVED', 'a mind may be changed')
-  t.equal(outcome(world.reject('dave', changeId)), 'APPROVED', 'one of two does not stop it')
-  t.equal(outcome(world.reject('erin', changeId)), 'REJECTED')
+  const harness = new StateMachineHarness(options)
+  const { changeId } = harness.propose({ by: 'alice', activate: 'manual' })
+  harness.approve('bob', changeId)
+  harness.approve('carol', changeId)
+  t.equal(outcome(harness.reject('bob', changeId)), 'OPEN')
+  t.equal(outcome(harness.approve('bob', changeId)), 'APPROVED', 'a mind may be changed')
+  t.equal(outcome(harness.reject('dave', changeId)), 'APPROVED', 'one of two does not stop it')
+  t.equal(outcome(harness.reject('erin', changeId)), 'REJECTED')
 })
 
 await t.test('policies and people are judged before they are in force', async (t) => {
-  const world = new World()
-  const propose = (set: JsonObject): string => outcome(world.propose({ by: 'alice', set }))
+  const harness = new StateMachineHarness()
+  const propose = (set: JsonObject): string => outcome(harness.propose({ by: 'alice', set }))
   const prod = (fields: Parameters<typeof rule>[2]): JsonObject => ({
     '/sys/policies/prod': json(policy(rule('prod', ['/prod/**'], fields))),
   })
@@ -385,22 +404,22 @@ await t.test('policies and people are judged before they are in force', async (t
 
 await t.test('people say from where on the audit log keeps what its leaves say', async (t) => {
   const nodes = [1, 2, 3].map((n) => nodeAt(`node-${n}`, 7100 + n))
-  const world = new World({ genesis: { featureLevel: 3, nodes } })
+  const harness = new StateMachineHarness({ genesis: { featureLevel: 3, nodes } })
   const path = '/sys/cluster/auditFrom'
   const refused = (value: Json): string =>
-    outcome(world.propose({ by: 'alice', set: { [path]: value } }))
+    outcome(harness.propose({ by: 'alice', set: { [path]: value } }))
   t.equal(refused(1), 'BODY_INVALID', 'nothing is certified yet')
-  for (let at = 0; at < 10; at += 1) world.propose({ by: 'alice', set: { '/prod/a': at } })
-  world.apply(world.checkpointCommand())
-  const certified = world.machine.audit()?.certified?.size ?? 0
+  for (let at = 0; at < 10; at += 1) harness.propose({ by: 'alice', set: { '/prod/a': at } })
+  harness.apply(harness.checkpointCommand())
+  const certified = harness.machine.audit()?.certified?.size ?? 0
   t.equal(refused(certified), 'BODY_INVALID', 'the last certified leaf stays')
   for (const value of [0, -1, 1.5, '5', 2 ** 50]) t.equal(refused(value), 'BODY_INVALID')
-  t.equal(world.machine.retention().from, 0)
-  const lower = world.propose({ by: 'alice', set: { [path]: 4 } })
-  world.carry({ by: 'alice', set: { [path]: 5 } }, ['bob', 'carol'])
-  t.equal(world.machine.retention().from, 5)
-  for (const by of ['bob', 'carol']) world.approve(by, lower.changeId)
-  t.equal(world.machine.retention().from, 5, 'it never falls')
+  t.equal(harness.machine.retention().from, 0)
+  const lower = harness.propose({ by: 'alice', set: { [path]: 4 } })
+  harness.carry({ by: 'alice', set: { [path]: 5 } }, ['bob', 'carol'])
+  t.equal(harness.machine.retention().from, 5)
+  for (const by of ['bob', 'carol']) harness.approve(by, lower.changeId)
+  t.equal(harness.machine.retention().from, 5, 'it never falls')
   t.equal(refused(null), 'BODY_INVALID', 'nor goes')
   t.equal(refused(5), 'BODY_INVALID')
   t.equal(refused(4), 'BODY_INVALID')
@@ -408,47 +427,47 @@ await t.test('people say from where on the audit log keeps what its leaves say',
 
 await t.test('what was satisfiable when proposed is judged again at activation', async (t) => {
   const four = ['alice', 'bob', 'carol', 'dave']
-  const world = new World({ humans: four })
+  const harness = new StateMachineHarness({ humans: four })
   const without = (gone: string): string =>
-    world.propose({
+    harness.propose({
       by: 'alice',
       set: { [`/sys/people/${gone}`]: json(person(gone, { status: 'suspended' })) },
     }).changeId
   const [first, second] = [without('carol'), without('dave')]
-  for (const by of ['bob', 'carol']) world.approve(by, second)
-  t.equal(world.state(second), 'ACTIVE')
-  for (const by of ['bob', 'carol']) world.approve(by, first)
-  t.equal(world.state(first), 'APPROVED')
-  t.match(world.change(first).explanation.blocked, [{ code: 'WOULD_STRAND_QUORUM' }])
+  for (const by of ['bob', 'carol']) harness.approve(by, second)
+  t.equal(harness.state(second), 'ACTIVE')
+  for (const by of ['bob', 'carol']) harness.approve(by, first)
+  t.equal(harness.state(first), 'APPROVED')
+  t.match(harness.change(first).explanation.blocked, [{ code: 'WOULD_STRAND_QUORUM' }])
 })
 
 await t.test('a key is replaced in one change', async (t) => {
-  const world = new World()
+  const harness = new StateMachineHarness()
   const { keyId } = signerOf('carol')
   const fresh = signerOf('carol second')
   const set = {
     [`/sys/keys/${keyId}`]: json(keyOf('carol', { status: 'revoked' })),
-    [`/sys/keys/${fresh.keyId}`]: json(world.newKey('carol', fresh)),
+    [`/sys/keys/${fresh.keyId}`]: json(harness.newKey('carol', fresh)),
   }
-  world.carry({ by: 'alice', set }, ['bob', 'carol'])
-  const { changeId } = world.propose({ by: 'alice' })
-  t.equal(world.state(changeId), 'none', 'before its first Tick the new key counts for nothing')
-  t.equal(outcome(world.acknowledge('carol', fresh)), 'accepted')
-  world.tick()
-  const later = world.propose({ by: 'alice' })
-  world.approve('bob', later.changeId)
-  t.equal(outcome(world.decide('approve', 'carol', later.changeId, {}, fresh)), 'ACTIVE')
+  harness.carry({ by: 'alice', set }, ['bob', 'carol'])
+  const { changeId } = harness.propose({ by: 'alice' })
+  t.equal(harness.state(changeId), 'none', 'before its first Tick the new key counts for nothing')
+  t.equal(outcome(harness.acknowledge('carol', fresh)), 'accepted')
+  harness.tick()
+  const later = harness.propose({ by: 'alice' })
+  harness.approve('bob', later.changeId)
+  t.equal(outcome(harness.decide('approve', 'carol', later.changeId, {}, fresh)), 'ACTIVE')
 })
 
 await t.test('the feature level', async (t) => {
   await t.test('is not let into the log above what the build knows', async (t) => {
-    const world = new World()
-    const command = world.proposeCommand({
+    const harness = new StateMachineHarness()
+    const command = harness.proposeCommand({
       by: 'alice',
       set: { '/sys/cluster/featureLevel': featureLevelMax + 1 },
     })
     t.match(
-      world.machine.check(command, () => true),
+      harness.machine.check(command, () => true),
       {
         kind: 'noise',
         refusal: { code: 'LEVEL_UNSUPPORTED' },
@@ -456,10 +475,10 @@ await t.test('the feature level', async (t) => {
     )
   })
   await t.test('is not proposed before the build of every member knows it', async (t) => {
-    const world = new World()
-    const command = world.proposeCommand({ by: 'alice', set: { '/sys/cluster/featureLevel': 2 } })
+    const harness = new StateMachineHarness()
+    const command = harness.proposeCommand({ by: 'alice', set: { '/sys/cluster/featureLevel': 2 } })
     const answerTo = (...levels: (number | null)[]) =>
-      world.machine.check(command, verifyStrict, buildsOf(...levels))
+      harness.machine.check(command, verifyStrict, buildsOf(...levels))
     t.equal(answerTo(2, 2, 2).kind, 'append')
     const answer = answerTo(2, 1, null)
     t.match(answer, { kind: 'noise', refusal: { code: 'LEVEL_UNSUPPORTED' } })
@@ -470,68 +489,68 @@ await t.test('the feature level', async (t) => {
         behind: [{ id: 'node-2' }, { id: 'node-3', featureLevelMax: null }],
       })
     }
-    const other = world.proposeCommand({ by: 'alice', set: { '/prod/x': 1 } })
+    const other = harness.proposeCommand({ by: 'alice', set: { '/prod/x': 1 } })
     t.equal(
-      world.machine.check(other, verifyStrict, buildsOf(1, null)).kind,
+      harness.machine.check(other, verifyStrict, buildsOf(1, null)).kind,
       'append',
       'nothing else waits for builds',
     )
   })
   await t.test('is asked about again before each approval of it', async (t) => {
-    const world = new World()
-    world.tick()
-    const { changeId } = world.propose({ by: 'alice', set: { '/sys/cluster/featureLevel': 2 } })
-    const approval = world.decisionCommand('approve', 'bob', changeId)
-    t.equal(world.machine.check(approval, verifyStrict, buildsOf(2, 2)).kind, 'append')
+    const harness = new StateMachineHarness()
+    harness.tick()
+    const { changeId } = harness.propose({ by: 'alice', set: { '/sys/cluster/featureLevel': 2 } })
+    const approval = harness.decisionCommand('approve', 'bob', changeId)
+    t.equal(harness.machine.check(approval, verifyStrict, buildsOf(2, 2)).kind, 'append')
     t.match(
-      world.machine.check(approval, verifyStrict, buildsOf(2, null)),
+      harness.machine.check(approval, verifyStrict, buildsOf(2, null)),
       { kind: 'noise', refusal: { code: 'LEVEL_UNSUPPORTED' } },
       'a member that went down with an unknown build meanwhile',
     )
-    const reject = world.decisionCommand('reject', 'bob', changeId)
-    t.equal(world.machine.check(reject, verifyStrict, buildsOf(2, null)).kind, 'append')
-    const other = world.propose({ by: 'alice', set: { '/prod/x': 1 } })
-    const beside = world.decisionCommand('approve', 'bob', other.changeId)
-    t.equal(world.machine.check(beside, verifyStrict, buildsOf(2, null)).kind, 'append')
+    const reject = harness.decisionCommand('reject', 'bob', changeId)
+    t.equal(harness.machine.check(reject, verifyStrict, buildsOf(2, null)).kind, 'append')
+    const other = harness.propose({ by: 'alice', set: { '/prod/x': 1 } })
+    const beside = harness.decisionCommand('approve', 'bob', other.changeId)
+    t.equal(harness.machine.check(beside, verifyStrict, buildsOf(2, null)).kind, 'append')
   })
   await t.test('is asked about again before the Tick that brings its start', async (t) => {
-    const world = new World()
-    world.tick()
-    const schedule = { notBefore: world.now + 10_000 }
+    const harness = new StateMachineHarness()
+    harness.tick()
+    const schedule = { notBefore: harness.now + 10_000 }
     const set = { '/sys/cluster/featureLevel': 2 }
-    const { changeId } = world.propose({ by: 'alice', set, schedule })
-    for (const by of ['bob', 'carol']) world.approve(by, changeId)
-    t.equal(world.machine.timedPending().raiseAt, world.machine.logTime, 'not known yet')
-    world.tick()
+    const { changeId } = harness.propose({ by: 'alice', set, schedule })
+    for (const by of ['bob', 'carol']) harness.approve(by, changeId)
+    t.equal(harness.machine.timedPending().raiseAt, harness.machine.logTime, 'not known yet')
+    harness.tick()
     const answerTo = (...levels: (number | null)[]) =>
-      world.machine.check(world.tickCommand(), verifyStrict, buildsOf(...levels))
-    world.now += 8000
+      harness.machine.check(harness.tickCommand(), verifyStrict, buildsOf(...levels))
+    harness.now += 8000
     t.equal(answerTo(2, 1).kind, 'append', 'time goes on until then')
-    t.equal(world.machine.timedPending().raiseAt, schedule.notBefore)
-    world.now += 1000
+    t.equal(harness.machine.timedPending().raiseAt, schedule.notBefore)
+    harness.now += 1000
     t.match(answerTo(2, 1), { kind: 'noise', refusal: { code: 'LEVEL_UNSUPPORTED' } })
     t.equal(answerTo(2, 2).kind, 'append')
-    t.equal(world.machine.status().featureLevel, 1, 'to ask has no effect')
+    t.equal(harness.machine.status().featureLevel, 1, 'to ask has no effect')
   })
   await t.test(
     'stops the node when it is committed all the same, and leaves no trace',
     async (t) => {
-      const world = new World()
-      const { changeId } = world.propose({
+      const harness = new StateMachineHarness()
+      const { changeId } = harness.propose({
         by: 'alice',
         set: { '/sys/cluster/featureLevel': featureLevelMax + 1 },
       })
-      world.approve('bob', changeId)
-      const { stateDigest } = world.machine.status()
-      t.throws(() => world.approve('carol', changeId), { code: 'VERSION_UNKNOWN' })
-      t.equal(world.machine.status().stateDigest, stateDigest)
-      t.equal(world.machine.recomputeDigest(), stateDigest)
+      harness.approve('bob', changeId)
+      const { stateDigest } = harness.machine.status()
+      t.throws(() => harness.approve('carol', changeId), { code: 'VERSION_UNKNOWN' })
+      t.equal(harness.machine.status().stateDigest, stateDigest)
+      t.equal(harness.machine.recomputeDigest(), stateDigest)
     },
   )
   await t.test('refuses what comes later', async (t) => {
-    const world = new World()
-    const refused = (fields: Parameters<World['propose']>[0]): string =>
-      outcome(world.propose(fields))
+    const harness = new StateMachineHarness()
+    const refused = (fields: Parameters<StateMachineHarness['propose']>[0]): string =>
+      outcome(harness.propose(fields))
     t.equal(refused({ by: 'alice', kind: 'emergency' }), 'FEATURE_LEVEL')
     t.equal(refused({ by: 'alice', set: { '/sys/signals/x': 1 }, kind: 'policy' }), 'FEATURE_LEVEL')
     t.equal(
@@ -541,12 +560,12 @@ await t.test('the feature level', async (t) => {
     t.equal(refused({ by: 'alice', stages: [] }), 'FEATURE_LEVEL')
     const signer = signerOf('alice')
     const risk = signBody(payloadType('risk'), { v: 1 }, signer)
-    t.equal(outcome(world.submit(risk)), 'FEATURE_LEVEL')
+    t.equal(outcome(harness.submit(risk)), 'FEATURE_LEVEL')
   })
 })
 
 await t.test('entries come in order, each once', async (t) => {
-  const world = new World()
-  t.throws(() => world.machine.skip(5, 1), /out of order/)
-  t.throws(() => createMachine(world.genesis, world.clusterId).skip(2, 1), /out of order/)
+  const harness = new StateMachineHarness()
+  t.throws(() => harness.machine.skip(5, 1), /out of order/)
+  t.throws(() => createMachine(harness.genesis, harness.clusterId).skip(2, 1), /out of order/)
 })

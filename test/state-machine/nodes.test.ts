@@ -4,7 +4,7 @@ import { createMachine, restoreMachine } from '../../src/state-machine/index.js'
 import type { Json } from '../../src/signing/index.js'
 import { toBase64 } from '../../src/signing/index.js'
 import {
-  World,
+  StateMachineHarness,
   hour,
   json,
   keyOf,
@@ -23,8 +23,8 @@ const add = (id: string, port: number, fields = {}): Record<string, Json> => ({
 })
 const remove = (id: string): Record<string, Json> => ({ [`/sys/nodes/${id}`]: null })
 
-const atLevelTwo = (nodes = 3): World =>
-  new World({ nodes, genesis: { featureLevel: 2, ...spread(nodes) } })
+const atLevelTwo = (nodes = 3): StateMachineHarness =>
+  new StateMachineHarness({ nodes, genesis: { featureLevel: 2, ...spread(nodes) } })
 
 /** Level 2 asks for addresses that differ only of nodes that a change writes. */
 function spread(count: number) {
@@ -34,9 +34,9 @@ function spread(count: number) {
 }
 
 await t.test('a node is added, promoted, replaced and removed by approved changes', async (t) => {
-  const world = atLevelTwo()
-  world.tick()
-  const first = world.machine.membership()
+  const harness = atLevelTwo()
+  harness.tick()
+  const first = harness.machine.membership()
   t.equal(first.revision, 1)
   t.same(first.removed, [])
   t.same(
@@ -45,30 +45,30 @@ await t.test('a node is added, promoted, replaced and removed by approved change
   )
   t.match(first.nodes[0], { address: '127.0.0.1:7101', role: 'voter' })
   t.equal(first.nodes[0]?.nodeKey.length, 32)
-  t.equal(world.machine.membership(), first, 'worked out once')
+  t.equal(harness.machine.membership(), first, 'worked out once')
 
-  world.carry({ by: 'alice', set: add('node-4', 7104, { role: 'learner' }) }, quorum)
-  const added = world.machine.membership()
-  t.equal(added.revision, world.index)
+  harness.carry({ by: 'alice', set: add('node-4', 7104, { role: 'learner' }) }, quorum)
+  const added = harness.machine.membership()
+  t.equal(added.revision, harness.index)
   t.match(added.nodes.at(-1), { id: 'node-4', role: 'learner' })
-  world.carry({ by: 'alice', set: add('node-4', 7104) }, quorum)
-  t.match(world.machine.membership().nodes.at(-1), { id: 'node-4', role: 'voter' })
-  world.tick()
+  harness.carry({ by: 'alice', set: add('node-4', 7104) }, quorum)
+  t.match(harness.machine.membership().nodes.at(-1), { id: 'node-4', role: 'voter' })
+  harness.tick()
 
-  world.carry({ by: 'alice', set: { ...remove('node-1'), ...add('node-5', 7105) } }, quorum)
-  const replaced = world.machine.membership()
-  t.equal(replaced.revision, world.index)
+  harness.carry({ by: 'alice', set: { ...remove('node-1'), ...add('node-5', 7105) } }, quorum)
+  const replaced = harness.machine.membership()
+  t.equal(replaced.revision, harness.index)
   t.same(replaced.removed, ['node-1'])
   t.same(
     replaced.nodes.map(({ id }) => id),
     ['node-2', 'node-3', 'node-4', 'node-5'],
   )
-  world.carry({ by: 'alice', set: add('node-5', 9105) }, quorum)
-  t.match(world.machine.membership().nodes.at(-1), { address: '127.0.0.1:9105' })
-  world.carry({ by: 'alice', set: remove('node-5') }, quorum)
-  t.same(world.machine.membership().removed, ['node-1', 'node-5'])
+  harness.carry({ by: 'alice', set: add('node-5', 9105) }, quorum)
+  t.match(harness.machine.membership().nodes.at(-1), { address: '127.0.0.1:9105' })
+  harness.carry({ by: 'alice', set: remove('node-5') }, quorum)
+  t.same(harness.machine.membership().removed, ['node-1', 'node-5'])
   t.match(
-    world.machine.membership().departed,
+    harness.machine.membership().departed,
     [
       { id: 'node-1', address: '127.0.0.1:7101', incarnation: first.nodes[0]?.incarnation },
       { id: 'node-5', address: '127.0.0.1:9105', incarnation: replaced.nodes[3]?.incarnation },
@@ -78,11 +78,11 @@ await t.test('a node is added, promoted, replaced and removed by approved change
 })
 
 await t.test('an id, an incarnation and a key name one node for ever', async (t) => {
-  const world = atLevelTwo()
+  const harness = atLevelTwo()
   const propose = (set: Record<string, Json>): string =>
-    outcome(world.propose({ by: 'alice', set }))
-  world.carry({ by: 'alice', set: add('node-4', 7104) }, quorum)
-  world.carry({ by: 'alice', set: remove('node-4') }, quorum)
+    outcome(harness.propose({ by: 'alice', set }))
+  harness.carry({ by: 'alice', set: add('node-4', 7104) }, quorum)
+  harness.carry({ by: 'alice', set: remove('node-4') }, quorum)
   const fresh = nodeAt('node-5', 7105)
   const used: readonly (readonly [string, Record<string, Json>, string])[] = [
     ['a removed id', add('node-4', 7104), 'NODE_ID_USED'],
@@ -122,21 +122,21 @@ await t.test('an id, an incarnation and a key name one node for ever', async (t)
 })
 
 await t.test('two open changes: the second is judged by what the first has left', async (t) => {
-  const world = atLevelTwo()
+  const harness = atLevelTwo()
   const both = [add('node-4', 7104), { ...put({ ...nodeAt('node-5', 7104) }) }].map((set) =>
-    world.propose({ by: 'alice', set }),
+    harness.propose({ by: 'alice', set }),
   )
-  for (const { changeId } of both) for (const by of quorum) world.approve(by, changeId)
+  for (const { changeId } of both) for (const by of quorum) harness.approve(by, changeId)
   t.same(
-    both.map(({ changeId }) => world.state(changeId)),
+    both.map(({ changeId }) => harness.state(changeId)),
     ['ACTIVE', 'APPROVED'],
     'the same address: not activated',
   )
 })
 
 await t.test('the voters that stay can go on alone', async (t) => {
-  const propose = (world: World, set: Record<string, Json>): string =>
-    outcome(world.propose({ by: 'alice', set }))
+  const propose = (harness: StateMachineHarness, set: Record<string, Json>): string =>
+    outcome(harness.propose({ by: 'alice', set }))
   const three = atLevelTwo()
   const many = Object.assign({}, ...[4, 5, 6].map((n) => add(`node-${n}`, 7100 + n))) as Record<
     string,
@@ -158,73 +158,75 @@ await t.test('the voters that stay can go on alone', async (t) => {
 })
 
 await t.test('log time is attested by the voters of now', async (t) => {
-  const world = atLevelTwo()
-  world.tick()
-  world.carry({ by: 'alice', set: { ...remove('node-1'), ...add('node-4', 7104) } }, quorum)
-  world.now += minute
+  const harness = atLevelTwo()
+  harness.tick()
+  harness.carry({ by: 'alice', set: { ...remove('node-1'), ...add('node-4', 7104) } }, quorum)
+  harness.now += minute
   const stamps = (...nodes: string[]) =>
-    outcome(world.apply(world.tickCommand(nodes.map((node) => ({ node, ms: world.now })))))
+    outcome(harness.apply(harness.tickCommand(nodes.map((node) => ({ node, ms: harness.now })))))
   t.equal(stamps('node-1', 'node-2'), 'BODY_INVALID', 'node-1 is no voter any more')
   t.equal(stamps('node-2', 'node-4'), 'accepted')
 })
 
 await t.test('a node change is no weakening: it does not wait for the delay', async (t) => {
-  const world = new World({
+  const harness = new StateMachineHarness({
     governance: { weakeningDelay: '1h' },
     genesis: { featureLevel: 2, ...spread(3) },
   })
-  world.tick()
-  const { changeId } = world.carry({ by: 'alice', set: remove('node-3') }, quorum)
-  t.equal(world.change(changeId).activation?.weakening, 'no')
+  harness.tick()
+  const { changeId } = harness.carry({ by: 'alice', set: remove('node-3') }, quorum)
+  t.equal(harness.change(changeId).activation?.weakening, 'no')
 })
 
 await t.test('level 1 knows no nodes; the level is raised by a change', async (t) => {
-  const world = new World()
-  t.equal(outcome(world.propose({ by: 'alice', set: add('node-4', 7104) })), 'FEATURE_LEVEL')
-  t.equal(outcome(world.propose({ by: 'alice', set: { '/prod/none': null } })), 'OPEN')
-  world.carry({ by: 'alice', set: { '/sys/cluster/featureLevel': 2 } }, quorum)
-  t.equal(world.machine.status().featureLevel, 2)
-  t.same(world.machine.membership().removed, [])
-  world.carry({ by: 'alice', set: remove('node-3') }, quorum)
-  t.same(world.machine.membership().removed, ['node-3'], 'founders count as used from then on')
-  t.equal(outcome(world.propose({ by: 'alice', set: add('node-3', 7103) })), 'NODE_ID_USED')
+  const harness = new StateMachineHarness()
+  t.equal(outcome(harness.propose({ by: 'alice', set: add('node-4', 7104) })), 'FEATURE_LEVEL')
+  t.equal(outcome(harness.propose({ by: 'alice', set: { '/prod/none': null } })), 'OPEN')
+  harness.carry({ by: 'alice', set: { '/sys/cluster/featureLevel': 2 } }, quorum)
+  t.equal(harness.machine.status().featureLevel, 2)
+  t.same(harness.machine.membership().removed, [])
+  harness.carry({ by: 'alice', set: remove('node-3') }, quorum)
+  t.same(harness.machine.membership().removed, ['node-3'], 'founders count as used from then on')
+  t.equal(outcome(harness.propose({ by: 'alice', set: add('node-3', 7103) })), 'NODE_ID_USED')
 })
 
 await t.test('level 2 asks that somebody may propose on /sys/nodes', async (t) => {
   const families = ['policies', 'people', 'keys', 'groups', 'freezes', 'cluster']
-  const world = new World({ governance: { paths: families.map((name) => `/sys/${name}/*`) } })
+  const harness = new StateMachineHarness({
+    governance: { paths: families.map((name) => `/sys/${name}/*`) },
+  })
   const raise = { '/sys/cluster/featureLevel': 2 }
-  t.equal(outcome(world.propose({ by: 'alice', set: raise })), 'POLICY_UNSATISFIABLE')
+  t.equal(outcome(harness.propose({ by: 'alice', set: raise })), 'POLICY_UNSATISFIABLE')
   const open = json(policy(rule('nodes', ['/sys/nodes/*'])))
-  world.carry({ by: 'alice', set: { '/sys/policies/nodes': open } }, quorum)
-  world.carry({ by: 'alice', set: raise }, quorum)
+  harness.carry({ by: 'alice', set: { '/sys/policies/nodes': open } }, quorum)
+  harness.carry({ by: 'alice', set: raise }, quorum)
   t.equal(
-    outcome(world.propose({ by: 'alice', set: { '/sys/policies/nodes': null } })),
+    outcome(harness.propose({ by: 'alice', set: { '/sys/policies/nodes': null } })),
     'POLICY_UNSATISFIABLE',
   )
 })
 
 await t.test('what is not there cannot be deleted', async (t) => {
-  const world = atLevelTwo()
-  const gone = world.propose({ by: 'alice', set: { '/prod/a': 1, '/prod/none': null } })
+  const harness = atLevelTwo()
+  const gone = harness.propose({ by: 'alice', set: { '/prod/a': 1, '/prod/none': null } })
   t.match(gone.result, {
     refusal: { code: 'NOTHING_TO_DELETE', details: { paths: ['/prod/none'] } },
   })
-  t.equal(outcome(world.propose({ by: 'alice', set: remove('node-9') })), 'NOTHING_TO_DELETE')
-  world.carry({ by: 'alice', set: { '/prod/a': 1 } }, quorum)
-  t.equal(outcome(world.propose({ by: 'alice', set: { '/prod/a': null } })), 'OPEN')
+  t.equal(outcome(harness.propose({ by: 'alice', set: remove('node-9') })), 'NOTHING_TO_DELETE')
+  harness.carry({ by: 'alice', set: { '/prod/a': 1 } }, quorum)
+  t.equal(outcome(harness.propose({ by: 'alice', set: { '/prod/a': null } })), 'OPEN')
   const base = [{ path: '/prod/b', modRevision: 7 }]
-  t.equal(outcome(world.propose({ by: 'alice', set: { '/prod/b': null }, base })), 'STALE_BASE')
+  t.equal(outcome(harness.propose({ by: 'alice', set: { '/prod/b': null }, base })), 'STALE_BASE')
 })
 
 await t.test('the table of used ids is in the records', async (t) => {
-  const world = atLevelTwo()
-  const records = new Map(world.machine.genesisWrites().map(({ key, value }) => [key, value]))
+  const harness = atLevelTwo()
+  const records = new Map(harness.machine.genesisWrites().map(({ key, value }) => [key, value]))
   t.ok(records.has('node/node-1'), 'from genesis on')
-  world.tick(hour)
-  world.carry({ by: 'alice', set: { ...remove('node-1'), ...add('node-4', 7104) } }, quorum)
-  const replay = createMachine(world.genesis, world.clusterId)
-  world.log.forEach((command, i) => {
+  harness.tick(hour)
+  harness.carry({ by: 'alice', set: { ...remove('node-1'), ...add('node-4', 7104) } }, quorum)
+  const replay = createMachine(harness.genesis, harness.clusterId)
+  harness.log.forEach((command, i) => {
     const { writes } =
       command === null
         ? replay.skip(i + 1, 1)
@@ -234,9 +236,9 @@ await t.test('the table of used ids is in the records', async (t) => {
   const kept = [...records].flatMap(([key, value]) =>
     value === null ? [] : [[key, value] as const],
   )
-  const restored = restoreMachine(world.genesis, world.clusterId, kept)
-  t.same(restored.membership(), world.machine.membership())
-  t.same(restored.status(), world.machine.status())
+  const restored = restoreMachine(harness.genesis, harness.clusterId, kept)
+  t.same(restored.membership(), harness.machine.membership())
+  t.same(restored.status(), harness.machine.status())
 })
 
 /** The op that puts one node document. */

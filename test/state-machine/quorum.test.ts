@@ -7,7 +7,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import type { Applied, Command } from '../../src/state-machine/index.js'
 import type { Json } from '../../src/signing/index.js'
-import { World } from '../support/state-machine/harness.js'
+import { StateMachineHarness } from '../support/state-machine/harness.js'
 import { people, play, scripts } from './script.js'
 import { casesOf } from '../support/property-seed.js'
 
@@ -100,9 +100,9 @@ await t.test('nothing is active by fewer distinct eligible humans than are asked
   let activations = 0
   fc.assert(
     fc.property(scripts, (script) => {
-      const world = new World({ humans: people })
+      const harness = new StateMachineHarness({ humans: people })
       const oracle = new Oracle()
-      play(world, script, (command) => (applied) => {
+      play(harness, script, (command) => (applied) => {
         oracle.watch(command, applied)
       })
       activations += oracle.activations
@@ -114,16 +114,16 @@ await t.test('nothing is active by fewer distinct eligible humans than are asked
 })
 
 await t.test('and it does become active with them', async (t) => {
-  const world = new World({ humans: people })
+  const harness = new StateMachineHarness({ humans: people })
   const oracle = new Oracle()
   const see = (command: Command): void => {
-    oracle.watch(command, world.apply(command))
+    oracle.watch(command, harness.apply(command))
   }
-  const command = world.proposeCommand({ by: 'alice', changeId: world.newChangeId() })
+  const command = harness.proposeCommand({ by: 'alice', changeId: harness.newChangeId() })
   see(command)
   const changeId = '1'.padStart(32, '0')
-  see(world.decisionCommand('approve', 'bob', changeId))
+  see(harness.decisionCommand('approve', 'bob', changeId))
   t.equal(oracle.activations, 0)
-  see(world.decisionCommand('approve', 'carol', changeId))
+  see(harness.decisionCommand('approve', 'carol', changeId))
   t.equal(oracle.activations, 1)
 })

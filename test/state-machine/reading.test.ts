@@ -2,7 +2,7 @@ import t from 'tap'
 import { createMachine } from '../../src/state-machine/index.js'
 import type { Command } from '../../src/state-machine/index.js'
 import { verifyStrict, type Verify } from '../../src/signing/index.js'
-import { World } from '../support/state-machine/harness.js'
+import { StateMachineHarness } from '../support/state-machine/harness.js'
 
 function counting(): { readonly verify: Verify; readonly calls: () => number } {
   let calls = 0
@@ -22,26 +22,30 @@ const decodedAnew = (command: Extract<Command, { kind: 'submit' }>): typeof comm
   detached: [...command.detached],
 })
 
-const proposed = (world: World) => world.proposeCommand({ by: 'alice', set: { '/prod/a': 1 } })
+const proposed = (harness: StateMachineHarness) =>
+  harness.proposeCommand({ by: 'alice', set: { '/prod/a': 1 } })
 
 await t.test('the leader checks a signature once, for its pre-check and for apply', (t) => {
-  const world = new World()
-  const command = proposed(world)
+  const harness = new StateMachineHarness()
+  const command = proposed(harness)
   const leader = counting()
-  t.equal(world.machine.check(command, leader.verify).kind, 'append')
-  const applied = world.machine.apply({ index: world.index + 1, term: 1, command }, leader.verify)
+  t.equal(harness.machine.check(command, leader.verify).kind, 'append')
+  const applied = harness.machine.apply(
+    { index: harness.index + 1, term: 1, command },
+    leader.verify,
+  )
   t.equal(applied.result?.kind, 'accepted')
   t.equal(leader.calls(), 1)
   t.end()
 })
 
 await t.test('checked ahead or not, an entry does the same', (t) => {
-  const world = new World()
-  const good = proposed(world)
+  const harness = new StateMachineHarness()
+  const good = proposed(harness)
   const signature = good.envelope.signature.map((byte, i) => (i === 0 ? byte ^ 1 : byte))
   const forged = { ...good, envelope: { ...good.envelope, signature } }
-  const leader = createMachine(world.genesis, world.clusterId)
-  const follower = createMachine(world.genesis, world.clusterId)
+  const leader = createMachine(harness.genesis, harness.clusterId)
+  const follower = createMachine(harness.genesis, harness.clusterId)
   for (const [at, command] of [forged, good, good].entries()) {
     leader.check(command, verifyStrict)
     const entry = { index: at + 1, term: 1 }
@@ -54,10 +58,10 @@ await t.test('checked ahead or not, an entry does the same', (t) => {
 })
 
 await t.test('an answer is kept for the check that gave it, and for no other', (t) => {
-  const world = new World()
-  const command = proposed(world)
-  t.equal(world.machine.check(command, () => true).kind, 'append')
-  const applied = world.machine.apply({ index: world.index + 1, term: 1, command }, () => false)
+  const harness = new StateMachineHarness()
+  const command = proposed(harness)
+  t.equal(harness.machine.check(command, () => true).kind, 'append')
+  const applied = harness.machine.apply({ index: harness.index + 1, term: 1, command }, () => false)
   t.equal(applied.result?.kind, 'refused')
   t.end()
 })

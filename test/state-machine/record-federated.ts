@@ -11,25 +11,25 @@ import {
   bringFields,
   documentOf,
   documentOfEu,
-  euWorld,
+  euHarness,
   follow,
   hourInEu,
   proofOf,
   usQuorum,
-  usWorld,
+  usHarness,
 } from '../support/state-machine/federation.js'
 import { textOfLog } from './record-level-1.js'
 import { hour } from '../support/state-machine/harness.js'
 
 export async function recordFederated(): Promise<string> {
-  const both = { eu: euWorld(), us: usWorld(hourInEu) }
+  const both = { eu: euHarness(), us: usHarness(hourInEu) }
   const { eu, us } = both
   follow(us, documentOf(eu))
   const changeId = eu.activated({ '/prod/limit': 25 })
   const early = await proofOf(eu, changeId)
   us.propose(bringFields(both, early, { origin: { stood: '1h' } }))
   us.propose(bringFields(both, { ...early, approvals: early.approvals.slice(1) }))
-  for (const world of [eu, us]) world.tick(hour)
+  for (const harness of [eu, us]) harness.tick(hour)
   eu.certify()
   const proof = await proofOf(eu, changeId)
   us.propose(bringFields(both, early))

@@ -13,7 +13,7 @@ import { encodeCanonical, encodeDetached, toBase64 } from '../../src/signing/ind
 import type { Json } from '../../src/signing/index.js'
 import { encodeCommand } from '../../src/wire/index.js'
 import {
-  World,
+  StateMachineHarness,
   day,
   group,
   hour,
@@ -32,21 +32,21 @@ export function recordLevelOne(): string {
 }
 
 /** A world's genesis, its log and the digest of its state, as a fixture keeps them. */
-export function textOfLog(world: World): string {
+export function textOfLog(harness: StateMachineHarness): string {
   const lines: Json[] = [
-    { genesis: toBase64(encodeCanonical(world.genesis as unknown as Json)) },
-    ...world.log.map((command) => ({
+    { genesis: toBase64(encodeCanonical(harness.genesis as unknown as Json)) },
+    ...harness.log.map((command) => ({
       entry: command === null ? null : toBase64(encodeCommand(command)),
     })),
-    { digest: world.machine.status().stateDigest },
+    { digest: harness.machine.status().stateDigest },
   ]
   return lines.map((line) => `${JSON.stringify(line)}\n`).join('')
 }
 
 /** Every kind, every type and every state of level 1 occurs. */
-function story(): World {
+function story(): StateMachineHarness {
   const five = ['alice', 'bob', 'carol', 'dave', 'erin']
-  const world = new World({
+  const harness = new StateMachineHarness({
     humans: five,
     groups: [group('leads', ['erin']), group('payments', ['bob', 'carol', 'dave', 'erin'])],
     governance: { weakeningDelay: '1h' },
@@ -67,12 +67,12 @@ function story(): World {
     ],
   })
   const quorum = ['bob', 'carol']
-  world.tick(minute)
-  world.carry({ by: 'alice', set: { '/prod/a': 1, '/prod/b': [true, null, 0.5] } }, quorum)
+  harness.tick(minute)
+  harness.carry({ by: 'alice', set: { '/prod/a': 1, '/prod/b': [true, null, 0.5] } }, quorum)
   const detached = encodeDetached({ large: 'value' }, '01'.repeat(16))
   const large = { digest: detached.digest, size: detached.size }
   const sealed = { ciphertext: 'c2VjcmV0', keyReference: 'kms/1' }
-  world.carry(
+  harness.carry(
     {
       by: 'alice',
       ops: [
@@ -83,17 +83,17 @@ function story(): World {
     },
     quorum,
   )
-  const stale = world.propose({ by: 'alice', set: { '/prod/a': 2 } })
-  world.approve('alice', stale.changeId)
-  world.approve('agent', stale.changeId)
-  world.carry({ by: 'bob', set: { '/prod/a': null } }, ['alice', 'dave'])
-  world.apply(stale.command)
-  world.withdraw('alice', world.propose({ by: 'alice', set: { '/prod/a': 3 } }).changeId)
-  world.reject('erin', world.propose({ by: 'alice', set: { '/prod/a': 4 } }).changeId)
+  const stale = harness.propose({ by: 'alice', set: { '/prod/a': 2 } })
+  harness.approve('alice', stale.changeId)
+  harness.approve('agent', stale.changeId)
+  harness.carry({ by: 'bob', set: { '/prod/a': null } }, ['alice', 'dave'])
+  harness.apply(stale.command)
+  harness.withdraw('alice', harness.propose({ by: 'alice', set: { '/prod/a': 3 } }).changeId)
+  harness.reject('erin', harness.propose({ by: 'alice', set: { '/prod/a': 4 } }).changeId)
 
-  const windowed = world.propose({ by: 'alice', set: { '/prod/payments/x': 1 } })
-  for (const by of quorum) world.approve(by, windowed.changeId)
-  const agents = world.propose({
+  const windowed = harness.propose({ by: 'alice', set: { '/prod/payments/x': 1 } })
+  for (const by of quorum) harness.approve(by, windowed.changeId)
+  const agents = harness.propose({
     by: 'agent',
     sponsor: 'alice',
     provenance: { model: 'm', promptDigest: '00', tool: 'importer' },
@@ -101,62 +101,62 @@ function story(): World {
     activate: 'manual',
     dependsOn: [windowed.changeId],
   })
-  for (const by of quorum) world.approve(by, agents.changeId)
-  world.revoke('bob', agents.changeId)
-  world.activate('dave', agents.changeId)
-  world.approve('bob', agents.changeId)
-  world.tickTo(monday + 8 * hour)
-  world.activate('dave', agents.changeId)
-  const baking = world.propose({ by: 'alice', set: { '/prod/payments/x': 2 } })
-  for (const by of quorum) world.approve(by, baking.changeId)
-  world.tick(20 * minute)
+  for (const by of quorum) harness.approve(by, agents.changeId)
+  harness.revoke('bob', agents.changeId)
+  harness.activate('dave', agents.changeId)
+  harness.approve('bob', agents.changeId)
+  harness.tickTo(monday + 8 * hour)
+  harness.activate('dave', agents.changeId)
+  const baking = harness.propose({ by: 'alice', set: { '/prod/payments/x': 2 } })
+  for (const by of quorum) harness.approve(by, baking.changeId)
+  harness.tick(20 * minute)
 
   const joining = {
     '/sys/people/frank': json(person('frank')),
-    [`/sys/keys/${signerOf('frank').keyId}`]: json(world.newKey('frank')),
+    [`/sys/keys/${signerOf('frank').keyId}`]: json(harness.newKey('frank')),
     '/sys/groups/operators': json(group('operators', [...five, 'frank'])),
   }
-  const joined = world.propose({ by: 'alice', set: joining })
-  for (const by of quorum) world.approve(by, joined.changeId)
-  const open = world.propose({ by: 'dave', set: { '/prod/d': 1 } })
-  world.revise(open.changeId, { by: 'alice', set: { '/prod/d': 2 } })
-  world.tick(minute)
-  world.tick(hour)
-  world.acknowledge('frank')
-  world.approve('frank', open.changeId)
-  world.tick(hour)
-  world.tick(hour)
-  world.carry({ by: 'alice', set: { '/prod/e': 1 } }, ['frank', 'bob'])
+  const joined = harness.propose({ by: 'alice', set: joining })
+  for (const by of quorum) harness.approve(by, joined.changeId)
+  const open = harness.propose({ by: 'dave', set: { '/prod/d': 1 } })
+  harness.revise(open.changeId, { by: 'alice', set: { '/prod/d': 2 } })
+  harness.tick(minute)
+  harness.tick(hour)
+  harness.acknowledge('frank')
+  harness.approve('frank', open.changeId)
+  harness.tick(hour)
+  harness.tick(hour)
+  harness.carry({ by: 'alice', set: { '/prod/e': 1 } }, ['frank', 'bob'])
 
-  const until = world.now + day
-  const freeze = { paths: ['/prod/**'], from: world.now, until, reason: 'Audit' }
-  world.carry({ by: 'alice', set: { '/sys/freezes/audit': freeze } }, quorum)
-  const frozen = world.propose({ by: 'alice', set: { '/prod/f': 1 }, use: '30h' })
-  for (const by of quorum) world.approve(by, frozen.changeId)
+  const until = harness.now + day
+  const freeze = { paths: ['/prod/**'], from: harness.now, until, reason: 'Audit' }
+  harness.carry({ by: 'alice', set: { '/sys/freezes/audit': freeze } }, quorum)
+  const frozen = harness.propose({ by: 'alice', set: { '/prod/f': 1 }, use: '30h' })
+  for (const by of quorum) harness.approve(by, frozen.changeId)
   const tight = rule('prod', ['/prod/**'], { need: [{ count: 3, group: 'operators' }] })
-  const tightening = world.propose({
+  const tightening = harness.propose({
     by: 'alice',
     set: { '/sys/policies/prod': json(policy(tight)) },
   })
-  for (const by of quorum) world.approve(by, tightening.changeId)
-  world.tick(2 * hour)
-  for (const by of [...quorum, 'dave']) world.approve(by, frozen.changeId)
-  const voided = world.propose({ by: 'dave', set: { '/prod/g': 1 } })
+  for (const by of quorum) harness.approve(by, tightening.changeId)
+  harness.tick(2 * hour)
+  for (const by of [...quorum, 'dave']) harness.approve(by, frozen.changeId)
+  const voided = harness.propose({ by: 'dave', set: { '/prod/g': 1 } })
   const key = signerOf('dave').keyId
   const out = {
     '/sys/people/dave': json(person('dave', { status: 'suspended' })),
     [`/sys/keys/${key}`]: json(keyOf('dave', { status: 'revoked' })),
   }
-  world.carry({ by: 'alice', set: out }, quorum)
-  world.approve('dave', voided.changeId)
-  world.skip()
-  world.approve('erin', frozen.changeId)
-  world.tick(day)
-  world.propose({ by: 'alice', set: { '/prod/h': 1 } })
-  world.tick(minute)
-  world.tick(72 * hour)
-  world.propose({ by: 'alice', kind: 'emergency' })
-  return world
+  harness.carry({ by: 'alice', set: out }, quorum)
+  harness.approve('dave', voided.changeId)
+  harness.skip()
+  harness.approve('erin', frozen.changeId)
+  harness.tick(day)
+  harness.propose({ by: 'alice', set: { '/prod/h': 1 } })
+  harness.tick(minute)
+  harness.tick(72 * hour)
+  harness.propose({ by: 'alice', kind: 'emergency' })
+  return harness
 }
 
 const isMain = import.meta.url === pathToFileURL(process.argv[1] ?? '').href

@@ -13,7 +13,7 @@ import {
   approve,
   documentOf,
   guardVault,
-  keyedWorld,
+  keyedHarness,
   proposeKey,
   vaultPolicy,
 } from '../support/state-machine/authenticators.js'
@@ -23,34 +23,35 @@ import {
   documentOfEu,
   follow,
   proofOf,
-  usWorld,
+  usHarness,
 } from '../support/state-machine/federation.js'
 import { textOfLog } from './record-level-1.js'
-import { json, signerOf, type World } from '../support/state-machine/harness.js'
+import { json, signerOf, type StateMachineHarness } from '../support/state-machine/harness.js'
 
 export function recordLevelTen(): string {
-  const { world, alice, bob, carol, synced } = keyedWorld()
-  guardVault(world)
-  const { changeId } = world.propose({ by: 'alice', signer: alice, set: { '/vault/a': 1 } })
-  world.approve('bob', changeId)
-  approve(world, 'carol', changeId, synced)
-  approve(world, 'bob', changeId, bob.with({ origin: 'https://wiki.example.com' }))
-  approve(world, 'bob', changeId, bob.with({ counter: 1 }))
-  approve(world, 'bob', changeId, bob)
-  approve(world, 'carol', changeId, carol)
-  const other = world.propose({ by: 'bob', set: { '/prod/a': 1 } })
-  approve(world, 'carol', other.changeId, synced)
-  proposeKey(world, documentOf(world, 'alice', new SoftAuthenticator('sk-ssh-es256', 'bob')))
-  const revoked = { ...(world.value(`/sys/keys/${bob.keyId}`) as object), status: 'revoked' }
-  world.propose({ by: 'alice', set: { [`/sys/keys/${bob.keyId}`]: json(revoked) } })
-  world.tick()
-  world.certify()
-  return textOfLog(world)
+  const { harness, alice, bob, carol, synced } = keyedHarness()
+  guardVault(harness)
+  const { changeId } = harness.propose({ by: 'alice', signer: alice, set: { '/vault/a': 1 } })
+  harness.approve('bob', changeId)
+  approve(harness, 'carol', changeId, synced)
+  approve(harness, 'bob', changeId, bob.with({ origin: 'https://wiki.example.com' }))
+  approve(harness, 'bob', changeId, bob.with({ counter: 1 }))
+  approve(harness, 'bob', changeId, bob)
+  approve(harness, 'carol', changeId, carol)
+  const other = harness.propose({ by: 'bob', set: { '/prod/a': 1 } })
+  approve(harness, 'carol', other.changeId, synced)
+  proposeKey(harness, documentOf(harness, 'alice', new SoftAuthenticator('sk-ssh-es256', 'bob')))
+  const revoked = { ...(harness.value(`/sys/keys/${bob.keyId}`) as object), status: 'revoked' }
+  harness.propose({ by: 'alice', set: { [`/sys/keys/${bob.keyId}`]: json(revoked) } })
+  harness.tick()
+  harness.certify()
+  return textOfLog(harness)
 }
 
 export async function recordRefusedAtNine(): Promise<string> {
-  const us = usWorld()
-  const byUma = (set: Parameters<World['propose']>[0]['set'] & {}) => us.propose({ by: 'uma', set })
+  const us = usHarness()
+  const byUma = (set: Parameters<StateMachineHarness['propose']>[0]['set'] & {}) =>
+    us.propose({ by: 'uma', set })
   us.carry({ by: 'uma', set: { '/sys/cluster/featureLevel': 9 } }, ['vic', 'wes'])
   const key = new SoftAuthenticator('webauthn-es256', 'vic')
   const { authenticator: _authenticator, ...bare } = documentOf(us, 'vic', key)
@@ -63,7 +64,7 @@ export async function recordRefusedAtNine(): Promise<string> {
   us.acknowledge('vic', { ...key.with({}), keyId: signerOf('vic').keyId })
   byUma(vaultPolicy)
 
-  const { world: eu, alice, bob, carol } = keyedWorld()
+  const { harness: eu, alice, bob, carol } = keyedHarness()
   const people = [{ person: 'bob', ...bob.description }]
   byUma({ [documentOfEu]: json(clusterOf(eu, { people, need: 1 })) })
   follow(us, clusterOf(eu))

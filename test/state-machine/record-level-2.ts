@@ -9,7 +9,16 @@ import { writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
 import type { Json } from '../../src/signing/index.js'
 import { textOfLog } from './record-level-1.js'
-import { World, day, hour, json, keyOf, minute, nodeAt, nodeOf } from '../support/state-machine/harness.js'
+import {
+  StateMachineHarness,
+  day,
+  hour,
+  json,
+  keyOf,
+  minute,
+  nodeAt,
+  nodeOf,
+} from '../support/state-machine/harness.js'
 
 const quorum = ['bob', 'carol']
 const founders = [1, 2, 3].map((n) => nodeAt(`node-${n}`, 7100 + n))
@@ -21,36 +30,36 @@ const remove = (id: string): Record<string, Json> => ({ [`/sys/nodes/${id}`]: nu
 
 /** Every rule of level 2 is kept and broken once. */
 export function recordLevelTwo(): string {
-  const world = new World({ genesis: { featureLevel: 2, nodes: founders } })
-  world.tick(minute)
-  nodeStory(world)
-  return textOfLog(world)
+  const harness = new StateMachineHarness({ genesis: { featureLevel: 2, nodes: founders } })
+  harness.tick(minute)
+  nodeStory(harness)
+  return textOfLog(harness)
 }
 
 export function recordRaised(): string {
-  const world = new World({ genesis: { nodes: founders } })
-  world.tick(minute)
-  world.propose({ by: 'alice', set: put('node-4', 7104) })
-  const early = world.propose({ by: 'alice', set: { '/prod/none': null } })
-  world.carry({ by: 'alice', set: { '/sys/cluster/featureLevel': 2 } }, quorum)
-  for (const by of quorum) world.approve(by, early.changeId)
-  nodeStory(world)
-  return textOfLog(world)
+  const harness = new StateMachineHarness({ genesis: { nodes: founders } })
+  harness.tick(minute)
+  harness.propose({ by: 'alice', set: put('node-4', 7104) })
+  const early = harness.propose({ by: 'alice', set: { '/prod/none': null } })
+  harness.carry({ by: 'alice', set: { '/sys/cluster/featureLevel': 2 } }, quorum)
+  for (const by of quorum) harness.approve(by, early.changeId)
+  nodeStory(harness)
+  return textOfLog(harness)
 }
 
-function nodeStory(world: World): void {
+function nodeStory(harness: StateMachineHarness): void {
   const refuse = (set: Record<string, Json>): void => {
-    world.propose({ by: 'alice', set })
+    harness.propose({ by: 'alice', set })
   }
-  world.carry({ by: 'alice', set: put('node-4', 7104, { role: 'learner' }) }, quorum)
-  world.carry({ by: 'alice', set: put('node-4', 7104) }, quorum)
-  world.tick(minute)
-  world.carry({ by: 'bob', set: { ...remove('node-1'), ...put('node-5', 7105) } }, [
+  harness.carry({ by: 'alice', set: put('node-4', 7104, { role: 'learner' }) }, quorum)
+  harness.carry({ by: 'alice', set: put('node-4', 7104) }, quorum)
+  harness.tick(minute)
+  harness.carry({ by: 'bob', set: { ...remove('node-1'), ...put('node-5', 7105) } }, [
     'alice',
     'carol',
   ])
-  world.tick(hour)
-  world.carry({ by: 'alice', set: put('node-5', 9105, { owner: 'Moved' }) }, quorum)
+  harness.tick(hour)
+  harness.carry({ by: 'alice', set: put('node-5', 9105, { owner: 'Moved' }) }, quorum)
   refuse(put('node-1', 7101))
   refuse(put('node-2', 7102, { incarnation: '0'.repeat(32) }))
   refuse(put('node-6', 7106, { nodeKey: nodeOf('node-1').nodeKey }))
@@ -60,15 +69,15 @@ function nodeStory(world: World): void {
   refuse({ ...remove('node-2'), ...remove('node-3'), ...remove('node-4'), ...remove('node-5') })
   refuse({ '/prod/none': null })
   refuse({ '/sys/cluster/cosignQuorum': 2 })
-  const first = world.propose({ by: 'alice', set: put('node-7', 7107) })
-  const second = world.propose({ by: 'alice', set: put('node-8', 7107) })
-  for (const { changeId } of [first, second]) for (const by of quorum) world.approve(by, changeId)
-  world.carry({ by: 'alice', set: remove('node-7') }, quorum)
-  world.apply(first.command)
-  world.skip()
-  world.tick(day)
-  world.carry({ by: 'alice', set: { '/prod/a': 1 } }, quorum)
-  world.carry({ by: 'alice', set: { '/prod/a': null } }, quorum)
+  const first = harness.propose({ by: 'alice', set: put('node-7', 7107) })
+  const second = harness.propose({ by: 'alice', set: put('node-8', 7107) })
+  for (const { changeId } of [first, second]) for (const by of quorum) harness.approve(by, changeId)
+  harness.carry({ by: 'alice', set: remove('node-7') }, quorum)
+  harness.apply(first.command)
+  harness.skip()
+  harness.tick(day)
+  harness.carry({ by: 'alice', set: { '/prod/a': 1 } }, quorum)
+  harness.carry({ by: 'alice', set: { '/prod/a': null } }, quorum)
 }
 
 const isMain = import.meta.url === pathToFileURL(process.argv[1] ?? '').href

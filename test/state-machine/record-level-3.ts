@@ -9,12 +9,18 @@ import { writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
 import { founders, quorum, story } from '../support/state-machine/audit-harness.js'
 import { textOfLog } from './record-level-1.js'
-import { World, json, minute, person, policy } from '../support/state-machine/harness.js'
+import {
+  StateMachineHarness,
+  json,
+  minute,
+  person,
+  policy,
+} from '../support/state-machine/harness.js'
 
 const high = [{ count: 3, group: 'operators' }]
 
 export function recordLevelThree(): string {
-  const world = new World({
+  const harness = new StateMachineHarness({
     humans: ['alice', 'bob', 'carol', 'dave'],
     policies: [
       {
@@ -28,17 +34,17 @@ export function recordLevelThree(): string {
     ],
     genesis: { featureLevel: 3, nodes: founders },
   })
-  story(world)
-  const risky = world.propose({ by: 'alice', set: { '/prod/risky/a': 1 } })
-  for (const by of quorum) world.approve(by, risky.changeId)
-  world.approve('dave', risky.changeId, { riskDigest: '00'.repeat(32) })
-  world.tick(minute)
-  world.approve('dave', risky.changeId)
-  world.tick(minute)
-  world.tick(minute)
-  world.propose({ by: 'alice', set: { '/sys/schemas/prod': {} }, kind: 'schema' })
-  world.carry({ by: 'alice', set: { '/sys/people/erin': json(person('erin')) } }, quorum)
-  return textOfLog(world)
+  story(harness)
+  const risky = harness.propose({ by: 'alice', set: { '/prod/risky/a': 1 } })
+  for (const by of quorum) harness.approve(by, risky.changeId)
+  harness.approve('dave', risky.changeId, { riskDigest: '00'.repeat(32) })
+  harness.tick(minute)
+  harness.approve('dave', risky.changeId)
+  harness.tick(minute)
+  harness.tick(minute)
+  harness.propose({ by: 'alice', set: { '/sys/schemas/prod': {} }, kind: 'schema' })
+  harness.carry({ by: 'alice', set: { '/sys/people/erin': json(person('erin')) } }, quorum)
+  return textOfLog(harness)
 }
 
 const isMain = import.meta.url === pathToFileURL(process.argv[1] ?? '').href

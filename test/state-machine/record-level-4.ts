@@ -9,13 +9,20 @@ import { writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
 import { founders, quorum, story } from '../support/state-machine/audit-harness.js'
 import { textOfLog } from './record-level-1.js'
-import { World, json, minute, person, policy, rule } from '../support/state-machine/harness.js'
+import {
+  StateMachineHarness,
+  json,
+  minute,
+  person,
+  policy,
+  rule,
+} from '../support/state-machine/harness.js'
 
 const humans = ['alice', 'bob', 'carol', 'dave', 'erin']
 const line = (count: number) => ({ need: [{ count, group: 'operators' }] })
 
 export function recordLevelFour(): string {
-  const world = new World({
+  const harness = new StateMachineHarness({
     humans,
     people: [
       ...humans.map((name) => person(name)),
@@ -36,46 +43,49 @@ export function recordLevelFour(): string {
     ],
     genesis: { featureLevel: 4, nodes: founders },
   })
-  story(world)
-  reports(world)
-  baked(world)
-  return textOfLog(world)
+  story(harness)
+  reports(harness)
+  baked(harness)
+  return textOfLog(harness)
 }
 
 /** A tier that sets the number, one that is raised later, one that must not be lowered, and none at all. */
-function reports(world: World): void {
-  const low = world.propose({ by: 'alice', set: { '/watched/low': 1 } })
-  world.report('analyser-1', low.changeId, 'low')
-  for (const by of quorum) world.approve(by, low.changeId)
-  const raised = world.propose({ by: 'alice', set: { '/watched/raised': 1 } })
-  world.report('analyser-1', raised.changeId, 'low')
-  world.approve('bob', raised.changeId)
-  world.report('analyser-2', raised.changeId, 'medium')
-  world.report('analyser-1', raised.changeId, 'low')
-  for (const by of [...quorum, 'dave']) world.approve(by, raised.changeId)
-  const silent = world.propose({ by: 'alice', set: { '/watched/silent': 1 } })
-  for (const by of [...quorum, 'dave', 'erin']) world.approve(by, silent.changeId)
-  world.tick(minute)
-  world.tick(2 * minute)
+function reports(harness: StateMachineHarness): void {
+  const low = harness.propose({ by: 'alice', set: { '/watched/low': 1 } })
+  harness.report('analyser-1', low.changeId, 'low')
+  for (const by of quorum) harness.approve(by, low.changeId)
+  const raised = harness.propose({ by: 'alice', set: { '/watched/raised': 1 } })
+  harness.report('analyser-1', raised.changeId, 'low')
+  harness.approve('bob', raised.changeId)
+  harness.report('analyser-2', raised.changeId, 'medium')
+  harness.report('analyser-1', raised.changeId, 'low')
+  for (const by of [...quorum, 'dave']) harness.approve(by, raised.changeId)
+  const silent = harness.propose({ by: 'alice', set: { '/watched/silent': 1 } })
+  for (const by of [...quorum, 'dave', 'erin']) harness.approve(by, silent.changeId)
+  harness.tick(minute)
+  harness.tick(2 * minute)
 }
 
 /** What a later level answers with a grant, a message and a kind of change. */
-function baked(world: World): void {
+function baked(harness: StateMachineHarness): void {
   const service = { name: 'shop', reads: ['/watched/**'], oneWay: ['/watched/schema'], calls: [] }
-  world.carry({ by: 'alice', set: { '/sys/services/shop': json(service) }, kind: 'policy' }, quorum)
-  const change = world.propose({
+  harness.carry(
+    { by: 'alice', set: { '/sys/services/shop': json(service) }, kind: 'policy' },
+    quorum,
+  )
+  const change = harness.propose({
     by: 'alice',
     set: { '/watched/low': 2, '/watched/schema': 7 },
     rollback: { plan: 'inverse', until: '5m' },
   })
-  world.report('analyser-1', change.changeId, 'low')
-  for (const by of quorum) world.approve(by, change.changeId)
-  world.tick(20 * minute)
+  harness.report('analyser-1', change.changeId, 'low')
+  for (const by of quorum) harness.approve(by, change.changeId)
+  harness.tick(20 * minute)
   const { changeId, contentDigest } = change
   const target = { changeId, contentDigest }
-  world.propose({ by: 'bob', set: { '/watched/low': 1 }, kind: 'rollback', target })
-  world.propose({ by: 'bob', set: { '/sys/schemas/prod': {} }, kind: 'schema' })
-  world.tick(20 * minute)
+  harness.propose({ by: 'bob', set: { '/watched/low': 1 }, kind: 'rollback', target })
+  harness.propose({ by: 'bob', set: { '/sys/schemas/prod': {} }, kind: 'schema' })
+  harness.tick(20 * minute)
 }
 
 const isMain = import.meta.url === pathToFileURL(process.argv[1] ?? '').href

@@ -13,7 +13,7 @@ import { breakGlass, emergency } from '../support/state-machine/emergencies.js'
 import { textOfLog } from './record-level-1.js'
 import { detectors, signalOf, watched } from '../support/state-machine/watched-changes.js'
 import {
-  World,
+  StateMachineHarness,
   day,
   group,
   hour,
@@ -32,7 +32,7 @@ export function recordLevelSix(): string {
   const beside = detectors.map((id) =>
     person(id, { kind: 'service', node: id.replace('detector', 'node') }),
   )
-  const world = new World({
+  const harness = new StateMachineHarness({
     humans,
     people: [...humans.map((name) => person(name)), ...beside],
     groups: [
@@ -46,81 +46,81 @@ export function recordLevelSix(): string {
     ],
     genesis: { featureLevel: 6, nodes: founders },
   })
-  story(world)
-  blamed(world)
-  emergencies(world)
-  barred(world)
-  later(world)
-  return textOfLog(world)
+  story(harness)
+  blamed(harness)
+  emergencies(harness)
+  barred(harness)
+  later(harness)
+  return textOfLog(harness)
 }
 
 /** By one node, by two of them, by two that hang on one source, and where the value cannot go back. */
-function blamed(world: World): void {
+function blamed(harness: StateMachineHarness): void {
   const signal = { '/sys/signals/errors': signalOf(['metrics', 'probe']) }
-  world.carry({ by: 'alice', set: signal, kind: 'policy' }, quorum)
+  harness.carry({ by: 'alice', set: signal, kind: 'policy' }, quorum)
   const both = { sources: ['metrics', 'probe'] }
-  const first = world.carry({ by: 'alice', set: { '/watched/a': 1 } }, quorum)
-  world.tick(second)
-  world.detect('detector-1', first.changeId)
-  world.detect('detector-1', first.changeId)
-  world.detect('detector-2', first.changeId)
-  world.tick(2 * minute)
-  world.detect('detector-3', first.changeId, both)
-  world.detect('detector-2', first.changeId, both)
-  const frozen = world.carry({ by: 'alice', set: { '/watched/b': 1 } }, quorum)
-  world.propose({ by: 'bob', set: { '/watched/b': 2 } })
-  world.detect('detector-1', frozen.changeId, { ...both, action: 'freeze' })
-  world.detect('detector-2', frozen.changeId, { ...both, action: 'freeze' })
-  world.tick(hour)
-  world.askBack('dave', frozen.changeId)
+  const first = harness.carry({ by: 'alice', set: { '/watched/a': 1 } }, quorum)
+  harness.tick(second)
+  harness.detect('detector-1', first.changeId)
+  harness.detect('detector-1', first.changeId)
+  harness.detect('detector-2', first.changeId)
+  harness.tick(2 * minute)
+  harness.detect('detector-3', first.changeId, both)
+  harness.detect('detector-2', first.changeId, both)
+  const frozen = harness.carry({ by: 'alice', set: { '/watched/b': 1 } }, quorum)
+  harness.propose({ by: 'bob', set: { '/watched/b': 2 } })
+  harness.detect('detector-1', frozen.changeId, { ...both, action: 'freeze' })
+  harness.detect('detector-2', frozen.changeId, { ...both, action: 'freeze' })
+  harness.tick(hour)
+  harness.askBack('dave', frozen.changeId)
   const off = { '/sys/cluster/automation': json('off') }
-  world.carry({ by: 'alice', set: off, kind: 'node' }, quorum)
-  const third = world.carry({ by: 'alice', set: { '/watched/c': 1 } }, quorum)
-  for (const by of detectors) world.detect(by, third.changeId, both)
-  world.askBack('dave', third.changeId)
+  harness.carry({ by: 'alice', set: off, kind: 'node' }, quorum)
+  const third = harness.carry({ by: 'alice', set: { '/watched/c': 1 } }, quorum)
+  for (const by of detectors) harness.detect(by, third.changeId, both)
+  harness.askBack('dave', third.changeId)
 }
 
 /** One that people stand behind, one that is undone, and one that cannot be. */
-function emergencies(world: World): void {
-  const good = world.carry(emergency({ '/prod/good': 1 }), ['bob'])
-  for (const by of ['dave', 'carol', 'erin']) world.decide('ratify', by, good.changeId)
-  world.carry(emergency({ '/prod/undone': 1 }), ['bob'])
-  world.carry(emergency({ '/prod/stands': 1 }), ['bob'])
-  world.carry({ by: 'carol', set: { '/prod/stands': 2 } }, ['bob', 'dave'])
-  world.tick(minute)
-  world.tick(2 * day)
+function emergencies(harness: StateMachineHarness): void {
+  const good = harness.carry(emergency({ '/prod/good': 1 }), ['bob'])
+  for (const by of ['dave', 'carol', 'erin']) harness.decide('ratify', by, good.changeId)
+  harness.carry(emergency({ '/prod/undone': 1 }), ['bob'])
+  harness.carry(emergency({ '/prod/stands': 1 }), ['bob'])
+  harness.carry({ by: 'carol', set: { '/prod/stands': 2 } }, ['bob', 'dave'])
+  harness.tick(minute)
+  harness.tick(2 * day)
 }
 
 /** Approved, and a schema that came in between does not let it through before it is loosened. */
-function barred(world: World): void {
+function barred(harness: StateMachineHarness): void {
   const only = (type: string): ProposeFields => ({
     ...{ by: 'alice', kind: 'schema' },
     set: { '/sys/schemas/types': json({ paths: ['/prod/typed'], schema: { type } }) },
   })
-  const waits = world.propose({ by: 'alice', set: { '/prod/typed': 'a text' } })
-  world.approve('bob', waits.changeId)
-  world.carry(only('integer'), quorum)
-  world.approve('carol', waits.changeId)
-  world.tick(minute)
-  world.tick(minute)
-  world.carry(only('string'), quorum)
-  world.tick(minute)
+  const waits = harness.propose({ by: 'alice', set: { '/prod/typed': 'a text' } })
+  harness.approve('bob', waits.changeId)
+  harness.carry(only('integer'), quorum)
+  harness.approve('carol', waits.changeId)
+  harness.tick(minute)
+  harness.tick(minute)
+  harness.carry(only('string'), quorum)
+  harness.tick(minute)
 }
 
 /** What level 7 answers otherwise. */
-function later(world: World): void {
+function later(harness: StateMachineHarness): void {
   const stages = [
     { share: 10, bake: '5m' },
     { share: 100, bake: '5m' },
   ] as const
-  world.propose({ by: 'alice', set: { '/watched/d': 1 }, stages })
-  const waits = world.carry({ by: 'alice', set: { '/watched/d': 2 } }, quorum)
-  const next = world.propose({ by: 'alice', set: { '/watched/d': 3 } })
-  for (const by of quorum) world.approve(by, next.changeId)
-  world.propose({ by: 'alice', set: { '/prod/after': 1 }, dependsOn: [waits.changeId] })
-  world.tick(minute)
-  world.tick(20 * minute)
-  world.tick(minute)
+  harness.propose({ by: 'alice', set: { '/watched/d': 1 }, stages })
+  const waits = harness.carry({ by: 'alice', set: { '/watched/d': 2 } }, quorum)
+  const next = harness.propose({ by: 'alice', set: { '/watched/d': 3 } })
+  for (const by of quorum) harness.approve(by, next.changeId)
+  harness.propose({ by: 'alice', set: { '/prod/after': 1 }, dependsOn: [waits.changeId] })
+  harness.tick(minute)
+  harness.tick(20 * minute)
+  harness.tick(minute)
 }
 
 const isMain = import.meta.url === pathToFileURL(process.argv[1] ?? '').href

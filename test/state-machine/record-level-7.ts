@@ -10,64 +10,69 @@ import { writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
 import { story } from '../support/state-machine/audit-harness.js'
 import { emergency } from '../support/state-machine/emergencies.js'
-import { autopilot, HealingWorld, quorum } from '../support/state-machine/healing-harness.js'
+import { autopilot, HealingHarness, quorum } from '../support/state-machine/healing-harness.js'
 import { textOfLog } from './record-level-1.js'
-import { approvers, goingOut, plan, stagedWorld } from '../support/state-machine/staged-changes.js'
+import {
+  approvers,
+  goingOut,
+  plan,
+  stagedHarness,
+} from '../support/state-machine/staged-changes.js'
 import { signalOf } from '../support/state-machine/watched-changes.js'
 import { day, hour, json, minute, second } from '../support/state-machine/harness.js'
 
 export function recordLevelSeven(): string {
-  const world = stagedWorld(7)
-  story(world)
-  world.tick(hour)
+  const harness = stagedHarness(7)
+  story(harness)
+  harness.tick(hour)
   const signals = { '/sys/signals/errors': signalOf(['metrics', 'probe']) }
-  world.carry({ by: 'alice', set: signals, kind: 'policy' }, approvers)
+  harness.carry({ by: 'alice', set: signals, kind: 'policy' }, approvers)
 
-  const whole = goingOut(world)
-  world.tick(second)
-  world.steer('pause', 'dave', whole)
-  world.tick(6 * minute)
-  world.steer('resume', 'erin', whole)
-  world.steer('resume', 'erin', whole)
-  for (const time of [minute, 6 * minute, 11 * minute, 21 * minute]) world.tick(time)
+  const whole = goingOut(harness)
+  harness.tick(second)
+  harness.steer('pause', 'dave', whole)
+  harness.tick(6 * minute)
+  harness.steer('resume', 'erin', whole)
+  harness.steer('resume', 'erin', whole)
+  for (const time of [minute, 6 * minute, 11 * minute, 21 * minute]) harness.tick(time)
 
-  const blamed = goingOut(world, { '/prod/a': 3, '/prod/b': null })
-  world.tick(second)
-  world.detect('detector-1', blamed)
-  world.tick(minute)
+  const blamed = goingOut(harness, { '/prod/a': 3, '/prod/b': null })
+  harness.tick(second)
+  harness.detect('detector-1', blamed)
+  harness.tick(minute)
   const both = { sources: ['metrics', 'probe'] }
-  for (const by of ['detector-2', 'detector-3']) world.detect(by, blamed, both)
+  for (const by of ['detector-2', 'detector-3']) harness.detect(by, blamed, both)
 
-  const asked = goingOut(world, { '/prod/c': 1 })
-  world.askBack('dave', asked)
-  goingOut(world, { '/prod/a': 5 })
-  world.carry(emergency({ '/prod/a': 6 }, 'dave'), ['erin'])
-  const waits = goingOut(world, { '/prod/d': 1 }, [{ share: 100, bake: '5m' }])
-  world.propose({ by: 'alice', set: { '/prod/after': 1 }, dependsOn: [waits] })
-  world.propose({ by: 'alice', set: { '/prod/odd': 1 }, stages: plan.slice(0, 1) })
-  world.tick(minute)
-  world.tick(day)
-  return textOfLog(world)
+  const asked = goingOut(harness, { '/prod/c': 1 })
+  harness.askBack('dave', asked)
+  goingOut(harness, { '/prod/a': 5 })
+  harness.carry(emergency({ '/prod/a': 6 }, 'dave'), ['erin'])
+  const waits = goingOut(harness, { '/prod/d': 1 }, [{ share: 100, bake: '5m' }])
+  harness.propose({ by: 'alice', set: { '/prod/after': 1 }, dependsOn: [waits] })
+  harness.propose({ by: 'alice', set: { '/prod/odd': 1 }, stages: plan.slice(0, 1) })
+  harness.tick(minute)
+  harness.tick(day)
+  return textOfLog(harness)
 }
 
 export function recordHealed(): string {
-  const world = new HealingWorld({ level: 7 })
+  const harness = new HealingHarness({ level: 7 })
   const slow = { symptoms: ['slow-disk'], away: [] }
-  world.agree('isolate', 'node-3', slow)
-  world.say('node-1', 'isolate', 'node-2', slow)
-  world.agree('release', 'node-3')
-  world.agree('review', 'node-3', { symptoms: ['slow-disk'], outcome: 'failed' })
-  world.tick(hour)
-  world.agree('isolate', 'node-3')
-  world.tick(second)
-  world.tick(10 * minute)
-  world.agree('replace', 'node-3')
-  world.tick(minute)
-  world.setAutopilot({ ...autopilot, standby: ['standby-2'] })
+  harness.agree('isolate', 'node-3', slow)
+  harness.say('node-1', 'isolate', 'node-2', slow)
+  harness.agree('release', 'node-3')
+  harness.agree('review', 'node-3', { symptoms: ['slow-disk'], outcome: 'failed' })
+  harness.tick(hour)
+  harness.agree('isolate', 'node-3')
+  harness.tick(second)
+  harness.tick(10 * minute)
+  harness.agree('replace', 'node-3')
+  harness.tick(minute)
+  harness.setAutopilot({ ...autopilot, standby: ['standby-2'] })
   const apart = { node: 'node-2', symptoms: ['slow-link'], reason: 'a new switch' }
-  world.carry({ by: 'alice', set: { '/sys/cluster/isolated': json([apart]) } }, quorum)
-  world.tick(minute)
-  return textOfLog(world)
+  harness.carry({ by: 'alice', set: { '/sys/cluster/isolated': json([apart]) } }, quorum)
+  harness.tick(minute)
+  return textOfLog(harness)
 }
 
 const isMain = import.meta.url === pathToFileURL(process.argv[1] ?? '').href

@@ -7,13 +7,13 @@
  */
 import { writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
-import { aheadWorld, clockStory } from '../support/state-machine/clock-jumps.js'
+import { aheadHarness, clockStory } from '../support/state-machine/clock-jumps.js'
 import { textOfLog } from './record-level-1.js'
 
 export function recordLevelNine(): string {
-  const world = aheadWorld()
-  clockStory(world)
-  return textOfLog(world)
+  const harness = aheadHarness()
+  clockStory(harness)
+  return textOfLog(harness)
 }
 
 const isMain = import.meta.url === pathToFileURL(process.argv[1] ?? '').href

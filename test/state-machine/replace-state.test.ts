@@ -5,7 +5,7 @@ import { createMachine } from '../../src/state-machine/index.js'
 import type { Machine, StateWrite } from '../../src/state-machine/index.js'
 import { verifyStrict } from '../../src/signing/index.js'
 import { play, scripts } from './script.js'
-import { World } from '../support/state-machine/harness.js'
+import { StateMachineHarness } from '../support/state-machine/harness.js'
 import '../support/property-seed.js'
 
 const humans = ['alice', 'bob', 'carol', 'dave']
@@ -18,8 +18,12 @@ function keep(records: Records, writes: readonly StateWrite[]): void {
   }
 }
 
-function applyNext(machine: Machine, world: World, index: number): readonly StateWrite[] {
-  const command = world.log[index - 1] ?? null
+function applyNext(
+  machine: Machine,
+  harness: StateMachineHarness,
+  index: number,
+): readonly StateWrite[] {
+  const command = harness.log[index - 1] ?? null
   const applied =
     command === null
       ? machine.skip(index, 1)
@@ -30,26 +34,26 @@ function applyNext(machine: Machine, world: World, index: number): readonly Stat
 await t.test('a machine that jumps by a snapshot goes on like one that applied it all', (t) => {
   fc.assert(
     fc.property(scripts, fc.nat(), fc.nat(), (script, from, to) => {
-      const world = new World({ humans, genesis: { featureLevel: 2 } })
-      play(world, script)
-      const last = world.log.length
+      const harness = new StateMachineHarness({ humans, genesis: { featureLevel: 2 } })
+      play(harness, script)
+      const last = harness.log.length
       const behind = from % (last + 1)
       const jump = behind + (to % (last + 1 - behind))
-      const whole = createMachine(world.genesis, world.clusterId)
-      const jumping = createMachine(world.genesis, world.clusterId)
+      const whole = createMachine(harness.genesis, harness.clusterId)
+      const jumping = createMachine(harness.genesis, harness.clusterId)
       const { reads } = jumping
       const records: Records = new Map()
       keep(records, whole.genesisWrites())
       for (let index = 1; index <= last; index++) {
-        keep(records, applyNext(whole, world, index))
-        if (index <= behind) applyNext(jumping, world, index)
+        keep(records, applyNext(whole, harness, index))
+        if (index <= behind) applyNext(jumping, harness, index)
         if (index === jump) {
           jumping.replaceState(records, { index, digest: whole.status().stateDigest })
         }
-        if (index > jump) applyNext(jumping, world, index)
+        if (index > jump) applyNext(jumping, harness, index)
       }
       if (jump === 0)
-        for (let index = behind + 1; index <= last; index++) applyNext(jumping, world, index)
+        for (let index = behind + 1; index <= last; index++) applyNext(jumping, harness, index)
       t.same(jumping.status(), whole.status())
       t.equal(jumping.reads, reads, 'readers keep their reference')
       t.same(reads.status(), whole.reads.status())
@@ -66,14 +70,14 @@ await t.test('a machine that jumps by a snapshot goes on like one that applied i
 })
 
 await t.test('a damaged snapshot changes nothing', (t) => {
-  const world = new World()
-  world.carry({ by: 'alice', set: { '/prod/a': 1 } }, ['bob', 'carol'])
-  const { machine } = world
-  const whole = createMachine(world.genesis, world.clusterId)
+  const harness = new StateMachineHarness()
+  harness.carry({ by: 'alice', set: { '/prod/a': 1 } }, ['bob', 'carol'])
+  const { machine } = harness
+  const whole = createMachine(harness.genesis, harness.clusterId)
   const records: Records = new Map()
   keep(records, whole.genesisWrites())
-  world.log.forEach((_, i) => {
-    keep(records, applyNext(whole, world, i + 1))
+  harness.log.forEach((_, i) => {
+    keep(records, applyNext(whole, harness, i + 1))
   })
   const { appliedIndex: index, stateDigest: digest } = machine.status()
   const good = [...records]
@@ -94,11 +98,11 @@ await t.test('a damaged snapshot changes nothing', (t) => {
       what,
     )
     t.equal(machine.recomputeDigest(), digest, `${what}: the state stands`)
-    t.equal(world.value('/prod/a'), 1)
+    t.equal(harness.value('/prod/a'), 1)
   }
   machine.replaceState(good, { index, digest })
   t.equal(machine.status().stateDigest, digest)
-  world.carry({ by: 'alice', set: { '/prod/a': 2 } }, ['bob', 'carol'])
-  t.equal(world.value('/prod/a'), 2)
+  harness.carry({ by: 'alice', set: { '/prod/a': 2 } }, ['bob', 'carol'])
+  t.equal(harness.value('/prod/a'), 2)
   t.end()
 })

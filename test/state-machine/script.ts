@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import type { Applied, Command } from '../../src/state-machine/index.js'
 import { group, hour, json, keyOf, person, policy, rule } from '../support/state-machine/harness.js'
-import type { World } from '../support/state-machine/harness.js'
+import type { StateMachineHarness } from '../support/state-machine/harness.js'
 
 export const people = ['alice', 'bob', 'carol', 'dave'] as const
 const paths = ['/prod/a', '/prod/b', '/prod/c'] as const
@@ -90,14 +90,14 @@ export const scripts = fc.array(move, { minLength: 1, maxLength: 40, size: 'max'
 
 /** Applies each move; `before` may look at the command and hand back a look at the outcome. */
 export function play(
-  world: World,
+  harness: StateMachineHarness,
   script: readonly Move[],
   before: (command: Command) => ((applied: Applied) => void) | undefined = () => undefined,
 ): void {
   const changes: string[] = []
   const run = (command: Command): Applied => {
     const after = before(command)
-    const applied = world.apply(command)
+    const applied = harness.apply(command)
     after?.(applied)
     return applied
   }
@@ -106,25 +106,25 @@ export function play(
     const changeId = 'change' in one ? (changes.at(-1 - one.change) ?? 'ee'.repeat(16)) : ''
     switch (one.kind) {
       case 'propose': {
-        const id = world.newChangeId()
+        const id = harness.newChangeId()
         changes.push(id)
         run(
-          world.proposeCommand({
+          harness.proposeCommand({
             by: one.by,
             changeId: id,
             set: { [one.path]: changes.length },
             ...(one.manual ? { activate: 'manual' } : {}),
-            ...(one.later ? { schedule: { notBefore: world.now + 3 * hour } } : {}),
+            ...(one.later ? { schedule: { notBefore: harness.now + 3 * hour } } : {}),
             ...agentFields(one.by),
           }),
         )
         break
       }
       case 'revise': {
-        const view = world.machine.reads.change(changeId)
+        const view = harness.machine.reads.change(changeId)
         if (view === undefined) break
         run(
-          world.proposeCommand({
+          harness.proposeCommand({
             by: one.by,
             changeId,
             revision: view.revision + 1,
@@ -137,26 +137,26 @@ export function play(
         break
       }
       case 'decide':
-        run(world.decisionCommand(one.word, one.by, changeId))
+        run(harness.decisionCommand(one.word, one.by, changeId))
         break
       case 'approvals':
-        for (const name of one.by) run(world.decisionCommand('approve', name, changeId))
+        for (const name of one.by) run(harness.decisionCommand('approve', name, changeId))
         break
       case 'act':
-        run(world.actionCommand(one.word, one.by, changeId))
+        run(harness.actionCommand(one.word, one.by, changeId))
         break
       case 'tick':
-        world.now += one.hours * hour
-        run(world.tickCommand())
+        harness.now += one.hours * hour
+        run(harness.tickCommand())
         break
       case 'govern': {
-        const id = world.newChangeId()
+        const id = harness.newChangeId()
         changes.push(id)
-        run(world.proposeCommand({ by: one.by, changeId: id, set: documents[one.what] ?? {} }))
+        run(harness.proposeCommand({ by: one.by, changeId: id, set: documents[one.what] ?? {} }))
         break
       }
       case 'again': {
-        const command = world.log[one.entry % world.log.length]
+        const command = harness.log[one.entry % harness.log.length]
         if (command !== null && command !== undefined) run(command)
       }
     }

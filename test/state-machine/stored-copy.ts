@@ -3,7 +3,7 @@ import type { Steps } from '../../src/base/steps.js'
 import { replaceStore, sourceIn } from '../../src/node/recovery/fill-store.js'
 import { openMachine, type Machine } from '../../src/state-machine/index.js'
 import { MemoryStateDisk } from '../support/memory-stores.js'
-import type { World } from '../support/state-machine/harness.js'
+import type { StateMachineHarness } from '../support/state-machine/harness.js'
 
 export interface StoredCopy {
   readonly machine: Machine
@@ -18,10 +18,17 @@ export interface StoredCopy {
   }
 }
 
-export async function storedCopyOf(world: World, cacheShare = 1): Promise<StoredCopy> {
+export async function storedCopyOf(
+  harness: StateMachineHarness,
+  cacheShare = 1,
+): Promise<StoredCopy> {
   const store = new MemoryStateDisk().open()
-  const digest = world.machine.recomputeDigest()
-  await replaceStore(store, [[...world.machine.records()]], { index: world.index, term: 1, digest })
+  const digest = harness.machine.recomputeDigest()
+  await replaceStore(store, [[...harness.machine.records()]], {
+    index: harness.index,
+    term: 1,
+    digest,
+  })
   const stored = sourceIn(store)
   let reads = 0
   let bytes = 0
@@ -39,7 +46,7 @@ export async function storedCopyOf(world: World, cacheShare = 1): Promise<Stored
     return reads - before
   }
   return {
-    machine: openMachine(world.genesis, world.clusterId, {
+    machine: openMachine(harness.genesis, harness.clusterId, {
       source: { ...stored, get },
       digest,
       cacheShare,

@@ -15,18 +15,18 @@ await t.test('whatever happens, only approved values stand, and on every machine
       fc.nat({ max: 20 }),
       (moves, half) => {
         const story = new Story()
-        const { world, evidence, book } = story
-        const { genesis, clusterId } = world
+        const { harness, evidence, book } = story
+        const { genesis, clusterId } = harness
         for (const [at, one] of moves.entries()) {
           // In a store the records are in the order of their keys.
           if (at === half)
-            story.twin = restoreMachine(genesis, clusterId, [...world.records].sort())
+            story.twin = restoreMachine(genesis, clusterId, [...harness.records].sort())
           story.play(one)
         }
         const part = (digest: string) => evidence.get(digest)
         const replay = new LogReplay({ genesis, clusterId, verify: verifyStrict, part })
-        for (const { bytes } of world.leaves) assert.equal(replay.take(bytes), null)
-        assert.equal(world.machine.recomputeDigest(), world.machine.status().stateDigest)
+        for (const { bytes } of harness.leaves) assert.equal(replay.take(bytes), null)
+        assert.equal(harness.machine.recomputeDigest(), harness.machine.status().stateDigest)
         for (const mode of book.modes) modes.add(mode)
       },
     ),

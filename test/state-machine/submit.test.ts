@@ -3,7 +3,16 @@ import t from 'tap'
 import { encodeDetached, payloadType, signBody, verifyStrict } from '../../src/signing/index.js'
 import type { Envelope, JsonObject } from '../../src/signing/index.js'
 import type { Command } from '../../src/state-machine/index.js'
-import { World, hour, json, keyOf, monday, outcome, person, signerOf } from '../support/state-machine/harness.js'
+import {
+  StateMachineHarness,
+  hour,
+  json,
+  keyOf,
+  monday,
+  outcome,
+  person,
+  signerOf,
+} from '../support/state-machine/harness.js'
 import '../support/property-seed.js'
 
 type Submit = Extract<Command, { kind: 'submit' }>
@@ -30,9 +39,9 @@ function withEnvelope(command: Submit, fields: Partial<Envelope>): Submit {
 await t.test(
   'checks 1 to 6 are noise: counted, no effect, the leader stands accused',
   async (t) => {
-    const world = new World()
-    const { changeId } = world.propose({ by: 'alice' })
-    const good = world.decisionCommand('approve', 'bob', changeId)
+    const harness = new StateMachineHarness()
+    const { changeId } = harness.propose({ by: 'alice' })
+    const good = harness.decisionCommand('approve', 'bob', changeId)
     const body = bodyOf(good)
     const flipped = good.envelope.signature.slice()
     flipped[0] = (flipped[0] ?? 0) ^ 1
@@ -65,11 +74,11 @@ await t.test(
       ],
       'another key in the envelope': [withEnvelope(good, { keyId: mallory.keyId }), 'BODY_INVALID'],
       'a key that nobody owns': [
-        world.decisionCommand('approve', 'bob', changeId, {}, mallory),
+        harness.decisionCommand('approve', 'bob', changeId, {}, mallory),
         'UNKNOWN_KEY',
       ],
       "somebody else's key": [
-        world.decisionCommand('approve', 'carol', changeId, {}, signerOf('bob')),
+        harness.decisionCommand('approve', 'carol', changeId, {}, signerOf('bob')),
         'UNKNOWN_KEY',
       ],
       'a forged signature': [withEnvelope(good, { signature: flipped }), 'BAD_SIGNATURE'],
@@ -82,7 +91,7 @@ await t.test(
         'BODY_INVALID',
       ],
       'a detached part that is missing': [
-        { ...world.decisionCommand('reject', 'bob', changeId), detached: [] },
+        { ...harness.decisionCommand('reject', 'bob', changeId), detached: [] },
         'BODY_INVALID',
       ],
       'detached parts that are too large': [
@@ -92,25 +101,25 @@ await t.test(
       'bytes that are no command': [{ kind: 'undecodable', reason: 'x' }, 'MALFORMED_REQUEST'],
     }
     for (const [name, [command, code]] of Object.entries(cases)) {
-      const { digest: _before, ...status } = statusOf(world)
+      const { digest: _before, ...status } = statusOf(harness)
       t.match(
-        world.machine.check(command, verifyStrict),
+        harness.machine.check(command, verifyStrict),
         { kind: 'noise', refusal: { code } },
         name,
       )
-      const applied = world.apply(command)
+      const applied = harness.apply(command)
       t.equal(outcome(applied), code, name)
       t.match(applied.events, [{ kind: 'noise', accusedTerm: 1, refusal: { code } }], name)
       t.equal(applied.writes.length, 1, 'the counter only')
-      const { digest: _after, ...then } = statusOf(world)
+      const { digest: _after, ...then } = statusOf(harness)
       t.same(then, { ...status, noise: status.noise + 1, lastNoiseIndex: 1 }, name)
     }
-    t.equal(outcome(world.apply(good)), 'OPEN', 'nothing has spoilt the message itself')
+    t.equal(outcome(harness.apply(good)), 'OPEN', 'nothing has spoilt the message itself')
   },
 )
 
 await t.test('checks 7 and later are recorded, and the first failure is the result', async (t) => {
-  const world = new World({
+  const harness = new StateMachineHarness({
     humans: five,
     keys: [
       ...five.map((name) => keyOf(name)),
@@ -119,14 +128,14 @@ await t.test('checks 7 and later are recorded, and the first failure is the resu
     ],
   })
   const removed = json(person('erin', { status: 'removed' }))
-  world.carry({ by: 'alice', set: { '/sys/people/erin': removed } }, ['bob', 'carol'])
+  harness.carry({ by: 'alice', set: { '/sys/people/erin': removed } }, ['bob', 'carol'])
   const revoked = json(keyOf('dave', { status: 'revoked' }))
-  world.carry({ by: 'alice', set: { [`/sys/keys/${signerOf('dave').keyId}`]: revoked } }, [
+  harness.carry({ by: 'alice', set: { [`/sys/keys/${signerOf('dave').keyId}`]: revoked } }, [
     'bob',
     'carol',
   ])
-  world.tick(hour)
-  const { changeId } = world.propose({ by: 'alice' })
+  harness.tick(hour)
+  const { changeId } = harness.propose({ by: 'alice' })
   const seen = { size: 1, root: '11'.repeat(32) }
   const old = monday
   const digest = '22'.repeat(32)
@@ -150,41 +159,41 @@ await t.test('checks 7 and later are recorded, and the first failure is the resu
     ['bob', 'risk', { riskDigest: digest }, 'RISK_CHANGED'],
   ]
   for (const [by, name, fields, code] of cases) {
-    const { refusals } = world.machine.status()
-    const applied = world.approve(by, changeId, fields)
+    const { refusals } = harness.machine.status()
+    const applied = harness.approve(by, changeId, fields)
     t.equal(outcome(applied), code, name)
     t.match(applied.events, [{ kind: 'refused', person: by, refusal: { code } }], name)
-    t.equal(world.machine.status().refusals, refusals + 1)
+    t.equal(harness.machine.status().refusals, refusals + 1)
   }
-  const wrongUse = world.decide('approve', 'bob', changeId, {}, signerOf('bob proposes'))
+  const wrongUse = harness.decide('approve', 'bob', changeId, {}, signerOf('bob proposes'))
   t.equal(outcome(wrongUse), 'KEY_USE')
-  t.equal(world.change(changeId).decisions.length, 0)
+  t.equal(harness.change(changeId).decisions.length, 0)
 })
 
 await t.test('whoever holds no group of a seat has nothing to approve', async (t) => {
-  const world = new World({
+  const harness = new StateMachineHarness({
     humans: five,
     prod: { need: [{ count: 2, group: 'payments' }] },
     groups: [{ name: 'payments', purpose: 'Payments', members: ['bob', 'carol', 'dave'] }],
   })
-  const { changeId } = world.propose({ by: 'alice' })
-  t.match(world.approve('erin', changeId).result, {
+  const { changeId } = harness.propose({ by: 'alice' })
+  t.match(harness.approve('erin', changeId).result, {
     refusal: { code: 'NOT_IN_GROUP', details: { groups: ['payments'] } },
   })
 })
 
 await t.test('the same bytes get the first result', async (t) => {
-  const world = new World()
-  const proposal = world.proposeCommand({ by: 'alice', changeId: world.newChangeId() })
-  const first = world.apply(proposal)
+  const harness = new StateMachineHarness()
+  const proposal = harness.proposeCommand({ by: 'alice', changeId: harness.newChangeId() })
+  const first = harness.apply(proposal)
   t.match(first.result, { kind: 'accepted', state: 'OPEN', index: 2, repeated: false })
   const changeId = '1'.padStart(32, '0')
-  const denied = world.decisionCommand('approve', 'alice', changeId)
-  const refused = world.apply(denied)
-  const yes = [world.decisionCommand('approve', 'bob', changeId)]
-  world.apply(yes[0] as Submit)
-  yes.push(world.decisionCommand('approve', 'carol', changeId))
-  world.apply(yes[1] as Submit)
+  const denied = harness.decisionCommand('approve', 'alice', changeId)
+  const refused = harness.apply(denied)
+  const yes = [harness.decisionCommand('approve', 'bob', changeId)]
+  harness.apply(yes[0] as Submit)
+  yes.push(harness.decisionCommand('approve', 'carol', changeId))
+  harness.apply(yes[1] as Submit)
   const expected: readonly [Command, object][] = [
     [proposal, { kind: 'accepted', state: 'OPEN', index: 2 }],
     [denied, { kind: 'refused', refusal: { code: 'SELF_APPROVAL' }, index: refused.result && 3 }],
@@ -192,21 +201,21 @@ await t.test('the same bytes get the first result', async (t) => {
     [yes[1] as Submit, { kind: 'accepted', state: 'ACTIVE', index: 5, activatedAt: 5 }],
   ]
   for (const [command, result] of expected) {
-    const check = world.machine.check(command, verifyStrict)
+    const check = harness.machine.check(command, verifyStrict)
     t.match(check, { kind: 'known', result: { ...result, repeated: true } })
-    const again = world.apply(command)
+    const again = harness.apply(command)
     t.match(again.result, { ...result, repeated: true })
     t.same(again.events, [])
   }
   const otherSignature = withEnvelope(proposal, { signature: new Uint8Array(64) })
-  t.equal(outcome(world.apply(otherSignature)), 'BAD_SIGNATURE', 'only to who can sign it')
+  t.equal(outcome(harness.apply(otherSignature)), 'BAD_SIGNATURE', 'only to who can sign it')
 })
 
 await t.test('large values travel detached, secrets sealed', async (t) => {
-  const world = new World()
+  const harness = new StateMachineHarness()
   const { bytes, digest, size } = encodeDetached({ list: [1, 2, 3] }, '0a'.repeat(16))
   const sealed = { ciphertext: 'c2VjcmV0', keyReference: 'kms/1' }
-  const { changeId } = world.carry(
+  const { changeId } = harness.carry(
     {
       by: 'alice',
       ops: [
@@ -217,45 +226,48 @@ await t.test('large values travel detached, secrets sealed', async (t) => {
     },
     ['bob', 'carol'],
   )
-  t.same(world.machine.reads.get('/prod/large')?.content, {
+  t.same(harness.machine.reads.get('/prod/large')?.content, {
     kind: 'detached',
     digest,
     size,
     value: { list: [1, 2, 3] },
   })
-  t.same(world.machine.reads.get('/prod/secret')?.content, { kind: 'sealed', ...sealed })
-  t.equal(world.change(changeId).revisions[0]?.detached.length, 1)
-  const wrongSize = world.proposeCommand({
+  t.same(harness.machine.reads.get('/prod/secret')?.content, { kind: 'sealed', ...sealed })
+  t.equal(harness.change(changeId).revisions[0]?.detached.length, 1)
+  const wrongSize = harness.proposeCommand({
     by: 'alice',
     ops: [{ action: 'put', path: '/prod/large', detached: { digest, size: size + 1 } }],
     detached: [bytes],
   })
-  t.equal(outcome(world.apply(wrongSize)), 'BODY_INVALID')
+  t.equal(outcome(harness.apply(wrongSize)), 'BODY_INVALID')
 })
 
 await t.test('a delete and a new life', async (t) => {
-  const world = new World()
-  world.carry({ by: 'alice', set: { '/prod/a': 1 } }, ['bob', 'carol'])
-  world.carry({ by: 'alice', set: { '/prod/a': null } }, ['bob', 'carol'])
-  t.equal(world.machine.reads.get('/prod/a'), undefined)
+  const harness = new StateMachineHarness()
+  harness.carry({ by: 'alice', set: { '/prod/a': 1 } }, ['bob', 'carol'])
+  harness.carry({ by: 'alice', set: { '/prod/a': null } }, ['bob', 'carol'])
+  t.equal(harness.machine.reads.get('/prod/a'), undefined)
   const { index = 0 } =
-    world.carry({ by: 'alice', set: { '/prod/a': 2 } }, ['bob', 'carol']).result ?? {}
-  t.match(world.machine.reads.get('/prod/a'), { createRevision: index + 2, modRevision: index + 2 })
+    harness.carry({ by: 'alice', set: { '/prod/a': 2 } }, ['bob', 'carol']).result ?? {}
+  t.match(harness.machine.reads.get('/prod/a'), {
+    createRevision: index + 2,
+    modRevision: index + 2,
+  })
   t.same(
-    world.machine.reads.history('/prod/a', { limit: 10 }).map(({ content }) => content.kind),
+    harness.machine.reads.history('/prod/a', { limit: 10 }).map(({ content }) => content.kind),
     ['value', 'deleted', 'value'],
   )
 })
 
 await t.test('any altered byte of a signed message is noise or the same message', (t) => {
-  const world = new World()
-  const { changeId } = world.propose({ by: 'alice' })
-  const good = world.decisionCommand('approve', 'bob', changeId)
+  const harness = new StateMachineHarness()
+  const { changeId } = harness.propose({ by: 'alice' })
+  const good = harness.decisionCommand('approve', 'bob', changeId)
   fc.assert(
     fc.property(fc.nat(), fc.integer({ min: 1, max: 255 }), (at, mask) => {
       const body = good.envelope.body.slice()
       body[at % body.length] = (body[at % body.length] ?? 0) ^ mask
-      return world.machine.check(withEnvelope(good, { body }), verifyStrict).kind === 'noise'
+      return harness.machine.check(withEnvelope(good, { body }), verifyStrict).kind === 'noise'
     }),
   )
   t.end()
@@ -263,7 +275,7 @@ await t.test('any altered byte of a signed message is noise or the same message'
 
 await t.test('any JSON at all under any type is judged without an exception', (t) => {
   const words = ['propose', 'approve', 'reject', 'revoke', 'withdraw', 'activate', 'ack'] as const
-  const world = new World()
+  const harness = new StateMachineHarness()
   fc.assert(
     fc.property(
       fc.constantFrom(...words),
@@ -277,7 +289,7 @@ await t.test('any JSON at all under any type is judged without an exception', (t
           return true
         }
         return (
-          world.machine.check({ kind: 'submit', envelope, detached: [] }, verifyStrict).kind ===
+          harness.machine.check({ kind: 'submit', envelope, detached: [] }, verifyStrict).kind ===
           'noise'
         )
       },
@@ -286,7 +298,7 @@ await t.test('any JSON at all under any type is judged without an exception', (t
   t.end()
 })
 
-function statusOf(world: World) {
-  const { stateDigest, appliedIndex: _applied, ...status } = world.machine.status()
+function statusOf(harness: StateMachineHarness) {
+  const { stateDigest, appliedIndex: _applied, ...status } = harness.machine.status()
   return { ...status, digest: stateDigest }
 }

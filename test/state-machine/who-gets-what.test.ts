@@ -17,9 +17,15 @@ import {
 } from '../../src/state-machine/index.js'
 import { detachedDigest, verifyStrict } from '../../src/signing/index.js'
 import { casesOf } from '../support/property-seed.js'
-import type { AuditedWorld } from '../support/state-machine/audit-harness.js'
+import type { AuditHarness } from '../support/state-machine/audit-harness.js'
 import { emergency } from '../support/state-machine/emergencies.js'
-import { approvers, inEurope, plan, stagedWorld, units } from '../support/state-machine/staged-changes.js'
+import {
+  approvers,
+  inEurope,
+  plan,
+  stagedHarness,
+  units,
+} from '../support/state-machine/staged-changes.js'
 import { minute } from '../support/state-machine/harness.js'
 
 const some = units.slice(0, 6)
@@ -91,39 +97,39 @@ class Follower {
   }
 }
 
-function play(world: AuditedWorld, script: readonly Move[], after: (applied: Applied) => void) {
+function play(harness: AuditHarness, script: readonly Move[], after: (applied: Applied) => void) {
   const ids: string[] = []
   const run = (...applied: readonly Applied[]): void => {
     applied.forEach(after)
   }
   const fieldsOf = (values: Readonly<Record<string, number | null>>) =>
     Object.fromEntries(
-      Object.entries(values).filter(([path, value]) => value !== null || world.modRevision(path)),
+      Object.entries(values).filter(([path, value]) => value !== null || harness.modRevision(path)),
     )
   for (const one of script) {
     if ('minutes' in one) {
-      run(world.tick(one.minutes * minute))
+      run(harness.tick(one.minutes * minute))
     } else if ('steer' in one) {
-      const { rollouts } = world.machine.status()
+      const { rollouts } = harness.machine.status()
       const found = rollouts.find(({ state }) => (state === 'paused') === (one.steer === 'resume'))
-      run(world.steer(one.steer, 'dave', found?.changeId ?? ids.at(-1) ?? 'ee'.repeat(16)))
+      run(harness.steer(one.steer, 'dave', found?.changeId ?? ids.at(-1) ?? 'ee'.repeat(16)))
     } else if ('word' in one) {
       const id = ids.at(-1 - one.change) ?? 'ee'.repeat(16)
-      if (one.word === 'rollback') run(world.askBack('dave', id))
+      if (one.word === 'rollback') run(harness.askBack('dave', id))
       else if (one.word === 'ratify') {
-        for (const by of ['alice', 'carol']) run(world.decide('ratify', by, id))
-      } else run(world.detect('detector-1', id))
+        for (const by of ['alice', 'carol']) run(harness.decide('ratify', by, id))
+      } else run(harness.detect('detector-1', id))
     } else if ('urgent' in one) {
-      const proposed = world.propose(emergency(fieldsOf(one.urgent), 'dave'))
+      const proposed = harness.propose(emergency(fieldsOf(one.urgent), 'dave'))
       ids.push(proposed.changeId)
       run(proposed)
-      run(world.approve('erin', proposed.changeId))
+      run(harness.approve('erin', proposed.changeId))
     } else {
       const { set: values, ...fields } = one
-      const proposed = world.propose({ by: 'alice', set: fieldsOf(values), ...fields })
+      const proposed = harness.propose({ by: 'alice', set: fieldsOf(values), ...fields })
       ids.push(proposed.changeId)
       run(proposed)
-      for (const by of approvers) run(world.approve(by, proposed.changeId))
+      for (const by of approvers) run(harness.approve(by, proposed.changeId))
     }
   }
 }
@@ -134,36 +140,36 @@ await t.test('property: whoever follows has what it reads, live or late', (t) =>
   const seen = new Set<string>()
   fc.assert(
     fc.property(scripts, (script) => {
-      const world = stagedWorld()
+      const harness = stagedHarness()
       const followers = viewers.map((viewer) => new Follower(viewer))
       for (const follower of followers) {
-        for (const batch of world.machine.writtenSince(0, '/prod/', follower.viewer)) {
+        for (const batch of harness.machine.writtenSince(0, '/prod/', follower.viewer)) {
           follower.take(batch)
         }
       }
-      const middle = world.index
+      const middle = harness.index
       const begun = followers.map(({ batches }) => batches.length)
-      play(world, script, ({ events }) => {
+      play(harness, script, ({ events }) => {
         for (const { kind } of events) seen.add(kind)
         for (const batch of batchesOf(events)) for (const one of followers) one.take(batch)
         for (const one of followers) {
-          const fault = one.differsFrom(world.machine)
+          const fault = one.differsFrom(harness.machine)
           if (fault !== undefined) throw new Error(fault)
         }
       })
-      const restored = restoreMachine(world.genesis, world.clusterId, world.records)
+      const restored = restoreMachine(harness.genesis, harness.clusterId, harness.records)
       followers.forEach(({ viewer, batches }, at) => {
-        for (const machine of [world.machine, restored]) {
+        for (const machine of [harness.machine, restored]) {
           t.strictSame([...machine.writtenSince(0, '/prod/', viewer)], batches)
           const late = [...machine.writtenSince(middle, '/prod/', viewer)]
           t.strictSame(late, batches.slice(begun[at]))
         }
       })
-      const next = { index: world.index + 1, term: 1 }
-      const later = world.now + 30 * minute
+      const next = { index: harness.index + 1, term: 1 }
+      const later = harness.now + 30 * minute
       const stamps = ['node-1', 'node-2'].map((node) => ({ node, ms: later }))
-      const command = world.tickCommand(stamps)
-      const digests = [world.machine, restored].map(
+      const command = harness.tickCommand(stamps)
+      const digests = [harness.machine, restored].map(
         (machine) => machine.apply({ ...next, command }, verifyStrict).digest,
       )
       t.equal(digests[0], digests[1], 'a node that was restored goes on the same')
@@ -179,9 +185,9 @@ await t.test('property: whoever follows has what it reads, live or late', (t) =>
 await t.test('property: the leaves alone tell the same', (t) => {
   fc.assert(
     fc.property(scripts, (script) => {
-      const world = stagedWorld()
-      play(world, script, () => undefined)
-      const { genesis, clusterId, leaves } = world
+      const harness = stagedHarness()
+      play(harness, script, () => undefined)
+      const { genesis, clusterId, leaves } = harness
       const parts = new Map(
         leaves.flatMap((leaf) => leaf.parts).map((part) => [detachedDigest(part), part]),
       )

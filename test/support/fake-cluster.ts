@@ -20,7 +20,7 @@ import type {
   WatchSubscription,
 } from '../../src/node/ports/index.js'
 import { refuseLost } from '../../src/node/engine/reads.js'
-import { World, type WorldOptions } from './state-machine/harness.js'
+import { StateMachineHarness, type HarnessOptions } from './state-machine/harness.js'
 
 interface Watcher {
   readonly prefix: string
@@ -30,14 +30,14 @@ interface Watcher {
   isLive: boolean
 }
 
-export interface FakeClusterOptions extends WorldOptions {
+export interface FakeClusterOptions extends HarnessOptions {
   readonly size?: number
   /** Instead of a new one with these options. */
-  readonly world?: World
+  readonly harness?: StateMachineHarness
 }
 
 export class FakeCluster {
-  readonly world: World
+  readonly harness: StateMachineHarness
   readonly nodes: readonly FakeNode[]
   leader: string | null = 'node-1'
   term = 1
@@ -46,9 +46,9 @@ export class FakeCluster {
   readonly #watchers = new Set<Watcher>()
 
   constructor(options: FakeClusterOptions = {}) {
-    this.world = options.world ?? new World(options)
+    this.harness = options.harness ?? new StateMachineHarness(options)
     // Clients sign by the wall clock.
-    if (options.world === undefined) this.world.tickTo(Date.now())
+    if (options.harness === undefined) this.harness.tickTo(Date.now())
     const ids = Array.from({ length: options.size ?? 3 }, (_, i) => `node-${i + 1}`)
     this.nodes = ids.map((id) => new FakeNode(this, id))
   }
@@ -69,7 +69,7 @@ export class FakeCluster {
   }
 
   get appliedIndex(): number {
-    return this.world.machine.status().appliedIndex
+    return this.harness.machine.status().appliedIndex
   }
 
   get watching(): number {
@@ -77,7 +77,7 @@ export class FakeCluster {
   }
 
   run(command: Command): CommandResult {
-    const checked = this.world.machine.check(command, verifyStrict)
+    const checked = this.harness.machine.check(command, verifyStrict)
     if (checked.kind === 'noise') {
       return { kind: 'refused', refusal: checked.refusal, index: 0, repeated: false }
     }
@@ -87,7 +87,7 @@ export class FakeCluster {
 
   /** Without the leader's look at it. */
   apply(command: Command): CommandResult {
-    const { result } = this.world.apply(command)
+    const { result } = this.harness.apply(command)
     this.deliver()
     if (result === null) throw new Error('a command has a result')
     return result
@@ -95,12 +95,12 @@ export class FakeCluster {
 
   /** A Tick, which may activate several changes at one index. */
   tick(ms: number): void {
-    this.world.tick(ms)
+    this.harness.tick(ms)
     this.deliver()
   }
 
   watch(request: WatchRequest, next: (batch: WatchBatch) => void): WatchSubscription {
-    refuseLost(this.world.machine.reads.lost(), request)
+    refuseLost(this.harness.machine.reads.lost(), request)
     const after = request.afterRevision ?? this.appliedIndex
     if (after + 1 < this.compactedBelow) {
       throw new CountersignError('COMPACTED', 'No longer kept.', {
@@ -130,7 +130,7 @@ export class FakeCluster {
 
   #catchUp(watcher: Watcher): void {
     const { prefix, reader, delivered } = watcher
-    for (const batch of this.world.machine.writtenSince(delivered, prefix, reader)) {
+    for (const batch of this.harness.machine.writtenSince(delivered, prefix, reader)) {
       if (!this.#watchers.has(watcher)) return
       watcher.next(batch)
     }
@@ -159,7 +159,7 @@ export class FakeNode implements NodePort {
   }
 
   get present(): PresentState {
-    const { machine, clusterId } = this.#cluster.world
+    const { machine, clusterId } = this.#cluster.harness
     const { reads } = machine
     return {
       clusterId: () => clusterId,
@@ -186,7 +186,7 @@ export class FakeNode implements NodePort {
     await Promise.resolve()
     this.reads += 1
     if (consistency === 'linearizable') this.#mustLead()
-    const value = query(this.#cluster.world.machine.reads)
+    const value = query(this.#cluster.harness.machine.reads)
     return { value, revision: this.#cluster.appliedIndex }
   }
 
@@ -221,7 +221,7 @@ export class FakeNode implements NodePort {
 
   status(): NodeStatus {
     const { leader, term: currentTerm } = this.#cluster
-    const machine = this.#cluster.world.machine.status()
+    const machine = this.#cluster.harness.machine.status()
     const index = logIndex(machine.appliedIndex)
     return {
       nodeId: this.id,

@@ -13,7 +13,7 @@ import {
 import { signerOf } from './state-machine/harness.js'
 import { FakeCluster, type FakeClusterOptions, type FakeNode } from './fake-cluster.js'
 
-export interface Stage {
+export interface GrpcHarness {
   readonly cluster: FakeCluster
   readonly client: CountersignClient
   /** In order of the nodes. */
@@ -24,14 +24,14 @@ export interface Stage {
   propose(by: string, ops: readonly ProposedOp[]): Promise<SignedMessage>
 }
 
-export async function stage(
+export async function grpcHarness(
   t: Test,
   options: FakeClusterOptions & {
     readonly limits?: Partial<ApiLimits>
     readonly deadlineMs?: number
     readonly watchSilenceMs?: number
   } = {},
-): Promise<Stage> {
+): Promise<GrpcHarness> {
   const cluster = new FakeCluster(options)
   const limits = { stopGraceMs: 100, watchProgressMs: 50, ...options.limits }
   const start = async (node: FakeNode): Promise<Api> => {
@@ -75,7 +75,7 @@ export async function proposal(
   )
   const signer = signerOf(by)
   const composed = composePropose({
-    clusterId: cluster.world.clusterId,
+    clusterId: cluster.harness.clusterId,
     person: by,
     keyId: signer.keyId,
     title: 'A change',

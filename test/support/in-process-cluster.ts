@@ -39,7 +39,13 @@ import {
 } from '../../src/signing/index.js'
 import { generateSigner } from '../../src/signing/key-file.js'
 import type { LogStore } from '../../src/storage/index.js'
-import { MemoryAuditLogDisk, MemoryLogDisk, MemorySignedTreeDisk, MemorySnapshotDisk, MemoryStateDisk } from './memory-stores.js'
+import {
+  MemoryAuditLogDisk,
+  MemoryLogDisk,
+  MemorySignedTreeDisk,
+  MemorySnapshotDisk,
+  MemoryStateDisk,
+} from './memory-stores.js'
 import { MemoryNetwork } from './memory-network.js'
 
 export type PersonId = 'alice' | 'bob' | 'carol' | 'agent'

@@ -4,7 +4,10 @@ import type { Entry, HardState, LogAnchor, LogIndex, Term } from '../../src/raft
 import { detachedDigest } from '../../src/signing/index.js'
 import type { AuditLogStore } from '../../src/storage/audit-log/audit-log-store.js'
 import type { PartStore } from '../../src/storage/audit-log/detached-parts.js'
-import { SignedTreeFile, type SignedTreeStore } from '../../src/storage/audit-log/signed-tree-file.js'
+import {
+  SignedTreeFile,
+  type SignedTreeStore,
+} from '../../src/storage/audit-log/signed-tree-file.js'
 import { StoredAuditLog } from '../../src/storage/audit-log/stored-audit-log.js'
 import { damaged } from '../../src/storage/failure.js'
 import {

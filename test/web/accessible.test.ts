@@ -1,22 +1,22 @@
 /** Every view by axe-core, on a desk and on a phone, in light and in dark. */
 import t from 'tap'
 import type { SignalsPort, SourceFacts } from '../../src/node/ports/index.js'
-import { badChange, watchedWorld } from '../support/state-machine/watched-changes.js'
+import { badChange, watchedHarness } from '../support/state-machine/watched-changes.js'
 import { second } from '../support/state-machine/harness.js'
 import { FakeNode } from '../support/fake-admin-node.js'
-import { faultsOf, picture, scene } from './browser.js'
+import { faultsOf, picture, pageHarness } from './browser.js'
 import { serve } from './serve-harness.js'
 
 t.setTimeout(600_000)
 
-const world = watchedWorld()
-const changeId = badChange(world)
-const began = world.machine.logTime + 10 * second
-world.tick(30 * second)
-world.detect('detector-1', changeId, { from: began })
-world.tick(5 * second)
-world.detect('detector-2', changeId, { from: began })
-world.apply(world.checkpointCommand())
+const harness = watchedHarness()
+const changeId = badChange(harness)
+const began = harness.machine.logTime + 10 * second
+harness.tick(30 * second)
+harness.detect('detector-1', changeId, { from: began })
+harness.tick(5 * second)
+harness.detect('detector-2', changeId, { from: began })
+harness.apply(harness.checkpointCommand())
 
 const samples = Array.from({ length: 60 }, (_, i) => {
   const at = began + (i - 40) * second
@@ -38,10 +38,10 @@ const signals: Partial<SignalsPort> = {
 
 const status = {
   signals: signals as SignalsPort,
-  wallMs: () => world.machine.logTime + 60 * second,
+  wallMs: () => harness.machine.logTime + 60 * second,
 }
 
-async function node(served = world): Promise<FakeNode> {
+async function node(served = harness): Promise<FakeNode> {
   const fake = new FakeNode()
   fake.read = (_consistency, query) =>
     Promise.resolve({ value: query(served.machine.reads), revision: 7 })
@@ -63,7 +63,7 @@ const views = [
 
 for (const [name, view, ready] of views) {
   await t.test(name, async (t) => {
-    const { page } = await scene(t, { node: await node(), view, status })
+    const { page } = await pageHarness(t, { node: await node(), view, status })
     await page.locator(ready).first().waitFor()
     for (const width of [1280, 360]) {
       await page.setViewportSize({ width, height: 900 })
@@ -79,7 +79,7 @@ for (const [name, view, ready] of views) {
 }
 
 await t.test('an incident without the plot: a sentence says what it shows', async (t) => {
-  const { page, complaints } = await scene(t, {
+  const { page, complaints } = await pageHarness(t, {
     ...{ node: await node(), view: `/incidents/${changeId}`, status },
   })
   const caption = page.locator('figcaption', { hasText: 'errors' })
@@ -99,7 +99,7 @@ await t.test('an incident without the plot: a sentence says what it shows', asyn
 })
 
 await t.test('by keyboard alone: from the menu to an incident', async (t) => {
-  const { page } = await scene(t, { node: await node(), view: '/' })
+  const { page } = await pageHarness(t, { node: await node(), view: '/' })
   await page.getByRole('link', { name: 'Incidents' }).waitFor()
   const focused = () => page.evaluate<string>('document.activeElement.innerText')
   const tabTo = async (name: string): Promise<void> => {
@@ -119,13 +119,13 @@ await t.test('by keyboard alone: from the menu to an incident', async (t) => {
 })
 
 await t.test('a title cannot disguise itself in incidents or in the audit log', async (t) => {
-  const world = watchedWorld()
+  const harness = watchedHarness()
   const proposal = { by: 'alice', title: 'Safe\u202e', set: { '/prod/a': 2 } }
-  const { changeId } = world.carry(proposal, ['bob', 'carol'])
-  world.tick(second)
-  world.detect('detector-1', changeId, { from: world.machine.logTime })
-  world.apply(world.checkpointCommand())
-  const { page } = await scene(t, { node: await node(world), status })
+  const { changeId } = harness.carry(proposal, ['bob', 'carol'])
+  harness.tick(second)
+  harness.detect('detector-1', changeId, { from: harness.machine.logTime })
+  harness.apply(harness.checkpointCommand())
+  const { page } = await pageHarness(t, { node: await node(harness), status })
   for (const [view, place] of [
     ['/incidents', 'tbody th'],
     [`/incidents/${changeId}`, 'h1'],

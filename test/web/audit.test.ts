@@ -2,47 +2,51 @@
 import t, { type Test } from 'tap'
 import type { Page } from 'playwright-core'
 import { minute } from '../support/state-machine/harness.js'
-import { ReceiptWorld } from '../support/state-machine/receipt-harness.js'
+import { ReceiptHarness } from '../support/state-machine/receipt-harness.js'
 import { FakeNode } from '../support/fake-admin-node.js'
-import { faultsOf, picture, scene, type Scene } from './browser.js'
+import { faultsOf, picture, pageHarness, type PageHarness } from './browser.js'
 import { genesisOf, serve, type Tampering } from './serve-harness.js'
 
 t.setTimeout(300_000)
 
-function worldWith(...values: readonly number[]): ReceiptWorld {
-  const world = new ReceiptWorld()
-  world.tick(minute)
+function harnessWith(...values: readonly number[]): ReceiptHarness {
+  const harness = new ReceiptHarness()
+  harness.tick(minute)
   for (const value of values) {
-    world.activated({ '/prod/limit': value }, { title: `Limit ${value}` })
-    world.tick(minute)
+    harness.activated({ '/prod/limit': value }, { title: `Limit ${value}` })
+    harness.tick(minute)
   }
-  world.certify()
-  return world
+  harness.certify()
+  return harness
 }
 
-async function auditRoom(t: Test, world: ReceiptWorld, tampered?: Tampering): Promise<Scene> {
+async function auditRoom(
+  t: Test,
+  harness: ReceiptHarness,
+  tampered?: Tampering,
+): Promise<PageHarness> {
   const node = new FakeNode()
-  await serve(node, world, tampered)
-  const opened = await scene(t, { node, view: '/audit' })
+  await serve(node, harness, tampered)
+  const opened = await pageHarness(t, { node, view: '/audit' })
   await opened.page.locator('.leaves li').first().waitFor()
   return opened
 }
 
-const genesisFile = (world: ReceiptWorld) => ({
-  ...{ name: 'genesis.json', mimeType: 'application/json', buffer: genesisOf(world) },
+const genesisFile = (harness: ReceiptHarness) => ({
+  ...{ name: 'genesis.json', mimeType: 'application/json', buffer: genesisOf(harness) },
 })
 
-async function trust(page: Page, world: ReceiptWorld): Promise<void> {
+async function trust(page: Page, harness: ReceiptHarness): Promise<void> {
   await page.getByText('Set a trust policy', { exact: true }).click()
-  await page.getByLabel('File').setInputFiles(genesisFile(world))
+  await page.getByLabel('File').setInputFiles(genesisFile(harness))
   await page.getByText('signatures verified', { exact: true }).waitFor()
 }
 
 await t.test('leaves as sentences, each in a tree that trusted nodes have signed', async (t) => {
-  const world = worldWith(1, 2)
-  const { page, node, complaints } = await auditRoom(t, world)
+  const harness = harnessWith(1, 2)
+  const { page, node, complaints } = await auditRoom(t, harness)
   await page.getByText('signatures not verified').waitFor()
-  await trust(page, world)
+  await trust(page, harness)
   await page.getByText(/verified that these \d+ leaves are in the signed log/).waitFor()
   const takesEffect = page.locator('summary', { hasText: 'it takes effect: /prod/limit' }).first()
   t.match(await takesEffect.innerText(), /approved by bob, carol\s+Limit 2/)
@@ -53,8 +57,8 @@ await t.test('leaves as sentences, each in a tree that trusted nodes have signed
   await page.locator('.leaves li', { hasText: 'Limit 1' }).first().waitFor({ state: 'detached' })
   t.equal(await page.getByText('Continue the search').count(), 0, 'its first leaf ends the search')
 
-  world.activated({ '/prod/limit': 3 }, { title: 'Limit 3' })
-  await serve(node, world)
+  harness.activated({ '/prod/limit': 3 }, { title: 'Limit 3' })
+  await serve(node, harness)
   await page.getByText(/The log still begins with the \d+ leaves that this browser saw/).waitFor()
   await page.getByLabel('Go to leaf').fill('0')
   await page.getByLabel('Go to leaf').press('Enter')
@@ -63,7 +67,7 @@ await t.test('leaves as sentences, each in a tree that trusted nodes have signed
 })
 
 await t.test('a leaf that was altered on its way is not passed off as signed', async (t) => {
-  const { page } = await auditRoom(t, worldWith(1), (path, bytes) => {
+  const { page } = await auditRoom(t, harnessWith(1), (path, bytes) => {
     const text = Buffer.from(bytes).toString('latin1')
     return path.includes('entries')
       ? Buffer.from(text.replace('Limit 1', 'Limit 9'), 'latin1')
@@ -75,10 +79,10 @@ await t.test('a leaf that was altered on its way is not passed off as signed', a
 })
 
 await t.test('hashes that do not lead to the signed root are noticed', async (t) => {
-  const world = worldWith(1)
-  const { page, node } = await auditRoom(t, world)
-  world.activated({ '/prod/limit': 2 })
-  await serve(node, world, (path, bytes) =>
+  const harness = harnessWith(1)
+  const { page, node } = await auditRoom(t, harness)
+  harness.activated({ '/prod/limit': 2 })
+  await serve(node, harness, (path, bytes) =>
     path.includes('entries') ? bytes : bytes.map((byte) => byte ^ 1),
   )
   await page.getByText('hashes do not match').waitFor()
@@ -86,11 +90,11 @@ await t.test('hashes that do not lead to the signed root are noticed', async (t)
 })
 
 await t.test('a rewritten history raises an alarm that stays, on every view', async (t) => {
-  const world = worldWith(1, 2)
-  const { page, node, status } = await auditRoom(t, world)
-  await trust(page, world)
+  const harness = harnessWith(1, 2)
+  const { page, node, status } = await auditRoom(t, harness)
+  await trust(page, harness)
   // The keys of all nodes sign another past: nothing inside of the cluster could notice.
-  await serve(node, worldWith(7, 2, 3))
+  await serve(node, harnessWith(7, 2, 3))
   const alarm = page.getByRole('alert').filter({ hasText: 'contradicts itself' })
   await alarm.waitFor()
   t.match(await alarm.innerText(), /differ from those that were signed before/)
@@ -99,7 +103,7 @@ await t.test('a rewritten history raises an alarm that stays, on every view', as
   await page.goto(`${status.url}/#/incidents`)
   await page.reload()
   await alarm.waitFor()
-  await serve(node, world)
+  await serve(node, harness)
   await page.reload()
   await alarm.waitFor()
   t.pass('also when the node shows the first history again')

@@ -12,7 +12,7 @@ import {
 } from '../../src/server/admin/index.js'
 import { FakeNode, type FakeChange } from '../support/fake-admin-node.js'
 
-export interface Scene {
+export interface PageHarness {
   readonly node: FakeNode
   readonly status: StatusServer
   readonly page: Page
@@ -20,7 +20,7 @@ export interface Scene {
   readonly complaints: string[]
 }
 
-export interface SceneOptions {
+export interface PageOptions {
   readonly node?: FakeNode
   readonly changes?: FakeChange[]
   readonly width?: number
@@ -57,7 +57,7 @@ async function launch(): Promise<Browser> {
   })
 }
 
-export async function scene(t: Test, options: SceneOptions = {}): Promise<Scene> {
+export async function pageHarness(t: Test, options: PageOptions = {}): Promise<PageHarness> {
   const node = options.node ?? new FakeNode()
   node.changes = options.changes ?? []
   const { messages, view = '/' } = options
@@ -74,8 +74,8 @@ export async function scene(t: Test, options: SceneOptions = {}): Promise<Scene>
 export async function visit(
   t: Test,
   url: string,
-  options: Pick<SceneOptions, 'width' | 'dark'> = {},
-): Promise<Pick<Scene, 'page' | 'complaints'>> {
+  options: Pick<PageOptions, 'width' | 'dark'> = {},
+): Promise<Pick<PageHarness, 'page' | 'complaints'>> {
   const page = await browser.newPage()
   t.teardown(() => page.close())
   const complaints: string[] = []

@@ -4,9 +4,9 @@ import t from 'tap'
 import { deploymentPath, deploymentValue } from '../../src/client/deployments/index.js'
 import { sha256Hex } from '../../src/signing/index.js'
 import { minute } from '../support/state-machine/harness.js'
-import { busyWorld } from './many-changes.js'
+import { busyHarness } from './many-changes.js'
 import { looksRight, shows } from './lists.js'
-import { openKey, plain, sceneOf } from './signing-harness.js'
+import { openKey, plain, pageHarnessOf } from './signing-harness.js'
 
 t.setTimeout(300_000)
 
@@ -15,14 +15,14 @@ const hashOf = (text: string): string => sha256Hex(new TextEncoder().encode(text
 await t.test(
   'approvals with what became of them, by target and digest, with receipts',
   async (t) => {
-    const { world, propose, fieldsOf } = busyWorld()
+    const { harness, propose, fieldsOf } = busyHarness()
     const deploy = (name: string, target: string, approvers: readonly string[]) => {
       const artifact = `registry.example/shop/${name}`
       const source = { repository: 'git.example/shop', commit: hashOf(artifact).slice(0, 40) }
       const deployment = { artifact, target, source, digest: `sha256:${hashOf(name)}` }
       const path = deploymentPath(deployment)
       const set = { [path]: deploymentValue(deployment) }
-      world.tick(minute)
+      harness.tick(minute)
       const changeId = propose(fieldsOf('alice', `Deploy ${name} to ${target}`, set), approvers)
       return { ...deployment, path, changeId }
     }
@@ -35,7 +35,7 @@ await t.test(
       'erin',
     ])
     const waiting = deploy('checkout:7.0.0', 'prod/checkout', ['bob'])
-    const { page, node, complaints } = await sceneOf(t, world, '/deployments')
+    const { page, node, complaints } = await pageHarnessOf(t, harness, '/deployments')
     await shows(page, 'Waiting for approval', ['Deploy checkout:7.0.0 to prod/checkout'])
     await shows(page, 'Deployments', [good.artifact, staged.artifact, bad.artifact])
     const rows = page.getByRole('table', { name: 'Deployments' }).locator('tbody tr')
@@ -53,7 +53,7 @@ await t.test(
     ])
     t.equal(readFileSync(await download.path(), 'utf8'), '{"the":"receipt"}')
 
-    node.applied(world.approve('carol', waiting.changeId).events)
+    node.applied(harness.approve('carol', waiting.changeId).events)
     await rows.first().getByText(waiting.artifact).waitFor()
     await page.getByRole('searchbox').fill(bad.artifact)
     await shows(page, 'Deployments', [bad.artifact])
@@ -67,15 +67,15 @@ await t.test(
 )
 
 await t.test('an approver is shown what was said against the same digest', async (t) => {
-  const { world, propose, fieldsOf } = busyWorld()
+  const { harness, propose, fieldsOf } = busyHarness()
   const key = { target: 'prod/till', digest: `sha256:${hashOf('till')}` }
   const path = deploymentPath(key)
   const ask = (artifact: string, approvers?: readonly string[]) =>
     propose(fieldsOf('alice', artifact, { [path]: { ...key, artifact } }), approvers)
   ask('first', ['bob', 'erin'])
   propose(fieldsOf('dave', 'Revoke it', { [path]: null }), ['bob', 'erin'])
-  world.reject('erin', ask('second'))
-  const { page, complaints } = await sceneOf(t, world, '/key')
+  harness.reject('erin', ask('second'))
+  const { page, complaints } = await pageHarnessOf(t, harness, '/key')
   await openKey(page, plain)
   await page.getByText('carol').first().waitFor()
   await page.goto(new URL(`/#/changes/${ask('third')}`, page.url()).href)

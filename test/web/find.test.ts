@@ -3,10 +3,10 @@ import type { Page } from 'playwright-core'
 import t from 'tap'
 import { changesSearchedMax } from '../../src/server/admin/limits.js'
 import type { ChangeSearch, FoundChanges } from '../../src/state-machine/index.js'
-import { json, signerOf, World } from '../support/state-machine/harness.js'
-import { busyWorld } from './many-changes.js'
+import { json, signerOf, StateMachineHarness } from '../support/state-machine/harness.js'
+import { busyHarness } from './many-changes.js'
 import { looksRight, shows } from './lists.js'
-import { openKey, plain, sceneOf } from './signing-harness.js'
+import { openKey, plain, pageHarnessOf } from './signing-harness.js'
 
 t.setTimeout(300_000)
 
@@ -14,11 +14,11 @@ const titlesIn = (page: Page, name: string): Promise<string[]> =>
   page.getByRole('table', { name, exact: true }).locator('tbody th a').allInnerTexts()
 
 await t.test('the overview begins with what waits for me, the most urgent first', async (t) => {
-  const { world, propose, fieldsOf } = busyWorld()
+  const { harness, propose, fieldsOf } = busyHarness()
   const second = signerOf('the second of carol')
-  const key = { [`/sys/keys/${second.keyId}`]: json(world.newKey('carol', second)) }
+  const key = { [`/sys/keys/${second.keyId}`]: json(harness.newKey('carol', second)) }
   propose(fieldsOf('alice', 'Add a key for carol', key), ['bob', 'dave'])
-  const { page, node, complaints } = await sceneOf(t, world, '/key')
+  const { page, node, complaints } = await pageHarnessOf(t, harness, '/key')
   await openKey(page, plain)
   await page.getByText('This browser signs as carol').waitFor()
   await page.getByRole('link', { name: 'Overview' }).click()
@@ -40,7 +40,7 @@ await t.test('the overview begins with what waits for me, the most urgent first'
   await looksRight(t, page, 'overview')
 
   const { changeId } = fieldsOf('bob', 'Raise the payments pool to 40', {})
-  node.applied(world.approve('erin', changeId).events)
+  node.applied(harness.approve('erin', changeId).events)
   await shows(page, 'Waiting for you', own.slice(0, 2))
   const recent = page.getByRole('table', { name: 'Recently decided' })
   await recent.locator('tbody tr').first().getByText('Raise the payments pool').waitFor()
@@ -48,8 +48,8 @@ await t.test('the overview begins with what waits for me, the most urgent first'
 })
 
 await t.test('a rollback is announced with its cause, and leads to its incident', async (t) => {
-  const { world, undone } = busyWorld()
-  const { page, complaints } = await sceneOf(t, world, '/')
+  const { harness, undone } = busyHarness()
+  const { page, complaints } = await pageHarnessOf(t, harness, '/')
   const notice = page.getByRole('list', { name: 'Rollbacks' })
   t.match(
     await notice.innerText(),
@@ -68,15 +68,15 @@ await t.test('a rollback is announced with its cause, and leads to its incident'
 })
 
 await t.test('Ctrl-K finds by title, path, person, id and day, by keyboard alone', async (t) => {
-  const { world, old } = busyWorld()
-  const { page } = await sceneOf(t, world, '/incidents')
+  const { harness, old } = busyHarness()
+  const { page } = await pageHarnessOf(t, harness, '/incidents')
   const field = page.getByRole('combobox', { name: 'Search' })
   const first = (name: string | RegExp) =>
     page.getByRole('option', { name, selected: true }).waitFor()
   await page.getByRole('link', { name: 'Audit' }).focus()
   await page.keyboard.press('Control+k')
   await first(/Rotate|הגדלת/)
-  const opened = new Date(world.change(old).openedAt)
+  const opened = new Date(harness.change(old).openedAt)
   const day = `${opened.getDate()} ${opened.toLocaleString('en', { month: 'short' })}`
   for (const [text, name] of [
     ['zurich', 'Move the sessions'],
@@ -114,7 +114,7 @@ await t.test('Ctrl-K finds by title, path, person, id and day, by keyboard alone
 })
 
 await t.test('filters stand in the address', async (t) => {
-  const { page } = await sceneOf(t, busyWorld().world, '/changes?author=alice')
+  const { page } = await pageHarnessOf(t, busyHarness().harness, '/changes?author=alice')
   const [lower, set] = ['Lower the checkout timeout to 200 ms', 'Set the checkout timeout']
   await shows(page, 'Changes', [lower, 'Stop the payout job', set])
   await page.getByRole('searchbox').pressSequentially('checkout')
@@ -136,14 +136,14 @@ await t.test('filters stand in the address', async (t) => {
 
 await t.test('a search goes on in steps until it has found an old change', async (t) => {
   const limits = { openChanges: 1000, openChangesPerPerson: 1000, revisionsPerChange: 2 }
-  const world = new World({ genesis: { limits } })
+  const harness = new StateMachineHarness({ genesis: { limits } })
   const ids = Array.from({ length: 350 }, (_, n) => {
-    return world.propose({ by: 'alice', title: `Change ${n}` }).changeId
+    return harness.propose({ by: 'alice', title: `Change ${n}` }).changeId
   })
-  for (const n of [0, 200]) world.reject('carol', ids[n] ?? '')
-  const { page, node } = await sceneOf(t, world, '/')
+  for (const n of [0, 200]) harness.reject('carol', ids[n] ?? '')
+  const { page, node } = await pageHarnessOf(t, harness, '/')
   // Each change counts as many, so that one request looks through a hundred of them.
-  const { reads, logTime } = world.machine
+  const { reads, logTime } = harness.machine
   const search = (query: ChangeSearch): FoundChanges => {
     const found = reads.search(query)
     return { ...found, searched: (found.searched * changesSearchedMax) / 100 }

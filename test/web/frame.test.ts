@@ -1,7 +1,7 @@
 /** What holds on every view: health, old data, the place in a list, other scripts, the content security policy. */
 import t from 'tap'
 import { FakeNode, type FakeChange } from '../support/fake-admin-node.js'
-import { faultsOf, picture, scene } from './browser.js'
+import { faultsOf, picture, pageHarness } from './browser.js'
 
 t.setTimeout(180_000)
 
@@ -10,7 +10,7 @@ const changes = Array.from({ length: 120 }, (_, n): FakeChange => {
 })
 
 await t.test('a node that is missing is named on every view', async (t) => {
-  const { page } = await scene(t)
+  const { page } = await pageHarness(t)
   const sentence = /^2 of 3 nodes; one more failure stops all changes\. No contact with node-3/
   const health = page.getByRole('banner').getByRole('link', { name: sentence })
   for (const view of ['changes', 'incidents', 'key', 'verify', 'nowhere']) {
@@ -26,10 +26,10 @@ await t.test('a node that is missing is named on every view', async (t) => {
 })
 
 await t.test('when the node is gone, data turn grey and lead on to another node', async (t) => {
-  const other = await scene(t)
+  const other = await pageHarness(t)
   const node = new FakeNode()
   node.pageUrls = { 'node-2': `${other.status.url}/` }
-  const { page, status } = await scene(t, { node, changes, view: '/changes' })
+  const { page, status } = await pageHarness(t, { node, changes, view: '/changes' })
   await page.getByText('Change 0', { exact: true }).waitFor()
   const colours = `[...new Set([...document.querySelectorAll('main :is(h1, a, td)')]
     .map((part) => getComputedStyle(part).color))]`
@@ -46,7 +46,7 @@ await t.test('when the node is gone, data turn grey and lead on to another node'
 })
 
 await t.test('a stream that never arrives is not taken for a slow one', async (t) => {
-  const { page } = await scene(t)
+  const { page } = await pageHarness(t)
   await page.route('**/events', () => undefined)
   await page.reload()
   await page.getByText('it must pass /events on without buffering').waitFor()
@@ -54,7 +54,7 @@ await t.test('a stream that never arrives is not taken for a slow one', async (t
 })
 
 await t.test('Back returns to the place in a list, and a link starts at its top', async (t) => {
-  const { page } = await scene(t, { changes, view: '/changes' })
+  const { page } = await pageHarness(t, { changes, view: '/changes' })
   const link = page.getByRole('link', { name: 'Change 40', exact: true })
   await link.focus()
   const top = await page.evaluate<number>('scrollY')
@@ -73,7 +73,7 @@ await t.test('Back returns to the place in a list, and a link starts at its top'
 })
 
 await t.test('the page brings its font, and no string becomes markup or a script', async (t) => {
-  const { page, complaints } = await scene(t)
+  const { page, complaints } = await pageHarness(t)
   t.equal(
     await page.evaluate(
       `document.fonts.load('1em "IBM Plex Sans"', 'a').then(([font]) => font.status)`,

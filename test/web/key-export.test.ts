@@ -6,9 +6,9 @@ import t from 'tap'
 import { decodeKeyRequest, keyDocument } from '../../src/cli/people/key-request-file.js'
 import { shortCode, type Json } from '../../src/signing/index.js'
 import { readKeyFile } from '../../src/signing/key-file.js'
-import { json, World } from '../support/state-machine/harness.js'
-import { downloaded, faultsOf, picture, scene } from './browser.js'
-import { openKey, sceneOf } from './signing-harness.js'
+import { json, StateMachineHarness } from '../support/state-machine/harness.js'
+import { downloaded, faultsOf, picture, pageHarness } from './browser.js'
+import { openKey, pageHarnessOf } from './signing-harness.js'
 
 t.setTimeout(300_000)
 
@@ -29,11 +29,11 @@ const stored = (page: Page): Promise<object> =>
 await t.test(
   'made, registered, exported, and opened by the command line and another browser',
   async (t) => {
-    const world = new World({
+    const harness = new StateMachineHarness({
       humans: ['alice', 'bob', 'carol', 'dave'],
       genesis: { createdAt: Date.now() },
     })
-    const { page, node, complaints } = await sceneOf(t, world, '/key')
+    const { page, node, complaints } = await pageHarnessOf(t, harness, '/key')
     await page.getByLabel('Your id in the cluster').fill('dave')
     await page.getByLabel('New passphrase').fill(passphrase)
     await page.getByLabel('Repeat it').fill(`${passphrase}!`)
@@ -69,7 +69,7 @@ await t.test(
     t.strictSame(await stored(page), [{ extractable: false, sealedFile: undefined, rest }])
 
     const key = keyDocument(requested)
-    world.carry({ by: 'alice', kind: 'identity', set: { [`/sys/keys/${keyId}`]: json(key) } }, [
+    harness.carry({ by: 'alice', kind: 'identity', set: { [`/sys/keys/${keyId}`]: json(key) } }, [
       'bob',
       'carol',
     ])
@@ -77,7 +77,7 @@ await t.test(
     await page.getByRole('button', { name: 'Acknowledge new key' }).click()
     await page.getByText(/^Key acknowledged/).waitFor()
     t.not(
-      world.machine.reads.get(`/sys/keys/${keyId}`)?.key?.state,
+      harness.machine.reads.get(`/sys/keys/${keyId}`)?.key?.state,
       'pending',
       'this browser still signs',
     )
@@ -87,7 +87,7 @@ await t.test(
       [],
     )
 
-    const other = await scene(t, { node, view: '/key' })
+    const other = await pageHarness(t, { node, view: '/key' })
     await openKey(other.page, file)
     await other.page.getByLabel('Passphrase', { exact: true }).fill(passphrase)
     await other.page.getByRole('button', { name: 'Open', exact: true }).click()

@@ -1,17 +1,26 @@
 /** A morning in a cluster as people know it: changes of every kind, an emergency, a rollback. */
 import type { Json } from '../../src/signing/index.js'
-import { AuditedWorld } from '../support/state-machine/audit-harness.js'
+import { AuditHarness } from '../support/state-machine/audit-harness.js'
 import { breakGlass, emergency } from '../support/state-machine/emergencies.js'
 import { detectors, watched } from '../support/state-machine/watched-changes.js'
-import { day, group, hour, minute, person, policy, rule, second } from '../support/state-machine/harness.js'
+import {
+  day,
+  group,
+  hour,
+  minute,
+  person,
+  policy,
+  rule,
+  second,
+} from '../support/state-machine/harness.js'
 import type { ProposeFields } from '../support/state-machine/harness.js'
 import { sha256Hex } from '../../src/signing/index.js'
 
 const humans = ['alice', 'bob', 'carol', 'dave', 'erin']
 
 /** Its log time is some minutes behind the clock. */
-export function busyWorld() {
-  const world = new AuditedWorld(
+export function busyHarness() {
+  const harness = new AuditHarness(
     {
       humans,
       people: [
@@ -38,13 +47,13 @@ export function busyWorld() {
     changeId: sha256Hex(new TextEncoder().encode(title)).slice(0, 32),
   })
   const propose = (fields: ProposeFields, approvers: readonly string[] = []): string => {
-    const { changeId } = world.propose(fields)
-    for (const by of approvers) world.approve(by, changeId)
-    world.tick(second)
+    const { changeId } = harness.propose(fields)
+    for (const by of approvers) harness.approve(by, changeId)
+    harness.tick(second)
     return changeId
   }
 
-  world.tick(minute)
+  harness.tick(minute)
   const old = propose(
     fieldsOf('erin', 'Move the sessions to Zürich', { '/prod/sessions/region': 'zrh' }),
     ['bob'],
@@ -53,7 +62,7 @@ export function busyWorld() {
     'bob',
     'carol',
   ])
-  world.tick(day)
+  harness.tick(day)
   const weights = Object.fromEntries(
     ['eu', 'us', 'ap'].map((at) => [`/prod/routing/${at}/weight`, 33]),
   )
@@ -64,21 +73,21 @@ export function busyWorld() {
   const withdrawn = propose(
     fieldsOf('bob', 'Turn off rate limits for partners', { '/prod/api/limits/partners': 0 }),
   )
-  world.reject('carol', withdrawn)
-  world.withdraw('bob', withdrawn)
-  world.tick(day + 4 * hour)
+  harness.reject('carol', withdrawn)
+  harness.withdraw('bob', withdrawn)
+  harness.tick(day + 4 * hour)
   const urgent = fieldsOf('alice', 'Stop the payout job', { '/prod/payouts/enabled': 'no' })
   propose({ ...emergency(urgent.set), ...urgent }, ['bob'])
-  world.tick(30 * minute)
+  harness.tick(30 * minute)
   const undone = propose(
     fieldsOf('alice', 'Lower the checkout timeout to 200 ms', { '/prod/checkout/timeout_ms': 200 }),
     ['bob', 'dave'],
   )
-  const from = world.now + 10 * second
-  world.tick(35 * second)
+  const from = harness.now + 10 * second
+  harness.tick(35 * second)
   for (const by of detectors.slice(0, 2))
-    world.detect(by, undone, { from, trigger: 'checkout-errors' })
-  world.tick(10 * minute)
+    harness.detect(by, undone, { from, trigger: 'checkout-errors' })
+  harness.tick(10 * minute)
   propose(fieldsOf('bob', 'Raise the payments pool to 40', { '/prod/payments/pool': 40 }), [
     'alice',
   ])
@@ -87,7 +96,7 @@ export function busyWorld() {
     open: '50m',
   })
   propose(fieldsOf('carol', 'הגדלת המטמון של הקטלוג', { '/prod/catalog/cache_mb': 512 }))
-  world.tick(10 * minute)
-  world.approve('dave', old)
-  return { world, old, undone, fieldsOf, propose }
+  harness.tick(10 * minute)
+  harness.approve('dave', old)
+  return { harness, old, undone, fieldsOf, propose }
 }

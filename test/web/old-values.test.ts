@@ -1,25 +1,25 @@
 /** The page verifies old values itself, and shows the whole new value when it cannot. */
 import t from 'tap'
 import type { ChangeAnswer } from '../../src/server/admin/index.js'
-import { AuditedWorld, quorum } from '../support/state-machine/audit-harness.js'
+import { AuditHarness, quorum } from '../support/state-machine/audit-harness.js'
 import { group, json, minute } from '../support/state-machine/harness.js'
 import { faultsOf } from './browser.js'
-import { sceneOf } from './signing-harness.js'
+import { pageHarnessOf } from './signing-harness.js'
 
 t.setTimeout(180_000)
 
 const proxy = (upstream: string, workers: number): string =>
   [`upstream ${upstream}`, ...Array.from('abcdefghij'), `workers ${workers}`].join('\n')
 
-const world = new AuditedWorld()
-world.tick(minute)
-world.carry({ by: 'alice', set: { '/prod/proxy': proxy('bank.example', 1) } }, quorum)
+const harness = new AuditHarness()
+harness.tick(minute)
+harness.carry({ by: 'alice', set: { '/prod/proxy': proxy('bank.example', 1) } }, quorum)
 const lookAlike = 'b\u0430nk.example'
 const set = { '/prod/proxy': proxy(lookAlike, 2) }
-const { changeId } = world.propose({ by: 'alice', title: `Use ${lookAlike}`, set })
+const { changeId } = harness.propose({ by: 'alice', title: `Use ${lookAlike}`, set })
 
 await t.test('only a verified old value folds lines away', async (t) => {
-  const { page } = await sceneOf(t, world, `/changes/${changeId}`)
+  const { page } = await pageHarnessOf(t, harness, `/changes/${changeId}`)
   const diff = page.locator('.differences [data-path="/prod/proxy"]')
   await diff.getByText('Show 4 unchanged lines').waitFor()
   t.match(await diff.innerText(), '- upstream bank.example\n+ upstream b\\u{430}nk.example')
@@ -47,11 +47,11 @@ await t.test('a value of genesis is verified against the cluster id', async (t) 
       purpose: 'On call',
     }),
   }
-  const { changeId } = world.propose({ by: 'alice', set })
-  const { page } = await sceneOf(t, world, `/changes/${changeId}`)
+  const { changeId } = harness.propose({ by: 'alice', set })
+  const { page } = await pageHarnessOf(t, harness, `/changes/${changeId}`)
   t.match(await page.locator('.differences').innerText(), /^- .*"The operators"/m)
   await page.route('**/genesis', (route) =>
-    route.fulfill({ json: { ...world.genesis, name: 'other' } }),
+    route.fulfill({ json: { ...harness.genesis, name: 'other' } }),
   )
   await page.reload()
   await t.resolves(page.getByText(/The old value is not verified.*UNPROVEN/).waitFor())

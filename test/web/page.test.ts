@@ -4,7 +4,13 @@ import t, { type Test } from 'tap'
 import { startStatus } from '../../src/server/admin/index.js'
 import { logIndex } from '../../src/raft/index.js'
 import { FakeNode, type FakeChange } from '../support/fake-admin-node.js'
-import { faultsOf, picture, scene as sceneWith, type Scene, type SceneOptions } from './browser.js'
+import {
+  faultsOf,
+  picture,
+  pageHarness as pageHarnessWith,
+  type PageHarness,
+  type PageOptions,
+} from './browser.js'
 
 t.setTimeout(180_000)
 
@@ -23,8 +29,8 @@ const open: FakeChange = {
   ],
 }
 
-const scene = (t: Test, options: SceneOptions = {}): Promise<Scene> =>
-  sceneWith(t, { changes: [open], ...options })
+const pageHarness = (t: Test, options: PageOptions = {}): Promise<PageHarness> =>
+  pageHarnessWith(t, { changes: [open], ...options })
 
 const row = (page: Page, name: string): Promise<string> =>
   page.getByRole('row', { name: new RegExp(`^${name}`, 'u') }).innerText()
@@ -36,7 +42,7 @@ await t.test('nodes, the log, and changes with who has signed', async (t) => {
     rejectedBy: ['dave'],
     paths: Array.from({ length: 9 }, (_, index) => `/regions/eu-${index}`),
   }
-  const { page, complaints } = await scene(t, { changes: [open, done] })
+  const { page, complaints } = await pageHarness(t, { changes: [open, done] })
   await picture(page, 'wide-light')
   t.equal(await page.title(), 'example – node-1')
   t.match(await row(page, 'node-1'), /leader[^]*2 behind/)
@@ -56,7 +62,7 @@ await t.test('nodes, the log, and changes with who has signed', async (t) => {
 })
 
 await t.test('what happens is seen without a reload', async (t) => {
-  const { node, page, complaints } = await scene(t)
+  const { node, page, complaints } = await pageHarness(t)
   const recent = page.getByRole('table', { name: 'Recently decided' })
   node.changes = [
     { ...open, state: 'ACTIVE', approvedBy: ['bob', 'carol'], seats: [], activatedIndex: 121 },
@@ -77,7 +83,7 @@ await t.test('what happens is seen without a reload', async (t) => {
 await t.test(
   'the map shows who leads, how far away the others are, and who is silent',
   async (t) => {
-    const { node, page } = await scene(t)
+    const { node, page } = await pageHarness(t)
     const map = page.getByRole('group', { name: /^Map of the cluster/ })
     t.equal(
       await map.getAttribute('aria-label'),
@@ -93,7 +99,7 @@ await t.test(
 )
 
 await t.test('a new leader, or none, is shown', async (t) => {
-  const { node, page } = await scene(t)
+  const { node, page } = await pageHarness(t)
   node.raft = { ...node.raft, role: 'follower', leader: null, peers: [] }
   node.ready = false
   node.connected = false
@@ -110,7 +116,7 @@ await t.test('a new leader, or none, is shown', async (t) => {
 await t.test(
   'forged entries are an alarm until acknowledged; a majority on old disks is named',
   async (t) => {
-    const { node, page } = await scene(t)
+    const { node, page } = await pageHarness(t)
     const alarms = page.locator('.overview-alarms')
     node.noiseAcknowledged = false
     node.setBack = ['node-2']
@@ -130,7 +136,7 @@ await t.test('what people wrote stays text, and cannot disguise itself', async (
     approvedBy: ['<i>eve</i>'],
     seats: [{ ...seat, group: '<u>g</u>', candidates: ['"><svg onload=alert(1)>'] }],
   }
-  const { page, complaints } = await scene(t, { changes: [change] })
+  const { page, complaints } = await pageHarness(t, { changes: [change] })
   const title = await page.locator('.changes tbody th a').innerText()
   t.equal(title, hostile.replace('\u202e', '\\u{202e}'))
   t.equal(await page.locator('main :is(img, script, b, i, u, iframe)').count(), 0)
@@ -148,7 +154,7 @@ await t.test('axe finds nothing, wide and narrow, light and dark', async (t) => 
     [false, 1280],
     [true, 360],
   ] as const) {
-    const { page, complaints } = await scene(t, { changes: [open, long], width, dark })
+    const { page, complaints } = await pageHarness(t, { changes: [open, long], width, dark })
     for (const view of ['/', '/changes', '/key', '/verify', '/nodes/node-1', '/nodes/node-2']) {
       await page.goto(new URL(`/#${view}`, page.url()).href)
       await page.locator('h1').waitFor()
@@ -162,7 +168,7 @@ await t.test('axe finds nothing, wide and narrow, light and dark', async (t) => 
 
 await t.test('everything is reached by keyboard', async (t) => {
   const second: FakeChange = { changeId: id('b'), state: 'OPEN', title: 'The second' }
-  const { page } = await scene(t, { changes: [open, second], view: '/changes' })
+  const { page } = await pageHarness(t, { changes: [open, second], view: '/changes' })
   const focused = () => page.evaluate<string>('document.activeElement.textContent')
   await page.getByRole('link', { name: open.title }).focus()
   await page.keyboard.press('ArrowDown')
@@ -177,7 +183,7 @@ await t.test('everything is reached by keyboard', async (t) => {
 })
 
 await t.test('a node that is gone is not mistaken for a quiet one', async (t) => {
-  const { status, page } = await scene(t)
+  const { status, page } = await pageHarness(t)
   const address = status.url.slice('http://'.length)
   await status.close()
   await page.getByText('node-1 does not answer').waitFor()
@@ -193,7 +199,7 @@ await t.test('a node that is gone is not mistaken for a quiet one', async (t) =>
 })
 
 await t.test('a node that is silent, or cannot be read, says so', async (t) => {
-  const { node, page } = await scene(t)
+  const { node, page } = await pageHarness(t)
   node.failure = new Error('no')
   await page.getByText(/cannot show its state: .*\(INTERNAL\)/).waitFor()
   node.failure = null
@@ -209,7 +215,7 @@ await t.test('of ten thousand changes a page is shown at a time', async (t) => {
     const changeId = n.toString(16).padStart(32, '0')
     return { ...open, changeId, title: `Change ${n}` }
   })
-  const { node, page } = await scene(t, { changes, view: '/changes' })
+  const { node, page } = await pageHarness(t, { changes, view: '/changes' })
   const rows = page.locator('.changes tbody tr')
   await rows.first().waitFor()
   t.equal(await rows.count(), 50)
@@ -231,7 +237,7 @@ await t.test('of ten thousand changes a page is shown at a time', async (t) => {
 })
 
 await t.test('each column that the style sheet names by its title exists', async (t) => {
-  const { status, page } = await scene(t)
+  const { status, page } = await pageHarness(t)
   const styles = await (await fetch(`${status.url}/page/main.css`)).text()
   const titles = [...styles.matchAll(/\[data-label=["']?([^"'\]]+)/g)].map(([, name = '']) => name)
   t.ok(titles.length > 0)
@@ -241,7 +247,7 @@ await t.test('each column that the style sheet names by its title exists', async
 })
 
 await t.test('news does not cancel a slow answer, and is asked for after it', async (t) => {
-  const { page, complaints } = await scene(t, { view: '/incidents' })
+  const { page, complaints } = await pageHarness(t, { view: '/incidents' })
   const isList = (url: URL) => url.pathname === '/incidents'
   const held: (() => Promise<void>)[] = []
   await page.route(isList, (route) => void held.push(() => route.continue()))

@@ -6,17 +6,17 @@ import { featureLevelMax } from '../../src/approval/index.js'
 import { decodeKeyRequest, keyDocument } from '../../src/cli/people/key-request-file.js'
 import type { Json } from '../../src/signing/index.js'
 import { otherOrigins, scopeOf } from '../../src/web/keys/passkey-origins.js'
-import { json, World } from '../support/state-machine/harness.js'
+import { json, StateMachineHarness } from '../support/state-machine/harness.js'
 import { faultsOf, picture } from './browser.js'
-import { sceneOf } from './signing-harness.js'
+import { pageHarnessOf } from './signing-harness.js'
 
 const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true })
 
 /** On the key view, at an address that takes passkeys. */
 async function withAuthenticator(t: Test, featureLevel: number, options: object = {}) {
   // The browser signs by its own clock.
-  const world = new World({ genesis: { createdAt: Date.now(), featureLevel } })
-  const here = await sceneOf(t, world, '/key')
+  const harness = new StateMachineHarness({ genesis: { createdAt: Date.now(), featureLevel } })
+  const here = await pageHarnessOf(t, harness, '/key')
   const { page, node } = here
   await page.getByText('Passkeys do not work at an IP address.').waitFor()
   await page.getByRole('link', { name: /^at localhost:\d+$/ }).click()
@@ -36,8 +36,8 @@ async function withAuthenticator(t: Test, featureLevel: number, options: object 
     const text = await readFile(await (await download).path(), 'utf8')
     const key = keyDocument(decodeKeyRequest(JSON.parse(text) as Json, 'the request'))
     const set = { [`/sys/keys/${key.keyId}`]: json(key) }
-    world.carry({ by: 'alice', set }, ['bob', 'carol'])
-    world.tick()
+    harness.carry({ by: 'alice', set }, ['bob', 'carol'])
+    harness.tick()
     await page.reload()
     await button(page, 'Acknowledge new key').click()
     await page.getByText('Key acknowledged').waitFor()
@@ -46,8 +46,8 @@ async function withAuthenticator(t: Test, featureLevel: number, options: object 
 
   /** A change that lacks only the approval of carol, up to her last click. */
   async function approve(): Promise<string> {
-    const { changeId } = world.propose({ by: 'alice', set: { [`/prod/n${world.index}`]: 1 } })
-    node.applied(world.approve('bob', changeId).events)
+    const { changeId } = harness.propose({ by: 'alice', set: { [`/prod/n${harness.index}`]: 1 } })
+    node.applied(harness.approve('bob', changeId).events)
     await go(`/changes/${changeId}`)
     await button(page, 'Approve').click()
     await page.getByRole('button', { name: /^Sign/ }).click()
@@ -59,10 +59,8 @@ async function withAuthenticator(t: Test, featureLevel: number, options: object 
 const signed = (page: Page) => page.getByRole('heading', { name: 'Approved by' }).waitFor()
 
 await t.test('a security key is created, registered, and approves with a touch', async (t) => {
-  const { page, world, register, approve, go, devtools, authenticatorId } = await withAuthenticator(
-    t,
-    featureLevelMax,
-  )
+  const { page, harness, register, approve, go, devtools, authenticatorId } =
+    await withAuthenticator(t, featureLevelMax)
   t.strictSame(await faultsOf(page), [])
   await picture(page, 'passkey-form')
   const key = await register()
@@ -89,8 +87,8 @@ await t.test('a security key is created, registered, and approves with a touch',
   const before = await touches()
   const changeId = await approve()
   await signed(page)
-  t.match(world.change(changeId), { state: 'ACTIVE' })
-  t.equal(world.change(changeId).decisions.at(-1)?.envelope.keyId, key.keyId)
+  t.match(harness.change(changeId), { state: 'ACTIVE' })
+  t.equal(harness.change(changeId).decisions.at(-1)?.envelope.keyId, key.keyId)
   t.equal((await touches()) - before, 1, 'one touch')
 
   await t.test('a copy of it with an older counter is refused', async (t) => {
@@ -100,7 +98,7 @@ await t.test('a security key is created, registered, and approves with a touch',
     await devtools.send('WebAuthn.addCredential', { authenticatorId, credential })
     const other = await approve()
     await page.getByText('KEY_COUNTER').waitFor()
-    t.equal(world.state(other), 'OPEN')
+    t.equal(harness.state(other), 'OPEN')
   })
 
   await t.test('without the key nothing is sent, and the page says so', async (t) => {
@@ -108,13 +106,13 @@ await t.test('a security key is created, registered, and approves with a touch',
     await go('/key')
     const other = await approve()
     await page.getByText('The passkey was not used').waitFor()
-    t.equal(world.change(other).decisions.length, 1)
+    t.equal(harness.change(other).decisions.length, 1)
   })
 })
 
 await t.test('a synced passkey with Ed25519 is registered as one that can be copied', async (t) => {
   const synced = { defaultBackupEligibility: true, defaultBackupState: true }
-  const { page, node, world, register, approve } = await withAuthenticator(t, 10, synced)
+  const { page, node, harness, register, approve } = await withAuthenticator(t, 10, synced)
   // The virtual authenticator takes the first algorithm that it is offered.
   await page.evaluate(`{
     const create = navigator.credentials.create.bind(navigator.credentials)
@@ -125,15 +123,15 @@ await t.test('a synced passkey with Ed25519 is registered as one that can be cop
   await page.getByText('passkey, can be copied').waitFor()
   const changeId = await approve()
   await signed(page)
-  t.equal(world.state(changeId), 'ACTIVE')
+  t.equal(harness.state(changeId), 'ACTIVE')
 
   await t.test('it shows restricted values after a touch', async (t) => {
     const readers = { paths: ['/prod/**'], people: ['carol'], groups: [] }
-    world.carry({ by: 'alice', kind: 'policy', set: { '/sys/readers/prod': readers } }, [
+    harness.carry({ by: 'alice', kind: 'policy', set: { '/sys/readers/prod': readers } }, [
       'bob',
       'carol',
     ])
-    Object.assign(node.present, world.machine.reads)
+    Object.assign(node.present, harness.machine.reads)
     await page.reload()
     await page.getByRole('link', { name: 'Show it with your key.' }).click()
     await button(page, 'Show restricted values').click()
@@ -144,7 +142,11 @@ await t.test('a synced passkey with Ed25519 is registered as one that can be cop
 })
 
 await t.test('below feature level 10 the page names the level', async (t) => {
-  const { page } = await sceneOf(t, new World({ genesis: { featureLevel: 9 } }), '/key')
+  const { page } = await pageHarnessOf(
+    t,
+    new StateMachineHarness({ genesis: { featureLevel: 9 } }),
+    '/key',
+  )
   await t.resolves(page.getByText('Passkeys need feature level 10.').waitFor())
 })
 

@@ -1,34 +1,34 @@
 /** The page believes no node: it judges the receipts itself, with the code of `audit verify`. */
 import t from 'tap'
 import { encodeCanonical, type Json } from '../../src/signing/index.js'
-import { approve, keyedWorld } from '../support/state-machine/authenticators.js'
+import { approve, keyedHarness } from '../support/state-machine/authenticators.js'
 import { minute } from '../support/state-machine/harness.js'
-import { ReceiptWorld } from '../support/state-machine/receipt-harness.js'
+import { ReceiptHarness } from '../support/state-machine/receipt-harness.js'
 import { FakeNode } from '../support/fake-admin-node.js'
-import { picture, scene } from './browser.js'
+import { picture, pageHarness } from './browser.js'
 
 t.setTimeout(180_000)
 
-const world = new ReceiptWorld()
-world.tick(minute)
-const changeId = world.activated({ '/prod/limit': 25 }, { title: 'Raise the limit' })
-const receipt = await world.receiptBytes(changeId)
-const other = await world.receiptBytes(world.activated({ '/prod/limit': 26 }))
+const harness = new ReceiptHarness()
+harness.tick(minute)
+const changeId = harness.activated({ '/prod/limit': 25 }, { title: 'Raise the limit' })
+const receipt = await harness.receiptBytes(changeId)
+const other = await harness.receiptBytes(harness.activated({ '/prod/limit': 26 }))
 const forged = new TextEncoder().encode(new TextDecoder().decode(receipt).replace('"bob"', '"eve"'))
-const genesis = encodeCanonical(world.genesis as unknown as Json)
+const genesis = encodeCanonical(harness.genesis as unknown as Json)
 
 /** That gives this receipt. */
 function nodeWith(bytes: Uint8Array | null): FakeNode {
   const node = new FakeNode()
-  node.machine = world.machine
-  node.clusterId = world.clusterId
+  node.machine = harness.machine
+  node.clusterId = harness.clusterId
   if (bytes !== null) node.receipts.set(changeId, bytes)
   return node
 }
 
 await t.test('a change is verified when its receipt proves what is shown', async (t) => {
   const node = nodeWith(receipt)
-  const { page, complaints } = await scene(t, { node, view: `/changes/${changeId}` })
+  const { page, complaints } = await pageHarness(t, { node, view: `/changes/${changeId}` })
   const proof = page.locator('[data-proof="valid"]')
   await proof.waitFor()
   t.match(await proof.innerText(), /^verified in this browser$/)
@@ -39,14 +39,17 @@ await t.test('a change is verified when its receipt proves what is shown', async
 })
 
 await t.test('signatures of passkeys and security keys are verified here too', async (t) => {
-  const { world, alice, bob, synced } = keyedWorld()
-  const { changeId } = world.propose({ by: 'alice', signer: alice })
-  approve(world, 'bob', changeId, bob)
-  approve(world, 'carol', changeId, synced)
-  world.certify()
-  const node = Object.assign(new FakeNode(), { machine: world.machine, clusterId: world.clusterId })
-  node.receipts.set(changeId, await world.receiptBytes(changeId))
-  const { page } = await scene(t, { node, view: `/changes/${changeId}` })
+  const { harness, alice, bob, synced } = keyedHarness()
+  const { changeId } = harness.propose({ by: 'alice', signer: alice })
+  approve(harness, 'bob', changeId, bob)
+  approve(harness, 'carol', changeId, synced)
+  harness.certify()
+  const node = Object.assign(new FakeNode(), {
+    machine: harness.machine,
+    clusterId: harness.clusterId,
+  })
+  node.receipts.set(changeId, await harness.receiptBytes(changeId))
+  const { page } = await pageHarness(t, { node, view: `/changes/${changeId}` })
   await t.resolves(page.locator('[data-proof="valid"]').waitFor())
 })
 
@@ -57,7 +60,7 @@ await t.test('what is not proven is never called verified', async (t) => {
     ['no receipt yet', null, 'undecided', /not verified/],
   ]
   for (const [lie, bytes, verdict, text] of lies) {
-    const { page } = await scene(t, { node: nodeWith(bytes), view: `/changes/${changeId}` })
+    const { page } = await pageHarness(t, { node: nodeWith(bytes), view: `/changes/${changeId}` })
     const proof = page.locator(`[data-proof="${verdict}"]`)
     await proof.waitFor()
     t.match(await proof.innerText(), text, lie)
@@ -65,7 +68,10 @@ await t.test('what is not proven is never called verified', async (t) => {
 })
 
 await t.test('a receipt that comes later is looked at again', async (t) => {
-  const { node, page } = await scene(t, { node: nodeWith(null), view: `/changes/${changeId}` })
+  const { node, page } = await pageHarness(t, {
+    node: nodeWith(null),
+    view: `/changes/${changeId}`,
+  })
   await page.locator('[data-proof="undecided"]').waitFor()
   node.receipts.set(changeId, receipt)
   await page.locator('[data-proof="valid"]').waitFor()
@@ -73,7 +79,7 @@ await t.test('a receipt that comes later is looked at again', async (t) => {
 })
 
 await t.test('a person checks a file by a genesis of his own', async (t) => {
-  const { status, page, complaints } = await scene(t, { width: 360, dark: true })
+  const { status, page, complaints } = await pageHarness(t, { width: 360, dark: true })
   await page.goto(`${status.url}/verify`)
   // The stream of events ends with the page before it.
   complaints.length = 0
@@ -94,7 +100,7 @@ await t.test('a person checks a file by a genesis of his own', async (t) => {
   t.equal(await page.evaluate<number>('document.documentElement.scrollWidth'), 360)
   await files.setInputFiles([file('forged.json', forged)])
   await result.getByRole('heading', { name: 'not valid' }).waitFor()
-  const stranger = new ReceiptWorld({ genesis: { name: 'other' } }).genesis as unknown as Json
+  const stranger = new ReceiptHarness({ genesis: { name: 'other' } }).genesis as unknown as Json
   const strange = encodeCanonical(stranger)
   await files.setInputFiles([file('change.json', receipt), file('o.json', strange)])
   await result.getByText('it belongs to another cluster').waitFor()

@@ -44,7 +44,7 @@ async function proxyTo(t: Test, url: string, location = documented): Promise<str
 }
 
 await t.test('under a path, the page is live, signs, and runs its workers', { skip }, async (t) => {
-  const { page, status, world, changeId, complaints } = await signing(t, () => '/', 'open')
+  const { page, status, harness, changeId, complaints } = await signing(t, () => '/', 'open')
   const address = await proxyTo(t, status.url)
   const asked: string[] = []
   await page.goto(`${address}verify`)
@@ -66,7 +66,7 @@ await t.test('under a path, the page is live, signs, and runs its workers', { sk
   await page.getByRole('button', { name: 'Approve' }).click()
   await page.getByRole('button', { name: 'Sign: approve' }).click()
   await page.getByText(/^Signed\. It took effect/).waitFor()
-  t.match(world.machine.reads.change(changeId), { state: 'ACTIVE' })
+  t.match(harness.machine.reads.change(changeId), { state: 'ACTIVE' })
   await page.locator('[data-connection="live"]').waitFor()
 
   const links = await page.evaluate<string[]>('[...document.links].map(({ href }) => href)')

@@ -5,7 +5,7 @@ import { deploymentPath } from '../../src/client/deployments/index.js'
 import { analysesBeside } from '../../src/node/analysis/analyses.js'
 import { assess } from '../../src/risk/index.js'
 import { encodeDetached, type Json } from '../../src/signing/index.js'
-import { AuditedWorld } from '../support/state-machine/audit-harness.js'
+import { AuditHarness } from '../support/state-machine/audit-harness.js'
 import {
   exampleAgent,
   group,
@@ -49,7 +49,7 @@ const sixty = (factor: number, verify: boolean) =>
     ]),
   ) as Record<string, Json>
 
-export class ReviewWorld extends AuditedWorld {
+export class ReviewHarness extends AuditHarness {
   constructor() {
     const people = [
       exampleAgent,

@@ -2,26 +2,26 @@
 import type { Locator, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { shortCode } from '../../src/signing/index.js'
-import { broken, worldOf } from '../support/state-machine/emergencies.js'
-import { goingOut, stagedWorld } from '../support/state-machine/staged-changes.js'
+import { broken, harnessOf } from '../support/state-machine/emergencies.js'
+import { goingOut, stagedHarness } from '../support/state-machine/staged-changes.js'
 import { hour, second, signerOf } from '../support/state-machine/harness.js'
 import { faultsOf, picture } from './browser.js'
-import { ReviewWorld } from './review-harness.js'
-import { openKey, plain, sceneOf } from './signing-harness.js'
+import { ReviewHarness } from './review-harness.js'
+import { openKey, plain, pageHarnessOf } from './signing-harness.js'
 
 t.setTimeout(300_000)
 
 /** With the key of carol. */
 async function reviewing(t: Test) {
-  const scene = await sceneOf(t, new ReviewWorld(), '/key')
-  const { page } = scene
+  const pageHarness = await pageHarnessOf(t, new ReviewHarness(), '/key')
+  const { page } = pageHarness
   await openKey(page, plain)
   await page.getByText('This browser signs as carol').waitFor()
   const visit = async (id: string, heading: string): Promise<void> => {
     await page.goto(new URL(`/#/changes/${id}`, page.url()).href)
     await page.getByRole('heading', { name: heading, level: 1 }).waitFor()
   }
-  return { ...scene, visit }
+  return { ...pageHarness, visit }
 }
 
 const at = (page: Page, path: string) => page.locator(`.differences [data-path="${path}"]`)
@@ -43,8 +43,8 @@ async function looksRight(t: Test, page: Page, name: string): Promise<void> {
 }
 
 await t.test('all that there is to know about a change', async (t) => {
-  const { page, world, visit, complaints } = await reviewing(t)
-  await visit(world.discussed(), 'Give the payment provider more time')
+  const { page, harness, visit, complaints } = await reviewing(t)
+  await visit(harness.discussed(), 'Give the payment provider more time')
   t.match(
     await page.locator('.byline').innerText(),
     /open[^]*agent \(for alice\)[^]*Expires in 2 d unless it is approved/,
@@ -77,8 +77,8 @@ await t.test('all that there is to know about a change', async (t) => {
 })
 
 await t.test('60 values: a row each, a filter, and the buttons stay in view', async (t) => {
-  const { page, world, visit } = await reviewing(t)
-  await visit(world.large(), 'Size all services')
+  const { page, harness, visit } = await reviewing(t)
+  await visit(harness.large(), 'Size all services')
   t.equal(await page.locator('.differences .one-row').count(), 60)
   await looksRight(t, page, 'large')
   for (const width of [390, 1280]) {
@@ -95,8 +95,8 @@ await t.test('60 values: a row each, a filter, and the buttons stay in view', as
 })
 
 await t.test('a new key and a deployment are shown as facts', async (t) => {
-  const { page, world, visit } = await reviewing(t)
-  await visit(world.keyOfFrank(), 'Add frank')
+  const { page, harness, visit } = await reviewing(t)
+  await visit(harness.keyOfFrank(), 'Add frank')
   const { keyId } = signerOf('frank')
   const key = at(page, `/sys/keys/${keyId}`)
   t.match(await key.innerText(), new RegExp(`key of\\s+frank\\s+key code\\s+${shortCode(keyId)}`))
@@ -105,7 +105,7 @@ await t.test('a new key and a deployment are shown as facts', async (t) => {
   await button(key, 'Show as JSON').click()
   await key.getByText('"publicKey"').waitFor()
 
-  await visit(world.deployment(), 'Deploy shop')
+  await visit(harness.deployment(), 'Deploy shop')
   const facts = await page.locator('.diff-document').innerText()
   t.match(
     facts,
@@ -115,8 +115,8 @@ await t.test('a new key and a deployment are shown as facts', async (t) => {
 })
 
 await t.test('each question says what the click will do', async (t) => {
-  const { page, world, visit } = await reviewing(t)
-  const changeId = world.discussed()
+  const { page, harness, visit } = await reviewing(t)
+  const changeId = harness.discussed()
   await visit(changeId, 'Give the payment provider more time')
   const dialog = page.getByRole('dialog')
   for (const [word, sentence] of [
@@ -136,14 +136,14 @@ await t.test('each question says what the click will do', async (t) => {
   await looksRight(t, page, 'question')
   await dialog.getByLabel('Comment').press('Control+Enter')
   await page.locator('.said').getByText('Agreed.').waitFor()
-  t.equal(world.state(changeId), 'ACTIVE')
+  t.equal(harness.state(changeId), 'ACTIVE')
   await looksRight(t, page, 'active')
 
   const set = { '/prod/later': 1 }
   const schedule = { notBefore: Date.now() + 5 * hour }
-  const later = world.propose({ by: 'alice', title: 'Later', set, schedule }).changeId
-  for (const person of ['bob', 'carol']) world.approve(person, later)
-  world.tick(second)
+  const later = harness.propose({ by: 'alice', title: 'Later', set, schedule }).changeId
+  for (const person of ['bob', 'carol']) harness.approve(person, later)
+  harness.tick(second)
   await visit(later, 'Later')
   await button(page, 'Revoke approval').waitFor()
   t.match(await page.locator('.byline').innerText(), /approved[^]*Takes effect in [45] h/)
@@ -151,44 +151,44 @@ await t.test('each question says what the click will do', async (t) => {
 })
 
 await t.test('Activate appears when the wait is over', async (t) => {
-  const { page, world, node, visit } = await reviewing(t)
+  const { page, harness, node, visit } = await reviewing(t)
   const terms = { activate: 'manual', schedule: { notBefore: Date.now() + hour } } as const
-  const { changeId } = world.propose({
+  const { changeId } = harness.propose({
     by: 'alice',
     title: 'Soon',
     set: { '/prod/soon': 1 },
     ...terms,
   })
-  for (const person of ['bob', 'carol']) world.approve(person, changeId)
-  world.tick(second)
+  for (const person of ['bob', 'carol']) harness.approve(person, changeId)
+  harness.tick(second)
   await visit(changeId, 'Soon')
   await button(page, 'Revoke approval').waitFor()
   t.equal(await button(page, 'Activate').count(), 0)
-  world.tick(terms.schedule.notBefore - world.machine.logTime + second)
+  harness.tick(terms.schedule.notBefore - harness.machine.logTime + second)
   node.applied()
   await button(page, 'Activate').waitFor()
 })
 
 await t.test('a click that would do more than was said signs nothing', async (t) => {
-  const { page, world, visit } = await reviewing(t)
-  const changeId = world.deployment()
+  const { page, harness, visit } = await reviewing(t)
+  const changeId = harness.deployment()
   await visit(changeId, 'Deploy shop')
   await button(page, 'Approve').click()
   const dialog = page.getByRole('dialog')
   await dialog.getByText('Nothing takes effect yet.').waitFor()
   // The page hears nothing of it.
-  world.approve('bob', changeId)
+  harness.approve('bob', changeId)
   await button(dialog, 'Sign: approve').click()
   await dialog.getByText('The change takes effect at once.').waitFor()
   t.match(await dialog.innerText(), 'You have not signed yet.')
-  t.equal(world.state(changeId), 'OPEN')
+  t.equal(harness.state(changeId), 'OPEN')
   await button(dialog, 'Sign: approve').click()
   await page.getByText(/^Signed\. It took effect/).waitFor()
 })
 
 await t.test('Escape asks before it throws a typed reason away', async (t) => {
-  const { page, world, visit } = await reviewing(t)
-  await visit(world.deployment(), 'Deploy shop')
+  const { page, harness, visit } = await reviewing(t)
+  await visit(harness.deployment(), 'Deploy shop')
   await button(page, 'Reject').click()
   const dialog = page.getByRole('dialog')
   const reason = dialog.getByLabel('Reason')
@@ -209,13 +209,13 @@ await t.test('Escape asks before it throws a typed reason away', async (t) => {
 })
 
 await t.test('a stale change names what overtook it, and can be proposed again', async (t) => {
-  const { page, world, visit } = await reviewing(t)
-  const { changeId } = world.propose({
+  const { page, harness, visit } = await reviewing(t)
+  const { changeId } = harness.propose({
     by: 'bob',
     title: 'Too late',
     set: { '/prod/cart/pool': 7 },
   })
-  const first = world.carry({ by: 'alice', set: { '/prod/cart/pool': 8 } }, ['bob', 'carol'])
+  const first = harness.carry({ by: 'alice', set: { '/prod/cart/pool': 8 } }, ['bob', 'carol'])
   await visit(changeId, 'Too late')
   const links = await page.locator('.change-side a').all()
   t.same(await Promise.all(links.map((link) => link.getAttribute('href'))), [
@@ -225,10 +225,10 @@ await t.test('a stale change names what overtook it, and can be proposed again',
 })
 
 await t.test('a link with a short id opens the change, or lists the candidates', async (t) => {
-  const { page, world, visit } = await reviewing(t)
+  const { page, harness, visit } = await reviewing(t)
   const [one = '', other = ''] = ['b634a', 'b634c'].map((digits) => digits.padEnd(32, '7'))
-  world.propose({ by: 'alice', changeId: one, title: 'The one' })
-  world.propose({ by: 'bob', changeId: other, title: 'The other' })
+  harness.propose({ by: 'alice', changeId: one, title: 'The one' })
+  harness.propose({ by: 'bob', changeId: other, title: 'The other' })
   await visit('B634A', 'The one')
   t.match(page.url(), new RegExp(`#/changes/${one}$`))
   await visit('b634', 'Several changes begin with b634')
@@ -241,15 +241,15 @@ await t.test('a link with a short id opens the change, or lists the candidates',
 })
 
 await t.test('an emergency shows its deadline, and a rollout its stages', async (t) => {
-  const hurried = worldOf()
+  const hurried = harnessOf()
   const emergency = broken(hurried)
   hurried.tick(second)
   hurried.decide('ratify', 'dave', emergency)
-  const staged = stagedWorld()
+  const staged = stagedHarness()
   const rollout = goingOut(staged)
   staged.tick(second)
   staged.steer('pause', 'dave', rollout)
-  for (const [name, world, changeId, expected] of [
+  for (const [name, harness, changeId, expected] of [
     [
       'emergency',
       hurried,
@@ -263,8 +263,8 @@ await t.test('an emergency shows its deadline, and a rollout its stages', async 
       /Stage 1 of 3, paused[^]*units with region=eu[^]*It was paused by dave/,
     ],
   ] as const) {
-    const { page } = await sceneOf(t, world, '/key')
-    await page.clock.setFixedTime(world.machine.logTime)
+    const { page } = await pageHarnessOf(t, harness, '/key')
+    await page.clock.setFixedTime(harness.machine.logTime)
     await page.goto(new URL(`/#/changes/${changeId}`, page.url()).href)
     await page.locator('[data-proof="valid"]').waitFor()
     t.match(await page.locator('.change').innerText(), expected)
@@ -274,9 +274,9 @@ await t.test('an emergency shows its deadline, and a rollout its stages', async 
 })
 
 await t.test('of a long value the rest is announced, and comes on a click', async (t) => {
-  const { page, world, visit } = await reviewing(t)
+  const { page, harness, visit } = await reviewing(t)
   const set = { '/prod/blocked': Array.from({ length: 398 }, (_, at) => `host-${at}`) }
-  await visit(world.propose({ by: 'alice', title: 'Block them', set }).changeId, 'Block them')
+  await visit(harness.propose({ by: 'alice', title: 'Block them', set }).changeId, 'Block them')
   t.equal(await page.locator('.diff-line').count(), 300)
   await page.getByRole('button', { name: '100 lines are not shown yet' }).click()
   await page.getByText('"host-397"').waitFor()

@@ -17,8 +17,8 @@ interface Reading extends Signing {
 
 /** Carol has the change before her, with one approval missing that she can give. */
 async function reading(t: Test): Promise<Reading> {
-  const scene = await signing(t, () => '/key')
-  const { page, world, node, changeId } = scene
+  const pageHarness = await signing(t, () => '/key')
+  const { page, harness, node, changeId } = pageHarness
   await openKey(page, plain)
   await page.getByText('This browser signs as carol').waitFor()
   await page.goto(new URL(`/#/changes/${changeId}`, page.url()).href)
@@ -28,9 +28,9 @@ async function reading(t: Test): Promise<Reading> {
   }
   const revise = (): void => {
     const set = { '/prod/limit': 525600 }
-    happens(world.revise(changeId, { by: 'alice', title: 'Raise it', set }))
+    happens(harness.revise(changeId, { by: 'alice', title: 'Raise it', set }))
   }
-  return { ...scene, happens, revise }
+  return { ...pageHarness, happens, revise }
 }
 
 const ask = async (page: Page, word: string) => {
@@ -43,7 +43,7 @@ const ask = async (page: Page, word: string) => {
 
 for (const word of ['Approve', 'Reject']) {
   await t.test(`${word}: a revision that comes while the question is open`, async (t) => {
-    const { page, world, changeId, revise, complaints } = await reading(t)
+    const { page, harness, changeId, revise, complaints } = await reading(t)
     const { dialog, sign } = await ask(page, word)
     await dialog.getByText('/prod/limit: 25').waitFor()
     const code = await dialog.locator('.signed-code').innerText()
@@ -56,7 +56,7 @@ for (const word of ['Approve', 'Reject']) {
     t.strictSame(await faultsOf(page), [])
     await picture(page, `revised-${word.toLowerCase()}`)
     await dialog.getByRole('textbox').press('Control+Enter')
-    t.equal(world.change(changeId).decisions.length, 1, 'nothing but the approval of bob')
+    t.equal(harness.change(changeId).decisions.length, 1, 'nothing but the approval of bob')
 
     await dialog.getByRole('button', { name: 'Review revision 2' }).click()
     await dialog.waitFor({ state: 'detached' })
@@ -65,18 +65,18 @@ for (const word of ['Approve', 'Reject']) {
     await again.dialog.getByText('/prod/limit: 525600').waitFor()
     await again.sign.click()
     await page.getByText(/^Signed[,.]/).waitFor()
-    t.match(world.change(changeId).decisions.at(-1), { person: 'carol', revision: 2 })
+    t.match(harness.change(changeId).decisions.at(-1), { person: 'carol', revision: 2 })
     t.strictSame(complaints, [])
   })
 }
 
 await t.test('a page that has heard nothing asks before it signs', async (t) => {
-  const { page, world, changeId } = await reading(t)
+  const { page, harness, changeId } = await reading(t)
   const { dialog, sign } = await ask(page, 'Approve')
-  world.revise(changeId, { by: 'alice', title: 'Raise it', set: { '/prod/limit': 525600 } })
+  harness.revise(changeId, { by: 'alice', title: 'Raise it', set: { '/prod/limit': 525600 } })
   await sign.click()
   await dialog.getByText(told).waitFor()
-  t.equal(world.change(changeId).decisions.length, 1, 'nothing was signed')
+  t.equal(harness.change(changeId).decisions.length, 1, 'nothing was signed')
 })
 
 await t.test('without a question: the page keeps what is being read, and says so', async (t) => {
@@ -95,9 +95,9 @@ await t.test('without a question: the page keeps what is being read, and says so
 })
 
 await t.test('an approver sees what differs from what she approved', async (t) => {
-  const { page, world, changeId, happens, revise } = await reading(t)
-  happens(world.revise(changeId, { by: 'alice', title: 'Raise it', set: { '/prod/limit': 60 } }))
-  happens(world.approve('carol', changeId))
+  const { page, harness, changeId, happens, revise } = await reading(t)
+  happens(harness.revise(changeId, { by: 'alice', title: 'Raise it', set: { '/prod/limit': 60 } }))
+  happens(harness.approve('carol', changeId))
   revise()
   await page.reload()
   const since = page.locator('details.since[open]')

@@ -4,11 +4,11 @@ import { systemClock } from '../../src/node/clock.js'
 import type { AuditPort } from '../../src/node/ports/index.js'
 import { encodeCanonical, type Json } from '../../src/signing/index.js'
 import { MemoryAuditLogDisk } from '../support/memory-stores.js'
-import type { AuditedWorld } from '../support/state-machine/audit-harness.js'
+import type { AuditHarness } from '../support/state-machine/audit-harness.js'
 import type { FakeNode } from '../support/fake-admin-node.js'
 
-export const genesisOf = (world: AuditedWorld): Buffer =>
-  Buffer.from(encodeCanonical(world.genesis as unknown as Json))
+export const genesisOf = (harness: AuditHarness): Buffer =>
+  Buffer.from(encodeCanonical(harness.genesis as unknown as Json))
 
 /** What the node hands out in place of a file below `/tlog/`. */
 export type Tampering = (path: string, bytes: Uint8Array) => Uint8Array
@@ -16,14 +16,14 @@ export type Tampering = (path: string, bytes: Uint8Array) => Uint8Array
 /** From now on the node shows the log of this world as it stands. */
 export async function serve(
   node: FakeNode,
-  world: AuditedWorld,
+  harness: AuditHarness,
   tampered: Tampering = (_path, bytes) => bytes,
 ): Promise<void> {
   const auditLog = new MemoryAuditLogDisk().open()
   await auditLog.startAt({ size: 0, frontier: [] })
-  await auditLog.append(world.leaves)
+  await auditLog.append(harness.leaves)
   await auditLog.flush()
-  const { machine } = world
+  const { machine } = harness
   const view = new AuditView({
     ...{ machine, auditLog, clock: systemClock },
     witnesses: { joined: (text) => text, latest: () => null },
@@ -46,10 +46,10 @@ export async function serve(
   }
   // The status port holds on to what the node had when it was started.
   Object.assign(node.audit, shown)
-  node.clusterId = world.clusterId
+  node.clusterId = harness.clusterId
   const size = machine.audit()?.certified?.size ?? 0
   node.auditFacts = {
-    ...{ size: world.leaves.length, flushed: size, missing: null, differing: [] },
+    ...{ size: harness.leaves.length, flushed: size, missing: null, differing: [] },
     certified: { size, ageMs: 0 },
   }
   node.applied()

@@ -7,7 +7,7 @@ import { object } from '../../src/approval/forms/shape.js'
 import { shortCode } from '../../src/signing/index.js'
 import { unseen } from '../support/field-edits.js'
 import {
-  decisionWorld,
+  decisionHarness,
   notShown,
   withRollbacks,
   type Sent,
@@ -16,21 +16,30 @@ import {
   proposalEdits,
   viewOf,
   withoutFingerprint,
-  world as proposals,
+  harness as proposals,
 } from '../client/review/proposal-edits.js'
-import { json, keyOf, minute, signerOf, type World } from '../support/state-machine/harness.js'
+import {
+  json,
+  keyOf,
+  minute,
+  signerOf,
+  type StateMachineHarness,
+} from '../support/state-machine/harness.js'
 import { faultsOf, picture } from './browser.js'
-import { openKey, plain, sceneOf } from './signing-harness.js'
+import { openKey, plain, pageHarnessOf } from './signing-harness.js'
 
 const go = (page: Page, view: string) => page.goto(new URL(`/#${view}`, page.url()).href)
 
-async function asCarol<W extends World>(test: Parameters<typeof sceneOf>[0], world: W) {
-  const scene = await sceneOf(test, world, '/key')
+async function asCarol<W extends StateMachineHarness>(
+  test: Parameters<typeof pageHarnessOf>[0],
+  harness: W,
+) {
+  const pageHarness = await pageHarnessOf(test, harness, '/key')
   // The browser signs by its own clock.
-  await scene.page.clock.setFixedTime(world.machine.logTime)
-  await openKey(scene.page, plain)
-  await scene.page.getByText('This browser signs as carol').waitFor()
-  return scene
+  await pageHarness.page.clock.setFixedTime(harness.machine.logTime)
+  await openKey(pageHarness.page, plain)
+  await pageHarness.page.getByText('This browser signs as carol').waitFor()
+  return pageHarness
 }
 
 /** As the page writes it, in the time zone of this machine: `6 Jan 2026, 00:02:00`. */
@@ -39,11 +48,11 @@ function momentText(ms: number): string {
   return `${Number(day)} ${month!} ${year!}, ${time!}`
 }
 
-const lastSent = (world: World): Sent =>
-  world.log.findLast((entry) => entry?.kind === 'submit') as Sent
+const lastSent = (harness: StateMachineHarness): Sent =>
+  harness.log.findLast((entry) => entry?.kind === 'submit') as Sent
 
 await t.test('a proposal', async (t) => {
-  const { page, node } = await sceneOf(t, proposals, '/key')
+  const { page, node } = await pageHarnessOf(t, proposals, '/key')
   await page.clock.setFixedTime(proposals.now)
   const { reads, logTime } = proposals.machine
   const read = async (body: ProposeBody): Promise<string> => {
@@ -62,41 +71,41 @@ await t.test('a proposal', async (t) => {
 })
 
 await t.test('every decision', async (t) => {
-  const { world, changes } = decisionWorld()
-  const { page } = await asCarol(t, world)
+  const { harness, changes } = decisionHarness()
+  const { page } = await asCarol(t, harness)
   const dialog = page.getByRole('dialog')
   for (const [word, changeId] of changes) {
     await go(page, `/changes/${changeId}`)
     const article = page.locator('article.change', {
-      hasText: shortCode(world.change(changeId).contentDigest),
+      hasText: shortCode(harness.change(changeId).contentDigest),
     })
     await article.getByRole('button', { name: word === 'rollback' ? 'Roll back' : word }).click()
     await dialog.getByRole('textbox').fill('As we agreed')
     const sheet = `${await article.innerText()} ${await dialog.getByRole('textbox').inputValue()}`
     await dialog.getByRole('button', { name: /^Sign: / }).click()
     await page.getByText(/^Signed/).waitFor()
-    t.same(notShown(sheet, lastSent(world), { world, timeText: momentText }), [], word)
+    t.same(notShown(sheet, lastSent(harness), { harness, timeText: momentText }), [], word)
   }
 })
 
 await t.test('a rollback shows what signing sets', async (t) => {
-  const { world } = decisionWorld()
-  const { inverse, planned } = withRollbacks(world)
+  const { harness } = decisionHarness()
+  const { inverse, planned } = withRollbacks(harness)
   const long = 'A text that is too long for a line of the list'
   const rollback = {
     plan: 'ops',
     ops: [{ action: 'put', path: '/prod/text', value: long }],
   } as const
-  const wordy = world.carry({ by: 'alice', set: { '/prod/text': 'short' }, rollback }, [
+  const wordy = harness.carry({ by: 'alice', set: { '/prod/text': 'short' }, rollback }, [
     'bob',
     'dave',
   ]).changeId
-  const { page } = await asCarol(t, world)
+  const { page } = await asCarol(t, harness)
   const dialog = page.getByRole('dialog')
   const ask = async (changeId: string): Promise<void> => {
     await go(page, `/changes/${changeId}`)
     const article = page.locator('article.change', {
-      hasText: shortCode(world.change(changeId).contentDigest),
+      hasText: shortCode(harness.change(changeId).contentDigest),
     })
     await article.getByRole('button', { name: 'Roll back', exact: true }).click()
     await dialog.getByText('The rollback sets:').waitFor()
@@ -115,14 +124,14 @@ await t.test('a rollback shows what signing sets', async (t) => {
   t.same(await faultsOf(page), [])
   await sign()
   t.same(
-    ['/prod/added', '/prod/gone', '/prod/pool'].map((path) => world.value(path)),
+    ['/prod/added', '/prod/gone', '/prod/pool'].map((path) => harness.value(path)),
     [undefined, 'here', 20],
   )
 
   await ask(planned)
   t.same(await dialog.getByRole('listitem').allInnerTexts(), ['/prod/limit: 2 -> 7'])
   await sign()
-  t.equal(world.value('/prod/limit'), 7)
+  t.equal(harness.value('/prod/limit'), 7)
 
   await ask(wordy)
   t.match(await dialog.locator('ins').innerText(), long, 'a long value is shown whole')
@@ -131,9 +140,9 @@ await t.test('a rollback shows what signing sets', async (t) => {
 await t.test(
   'a proposed rollback names its target, and its author the key, cluster and expiry',
   async (t) => {
-    const { world } = decisionWorld()
-    const { inverse } = withRollbacks(world)
-    const { page } = await asCarol(t, world)
+    const { harness } = decisionHarness()
+    const { inverse } = withRollbacks(harness)
+    const { page } = await asCarol(t, harness)
     await go(page, `/rollback?change=${inverse}&propose=1`)
     await page.getByRole('button', { name: 'Preview' }).click()
     await page.getByRole('link', { name: inverse }).waitFor()
@@ -141,24 +150,24 @@ await t.test(
     await page.getByRole('button', { name: 'Sign and propose' }).click()
     await page.locator('article.change').getByRole('link', { name: inverse }).waitFor()
     const form = object<Pick<ProposeBody, keyof typeof head>>(head)
-    t.same(notShown(sheet, lastSent(world), { world, timeText: momentText, form }), [])
+    t.same(notShown(sheet, lastSent(harness), { harness, timeText: momentText, form }), [])
   },
 )
 
 await t.test(
   'only an author is offered to withdraw, and nobody the loss of their own key',
   async (t) => {
-    const { world } = decisionWorld()
+    const { harness } = decisionHarness()
     const revoked = {
       [`/sys/keys/${signerOf('carol').keyId}`]: json(keyOf('carol', { status: 'revoked' })),
     }
     const offers = [
-      [world.propose({ by: 'carol', set: { '/prod/x': 1 } }), 1],
-      [world.propose({ by: 'alice', set: { '/prod/y': 1 } }), 0],
-      [world.propose({ by: 'alice', set: revoked }), 0],
+      [harness.propose({ by: 'carol', set: { '/prod/x': 1 } }), 1],
+      [harness.propose({ by: 'alice', set: { '/prod/y': 1 } }), 0],
+      [harness.propose({ by: 'alice', set: revoked }), 0],
     ] as const
-    world.tick(minute)
-    const { page } = await asCarol(t, world)
+    harness.tick(minute)
+    const { page } = await asCarol(t, harness)
     for (const [{ changeId, contentDigest }, count] of offers) {
       await go(page, `/changes/${changeId}`)
       const article = page.locator('article.change', { hasText: shortCode(contentDigest) })

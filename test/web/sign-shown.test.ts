@@ -5,13 +5,13 @@ import { openAnswer, type OpenedChange } from '../../src/web/changes/open-answer
 import { signShown, type NodeCalls, type Signed } from '../../src/web/changes/sign-shown.js'
 import { envelopeToJson, toBase64, type Envelope } from '../../src/signing/index.js'
 import type { ChangeAnswer } from '../../src/server/admin/index.js'
-import { broken, worldOf } from '../support/state-machine/emergencies.js'
-import { goingOut, stagedWorld } from '../support/state-machine/staged-changes.js'
-import { signerOf, World } from '../support/state-machine/harness.js'
+import { broken, harnessOf } from '../support/state-machine/emergencies.js'
+import { goingOut, stagedHarness } from '../support/state-machine/staged-changes.js'
+import { signerOf, StateMachineHarness } from '../support/state-machine/harness.js'
 
 /** What the node answers about a change. */
-function answerOf(world: World, changeId: string): ChangeAnswer {
-  const change = world.change(changeId)
+function answerOf(harness: StateMachineHarness, changeId: string): ChangeAnswer {
+  const change = harness.change(changeId)
   const shown = <T extends { envelope: Envelope; detached: readonly Uint8Array[] }>(
     signed: readonly T[],
   ) =>
@@ -31,7 +31,7 @@ function answerOf(world: World, changeId: string): ChangeAnswer {
     },
     before: [],
     groups: { operators: ['alice', 'bob', 'carol'] },
-    revision: world.index,
+    revision: harness.index,
   }
 }
 
@@ -45,27 +45,27 @@ interface Tried {
 /** Somebody is shown the change, then something happens in the cluster, then he signs. */
 async function tried(
   word: Word,
-  world: World,
+  harness: StateMachineHarness,
   changeId: string,
   happens: () => unknown,
   calls: Partial<NodeCalls> = {},
   told: Pick<Partial<Consequence>, 'effect'> = {},
 ): Promise<Tried> {
-  const { clusterId } = world
-  const opened = openAnswer(answerOf(world, changeId), { changeId, clusterId })
+  const { clusterId } = harness
+  const opened = openAnswer(answerOf(harness, changeId), { changeId, clusterId })
   if (opened.kind === 'refused') throw new Error(opened.failure.message)
   happens()
   const { keyId, publicKeySpki } = signerOf('carol')
   const sent: object[] = []
   const signed = await signShown(
     {
-      ...{ word, shown: opened.value, comment: 'because', logTimeMs: world.machine.logTime },
+      ...{ word, shown: opened.value, comment: 'because', logTimeMs: harness.machine.logTime },
       ...told,
       // The port below signs nothing.
       signer: { person: 'carol', keyId, publicKeySpki, clusterId, privateKey: {} as CryptoKey },
     },
     {
-      read: () => Promise.resolve({ kind: 'ready', value: answerOf(world, changeId) }),
+      read: () => Promise.resolve({ kind: 'ready', value: answerOf(harness, changeId) }),
       send: ({ body }) => {
         sent.push(body)
         return Promise.resolve({ kind: 'ready', value: { index: 1 } })
@@ -76,50 +76,52 @@ async function tried(
   return { shown: opened.value, signed, sent }
 }
 
-function openWorld(): { readonly world: World; readonly changeId: string } {
-  const world = new World()
+function openHarness(): { readonly harness: StateMachineHarness; readonly changeId: string } {
+  const harness = new StateMachineHarness()
   const set = { '/prod/limit': 60 }
-  const { changeId } = world.propose({ by: 'alice', set, activate: 'manual' })
-  return { world, changeId }
+  const { changeId } = harness.propose({ by: 'alice', set, activate: 'manual' })
+  return { harness, changeId }
 }
 
-function approvedWorld() {
-  const { world, changeId } = openWorld()
-  for (const person of ['bob', 'carol']) world.approve(person, changeId)
-  return { world, changeId }
+function approvedHarness() {
+  const { harness, changeId } = openHarness()
+  for (const person of ['bob', 'carol']) harness.approve(person, changeId)
+  return { harness, changeId }
 }
 
-const setups: Readonly<Record<Word, () => { readonly world: World; readonly changeId: string }>> = {
-  approve: openWorld,
-  reject: openWorld,
-  revoke: approvedWorld,
-  withdraw: openWorld,
-  activate: approvedWorld,
+const setups: Readonly<
+  Record<Word, () => { readonly harness: StateMachineHarness; readonly changeId: string }>
+> = {
+  approve: openHarness,
+  reject: openHarness,
+  revoke: approvedHarness,
+  withdraw: openHarness,
+  activate: approvedHarness,
   ratify: () => {
-    const world = worldOf()
-    return { world, changeId: broken(world) }
+    const harness = harnessOf()
+    return { harness, changeId: broken(harness) }
   },
   rollback: () => {
-    const world = stagedWorld()
-    return { world, changeId: goingOut(world) }
+    const harness = stagedHarness()
+    return { harness, changeId: goingOut(harness) }
   },
   pause: () => {
-    const world = stagedWorld()
-    return { world, changeId: goingOut(world) }
+    const harness = stagedHarness()
+    return { harness, changeId: goingOut(harness) }
   },
   resume: () => {
-    const world = stagedWorld()
-    const changeId = goingOut(world)
-    world.steer('pause', 'dave', changeId)
-    return { world, changeId }
+    const harness = stagedHarness()
+    const changeId = goingOut(harness)
+    harness.steer('pause', 'dave', changeId)
+    return { harness, changeId }
   },
 }
 
 for (const [name, setup] of Object.entries(setups)) {
   const word = name as Word
   await t.test(`${word}: signs the content that was shown`, async (t) => {
-    const { world, changeId } = setup()
-    const { shown, signed, sent } = await tried(word, world, changeId, () => undefined)
+    const { harness, changeId } = setup()
+    const { shown, signed, sent } = await tried(word, harness, changeId, () => undefined)
     t.equal(signed.kind, 'signed', JSON.stringify(signed).slice(0, 300))
     t.match(sent, [{ changeId, contentDigest: shown.opened.contentDigest }])
   })
@@ -127,9 +129,9 @@ for (const [name, setup] of Object.entries(setups)) {
 
 for (const word of ['approve', 'reject', 'revoke', 'withdraw', 'activate'] as const) {
   await t.test(`${word}: signs nothing when the change was revised`, async (t) => {
-    const { world, changeId } = setups[word]()
-    const { signed, sent } = await tried(word, world, changeId, () =>
-      world.revise(changeId, { by: 'alice', set: { '/prod/limit': 525600 } }),
+    const { harness, changeId } = setups[word]()
+    const { signed, sent } = await tried(word, harness, changeId, () =>
+      harness.revise(changeId, { by: 'alice', set: { '/prod/limit': 525600 } }),
     )
     t.match(signed, { kind: 'moved', now: { change: { revision: 2 } } })
     t.same(sent, [])
@@ -138,9 +140,9 @@ for (const word of ['approve', 'reject', 'revoke', 'withdraw', 'activate'] as co
 
 for (const word of ['rollback', 'pause', 'resume'] as const) {
   await t.test(`${word}: signs nothing when others have rolled it back`, async (t) => {
-    const { world, changeId } = setups[word]()
-    const { signed, sent } = await tried(word, world, changeId, () =>
-      world.askBack('dave', changeId),
+    const { harness, changeId } = setups[word]()
+    const { signed, sent } = await tried(word, harness, changeId, () =>
+      harness.askBack('dave', changeId),
     )
     t.match(signed, { kind: 'moved', now: { change: { state: 'ROLLED_BACK' } } })
     t.same(sent, [])
@@ -148,20 +150,20 @@ for (const word of ['rollback', 'pause', 'resume'] as const) {
 }
 
 await t.test('a node that does not answer gets no signature', async (t) => {
-  const { world, changeId } = openWorld()
+  const { harness, changeId } = openHarness()
   const failure = { code: 'UNREACHABLE', message: 'No answer.', retryable: true }
   const read = () => Promise.resolve({ kind: 'failed', failure } as const)
-  const { signed, sent } = await tried('approve', world, changeId, () => undefined, { read })
+  const { signed, sent } = await tried('approve', harness, changeId, () => undefined, { read })
   t.match(signed, { kind: 'failed', failure: { message: 'Nothing was signed. No answer.' } })
   t.same(sent, [])
 })
 
 await t.test('a revision that comes between the last look and the node', async (t) => {
-  const { world, changeId } = openWorld()
+  const { harness, changeId } = openHarness()
   const refused = { code: 'CONTENT_MISMATCH', message: 'Two digests.', retryable: false }
-  const { signed } = await tried('approve', world, changeId, () => undefined, {
+  const { signed } = await tried('approve', harness, changeId, () => undefined, {
     send: () => {
-      world.revise(changeId, { by: 'alice', set: { '/prod/limit': 525600 } })
+      harness.revise(changeId, { by: 'alice', set: { '/prod/limit': 525600 } })
       return Promise.resolve({ kind: 'failed', failure: refused })
     },
   })
@@ -171,15 +173,15 @@ await t.test('a revision that comes between the last look and the node', async (
 await t.test(
   'an approval that has become the last one is not signed as one of several',
   async (t) => {
-    const { world, changeId } = openWorld()
+    const { harness, changeId } = openHarness()
     const told = { effect: 'recorded' } as const
-    const calm = await tried('approve', world, changeId, () => undefined, {}, told)
+    const calm = await tried('approve', harness, changeId, () => undefined, {}, told)
     t.equal(calm.signed.kind, 'signed')
     const late = await tried(
       'approve',
-      world,
+      harness,
       changeId,
-      () => world.approve('bob', changeId),
+      () => harness.approve('bob', changeId),
       {},
       told,
     )

@@ -10,10 +10,10 @@ import type { ConfigCallers } from '../../src/node/config/index.js'
 import { writeKeyFile } from '../../src/signing/key-file.js'
 import { costMin } from '../../src/signing/sealed-container.js'
 import { receiptOnDemand } from '../audit/receipt/receipts-on-demand.js'
-import { AuditedWorld } from '../support/state-machine/audit-harness.js'
-import { signerOf, World } from '../support/state-machine/harness.js'
+import { AuditHarness } from '../support/state-machine/audit-harness.js'
+import { signerOf, StateMachineHarness } from '../support/state-machine/harness.js'
 import { FakeNode } from '../support/fake-admin-node.js'
-import { scene, type Scene } from './browser.js'
+import { pageHarness, type PageHarness } from './browser.js'
 
 const folder = mkdtempSync(path.join(os.tmpdir(), 'countersign-page-'))
 t.teardown(() => {
@@ -27,8 +27,8 @@ await writeKeyFile(plain, signerOf('carol'))
 await writeKeyFile(oncall, signerOf('dave'))
 await writeKeyFile(sealed, signerOf('carol'), { passphrase: 'correct horse', cost: costMin })
 
-export interface Signing<W extends World = World> extends Scene {
-  readonly world: W
+export interface Signing<W extends StateMachineHarness = StateMachineHarness> extends PageHarness {
+  readonly harness: W
   readonly changeId: string
 }
 
@@ -39,41 +39,47 @@ export async function signing(
   callers?: ConfigCallers,
 ): Promise<Signing> {
   // The browser signs by its own clock.
-  const world = new World({ genesis: { createdAt: Date.now(), featureLevel: featureLevelMax } })
-  const { changeId } = world.propose({ by: 'alice', title: 'Raise it', set: { '/prod/limit': 25 } })
-  world.approve('bob', changeId)
-  return { ...(await sceneOf(t, world, view(changeId), callers)), changeId }
+  const harness = new StateMachineHarness({
+    genesis: { createdAt: Date.now(), featureLevel: featureLevelMax },
+  })
+  const { changeId } = harness.propose({
+    by: 'alice',
+    title: 'Raise it',
+    set: { '/prod/limit': 25 },
+  })
+  harness.approve('bob', changeId)
+  return { ...(await pageHarnessOf(t, harness, view(changeId), callers)), changeId }
 }
 
 /** What is signed in the page reaches this world. */
-export async function sceneOf<W extends World>(
+export async function pageHarnessOf<W extends StateMachineHarness>(
   t: Test,
-  world: W,
+  harness: W,
   view: string,
   callers: ConfigCallers = 'loopback',
 ): Promise<Omit<Signing<W>, 'changeId'>> {
   const node = new FakeNode()
-  node.machine = world.machine
-  node.clusterId = world.clusterId
-  if (world instanceof AuditedWorld) {
+  node.machine = harness.machine
+  node.clusterId = harness.clusterId
+  if (harness instanceof AuditHarness) {
     node.receipt = async (changeId) =>
       node.receipts.get(changeId) ??
-      receiptOnDemand(world, (id, use) => signerOf(`${id} ${use}`), changeId)
+      receiptOnDemand(harness, (id, use) => signerOf(`${id} ${use}`), changeId)
   }
-  const here = await scene(t, {
+  const here = await pageHarness(t, {
     node,
     view,
-    status: { config: callers, genesis: world.genesis },
+    status: { config: callers, genesis: harness.genesis },
     messages: {
       callers,
       noise: { waitMs: () => 0, charge: () => undefined },
       preview: (message) =>
         Promise.resolve({
-          ...world.machine.reads.preview({ kind: 'submit', ...message }),
+          ...harness.machine.reads.preview({ kind: 'submit', ...message }),
           risk: null,
         }),
       submit: ({ envelope, detached }) => {
-        const { result, events } = world.submit(envelope, detached)
+        const { result, events } = harness.submit(envelope, detached)
         node.applied(events)
         return result?.kind === 'refused'
           ? Promise.reject(CountersignError.fromRefusal(result.refusal))
@@ -81,7 +87,7 @@ export async function sceneOf<W extends World>(
       },
     },
   })
-  return { ...here, world }
+  return { ...here, harness }
 }
 
 export async function openKey(page: Page, file: string): Promise<void> {

@@ -3,19 +3,19 @@ import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { shortCode, type Json } from '../../src/signing/index.js'
 import type { ChangeAnswer } from '../../src/server/admin/index.js'
-import { goingOut, stagedWorld } from '../support/state-machine/staged-changes.js'
+import { goingOut, stagedHarness } from '../support/state-machine/staged-changes.js'
 import { second } from '../support/state-machine/harness.js'
 import { faultsOf, picture } from './browser.js'
-import { oncall, openKey, plain, sceneOf, sealed, signing } from './signing-harness.js'
+import { oncall, openKey, plain, pageHarnessOf, sealed, signing } from './signing-harness.js'
 
 t.setTimeout(300_000)
 
 await t.test('an approval from the browser takes effect', async (t) => {
-  const { page, world, changeId, complaints } = await signing(t, () => '/key')
+  const { page, harness, changeId, complaints } = await signing(t, () => '/key')
   await openKey(page, plain)
   await page.getByText('This browser signs as carol').waitFor()
   await page.goto(new URL(`/#/changes/${changeId}`, page.url()).href)
-  const { contentDigest } = world.machine.reads.change(changeId)!
+  const { contentDigest } = harness.machine.reads.change(changeId)!
   await page.getByRole('button', { name: 'Approve' }).press('Enter')
   const dialog = page.getByRole('dialog')
   await dialog.getByText(shortCode(contentDigest)).waitFor()
@@ -25,8 +25,8 @@ await t.test('an approval from the browser takes effect', async (t) => {
   await dialog.getByRole('button', { name: 'Sign: approve' }).press('Enter')
   await page.getByText(/^Signed\. It took effect/).waitFor()
   await page.getByText('Looks right.').waitFor()
-  t.equal(world.machine.reads.get('/prod/limit')?.content.kind, 'value')
-  t.match(world.machine.reads.change(changeId), { state: 'ACTIVE' })
+  t.equal(harness.machine.reads.get('/prod/limit')?.content.kind, 'value')
+  t.match(harness.machine.reads.change(changeId), { state: 'ACTIVE' })
   t.strictSame(complaints, [])
 
   await page.reload()
@@ -45,16 +45,16 @@ await t.test('an approval from the browser takes effect', async (t) => {
 await t.test(
   'a change that goes out is paused, resumed and rolled back in the browser',
   async (t) => {
-    const world = stagedWorld()
-    const changeId = goingOut(world)
-    world.tick(second)
-    const { page, complaints } = await sceneOf(t, world, '/key')
+    const harness = stagedHarness()
+    const changeId = goingOut(harness)
+    harness.tick(second)
+    const { page, complaints } = await pageHarnessOf(t, harness, '/key')
     // The browser signs by its own clock.
-    await page.clock.setFixedTime(world.machine.logTime)
+    await page.clock.setFixedTime(harness.machine.logTime)
     await openKey(page, oncall)
     await page.getByText('This browser signs as dave').waitFor()
     await page.goto(new URL(`/#/changes/${changeId}`, page.url()).href)
-    const state = () => world.machine.reads.change(changeId)
+    const state = () => harness.machine.reads.change(changeId)
     const steps = [
       ['Pause', { state: 'ACTIVE', rollout: { state: 'paused', paused: { by: ['dave'] } } }],
       ['Resume', { state: 'ACTIVE', rollout: { state: 'running' } }],
@@ -72,7 +72,7 @@ await t.test(
 )
 
 await t.test('changes that wait for the user come first', async (t) => {
-  const { page, world, changeId } = await signing(t, () => '/key')
+  const { page, harness, changeId } = await signing(t, () => '/key')
   await openKey(page, plain)
   await page.getByText('This browser signs as carol').waitFor()
   await page.goto(new URL('/#/', page.url()).href)
@@ -84,7 +84,7 @@ await t.test('changes that wait for the user come first', async (t) => {
   await page.getByText(/^Signed\. It took effect/).waitFor()
   await page.goto(new URL('/#/', page.url()).href)
   await page.getByText('No change needs an approval from carol.').waitFor()
-  t.match(world.machine.reads.change(changeId), { state: 'ACTIVE' })
+  t.match(harness.machine.reads.change(changeId), { state: 'ACTIVE' })
 })
 
 await t.test('a key under a passphrase opens with it alone', async (t) => {
@@ -101,10 +101,14 @@ await t.test('a key under a passphrase opens with it alone', async (t) => {
 })
 
 await t.test('a node that shows other content than was signed is refused', async (t) => {
-  const { page, world, changeId } = await signing(t, () => '/key')
+  const { page, harness, changeId } = await signing(t, () => '/key')
   await openKey(page, plain)
   await page.getByText('This browser signs as carol').waitFor()
-  const other = world.propose({ by: 'alice', title: 'Other', set: { '/prod/limit': 26 } }).changeId
+  const other = harness.propose({
+    by: 'alice',
+    title: 'Other',
+    set: { '/prod/limit': 26 },
+  }).changeId
   const lies: readonly (readonly [string, (answer: ChangeAnswer) => ChangeAnswer])[] = [
     [
       'the value, and not the digest',
@@ -137,7 +141,7 @@ await t.test('a node that shows other content than was signed is refused', async
   await page.goto(new URL('/#/', page.url()).href)
   await page.goto(new URL(`/#/changes/${changeId}`, page.url()).href)
   await page.getByText('The node sent a different change.').waitFor()
-  t.match(world.machine.reads.change(changeId), { state: 'OPEN' }, 'nothing was signed')
+  t.match(harness.machine.reads.change(changeId), { state: 'OPEN' }, 'nothing was signed')
 })
 
 /** The signed bytes say something else, and all that is claimed about them stays. */

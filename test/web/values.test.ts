@@ -3,24 +3,29 @@ import type { Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { generateIdentity, openSealed } from '../../src/client/index.js'
 import { shortCode, type Json } from '../../src/signing/index.js'
-import { AuditedWorld } from '../support/state-machine/audit-harness.js'
-import { badChange, watchedWorld } from '../support/state-machine/watched-changes.js'
-import { json, minute, World } from '../support/state-machine/harness.js'
+import { AuditHarness } from '../support/state-machine/audit-harness.js'
+import { badChange, watchedHarness } from '../support/state-machine/watched-changes.js'
+import { json, minute, StateMachineHarness } from '../support/state-machine/harness.js'
 import { faultsOf, picture } from './browser.js'
-import { oncall, openKey, plain, sceneOf } from './signing-harness.js'
+import { oncall, openKey, plain, pageHarnessOf } from './signing-harness.js'
 
 t.setTimeout(300_000)
 
-const write = (world: World, set: Record<string, Json>, title = 'Set it') =>
-  world.carry({ by: 'alice', title, set }, ['bob', 'carol'])
+const write = (harness: StateMachineHarness, set: Record<string, Json>, title = 'Set it') =>
+  harness.carry({ by: 'alice', title, set }, ['bob', 'carol'])
 
 const go = (page: Page, view: string) => page.goto(new URL(`/#${view}`, page.url()).href)
 
 /** With the key of carol, or of dave, who is on call. */
-async function signedIn<W extends World>(t: Test, world: W, view: string, key = plain) {
-  const here = await sceneOf(t, world, '/key')
+async function signedIn<W extends StateMachineHarness>(
+  t: Test,
+  harness: W,
+  view: string,
+  key = plain,
+) {
+  const here = await pageHarnessOf(t, harness, '/key')
   // The browser signs by its own clock.
-  await here.page.clock.setFixedTime(world.machine.logTime)
+  await here.page.clock.setFixedTime(harness.machine.logTime)
   await openKey(here.page, key)
   await here.page.getByText('This browser signs as').waitFor()
   await go(here.page, view)
@@ -30,10 +35,10 @@ async function signedIn<W extends World>(t: Test, world: W, view: string, key = 
 const preview = (page: Page) => page.getByRole('button', { name: 'Preview' }).click()
 
 /** Signs what the preview shows, and gives the change that came of it. */
-async function propose(page: Page, world: World) {
+async function propose(page: Page, harness: StateMachineHarness) {
   await page.getByRole('button', { name: 'Sign and propose' }).click()
   await page.waitForURL(/#\/changes\//)
-  return world.change(page.url().slice(-32))
+  return harness.change(page.url().slice(-32))
 }
 
 async function checkLook(t: Test, page: Page, name: string): Promise<void> {
@@ -50,20 +55,20 @@ async function checkLook(t: Test, page: Page, name: string): Promise<void> {
 }
 
 await t.test('folders, pages, search, and the history of a value', async (t) => {
-  const world = new World()
+  const harness = new StateMachineHarness()
   write(
-    world,
+    harness,
     Object.fromEntries(
       Array.from({ length: 60 }, (_, n) => [`/prod/flags/f${n + 10}`, n % 2 === 0]),
     ),
   )
-  write(world, {
+  write(harness, {
     '/prod/shop/banner': '<img src=x> \u202eSale',
     '/prod/shop/db': { host: 'db-3.internal', pool: 10, options: 'sslmode=require '.repeat(20) },
   })
   for (let n = 1; n <= 22; n++)
-    write(world, { '/prod/shop/timeout_ms': 100 * n }, `Wait ${100 * n} ms`)
-  const { page, node, complaints } = await sceneOf(t, world, '/values')
+    write(harness, { '/prod/shop/timeout_ms': 100 * n }, `Wait ${100 * n} ms`)
+  const { page, node, complaints } = await pageHarnessOf(t, harness, '/values')
   const link = (name: string) => page.getByRole('main').getByRole('link', { name, exact: true })
   await link('/prod/').click()
   await link('flags/').click()
@@ -88,7 +93,7 @@ await t.test('folders, pages, search, and the history of a value', async (t) => 
     await writes.first().innerText(),
     /Wait 2200 ms.*by alice.*2100 → 2200\s+Approved by\s+bob\s+carol/s,
   )
-  node.applied(write(world, { '/prod/shop/timeout_ms': 5 }).events)
+  node.applied(write(harness, { '/prod/shop/timeout_ms': 5 }).events)
   node.raft = { ...node.raft, appliedIndex: node.raft.commitIndex }
   await page.getByLabel('Current value').getByText('5', { exact: true }).waitFor()
   t.equal(await writes.count(), 20)
@@ -105,9 +110,9 @@ await t.test('folders, pages, search, and the history of a value', async (t) => 
 })
 
 await t.test('what is signed is what the preview showed', async (t) => {
-  const world = new World()
-  write(world, { '/prod/pool': 10, '/prod/old': 'x' })
-  const { page } = await signedIn(t, world, '/value?path=/prod/pool')
+  const harness = new StateMachineHarness()
+  write(harness, { '/prod/pool': 10, '/prod/old': 'x' })
+  const { page } = await signedIn(t, harness, '/value?path=/prod/pool')
   await page.getByRole('link', { name: 'Propose a change' }).click()
   const value = page.getByLabel('New value')
   t.equal(await value.inputValue(), '10')
@@ -145,7 +150,7 @@ await t.test('what is signed is what the preview showed', async (t) => {
 
   await preview(page)
   await page.getByText('2 of operators').waitFor()
-  write(world, { '/prod/pool': 20 })
+  write(harness, { '/prod/pool': 20 })
   await page.getByRole('button', { name: 'Sign and propose' }).click()
   await page.getByText('Nothing was proposed. Somebody changed').waitFor()
   await preview(page)
@@ -153,28 +158,28 @@ await t.test('what is signed is what the preview showed', async (t) => {
   await checkLook(t, page, 'propose')
   const shown = await page.locator('.propose-result').innerText()
   t.strictSame(
-    world.machine.reads.changes({ limit: 1, states: ['OPEN'] }),
+    harness.machine.reads.changes({ limit: 1, states: ['OPEN'] }),
     [],
     'previews write nothing',
   )
-  const change = await propose(page, world)
+  const change = await propose(page, harness)
   t.match(change, { author: 'carol', title: 'More connections, and a name', state: 'OPEN' })
   t.match(shown, shortCode(change.contentDigest))
-  for (const person of ['alice', 'bob']) world.approve(person, change.changeId)
-  t.strictSame([world.value('/prod/pool'), world.value('/prod/name')], [40, '007'])
+  for (const person of ['alice', 'bob']) harness.approve(person, change.changeId)
+  t.strictSame([harness.value('/prod/pool'), harness.value('/prod/name')], [40, '007'])
 
   await go(page, '/value?path=/prod/old')
   await page.getByRole('link', { name: 'Propose to delete' }).click()
   await page.getByLabel('Title').fill('Tidy up')
   await preview(page)
-  const deletion = await propose(page, world)
-  for (const person of ['alice', 'bob']) world.approve(person, deletion.changeId)
-  t.equal(world.machine.reads.get('/prod/old'), undefined)
+  const deletion = await propose(page, harness)
+  for (const person of ['alice', 'bob']) harness.approve(person, deletion.changeId)
+  t.equal(harness.machine.reads.get('/prod/old'), undefined)
 })
 
 await t.test('a stale change is proposed again, and an active one rolled back', async (t) => {
-  const world = watchedWorld()
-  const stale = world.propose({
+  const harness = watchedHarness()
+  const stale = harness.propose({
     by: 'agent',
     sponsor: 'alice',
     provenance: { model: 'example-model', promptDigest: '00'.repeat(32), tool: 'mcp' },
@@ -183,34 +188,34 @@ await t.test('a stale change is proposed again, and an active one rolled back', 
     activate: 'manual',
     open: '2h',
   })
-  const first = badChange(world, 2)
-  t.equal(world.change(stale.changeId).state, 'STALE')
-  const { page } = await signedIn(t, world, `/rollback?change=${first}`, oncall)
+  const first = badChange(harness, 2)
+  t.equal(harness.change(stale.changeId).state, 'STALE')
+  const { page } = await signedIn(t, harness, `/rollback?change=${first}`, oncall)
   await page.getByText('This rolls back 1 value at once').waitFor()
   await checkLook(t, page, 'rollback')
   await page.getByRole('button', { name: 'Sign and roll back' }).click()
   await page.getByText('This change is rolled back.').waitFor()
-  t.equal(world.value('/prod/a'), 1, 'by the rollback that was approved with it')
+  t.equal(harness.value('/prod/a'), 1, 'by the rollback that was approved with it')
 
-  const second = badChange(world, 3)
-  world.tick(20 * minute)
-  await page.clock.setFixedTime(world.machine.logTime)
+  const second = badChange(harness, 3)
+  harness.tick(20 * minute)
+  await page.clock.setFixedTime(harness.machine.logTime)
   await go(page, `/changes/${second}`)
   await page.getByRole('link', { name: /^Roll back/ }).click()
   await page.getByText('This proposes the previous values as a new change').waitFor()
   await preview(page)
   await page.getByText('Short code').waitFor()
   await checkLook(t, page, 'rollback-proposed')
-  const back = await propose(page, world)
+  const back = await propose(page, harness)
   t.match(back, { kind: 'rollback', author: 'dave', title: /^Roll back: / })
-  for (const person of ['bob', 'carol']) world.approve(person, back.changeId)
-  t.equal(world.value('/prod/a'), 1, 'by a change, once that time is over')
+  for (const person of ['bob', 'carol']) harness.approve(person, back.changeId)
+  t.equal(harness.value('/prod/a'), 1, 'by a change, once that time is over')
 
   await go(page, `/changes/${stale.changeId}`)
   await page.getByRole('link', { name: 'Propose again' }).click()
   await preview(page)
   await page.getByText('2h to collect approvals').waitFor()
-  const again = await propose(page, world)
+  const again = await propose(page, harness)
   t.notMatch(Buffer.from(again.revisions[0]!.envelope.body).toString(), /sponsor|provenance/)
   t.match(again, { title: 'Seven', state: 'OPEN', paths: ['/prod/a'] })
   t.match(
@@ -220,12 +225,12 @@ await t.test('a stale change is proposed again, and an active one rolled back', 
 })
 
 await t.test('a secret is sealed in the browser, and never sent or shown', async (t) => {
-  const world = new AuditedWorld({}, 8)
-  world.tick(minute)
+  const harness = new AuditHarness({}, 8)
+  harness.tick(minute)
   const { recipient, secret: identity } = await generateIdentity()
   const set = { '/sys/services/shop': json({ name: 'shop', reads: [], calls: [], recipient }) }
-  world.carry({ by: 'alice', set, kind: 'policy' }, ['bob', 'carol'])
-  const { page, node } = await signedIn(t, world, '/values?prefix=/prod/')
+  harness.carry({ by: 'alice', set, kind: 'policy' }, ['bob', 'carol'])
+  const { page, node } = await signedIn(t, harness, '/values?prefix=/prod/')
   const sent: string[] = []
   page.on('request', (request) => sent.push(request.postData() ?? ''))
   await page.getByRole('link', { name: 'Propose a new value' }).click()
@@ -238,9 +243,9 @@ await t.test('a secret is sealed in the browser, and never sent or shown', async
   await page.getByText('There is no service shoe.').waitFor()
   await page.getByLabel('Services that can open it').fill('shop')
   await preview(page)
-  const { changeId } = await propose(page, world)
-  for (const person of ['alice', 'bob']) node.applied(world.approve(person, changeId).events)
-  const { content } = world.machine.reads.get('/prod/token')!
+  const { changeId } = await propose(page, harness)
+  for (const person of ['alice', 'bob']) node.applied(harness.approve(person, changeId).events)
+  const { content } = harness.machine.reads.get('/prod/token')!
   const opened = content.kind === 'sealed' && (await openSealed('/prod/token', content, identity))
   t.equal(Buffer.from(opened || []).toString(), 'hunter2')
   const bodies = sent.filter(Boolean).map((text) => {

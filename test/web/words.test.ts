@@ -2,16 +2,16 @@
 import t from 'tap'
 import { figure, summaryOf, withGaps } from '../../src/web/views/signal-course.js'
 import { leafSentence } from '../../src/web/audit-log/leaf-sentence.js'
-import { badChange, watchedWorld } from '../support/state-machine/watched-changes.js'
+import { badChange, watchedHarness } from '../support/state-machine/watched-changes.js'
 import { second } from '../support/state-machine/harness.js'
 
 await t.test('each leaf of a history is a whole sentence', (t) => {
-  const world = watchedWorld()
-  const changeId = badChange(world)
-  world.detect('detector-1', changeId, { from: world.machine.logTime })
-  world.tick(second)
-  world.detect('detector-2', changeId, { from: world.machine.logTime })
-  const said = world.fields.map((fields) => [fields.type, leafSentence(fields)] as const)
+  const harness = watchedHarness()
+  const changeId = badChange(harness)
+  harness.detect('detector-1', changeId, { from: harness.machine.logTime })
+  harness.tick(second)
+  harness.detect('detector-2', changeId, { from: harness.machine.logTime })
+  const said = harness.fields.map((fields) => [fields.type, leafSentence(fields)] as const)
   t.same(
     said.filter(([, sentence]) => /\?|undefined|NaN|, by cluster$/.test(sentence)),
     [],

@@ -14,8 +14,11 @@ import {
 } from '../../src/wire/index.js'
 import { countersign } from '../../src/wire/protobuf.js'
 import { founders } from '../support/state-machine/audit-harness.js'
-import { broken, worldOf as worldWithEmergencies } from '../support/state-machine/emergencies.js'
-import { World } from '../support/state-machine/harness.js'
+import {
+  broken,
+  harnessOf as harnessWithEmergencies,
+} from '../support/state-machine/emergencies.js'
+import { StateMachineHarness } from '../support/state-machine/harness.js'
 import { hostileBytes, record } from './arbitraries.js'
 import '../support/property-seed.js'
 
@@ -216,43 +219,46 @@ await t.test('answers survive the wire', (t) => {
 })
 
 await t.test('an emergency says on the wire whether it was ratified', (t) => {
-  const world = worldWithEmergencies()
-  const changeId = broken(world)
+  const harness = harnessWithEmergencies()
+  const changeId = broken(harness)
   const [change, list] = [changesMethods.get.response, changesMethods.list.response]
   for (const state of ['open', 'ratified']) {
-    const view = world.change(changeId)
+    const view = harness.change(changeId)
     t.match(view.review, { state })
     t.same(change.decode(change.encode({ change: view, revision: 9 })).change, view)
-    const listed = { changes: world.machine.reads.changes({ limit: 10 }), revision: 3, next: 2 }
+    const listed = { changes: harness.machine.reads.changes({ limit: 10 }), revision: 3, next: 2 }
     t.same(list.decode(list.encode(listed)), listed)
-    world.tick()
-    for (const by of ['carol', 'dave']) world.decide('ratify', by, changeId)
+    harness.tick()
+    for (const by of ['carol', 'dave']) harness.decide('ratify', by, changeId)
   }
   t.end()
 })
 
 await t.test('changes in every state of a story survive the wire', (t) => {
-  const world = new World()
-  world.tick()
+  const harness = new StateMachineHarness()
+  harness.tick()
   const views: ChangeView[] = []
   const look = (changeId: string): void => {
-    const view = world.machine.reads.change(changeId, 'bob')
+    const view = harness.machine.reads.change(changeId, 'bob')
     if (view !== undefined) views.push(view)
   }
-  const first = world.propose({ by: 'alice', set: { '/prod/a': { deep: [1, null, 'x'] } } })
+  const first = harness.propose({ by: 'alice', set: { '/prod/a': { deep: [1, null, 'x'] } } })
   look(first.changeId)
-  world.approve('bob', first.changeId)
+  harness.approve('bob', first.changeId)
   look(first.changeId)
-  const second = world.propose({ by: 'carol', set: { '/prod/a': 2 } })
-  world.approve('carol', first.changeId)
+  const second = harness.propose({ by: 'carol', set: { '/prod/a': 2 } })
+  harness.approve('carol', first.changeId)
   look(first.changeId)
   look(second.changeId)
-  const third = world.propose({ by: 'alice', set: { '/prod/b': null } })
-  world.reject('bob', third.changeId)
-  world.withdraw('alice', third.changeId)
+  const third = harness.propose({ by: 'alice', set: { '/prod/b': null } })
+  harness.reject('bob', third.changeId)
+  harness.withdraw('alice', third.changeId)
   look(third.changeId)
   const watched = { bake: { for: '1h' }, rollback: { plan: 'inverse', by: [operator] } } as const
-  const later = new World({ prod: watched, genesis: { featureLevel: 5, nodes: founders } })
+  const later = new StateMachineHarness({
+    prod: watched,
+    genesis: { featureLevel: 5, nodes: founders },
+  })
   const fourth = later.propose({ by: 'alice', set: { '/prod/a': 1 } })
   const lookAgain = (): void => {
     views.push(later.change(fourth.changeId))
@@ -271,13 +277,13 @@ await t.test('changes in every state of a story survive the wire', (t) => {
   for (const change of views) {
     t.same(codec.decode(codec.encode({ change, revision: 9 })), { change, revision: 9 })
   }
-  const summaries = world.machine.reads.changes({ limit: 10 })
+  const summaries = harness.machine.reads.changes({ limit: 10 })
   const listed = { changes: summaries, revision: 3, next: 2 }
   const list = changesMethods.list.response
   t.same(list.decode(list.encode(listed)), listed)
 
-  const preview = world.machine.reads.preview(
-    world.proposeCommand({ by: 'alice', set: { '/prod/new': 1 } }),
+  const preview = harness.machine.reads.preview(
+    harness.proposeCommand({ by: 'alice', set: { '/prod/new': 1 } }),
   )
   const kept = preview.events.filter(({ kind }) => kind === 'stateChanged')
   const previewCodec = changesMethods.preview.response

@@ -9,9 +9,9 @@ import {
   type Rule,
 } from '../../../src/approval/index.js'
 import { documentOf, hourInEu } from '../../support/state-machine/federation.js'
-import { genesisOf, json, World } from '../../support/state-machine/harness.js'
+import { genesisOf, json, StateMachineHarness } from '../../support/state-machine/harness.js'
 
-const good = documentOf(new World())
+const good = documentOf(new StateMachineHarness())
 
 function faultOf(fields: Partial<Record<keyof FederatedCluster, unknown>>): string {
   const value = json({ ...good, ...fields })

@@ -24,13 +24,13 @@ import {
 import { day, json, minute, nodeAt, signerOf } from '../../support/state-machine/harness.js'
 import { certifiedLie, type Lie } from './lying-nodes.js'
 import { mutations } from './mutations.js'
-import { quorum, ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
+import { quorum, ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 
-const world = new ReceiptWorld()
-world.tick(minute)
-const changeId = world.activated({ '/prod/limit': 25 }, { title: 'Raise the limit' })
-const receipt = await world.receipt(changeId)
-const { trust } = world
+const harness = new ReceiptHarness()
+harness.tick(minute)
+const changeId = harness.activated({ '/prod/limit': 25 }, { title: 'Raise the limit' })
+const receipt = await harness.receipt(changeId)
+const { trust } = harness
 
 const steps = ({ findings }: ReceiptReport): readonly string[] =>
   findings.map(({ step, verdict }) => `${step} ${verdict}`)
@@ -103,12 +103,12 @@ await t.test('a receipt is refused for its form before anything is judged', (t) 
 })
 
 await t.test('approvals of another change, revision or cluster do not pass', async (t) => {
-  const other = await world.receipt(world.activated({ '/prod/limit': 26 }))
+  const other = await harness.receipt(harness.activated({ '/prod/limit': 26 }))
   const swapped = { ...receipt, approvals: other.approvals }
   t.match(reason(checkReceipt(swapped, trust)), /approval of bob is not in the receipt/)
   t.equal(checkReceipt({ ...receipt, revision: other.revision }, trust).verdict, 'invalid')
   t.equal(checkReceipt({ ...receipt, leaf: other.leaf }, trust).verdict, 'invalid')
-  const elsewhere = new ReceiptWorld({ genesis: { name: 'elsewhere' } })
+  const elsewhere = new ReceiptHarness({ genesis: { name: 'elsewhere' } })
   elsewhere.tick(minute)
   const foreign = await elsewhere.receipt(elsewhere.activated({ '/prod/limit': 25 }))
   t.equal(checkReceipt(foreign, elsewhere.trust).verdict, 'valid')
@@ -216,7 +216,7 @@ await t.test('nodes that lie together do not get past the signatures of people',
 })
 
 await t.test('people, keys and groups count as they were, whatever became of them', async (t) => {
-  const past = new ReceiptWorld({ humans: ['alice', 'bob', 'carol', 'dave', 'erin'] })
+  const past = new ReceiptHarness({ humans: ['alice', 'bob', 'carol', 'dave', 'erin'] })
   past.tick(minute)
   const first = past.activated({ '/prod/limit': 1 })
   const bob = past.value('/sys/people/bob') as JsonObject
@@ -248,7 +248,7 @@ await t.test('people, keys and groups count as they were, whatever became of the
 
 await t.test('detached values are needed, deleted and sealed ones are said', async (t) => {
   const { bytes, digest, size } = encodeDetached({ text: 'x'.repeat(100) }, '11'.repeat(16))
-  const id = world.activated(undefined, {
+  const id = harness.activated(undefined, {
     ops: [
       { action: 'delete', path: '/prod/limit' },
       { action: 'put', path: '/prod/long', detached: { digest, size } },
@@ -260,7 +260,7 @@ await t.test('detached values are needed, deleted and sealed ones are said', asy
     ],
     detached: [bytes],
   })
-  const long = await world.receipt(id)
+  const long = await harness.receipt(id)
   const { change } = checkReceipt(long, trust)
   t.same(
     change?.written.map(({ content }) => content.kind),
@@ -307,7 +307,7 @@ await t.test(
       level: null,
       isUnwitnessed: true,
     })
-    const witnessed = new ReceiptWorld()
+    const witnessed = new ReceiptHarness()
     witnessed.tick(minute)
     const id = witnessed.activated({ '/prod/limit': 25 })
     witnessed.witnessBy('witness.example/w', signerOf('outside'))
@@ -319,10 +319,10 @@ await t.test(
 await t.test(
   'a promise is the word of one node, and enough for nobody who wants more',
   async (t) => {
-    const file = new TextDecoder().decode(await world.receiptBytes(changeId, 'promised'))
+    const file = new TextDecoder().decode(await harness.receiptBytes(changeId, 'promised'))
     t.equal(judged(file, trust, 'promised'), 'valid')
     t.equal(judged(file), 'undecided', 'certified is what people want')
-    const elsewhere = new ReceiptWorld({ genesis: { name: 'elsewhere' } })
+    const elsewhere = new ReceiptHarness({ genesis: { name: 'elsewhere' } })
     t.equal(judged(file, elsewhere.trust, 'promised'), 'invalid')
     for (const { name, changed } of mutations(JSON.parse(file) as Json)) {
       if (judged(canonicalText(changed), trust, 'promised') === 'valid') t.fail(name)
@@ -331,7 +331,7 @@ await t.test(
 )
 
 await t.test('one node is not enough, and no stranger is a node', async (t) => {
-  const few = new ReceiptWorld()
+  const few = new ReceiptHarness()
   few.tick(minute)
   const id = few.carry({ by: 'alice', set: { '/prod/limit': 1 } }, quorum).changeId
   few.certify({ cosigners: ['node-1', 'node-2', 'node-3'] })
@@ -362,7 +362,7 @@ await t.test('one node is not enough, and no stranger is a node', async (t) => {
 })
 
 await t.test('two changes of the nodes that take effect in one entry are followed', async (t) => {
-  const moved = new ReceiptWorld()
+  const moved = new ReceiptHarness()
   moved.tick(minute)
   const schedule = { notBefore: moved.now + 60 * minute }
   for (const [id, port] of [
@@ -390,7 +390,7 @@ await t.test('two changes of the nodes that take effect in one entry are followe
 await t.test(
   'whoever knows genesis can follow the nodes, and removed ones sign nothing',
   async (t) => {
-    const moved = new ReceiptWorld()
+    const moved = new ReceiptHarness()
     moved.tick(minute)
     const replace = (add: string, port: number, remove: string): void => {
       const set = { [`/sys/nodes/${add}`]: json(nodeAt(add, port)) }

@@ -3,28 +3,28 @@ import t from 'tap'
 import type { Tier } from '../../../src/approval/index.js'
 import { decodeReceiptFile, checkReceipt, renderReceipt } from '../../../src/audit/receipt/index.js'
 import { minute, person } from '../../support/state-machine/harness.js'
-import { founders, ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
+import { founders, ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 
 const humans = ['alice', 'bob', 'carol', 'dave']
 const high = { need: [{ count: 3, group: 'operators' }] }
-const world = new ReceiptWorld({
+const harness = new ReceiptHarness({
   humans,
   people: [...humans.map((name) => person(name)), person('analyser', { kind: 'service' })],
   prod: { risk: { high } },
   genesis: { featureLevel: 4, nodes: founders },
 })
-world.tick(minute)
+harness.tick(minute)
 
 async function certified(tier: Tier | 'silent', approvers: readonly string[]) {
-  const { changeId } = world.propose({ by: 'alice', set: { '/prod/limit': world.index } })
-  if (tier !== 'silent') world.report('analyser', changeId, tier)
-  for (const by of approvers) world.approve(by, changeId)
+  const { changeId } = harness.propose({ by: 'alice', set: { '/prod/limit': harness.index } })
+  if (tier !== 'silent') harness.report('analyser', changeId, tier)
+  for (const by of approvers) harness.approve(by, changeId)
   if (tier === 'silent') {
-    world.tick(minute)
-    world.tick(2 * minute)
+    harness.tick(minute)
+    harness.tick(2 * minute)
   }
-  world.certify()
-  return world.receipt(changeId)
+  harness.certify()
+  return harness.receipt(changeId)
 }
 
 const rulesOf = (...given: Parameters<typeof checkReceipt>): string => {
@@ -34,7 +34,7 @@ const rulesOf = (...given: Parameters<typeof checkReceipt>): string => {
 
 const low = await certified('low', ['bob', 'carol'])
 const risky = await certified('high', ['bob', 'carol', 'dave'])
-const { trust } = world
+const { trust } = harness
 
 await t.test('it carries the report that set the number of approvals', async (t) => {
   t.match(rulesOf(low, trust), /^valid: 2 of 2 required approvals.*; risk tier low$/)

@@ -3,26 +3,29 @@ import t from 'tap'
 import { checkReceipt } from '../../../src/audit/receipt/index.js'
 import { broken, withEmergencies } from '../../support/state-machine/emergencies.js'
 import { day, minute } from '../../support/state-machine/harness.js'
-import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
+import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 
 await t.test('whether people stand behind it, and that it was undone', async (t) => {
-  const world = new ReceiptWorld(withEmergencies, 6)
-  world.tick(minute)
+  const harness = new ReceiptHarness(withEmergencies, 6)
+  harness.tick(minute)
   const found = async (changeId: string) => {
-    world.certify()
-    const { verdict, change, findings } = checkReceipt(await world.receipt(changeId), world.trust)
+    harness.certify()
+    const { verdict, change, findings } = checkReceipt(
+      await harness.receipt(changeId),
+      harness.trust,
+    )
     t.equal(verdict, 'valid')
     const own = findings.filter(({ step }) => step !== 'lineage')
     return { change, said: own.slice(-2).map((each) => each.found) }
   }
-  const [kept, undone] = [broken(world, { '/prod/a': 1 }), broken(world, { '/prod/b': 1 })]
+  const [kept, undone] = [broken(harness, { '/prod/a': 1 }), broken(harness, { '/prod/b': 1 })]
   t.match(await found(kept), {
     change: { approvers: ['bob'], emergency: { ratifiedBy: [] } },
     said: [/approvers: 1, minimum: 1/, /not ratified when/],
   })
-  for (const by of ['carol', 'dave']) world.decide('ratify', by, kept)
-  world.tick(minute)
-  world.tick(day)
+  for (const by of ['carol', 'dave']) harness.decide('ratify', by, kept)
+  harness.tick(minute)
+  harness.tick(day)
   const ratified = await found(kept)
   t.same(ratified.change?.emergency, { ratifiedBy: ['carol', 'dave'] })
   t.match(ratified.said, [/./, /ratified by carol, dave/])

@@ -28,10 +28,10 @@ import {
   rule,
   signerOf,
   type ProposeFields,
-  type WorldOptions,
+  type HarnessOptions,
 } from '../../support/state-machine/harness.js'
 import { certifiedLie } from './lying-nodes.js'
-import { quorum, ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
+import { quorum, ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 
 const two = (name: string) => [{ count: 2, group: name }]
 export const withRollback = {
@@ -43,7 +43,7 @@ const humans = ['alice', 'bob', 'carol', 'dave', 'erin']
 const admins = ['alice', 'bob', 'carol']
 
 /** Three admins govern. All five are operators, and two of those suffice for a proposed rollback. */
-const company: WorldOptions = {
+const company: HarnessOptions = {
   humans,
   people: [...humans.map((id) => person(id)), person('detector', { kind: 'service' })],
   groups: [
@@ -62,53 +62,57 @@ const company: WorldOptions = {
   ],
 }
 
-export function companyWorld(options: WorldOptions = {}, level = 11): ReceiptWorld {
-  const world = new ReceiptWorld({ ...company, ...options }, level)
-  world.tick(minute)
-  return world
+export function companyHarness(options: HarnessOptions = {}, level = 11): ReceiptHarness {
+  const harness = new ReceiptHarness({ ...company, ...options }, level)
+  harness.tick(minute)
+  return harness
 }
 
 /** Lets the bake of the last change end. */
-export function settle(world: ReceiptWorld): void {
-  world.tick(minute)
-  world.tick(20 * minute)
+export function settle(harness: ReceiptHarness): void {
+  harness.tick(minute)
+  harness.tick(20 * minute)
 }
 
-const membersOf = (world: ReceiptWorld, name: string): readonly string[] =>
-  (world.value(`/sys/groups/${name}`) as { members: readonly string[] }).members
+const membersOf = (harness: ReceiptHarness, name: string): readonly string[] =>
+  (harness.value(`/sys/groups/${name}`) as { members: readonly string[] }).members
 
-export function joining(world: ReceiptWorld, id: string, groups: readonly string[]) {
+export function joining(harness: ReceiptHarness, id: string, groups: readonly string[]) {
   const lists = groups.map((name): [string, Json] => [
     `/sys/groups/${name}`,
-    json(group(name, [...membersOf(world, name), id])),
+    json(group(name, [...membersOf(harness, name), id])),
   ])
   return {
     [`/sys/people/${id}`]: json(person(id)),
-    [`/sys/keys/${signerOf(id).keyId}`]: json(world.newKey(id)),
+    [`/sys/keys/${signerOf(id).keyId}`]: json(harness.newKey(id)),
     ...Object.fromEntries(lists),
   }
 }
 
 export function join(
-  world: ReceiptWorld,
+  harness: ReceiptHarness,
   id: string,
   groups: readonly string[],
   by = quorum,
 ): void {
-  world.carry({ by: 'alice', set: joining(world, id, groups) }, by)
-  world.acknowledge(id)
-  settle(world)
+  harness.carry({ by: 'alice', set: joining(harness, id, groups) }, by)
+  harness.acknowledge(id)
+  settle(harness)
 }
 
-async function receiptOf(world: ReceiptWorld, changeId: string): Promise<Receipt> {
-  world.certify()
-  return world.receipt(changeId)
+async function receiptOf(harness: ReceiptHarness, changeId: string): Promise<Receipt> {
+  harness.certify()
+  return harness.receipt(changeId)
 }
 
-function carried(world: ReceiptWorld, by: readonly string[], fields: Partial<ProposeFields> = {}) {
+function carried(
+  harness: ReceiptHarness,
+  by: readonly string[],
+  fields: Partial<ProposeFields> = {},
+) {
   return receiptOf(
-    world,
-    world.carry({ by: 'alice', set: { '/prod/a': 1 }, ...fields }, by).changeId,
+    harness,
+    harness.carry({ by: 'alice', set: { '/prod/a': 1 }, ...fields }, by).changeId,
   )
 }
 
@@ -125,102 +129,109 @@ export async function honestLineages() {
 
 /** Frank becomes an admin, and helps to bring in gina. */
 async function generations(): Promise<Receipt> {
-  const world = companyWorld()
-  join(world, 'frank', ['admins', 'operators'])
-  join(world, 'gina', ['operators'], ['bob', 'frank'])
-  const { changeId } = world.propose({ by: 'dave', set: { '/prod/a': 0 } })
-  world.revise(changeId, { by: 'dave', set: { '/prod/a': 1 } })
-  for (const by of ['frank', 'gina']) world.approve(by, changeId)
-  return receiptOf(world, changeId)
+  const harness = companyHarness()
+  join(harness, 'frank', ['admins', 'operators'])
+  join(harness, 'gina', ['operators'], ['bob', 'frank'])
+  const { changeId } = harness.propose({ by: 'dave', set: { '/prod/a': 0 } })
+  harness.revise(changeId, { by: 'dave', set: { '/prod/a': 1 } })
+  for (const by of ['frank', 'gina']) harness.approve(by, changeId)
+  return receiptOf(harness, changeId)
 }
 
 /** A policy is changed, and rolled back by one operator. */
 async function regranted(isPlanned = false): Promise<Receipt> {
-  const world = companyWorld()
+  const harness = companyHarness()
   const path = '/sys/policies/prod'
-  world.carry({ by: 'alice', set: { [path]: prodRule({ open: '1h' }) } }, quorum)
-  settle(world)
+  harness.carry({ by: 'alice', set: { [path]: prodRule({ open: '1h' }) } }, quorum)
+  settle(harness)
   const ops = opsOf({ [path]: prodRule({ open: '3h' }) })
   const plan = isPlanned ? ({ rollback: { plan: 'ops', ops } } as const) : {}
   const set = { [path]: prodRule({ open: '2h' }) }
-  world.askBack('erin', world.carry({ by: 'alice', set, ...plan }, quorum).changeId)
-  return carried(world, quorum)
+  harness.askBack('erin', harness.carry({ by: 'alice', set, ...plan }, quorum).changeId)
+  return carried(harness, quorum)
 }
 
 /** Two operators who are no admins undo a change of a policy, as the rule for rollbacks allows. */
 async function undone(): Promise<Receipt> {
-  const world = companyWorld()
+  const harness = companyHarness()
   const path = '/sys/policies/prod'
   const set = { [path]: prodRule({ open: '1h' }) }
-  world.carry({ by: 'alice', set }, quorum)
-  settle(world)
-  const { changeId, contentDigest } = world.carry(
+  harness.carry({ by: 'alice', set }, quorum)
+  settle(harness)
+  const { changeId, contentDigest } = harness.carry(
     { by: 'alice', set: { [path]: prodRule({ open: '2h' }) } },
     quorum,
   )
   const target = { changeId, contentDigest }
-  world.carry({ by: 'alice', kind: 'rollback', target, set }, ['dave', 'erin'])
-  return carried(world, quorum)
+  harness.carry({ by: 'alice', kind: 'rollback', target, set }, ['dave', 'erin'])
+  return carried(harness, quorum)
 }
 
 /** A policy is created, deleted and created again. */
 async function recreated(): Promise<Receipt> {
-  const world = companyWorld()
+  const harness = companyHarness()
   for (const value of [prodRule({ need: two('leads') }), null, prodRule({ open: '1h' })]) {
-    world.carry({ by: 'alice', set: { '/sys/policies/more': value } }, quorum)
-    settle(world)
+    harness.carry({ by: 'alice', set: { '/sys/policies/more': value } }, quorum)
+    settle(harness)
   }
-  return carried(world, quorum)
+  return carried(harness, quorum)
 }
 
 /** A rollback restores an inline and a detached value, which an earlier rollback had restored too. */
 async function restoredValues(): Promise<Receipt> {
-  const world = companyWorld()
+  const harness = companyHarness()
   const { bytes, digest, size } = encodeDetached({ text: 'long' }, '11'.repeat(16))
   const ops = [
     { action: 'put', path: '/prod/a', value: 1 },
     { action: 'put', path: '/prod/b', detached: { digest, size } },
     { action: 'put', path: '/prod/other', value: 'not for every reader' },
   ] as const
-  world.carry({ by: 'alice', ops, detached: [bytes] }, quorum)
-  settle(world)
+  harness.carry({ by: 'alice', ops, detached: [bytes] }, quorum)
+  settle(harness)
   const [, changeId = ''] = [2, 3].map((n) => {
     const set = { '/prod/a': n, '/prod/b': null, '/prod/c': n }
-    const change = world.carry({ by: 'alice', set }, quorum)
-    world.askBack('alice', change.changeId)
+    const change = harness.carry({ by: 'alice', set }, quorum)
+    harness.askBack('alice', change.changeId)
     return change.changeId
   })
-  return receiptOf(world, changeId)
+  return receiptOf(harness, changeId)
 }
 
 /** Bob becomes a lead between an emergency of his colleague and its ratification. */
 async function ratified(): Promise<Receipt> {
-  const world = companyWorld()
-  const { changeId } = world.carry(emergency({ '/prod/a': 1 }), ['bob'])
-  world.carry({ by: 'alice', set: { '/sys/groups/leads': json(group('leads', humans)) } }, quorum)
-  for (const by of ['bob', 'dave']) world.decide('ratify', by, changeId)
-  return receiptOf(world, changeId)
+  const harness = companyHarness()
+  const { changeId } = harness.carry(emergency({ '/prod/a': 1 }), ['bob'])
+  harness.carry({ by: 'alice', set: { '/sys/groups/leads': json(group('leads', humans)) } }, quorum)
+  for (const by of ['bob', 'dave']) harness.decide('ratify', by, changeId)
+  return receiptOf(harness, changeId)
 }
 
 const byRisk = { need: two('admins'), risk: { high: { need: [{ count: 1, group: 'security' }] } } }
-const withRisk: WorldOptions = {
+const withRisk: HarnessOptions = {
   governance: byRisk,
   groups: [...(company.groups ?? []), group('security', ['dave', 'erin'])],
 }
 
 async function tiered(tier: 'low' | 'high'): Promise<Receipt> {
-  const world = companyWorld(withRisk)
-  const { changeId } = world.propose({ by: 'alice', set: joining(world, 'frank', ['operators']) })
-  world.report('detector', changeId, tier)
-  for (const by of tier === 'low' ? quorum : [...quorum, 'erin']) world.approve(by, changeId)
-  world.acknowledge('frank')
-  settle(world)
-  return carried(world, ['bob', 'frank'])
+  const harness = companyHarness(withRisk)
+  const { changeId } = harness.propose({
+    by: 'alice',
+    set: joining(harness, 'frank', ['operators']),
+  })
+  harness.report('detector', changeId, tier)
+  for (const by of tier === 'low' ? quorum : [...quorum, 'erin']) harness.approve(by, changeId)
+  harness.acknowledge('frank')
+  settle(harness)
+  return carried(harness, ['bob', 'frank'])
 }
 
 /** The nodes run on another first state under the real cluster id, and show the real genesis in their receipts. */
-class RiggedWorld extends ReceiptWorld {
-  constructor(rig: (genesis: Genesis) => Partial<Genesis>, options: WorldOptions = {}, level = 11) {
+class RiggedHarness extends ReceiptHarness {
+  constructor(
+    rig: (genesis: Genesis) => Partial<Genesis>,
+    options: HarnessOptions = {},
+    level = 11,
+  ) {
     super({ ...company, ...options }, level)
     this.machine = createMachine({ ...this.genesis, ...rig(this.genesis) }, this.clusterId)
     this.leaves.splice(0, this.leaves.length, ...this.machine.genesisLeaves())
@@ -240,12 +251,12 @@ const copyKey = keyOf('a key of the founder', { person: 'bob' })
 const copyPath = `/sys/keys/${copy.keyId}`
 
 /** "Approved by bob and carol", but bob's key is one that the nodes have made up. */
-export async function withInventedKey(options: WorldOptions = {}, level = 11) {
-  const world = new RiggedWorld(({ keys }) => ({ keys: [...keys, copyKey] }), options, level)
-  const { changeId } = world.propose({ by: 'alice', set: { '/prod/account': 'mine' } })
-  world.decide('approve', 'bob', changeId, {}, copy)
-  world.approve('carol', changeId)
-  return { world, receipt: await receiptOf(world, changeId) }
+export async function withInventedKey(options: HarnessOptions = {}, level = 11) {
+  const harness = new RiggedHarness(({ keys }) => ({ keys: [...keys, copyKey] }), options, level)
+  const { changeId } = harness.propose({ by: 'alice', set: { '/prod/account': 'mine' } })
+  harness.decide('approve', 'bob', changeId, {}, copy)
+  harness.approve('carol', changeId)
+  return { harness, receipt: await receiptOf(harness, changeId) }
 }
 
 interface StepFields extends Partial<ProposeFields> {
@@ -255,17 +266,18 @@ interface StepFields extends Partial<ProposeFields> {
 }
 
 /** Signed by people under the rules of genesis, and never sent to a state machine. */
-export function signedStep(world: ReceiptWorld, fields: StepFields): ChangeStep {
+export function signedStep(harness: ReceiptHarness, fields: StepFields): ChangeStep {
   const { approvers = quorum, named = {}, ...proposal } = fields
-  const body = world.proposeBody({ by: 'alice', ...proposal })
-  const { envelope: revision } = world.proposeCommand({ by: 'alice', ...proposal, ...body })
+  const body = harness.proposeBody({ by: 'alice', ...proposal })
+  const { envelope: revision } = harness.proposeCommand({ by: 'alice', ...proposal, ...body })
   const scope = { kind: body.kind, paths: body.ops.map(({ path }) => path) }
   const digests = {
     contentDigest: messageDigest(revision.type, revision.body),
-    rulesDigest: rulesDigest(effectiveRules(governedBy(world.genesis), scope)),
+    rulesDigest: rulesDigest(effectiveRules(governedBy(harness.genesis), scope)),
   }
   const approvals = approvers.map(
-    (by) => world.decisionCommand('approve', by, body.changeId, { ...digests, ...named }).envelope,
+    (by) =>
+      harness.decisionCommand('approve', by, body.changeId, { ...digests, ...named }).envelope,
   )
   return { revision, approvals, risk: null }
 }
@@ -310,8 +322,8 @@ const idOf = ({ revision }: ChangeStep): string =>
   (JSON.parse(Buffer.from(revision.body).toString()) as { changeId: string }).changeId
 
 async function forgedSteps(): Promise<readonly ForgedLineage[]> {
-  const { world, receipt } = await withInventedKey()
-  const step = (fields: StepFields = {}) => signedStep(world, { ...bringingTheKey, ...fields })
+  const { harness, receipt } = await withInventedKey()
+  const step = (fields: StepFields = {}) => signedStep(harness, { ...bringingTheKey, ...fields })
   const by = (fields: StepFields): Receipt => withSteps(receipt, step(fields))
   const [real, other] = [step(), step()]
   const approvals = real.approvals.map((each) => ({ ...each, signature: copy.sign(each.body) }))
@@ -369,11 +381,11 @@ async function forgedRollbackSteps(): Promise<readonly ForgedLineage[]> {
     rollback: { plan: 'ops', ops: opsOf(bringingTheKey.set) },
   } as const
   const strict = await withInventedKey({ governance: { need: two('admins') } })
-  const ungranted = signedStep(strict.world, fields)
-  const { world, receipt } = await withInventedKey()
-  const granted = signedStep(world, fields)
+  const ungranted = signedStep(strict.harness, fields)
+  const { harness, receipt } = await withInventedKey()
+  const granted = signedStep(harness, fields)
   const back = (step: ChangeStep, path = copyPath) => ({ rollback: idOf(step), paths: [path] })
-  const undoing = signedStep(world, {
+  const undoing = signedStep(harness, {
     ...{ ...fields, kind: 'rollback', approvers: ['dave', 'erin'] },
     target: { changeId: idOf(granted), contentDigest: '00'.repeat(32) },
     base: [{ path: copyPath, modRevision: 20 }],
@@ -406,12 +418,12 @@ async function forgedRollbackSteps(): Promise<readonly ForgedLineage[]> {
 
 /** The approvers saw a high risk, and the nodes show a low one. */
 async function forgedTiers(): Promise<readonly ForgedLineage[]> {
-  const { world, receipt } = await withInventedKey(withRisk)
+  const { harness, receipt } = await withInventedKey(withRisk)
   const [low, high] = (['low', 'high'] as const).map(
-    (tier) => world.riskCommand('detector', '77'.repeat(16), tier).envelope,
+    (tier) => harness.riskCommand('detector', '77'.repeat(16), tier).envelope,
   )
   const riskDigest = high ? messageDigest(high.type, high.body) : ''
-  const step = signedStep(world, { ...bringingTheKey, named: { riskDigest } })
+  const step = signedStep(harness, { ...bringingTheKey, named: { riskDigest } })
   return [low ?? null, high ?? null, null].map((risk, at) =>
     invalid(`a lower tier ${at}`, withSteps(receipt, { ...step, risk }), /not reached/),
   )
@@ -420,16 +432,16 @@ async function forgedTiers(): Promise<readonly ForgedLineage[]> {
 /** Real keys, and a group, a policy or a person that the nodes have made up. */
 async function forgedStates(): Promise<readonly ForgedLineage[]> {
   const prod = { need: two('admins') }
-  const grouped = new RiggedWorld(
+  const grouped = new RiggedHarness(
     ({ groups }) => ({ groups: groups.map(({ name }) => group(name, humans)) }),
     { prod },
   )
   const loose = { name: 'prod', document: policy(rule('prod', ['/prod/**'])) }
-  const ruled = new RiggedWorld(
+  const ruled = new RiggedHarness(
     ({ policies }) => ({ policies: policies.map((one) => (one.name === 'prod' ? loose : one)) }),
     { prod },
   )
-  const posing = new RiggedWorld(({ people, keys, groups }) => ({
+  const posing = new RiggedHarness(({ people, keys, groups }) => ({
     people: people.map(({ id }) => person(id)),
     keys: keys.map((one) => keyOf(one.person)),
     groups: groups.map(({ name, members }) => group(name, [...members, 'detector'])),
@@ -457,10 +469,10 @@ async function forgedOutcomes(): Promise<readonly ForgedLineage[]> {
     })
     return certifiedLie(back, { records: Object.fromEntries(rows) })
   }
-  const world = companyWorld()
-  const { changeId } = world.carry(emergency({ '/prod/a': 1 }), ['bob'])
-  world.tick(day / 2)
-  const open = await receiptOf(world, changeId)
+  const harness = companyHarness()
+  const { changeId } = harness.carry(emergency({ '/prod/a': 1 }), ['bob'])
+  harness.tick(day / 2)
+  const open = await receiptOf(harness, changeId)
   const claiming = (receipt: Receipt, people: readonly string[]): Receipt => {
     const key = `change/${(receipt.leaf['body'] as { changeId: string }).changeId}`
     const review = { ratified: { by: people.map((id) => ({ person: id })) } }

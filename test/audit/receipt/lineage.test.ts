@@ -16,7 +16,7 @@ import { FakeCluster } from '../../support/fake-cluster.js'
 import { group, json, opsOf, policy, rule, signerOf } from '../../support/state-machine/harness.js'
 import {
   bringingTheKey,
-  companyWorld,
+  companyHarness,
   forgedLineages,
   honestLineages,
   join,
@@ -26,7 +26,7 @@ import {
   withRollback,
   withSteps,
 } from './lineage-cases.js'
-import { quorum, type ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
+import { quorum, type ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import { isThorough } from '../../support/thorough.js'
 
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text)
@@ -35,8 +35,8 @@ function trustOf({ proof }: Receipt): Trust {
   return { kind: 'genesis', clusterId: proof.checkpoint.origin.split('/')[1] ?? '' }
 }
 
-function requiring(world: ReceiptWorld): Trust {
-  const parsed = parseTrustPolicy(bytesOf(`${world.trustPolicy()}require lineage\n`))
+function requiring(harness: ReceiptHarness): Trust {
+  const parsed = parseTrustPolicy(bytesOf(`${harness.trustPolicy()}require lineage\n`))
   if (parsed.kind === 'refused') throw new Error(parsed.why)
   return { kind: 'policy', policy: parsed.value }
 }
@@ -62,44 +62,44 @@ await t.test('what the nodes make up fails at the lineage, and at no earlier ste
   for (const { name, receipt, verdict, why } of await forgedLineages()) {
     t.match(outcome(receipt), new RegExp(`^${verdict} null lineage: .*${why.source}`), name)
   }
-  const { world, receipt } = await withInventedKey()
-  const approved = withSteps(receipt, signedStep(world, bringingTheKey))
+  const { harness, receipt } = await withInventedKey()
+  const approved = withSteps(receipt, signedStep(harness, bringingTheKey))
   t.match(
     outcome(approved),
     /^valid genesis/,
     'the same key counts once the admins have approved it',
   )
   const asserts = [{ path: '/sys/cluster/epoch', modRevision: 1_001_000_000_000 }]
-  const practised = withSteps(receipt, signedStep(world, { ...bringingTheKey, asserts }))
+  const practised = withSteps(receipt, signedStep(harness, { ...bringingTheKey, asserts }))
   t.match(outcome(practised), /^invalid .*restore drill/, 'but not if they did so in a drill')
   t.match(outcome(receipt), /^undecided/, 'and the verifier does not remember that')
-  const proofs = new Proofs({ genesis: encodeCanonical(world.genesis as unknown as Json) })
+  const proofs = new Proofs({ genesis: encodeCanonical(harness.genesis as unknown as Json) })
   t.throws(() => proofs.open(bytesOf(renderReceipt(receipt))), { code: 'UNPROVEN' })
 })
 
 await t.test('an older cluster says whose word counts, and proves it on demand', async (t) => {
-  const world = companyWorld({}, 10)
-  const founded = world.activated({ '/prod/a': 1 })
-  t.match(outcome(await world.receipt(founded), requiring(world)), /^valid genesis/)
-  join(world, 'frank', ['operators'])
-  const { changeId } = world.carry({ by: 'alice', set: { '/prod/b': 1 } }, ['bob', 'frank'])
-  world.certify()
-  const plain = await world.receipt(changeId)
+  const harness = companyHarness({}, 10)
+  const founded = harness.activated({ '/prod/a': 1 })
+  t.match(outcome(await harness.receipt(founded), requiring(harness)), /^valid genesis/)
+  join(harness, 'frank', ['operators'])
+  const { changeId } = harness.carry({ by: 'alice', set: { '/prod/b': 1 } }, ['bob', 'frank'])
+  harness.certify()
+  const plain = await harness.receipt(changeId)
   t.notMatch(renderReceipt(plain), '"lineage"', 'released verifiers refuse the member')
   t.match(outcome(plain), /^valid nodes lineage: .* rest on the word of the nodes/)
-  t.match(outcome(plain, requiring(world)), /^undecided null lineage: .*receipt --lineage/)
+  t.match(outcome(plain, requiring(harness)), /^undecided null lineage: .*receipt --lineage/)
   t.match(
-    outcome(await world.receipt(changeId, 'certified', true), requiring(world)),
+    outcome(await harness.receipt(changeId, 'certified', true), requiring(harness)),
     /^valid genesis/,
   )
 
   const forged = await withInventedKey({}, 10)
   t.match(outcome(forged.receipt), /^valid nodes/)
-  t.match(outcome(forged.receipt, requiring(forged.world)), /^undecided null lineage/)
+  t.match(outcome(forged.receipt, requiring(forged.harness)), /^undecided null lineage/)
 })
 
 await t.test('the line of the trust policy has one form, and is written back', (t) => {
-  const text = `${companyWorld().trustPolicy()}require lineage\n`
+  const text = `${companyHarness().trustPolicy()}require lineage\n`
   const parsed = parseTrustPolicy(bytesOf(text))
   t.equal(parsed.kind === 'ok' && renderTrustPolicy(parsed.value), text)
   t.match(parseTrustPolicy(bytesOf(text.replace('lineage', 'linage'))), {
@@ -109,65 +109,68 @@ await t.test('the line of the trust policy has one form, and is written back', (
 })
 
 await t.test('those who may only undo cannot make themselves admins by a plan', (t) => {
-  const world = companyWorld()
+  const harness = companyHarness()
   const path = '/sys/groups/admins'
   const adminsOf = (...more: string[]) => ({
     [path]: json(group('admins', ['alice', ...quorum, ...more])),
   })
-  const { changeId, contentDigest } = world.carry({ by: 'alice', set: adminsOf('dave') }, quorum)
+  const { changeId, contentDigest } = harness.carry({ by: 'alice', set: adminsOf('dave') }, quorum)
   const undo = {
     by: 'erin',
     kind: 'rollback',
     target: { changeId, contentDigest },
     set: adminsOf(),
   } as const
-  const planned = world.propose({
+  const planned = harness.propose({
     ...undo,
     rollback: { plan: 'ops', ops: opsOf(adminsOf('erin')) },
   })
   t.match(planned.result, {
     refusal: { code: 'BODY_INVALID', details: { field: 'rollback.plan' } },
   })
-  t.equal(world.state(world.propose(undo).changeId), 'OPEN')
+  t.equal(harness.state(harness.propose(undo).changeId), 'OPEN')
   t.end()
 })
 
 await t.test('a lineage reaches back across a restore', async (t) => {
-  const world = companyWorld()
-  join(world, 'frank', ['operators'])
-  world.certify()
-  world.restore()
-  const { changeId } = world.carry({ by: 'alice', set: { '/prod/b': 1 } }, ['bob', 'frank'])
-  world.certify()
-  t.match(outcome(await world.receipt(changeId), world.trust), /^valid genesis .* by 1 approved/)
+  const harness = companyHarness()
+  join(harness, 'frank', ['operators'])
+  harness.certify()
+  harness.restore()
+  const { changeId } = harness.carry({ by: 'alice', set: { '/prod/b': 1 } }, ['bob', 'frank'])
+  harness.certify()
+  t.match(
+    outcome(await harness.receipt(changeId), harness.trust),
+    /^valid genesis .* by 1 approved/,
+  )
 })
 
 await t.test('later edits of a group and of a policy add no step', async (t) => {
-  const world = companyWorld()
-  join(world, 'frank', ['admins', 'operators'])
+  const harness = companyHarness()
+  join(harness, 'frank', ['admins', 'operators'])
   for (let n = 0; n < 10; n++) {
-    join(world, `new-${n}`, ['admins', 'operators'], ['bob', 'frank'])
+    join(harness, `new-${n}`, ['admins', 'operators'], ['bob', 'frank'])
     const rules = [
       rule('other', [`/other/${n}`]),
-      ...(world.genesis.policies[2]?.document.rules ?? []),
+      ...(harness.genesis.policies[2]?.document.rules ?? []),
     ]
-    world.carry({ by: 'alice', set: { '/sys/policies/prod': json(policy(...rules)) } }, quorum)
-    settle(world)
+    harness.carry({ by: 'alice', set: { '/sys/policies/prod': json(policy(...rules)) } }, quorum)
+    settle(harness)
   }
-  const { changeId } = world.carry({ by: 'alice', set: { '/prod/a': 1 } }, ['frank', 'new-9'])
-  world.certify()
-  t.match(outcome(await world.receipt(changeId)), /^valid genesis .* by 2 approved changes/)
+  const { changeId } = harness.carry({ by: 'alice', set: { '/prod/a': 1 } }, ['frank', 'new-9'])
+  harness.certify()
+  t.match(outcome(await harness.receipt(changeId)), /^valid genesis .* by 2 approved changes/)
 })
 
 await t.test('the lineage of a rollback reveals no restricted path', async (t) => {
-  const world = companyWorld()
-  world.activated({ '/prod/open': 1, '/prod/secret': 1 })
-  settle(world)
-  const changeId = world.activated({ '/prod/open': 2 })
+  const harness = companyHarness()
+  harness.activated({ '/prod/open': 1, '/prod/secret': 1 })
+  settle(harness)
+  const changeId = harness.activated({ '/prod/open': 2 })
   const readers = { paths: ['/prod/secret'], people: ['bob'], groups: [] }
-  world.activated({ '/sys/readers/secret': readers }, { kind: 'policy' })
-  const node = Object.assign(new FakeCluster({ world, size: 1 }).first, {
-    receipt: (id: string) => world.receiptBytes(id),
+  harness.activated({ '/sys/readers/secret': readers }, { kind: 'policy' })
+  const node = Object.assign(new FakeCluster({ harness, size: 1 }).first, {
+    receipt: (id: string) => harness.receiptBytes(id),
   })
   const askedBy = (person: string): Promise<Uint8Array> =>
     configFor(node, { person, notCounted: () => null }).receipt(changeId, {
@@ -175,8 +178,8 @@ await t.test('the lineage of a rollback reveals no restricted path', async (t) =
       consistency: 'local',
     })
   await t.resolves(askedBy('erin'))
-  world.askBack('alice', changeId)
-  world.certify()
+  harness.askBack('alice', changeId)
+  harness.certify()
   await t.rejects(askedBy('erin'), { code: 'NOT_A_READER' })
   await t.resolves(askedBy('bob'))
 })
@@ -209,32 +212,32 @@ await t.test('every activation of a random history of governance is proven', asy
   let [proven, rolledBack] = [0, 0]
   await fc.assert(
     fc.asyncProperty(fc.array(move, { minLength: 12, maxLength: 12 }), async (moves) => {
-      const world = companyWorld()
-      join(world, 'frank', ['operators'])
+      const harness = companyHarness()
+      join(harness, 'frank', ['operators'])
       const ids: string[] = []
       for (const { write: set, people, then } of moves) {
         const [by = '', ...others] = people
         const before = Object.fromEntries(
-          Object.keys(set).map((path) => [path, world.value(path) ?? null]),
+          Object.keys(set).map((path) => [path, harness.value(path) ?? null]),
         )
-        const attempt = (fields: Parameters<typeof world.propose>[0]) => {
-          const { changeId, contentDigest } = world.propose(fields)
+        const attempt = (fields: Parameters<typeof harness.propose>[0]) => {
+          const { changeId, contentDigest } = harness.propose(fields)
           for (const other of others) {
-            if (world.state(changeId) === 'OPEN')
-              world.decide('approve', other, changeId, {}, signerOf(other))
+            if (harness.state(changeId) === 'OPEN')
+              harness.decide('approve', other, changeId, {}, signerOf(other))
           }
-          if (world.state(changeId) === 'ACTIVE') ids.push(changeId)
+          if (harness.state(changeId) === 'ACTIVE') ids.push(changeId)
           return { changeId, contentDigest }
         }
         const target = attempt({ by, set })
-        if (then === 'granted') world.askBack(by, target.changeId)
+        if (then === 'granted') harness.askBack(by, target.changeId)
         if (then === 'proposed') attempt({ by, kind: 'rollback', target, set: before })
-        if (world.state(target.changeId) === 'ROLLED_BACK') rolledBack++
-        settle(world)
+        if (harness.state(target.changeId) === 'ROLLED_BACK') rolledBack++
+        settle(harness)
       }
-      world.certify()
+      harness.certify()
       for (const changeId of ids) {
-        const found = outcome(await world.receipt(changeId), world.trust)
+        const found = outcome(await harness.receipt(changeId), harness.trust)
         if (!found.startsWith('valid genesis')) throw new Error(`${changeId}: ${found}`)
         proven++
       }

@@ -5,53 +5,53 @@ import { Proofs } from '../../../src/client/proofs.js'
 import { checkReceipt, renderReceipt, type Receipt } from '../../../src/audit/receipt/index.js'
 import { encodeCanonical, encodeDetached, type Json } from '../../../src/signing/index.js'
 import { minute, type ProposeFields } from '../../support/state-machine/harness.js'
-import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
+import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 
 const prod = {
   bake: { for: '15m' },
   rollback: { plan: 'inverse', by: [{ count: 1, group: 'operators' }] },
 } as const satisfies Partial<Rule>
 
-function worldOf(): ReceiptWorld {
-  const world = new ReceiptWorld({ prod }, 5)
-  world.tick(minute)
+function harnessOf(): ReceiptHarness {
+  const harness = new ReceiptHarness({ prod }, 5)
+  harness.tick(minute)
   const long = encodeDetached('long', '11'.repeat(16))
   const detached = { digest: long.digest, size: long.size }
-  world.activated(undefined, {
+  harness.activated(undefined, {
     ops: [
       { action: 'put', path: '/prod/a', value: 1 },
       { action: 'put', path: '/prod/b', detached },
     ],
     detached: [long.bytes],
   })
-  world.tick(minute)
-  world.tick(20 * minute)
-  return world
+  harness.tick(minute)
+  harness.tick(20 * minute)
+  return harness
 }
 
 /** Changes all of it, and it is taken back. */
-function takenBack(world: ReceiptWorld, fields: Partial<ProposeFields> = {}): string {
-  const changeId = world.activated({ '/prod/a': 2, '/prod/b': null, '/prod/c': 3 }, fields)
-  world.askBack('alice', changeId)
-  t.equal(world.state(changeId), 'ROLLED_BACK')
-  world.certify()
+function takenBack(harness: ReceiptHarness, fields: Partial<ProposeFields> = {}): string {
+  const changeId = harness.activated({ '/prod/a': 2, '/prod/b': null, '/prod/c': 3 }, fields)
+  harness.askBack('alice', changeId)
+  t.equal(harness.state(changeId), 'ROLLED_BACK')
+  harness.certify()
   return changeId
 }
 
-function proofsOf(world: ReceiptWorld): Proofs {
-  return new Proofs({ genesis: encodeCanonical(world.genesis as unknown as Json) })
+function proofsOf(harness: ReceiptHarness): Proofs {
+  return new Proofs({ genesis: encodeCanonical(harness.genesis as unknown as Json) })
 }
 
 await t.test('a service that believes nobody gets the values of before', async (t) => {
   const ops = [{ action: 'put', path: '/prod/a', value: 'safe' }] as const
   for (const fields of [{}, { rollback: { plan: 'ops', ops } }] as const) {
-    const world = worldOf()
-    const after = world.index
-    const changeId = takenBack(world, fields)
-    const proofs = proofsOf(world)
-    const receipt = await world.receiptBytes(changeId)
+    const harness = harnessOf()
+    const after = harness.index
+    const changeId = takenBack(harness, fields)
+    const proofs = proofsOf(harness)
+    const receipt = await harness.receiptBytes(changeId)
     const proven = proofs.open(receipt)
-    for (const entry of world.machine.reads.list('/prod', { limit: 9 })) {
+    for (const entry of harness.machine.reads.list('/prod', { limit: 9 })) {
       if (entry.changeId !== changeId) continue
       t.doesNotThrow(() => {
         proofs.checkEntry(entry, proven)
@@ -60,7 +60,7 @@ await t.test('a service that believes nobody gets the values of before', async (
         proofs.checkEntry({ ...entry, content: { kind: 'value', value: 'x' } }, proven)
       }, /the receipt does not match the value at/)
     }
-    const batches = [...world.machine.writtenSince(after, '/prod/')]
+    const batches = [...harness.machine.writtenSince(after, '/prod/')]
     t.equal(batches.length, 2, 'the change, and its way back')
     for (const batch of batches) {
       t.doesNotThrow(() => {
@@ -71,9 +71,9 @@ await t.test('a service that believes nobody gets the values of before', async (
 })
 
 await t.test('nothing of it can be altered or put elsewhere', async (t) => {
-  const world = worldOf()
-  const receipt = await world.receipt(takenBack(world))
-  const { trust } = world
+  const harness = harnessOf()
+  const receipt = await harness.receipt(takenBack(harness))
+  const { trust } = harness
   const reason = (other: Receipt): string => {
     const { verdict, findings } = checkReceipt(other, trust)
     return `${verdict}: ${findings.find((each) => each.verdict === verdict)?.found ?? ''}`
@@ -106,18 +106,18 @@ await t.test('nothing of it can be altered or put elsewhere', async (t) => {
     reason({ ...receipt, takenBack: null }),
     'undecided: the change was rolled back, and its rollback is not in the receipt',
   )
-  const silent = proofsOf(world).open(
+  const silent = proofsOf(harness).open(
     new TextEncoder().encode(renderReceipt({ ...receipt, takenBack: null })),
   )
   t.equal(silent.takenBack, undefined, 'a watch takes it for the change alone')
 })
 
 await t.test('a receipt says that another change has rolled its change back', async (t) => {
-  const world = worldOf()
-  const receipt = await world.receipt(world.undone({ '/prod/new': 1 }))
-  const report = checkReceipt(receipt, world.trust)
+  const harness = harnessOf()
+  const receipt = await harness.receipt(harness.undone({ '/prod/new': 1 }))
+  const report = checkReceipt(receipt, harness.trust)
   t.match(report, { verdict: 'valid', change: { undoneBy: { changeId: /^\w{32}$/ } } })
   const kept = Object.entries(receipt.state.records).filter(([id]) => !id.startsWith('activation/'))
   const less = { ...receipt, state: { ...receipt.state, records: Object.fromEntries(kept) } }
-  t.equal(checkReceipt(less, world.trust).verdict, 'undecided')
+  t.equal(checkReceipt(less, harness.trust).verdict, 'undecided')
 })

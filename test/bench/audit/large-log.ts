@@ -18,7 +18,7 @@ import {
 import { verifyStrict } from '../../../src/signing/index.js'
 import type { AuditLogStore } from '../../../src/storage/index.js'
 import { openAuditLog } from '../../../src/storage/audit-log/stored-audit-log.js'
-import { AuditedWorld, quorum } from '../../support/state-machine/audit-harness.js'
+import { AuditHarness, quorum } from '../../support/state-machine/audit-harness.js'
 import { signerOf, minute } from '../../support/state-machine/harness.js'
 import { median, percentile } from '../cost.js'
 import { diskMiB } from '../disk-use.js'
@@ -56,22 +56,22 @@ export async function largeLog(options: {
   const folder = await mkdtemp(path.join(tmpdir(), 'countersign-bench-'))
   try {
     progress('a history to judge again')
-    const world = history(options.replayed)
-    const replayPerSecond = replaySpeed(world)
+    const harness = history(options.replayed)
+    const replayPerSecond = replaySpeed(harness)
     const store = openAuditLog(path.join(folder, 'tlog'))
     try {
       await store.startAt({ size: 0, frontier: [] })
-      await fill(store, world, leaves, progress)
-      const receipts = await receiptFigures(store, world)
+      await fill(store, harness, leaves, progress)
+      const receipts = await receiptFigures(store, harness)
       progress(`checking ${leaves} leaves`)
       const begin = performance.now()
       if ((await store.verify(() => Promise.resolve())) !== null)
         throw new Error('the log of the bench is damaged')
       const fsckSeconds = (performance.now() - begin) / 1000
-      const bytes = world.leaves.reduce((sum, leaf) => sum + leaf.bytes.length, 0)
+      const bytes = harness.leaves.reduce((sum, leaf) => sum + leaf.bytes.length, 0)
       return {
-        ...{ leaves, replayPerSecond, replayedLeaves: world.leaves.length, ...receipts },
-        leafBytes: bytes / world.leaves.length,
+        ...{ leaves, replayPerSecond, replayedLeaves: harness.leaves.length, ...receipts },
+        leafBytes: bytes / harness.leaves.length,
         diskBytesEach: ((await diskMiB(folder)) * 2 ** 20) / leaves,
         fsckPerSecond: leaves / fsckSeconds,
       }
@@ -84,16 +84,16 @@ export async function largeLog(options: {
 }
 
 /** Changes that were proposed, approved by two people and activated, until there are enough leaves. */
-function history(leaves: number): AuditedWorld {
-  const world = new AuditedWorld()
-  for (let at = 0; world.leaves.length < leaves; at += 1) {
-    if (at % 100 === 0) world.tick(minute)
-    world.carry({ by: 'alice', set: { [`/prod/bench/${at % 1000}`]: at } }, quorum)
+function history(leaves: number): AuditHarness {
+  const harness = new AuditHarness()
+  for (let at = 0; harness.leaves.length < leaves; at += 1) {
+    if (at % 100 === 0) harness.tick(minute)
+    harness.carry({ by: 'alice', set: { [`/prod/bench/${at % 1000}`]: at } }, quorum)
   }
-  return world
+  return harness
 }
 
-function replaySpeed({ genesis, clusterId, leaves }: AuditedWorld): number {
+function replaySpeed({ genesis, clusterId, leaves }: AuditHarness): number {
   const replay = new LogReplay({ genesis, clusterId, verify: verifyStrict, part: () => undefined })
   const begin = performance.now()
   for (const { bytes } of leaves) {
@@ -105,7 +105,7 @@ function replaySpeed({ genesis, clusterId, leaves }: AuditedWorld): number {
 
 async function fill(
   store: AuditLogStore,
-  { leaves: made }: AuditedWorld,
+  { leaves: made }: AuditHarness,
   leaves: number,
   progress: (line: string) => void,
 ): Promise<void> {
@@ -118,35 +118,35 @@ async function fill(
   }
 }
 
-async function receiptFigures(store: AuditLogStore, world: AuditedWorld) {
+async function receiptFigures(store: AuditLogStore, harness: AuditHarness) {
   const size = store.size
   const root = await store.rootAt(size)
   if (root === null) throw new Error('the log of the bench has no root')
-  const note = new TextDecoder().decode(world.checkpointCommand({ size, root }).note)
+  const note = new TextDecoder().decode(harness.checkpointCommand({ size, root }).note)
   const receipts = new Receipts({
     turns,
     checkpoint: () => note,
     cosigned: { covering: () => Promise.resolve(null) },
     auditLog: store,
     clock: { monotonicMs: () => 0, wallMs: () => 0, after: () => () => undefined },
-    identity: { nodeId: 'node-1', clusterId: world.clusterId },
+    identity: { nodeId: 'node-1', clusterId: harness.clusterId },
     nodeKey: signerOf('node-1 node'),
     onStored: () => ({ close: () => undefined }),
   })
-  const changes = world.machine.reads.changes({ states: ['ACTIVE'], limit: trials })
+  const changes = harness.machine.reads.changes({ states: ['ACTIVE'], limit: trials })
   const made: number[] = []
   const checked: number[] = []
   const sizes: number[] = []
   let last: Receipt | null = null
   for (const { changeId } of changes) {
     const begin = performance.now()
-    const found = world.machine.reads.evidence(changeId)
+    const found = harness.machine.reads.evidence(changeId)
     if (found.kind !== 'ok') throw new Error('the change has no receipt')
     const bytes = await receipts.compose(found.evidence, 'certified')
     const between = performance.now()
     const file = decodeReceiptFile(bytes)
     if (file.kind === 'refused' || file.value.kind !== 'receipt') throw new Error('no receipt')
-    const trust = { kind: 'genesis', clusterId: world.clusterId } as const
+    const trust = { kind: 'genesis', clusterId: harness.clusterId } as const
     const { verdict, findings } = checkReceiptFile(file.value, trust)
     checked.push(performance.now() - between)
     made.push(between - begin)

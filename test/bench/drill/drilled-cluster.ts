@@ -9,8 +9,15 @@ import type { AppliedListener, NodePort, Statement } from '../../../src/node/por
 import { Responder } from '../../../src/node/incidents/responder.js'
 import type { PulledValue } from '../../../src/node/signals/prometheus.js'
 import { Signals, type SignalsOptions } from '../../../src/node/signals/signals.js'
-import { json, minute, person, second, signerOf, World } from '../../support/state-machine/harness.js'
-import type { WorldOptions } from '../../support/state-machine/harness.js'
+import {
+  json,
+  minute,
+  person,
+  second,
+  signerOf,
+  StateMachineHarness,
+} from '../../support/state-machine/harness.js'
+import type { HarnessOptions } from '../../support/state-machine/harness.js'
 import { SeededRandom } from '../../support/random.js'
 import type { Asked } from './measured.js'
 import { VirtualTime } from './virtual-time.js'
@@ -18,7 +25,7 @@ import { VirtualTime } from './virtual-time.js'
 /** What a source says now; null: it does not answer. */
 export type Measure = (asked: Asked) => number | null
 
-export interface DrillOptions extends WorldOptions {
+export interface DrillOptions extends HarnessOptions {
   readonly nodes: number
   readonly seed: number
   readonly measure: Measure
@@ -48,7 +55,7 @@ export const byDetectors: Required<Rule>['rollback'] = {
 }
 
 /** Tells what is applied, as a node does. */
-class ToldWorld extends World {
+class ObservedHarness extends StateMachineHarness {
   told: (applied: Applied, index: number) => void = () => undefined
 
   override apply(command: Command): Applied {
@@ -60,7 +67,7 @@ class ToldWorld extends World {
 
 export class DrilledCluster {
   readonly time = new VirtualTime()
-  readonly world: ToldWorld
+  readonly harness: ObservedHarness
   /** When a change went back by its own approvals, by its id. */
   readonly takenBack = new Map<string, number>()
   /** Changes whose paths detectors have frozen. */
@@ -74,7 +81,7 @@ export class DrilledCluster {
     this.#random = new SeededRandom(seed)
     this.#measure = measure
     const numbers = Array.from({ length: nodes }, (_, at) => at + 1)
-    this.world = new ToldWorld({
+    this.harness = new ObservedHarness({
       ...{ humans: people, nodes, genesis: { featureLevel: 6 } },
       people: [
         ...people.map((id) => person(id)),
@@ -85,11 +92,11 @@ export class DrilledCluster {
       groups: [{ name: 'detectors', purpose: 'Notice harm', members: numbers.map(detectorOf) }],
       ...options,
     })
-    this.#startMs = this.world.now
+    this.#startMs = this.harness.now
     const listeners = numbers.map(() => new Set<AppliedListener>())
     // The first one leads.
     const behindMs = numbers.map((number) => (number === 1 ? 0 : this.#draw(hopMs)))
-    this.world.told = ({ events }, index) => {
+    this.harness.told = ({ events }, index) => {
       for (const event of events) this.#note(event)
       behindMs.forEach((ms, at) => {
         this.time.after(ms, () => {
@@ -106,20 +113,20 @@ export class DrilledCluster {
     const set = Object.fromEntries(
       Object.entries(documents).map(([path, document]) => [path, json(document)]),
     )
-    this.world.carry({ by: 'alice', kind: 'policy', set }, ['bob', 'carol'])
+    this.harness.carry({ by: 'alice', kind: 'policy', set }, ['bob', 'carol'])
   }
 
   /** A change that takes effect now, unless a freeze holds it; its id says nothing about its order. */
   change(path: string, value: number): string {
-    const { world } = this
-    if (this.#wallMs() - world.now >= tickEveryMs) this.#tick()
+    const { harness } = this
+    if (this.#wallMs() - harness.now >= tickEveryMs) this.#tick()
     const changeId = Array.from({ length: 4 }, () =>
       Math.floor(this.#random.next() * 2 ** 32)
         .toString(16)
         .padStart(8, '0'),
     ).join('')
-    world.propose({ by: 'alice', changeId, set: { [path]: value } })
-    for (const by of ['bob', 'carol']) world.approve(by, changeId)
+    harness.propose({ by: 'alice', changeId, set: { [path]: value } })
+    for (const by of ['bob', 'carol']) harness.approve(by, changeId)
     return changeId
   }
 
@@ -129,7 +136,7 @@ export class DrilledCluster {
   }
 
   async #run(number: number, listeners: Set<AppliedListener>): Promise<void> {
-    const { world, time } = this
+    const { harness, time } = this
     const clock = time.clock(this.#startMs, Math.round((this.#random.next() * 2 - 1) * skewMsMax))
     const log = { info: () => undefined, warn: () => undefined }
     const onApplied = (listener: AppliedListener) => {
@@ -148,9 +155,9 @@ export class DrilledCluster {
     const signals = new Signals({
       node: {
         read: (_consistency, query) =>
-          Promise.resolve({ value: query(world.machine.reads), revision: world.index }),
+          Promise.resolve({ value: query(harness.machine.reads), revision: harness.index }),
         onApplied,
-        status: () => ({ machine: world.machine.status() }),
+        status: () => ({ machine: harness.machine.status() }),
       } as Pick<NodePort, 'read' | 'onApplied'> as SignalsOptions['node'],
       sources: { prometheus: sources, ofToken: () => new Set() },
       random: this.#random,
@@ -158,8 +165,8 @@ export class DrilledCluster {
     })
     await signals.start()
     const responder = new Responder({
-      ...{ nodeId: `node-${number}`, clusterId: world.clusterId, mode: 'act' },
-      ...{ key: signerOf(detectorOf(number)), machine: world.machine, signals, clock, log },
+      ...{ nodeId: `node-${number}`, clusterId: harness.clusterId, mode: 'act' },
+      ...{ key: signerOf(detectorOf(number)), machine: harness.machine, signals, clock, log },
       agreementMs: minute,
       node: {
         onApplied,
@@ -177,12 +184,12 @@ export class DrilledCluster {
     const toLeaderMs = number === 1 ? 0 : this.#draw(hopMs)
     const writtenMs = this.#draw(syncMs) + 2 * this.#draw(hopMs)
     this.time.after(toLeaderMs + writtenMs, () => {
-      this.world.apply({ kind: 'submit', ...statement })
+      this.harness.apply({ kind: 'submit', ...statement })
     })
   }
 
   #tick(): void {
-    this.world.tickTo(this.#wallMs())
+    this.harness.tickTo(this.#wallMs())
   }
 
   #wallMs(): number {
@@ -198,7 +205,7 @@ export class DrilledCluster {
 
   #keepTime(): void {
     this.time.after(tickEveryMs, () => {
-      if (this.world.machine.timedPending().pending) this.#tick()
+      if (this.harness.machine.timedPending().pending) this.#tick()
       this.#keepTime()
     })
   }

@@ -3,7 +3,7 @@
  * given all of it as signed entries.
  */
 import type { Json } from '../../../src/signing/index.js'
-import { World, day, hour, minute } from '../../support/state-machine/harness.js'
+import { StateMachineHarness, day, hour, minute } from '../../support/state-machine/harness.js'
 
 export type Values = Readonly<Record<string, Json>>
 
@@ -34,7 +34,7 @@ const pathsOfService = components.length * keys.length
 const usualSizes = [1, 1, 2, 3, 1, 5, 2, 10, 1, 30, 3, 100]
 
 export class LargeTree {
-  readonly world = new World({
+  readonly harness = new StateMachineHarness({
     genesis: { featureLevel: 4, defaults: { open: '30d', use: '8h' } },
   })
   readonly #paths: number
@@ -48,23 +48,23 @@ export class LargeTree {
   fill(progress: (paths: number) => void): void {
     const portion = 200
     for (let from = 0; from < this.#paths; from += portion) {
-      this.world.carry({ by: 'alice', set: this.values(from, portion) }, approvers)
+      this.harness.carry({ by: 'alice', set: this.values(from, portion) }, approvers)
       if (from % 5000 === 0) {
-        this.world.tick(minute)
+        this.harness.tick(minute)
         progress(from)
       }
     }
-    this.world.tick(day)
+    this.harness.tick(day)
   }
 
   /** Changes that were active; each twelfth was taken back. */
   live(changes: number): void {
     for (let at = 0; at < changes; at += 1) {
-      this.world.tick(2 * hour)
+      this.harness.tick(2 * hour)
       const by = authors[at % authors.length] ?? 'alice'
       const set = this.next(usualSizes[at % usualSizes.length] ?? 1)
       const before = Object.fromEntries(
-        Object.keys(set).map((path) => [path, this.world.value(path) ?? null]),
+        Object.keys(set).map((path) => [path, this.harness.value(path) ?? null]),
       )
       this.#carry(by, set)
       if (at % 12 === 11) this.#carry(by, before)
@@ -73,13 +73,13 @@ export class LargeTree {
 
   #carry(by: string, set: Values): void {
     const others = ['alice', ...approvers].filter((person) => person !== by)
-    this.world.carry({ by, set }, others)
+    this.harness.carry({ by, set }, others)
   }
 
   open(changes: number): void {
     for (let at = 0; at < changes; at += 1) {
       const by = authors[at % authors.length] ?? 'alice'
-      this.world.propose({ by, set: this.next(usualSizes[at % usualSizes.length] ?? 1) })
+      this.harness.propose({ by, set: this.next(usualSizes[at % usualSizes.length] ?? 1) })
     }
   }
 

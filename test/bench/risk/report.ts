@@ -57,7 +57,7 @@ async function judge(
   { judged, warm }: { readonly judged: number; readonly warm: number },
   progress: (line: string) => void,
 ): Promise<Readonly<Record<'reportMs' | 'loopMs' | 'processorMs', Times>>> {
-  const { world } = tree
+  const { harness } = tree
   const thread = new AnalysisThread('bench')
   const reportMs: number[] = []
   const loopMs: number[] = []
@@ -66,17 +66,17 @@ async function judge(
     for (let at = -warm; at < judged; at += 1) {
       // The past moves on between two reports, as it does in a cluster.
       tree.live(1)
-      const { changeId } = world.propose({ by: 'alice', set: tree.next(pathsOfChange) })
+      const { changeId } = harness.propose({ by: 'alice', set: tree.next(pathsOfChange) })
       const before = process.cpuUsage()
       const begin = performance.now()
-      const subject = atOnce(world.machine.reads.subject(changeId))
+      const subject = atOnce(harness.machine.reads.subject(changeId))
       if (subject === undefined) throw new Error('the change cannot be judged')
       const report = thread.assess(subject)
       const collected = performance.now()
       await report
       const end = performance.now()
       const { user, system } = process.cpuUsage(before)
-      world.withdraw('alice', changeId)
+      harness.withdraw('alice', changeId)
       if (at < 0) continue
       reportMs.push(end - begin)
       loopMs.push(collected - begin)

@@ -8,7 +8,7 @@ import { createStatusServer, type StatusOptions } from '../../../src/server/admi
 import { order } from '../../../src/server/stop-order.js'
 import { readRepositoryFile, repositoryRoot } from '../../support/repository.js'
 import { FakeNode } from '../../support/fake-admin-node.js'
-import { World } from '../../support/state-machine/harness.js'
+import { StateMachineHarness } from '../../support/state-machine/harness.js'
 import { notMeasured, rows } from './rows.js'
 
 function rpcs(): readonly string[] {
@@ -42,7 +42,7 @@ async function routes(): Promise<readonly string[]> {
   })
   // No request comes: that these are there is enough for their routes.
   const optional = { signals: {}, messages: {} } as Pick<StatusOptions, 'signals' | 'messages'>
-  const { genesis } = new World()
+  const { genesis } = new StateMachineHarness()
   const server = createStatusServer({ node: new FakeNode(), genesis, listen: '', ...optional })
   await server.ready()
   await server.close()

@@ -2,21 +2,21 @@
 import { appendFile, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { AuditedWorld, quorum } from '../../support/state-machine/audit-harness.js'
+import { AuditHarness, quorum } from '../../support/state-machine/audit-harness.js'
 import { minute } from '../../support/state-machine/harness.js'
 import { StaticLog } from '../static-log.js'
 import { run } from '../terminal.js'
 
-const world = new AuditedWorld()
-world.tick(minute)
-while (world.leaves.length < 300) world.carry({ by: 'alice', set: { '/prod/a': 1 } }, quorum)
-const small = { size: world.leaves.length, note: noteNow() }
-while (world.leaves.length < 600) world.carry({ by: 'alice', set: { '/prod/a': 1 } }, quorum)
-const large = { size: world.leaves.length, note: noteNow() }
-const leaves = world.leaves.map(({ bytes }) => bytes)
+const harness = new AuditHarness()
+harness.tick(minute)
+while (harness.leaves.length < 300) harness.carry({ by: 'alice', set: { '/prod/a': 1 } }, quorum)
+const small = { size: harness.leaves.length, note: noteNow() }
+while (harness.leaves.length < 600) harness.carry({ by: 'alice', set: { '/prod/a': 1 } }, quorum)
+const large = { size: harness.leaves.length, note: noteNow() }
+const leaves = harness.leaves.map(({ bytes }) => bytes)
 
 function noteNow(): string {
-  return new TextDecoder().decode(world.checkpointCommand().note)
+  return new TextDecoder().decode(harness.checkpointCommand().note)
 }
 
 async function served(t: Test, checkpoint: string) {

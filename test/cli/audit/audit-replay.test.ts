@@ -4,22 +4,22 @@ import path from 'node:path'
 import t, { type Test } from 'tap'
 import { decodeLeaf } from '../../../src/audit/index.js'
 import { detachedDigest, encodeCanonical, type Json } from '../../../src/signing/index.js'
-import { AuditedWorld, story } from '../../support/state-machine/audit-harness.js'
+import { AuditHarness, story } from '../../support/state-machine/audit-harness.js'
 import { StaticLog } from '../static-log.js'
 import { run } from '../terminal.js'
 
-const world = new AuditedWorld()
-story(world)
+const harness = new AuditHarness()
+story(harness)
 const cosigners = ['node-1', 'node-2', 'node-3']
-const note = new TextDecoder().decode(world.checkpointCommand({ cosigners }).note)
-const bytes = world.leaves.map((leaf) => leaf.bytes)
-const parts = world.leaves.flatMap((leaf) => leaf.parts)
+const note = new TextDecoder().decode(harness.checkpointCommand({ cosigners }).note)
+const bytes = harness.leaves.map((leaf) => leaf.bytes)
+const parts = harness.leaves.flatMap((leaf) => leaf.parts)
 
 async function served(t: Test, leaves: readonly Uint8Array[], checkpoint = note) {
   const workingDirectory = t.testdir()
   await writeFile(
     path.join(workingDirectory, 'genesis.json'),
-    encodeCanonical(world.genesis as unknown as Json),
+    encodeCanonical(harness.genesis as unknown as Json),
   )
   const log = new StaticLog(leaves)
   log.checkpoint = checkpoint
@@ -37,17 +37,17 @@ await t.test('a log in order comes out as it stands', async (t) => {
   t.equal(ran.exit, 0, ran.stderr)
   const { result } = JSON.parse(ran.stdout) as { readonly result: Readonly<Record<string, Json>> }
   t.match(result, { verdict: 'valid', size: String(bytes.length) })
-  t.equal(result['logTime'], world.machine.logTime)
-  t.same(result['changesByState'], world.machine.status().changesByState)
+  t.equal(result['logTime'], harness.machine.logTime)
+  t.same(result['changesByState'], harness.machine.status().changesByState)
   const said = await replay()
   t.match(said.stdout, /valid .* all 31 leaves verified in example\//)
 })
 
 await t.test('the same out of a mirror', async (t) => {
   const { url, workingDirectory } = await served(t, bytes)
-  const { keys } = world.machine.audit() ?? { keys: [] }
+  const { keys } = harness.machine.audit() ?? { keys: [] }
   t.ok(keys.length > 0)
-  const policy = world.trustPolicy()
+  const policy = harness.trustPolicy()
   await writeFile(path.join(workingDirectory, 'policy'), policy)
   const mirrored = await run(
     ['audit', 'monitor', url, '--policy', 'policy', '--mirror', 'mirror', '--once'],
@@ -88,7 +88,7 @@ await t.test(
 )
 
 await t.test('a leaf that the cluster cannot have made is named', async (t) => {
-  const index = world.fields.findIndex(({ type }) => type === 'activated')
+  const index = harness.fields.findIndex(({ type }) => type === 'activated')
   const decoded = decodeLeaf(bytes[index] as Uint8Array)
   if (decoded.kind === 'refused') throw new Error(decoded.why)
   const forged = { ...decoded.value, actor: 'mallory' } as unknown as Json
@@ -101,12 +101,12 @@ await t.test('a leaf that the cluster cannot have made is named', async (t) => {
 
 await t.test('a checkpoint of another tree, or of too few nodes, does not pass', async (t) => {
   const other = new TextDecoder().decode(
-    world.checkpointCommand({ root: new Uint8Array(32), cosigners }).note,
+    harness.checkpointCommand({ root: new Uint8Array(32), cosigners }).note,
   )
   t.match(
     (await (await served(t, bytes, other)).replay()).stderr,
     'the checkpoint does not match the leaves',
   )
-  const few = new TextDecoder().decode(world.checkpointCommand({ cosigners: ['node-2'] }).note)
+  const few = new TextDecoder().decode(harness.checkpointCommand({ cosigners: ['node-2'] }).note)
   t.match((await (await served(t, bytes, few)).replay()).stderr, /1 nodes have cosigned it, 3 must/)
 })

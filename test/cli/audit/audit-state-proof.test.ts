@@ -3,29 +3,29 @@ import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
-import { AuditedWorld, quorum } from '../../support/state-machine/audit-harness.js'
+import { AuditHarness, quorum } from '../../support/state-machine/audit-harness.js'
 import { minute } from '../../support/state-machine/harness.js'
 import { StaticLog } from '../static-log.js'
 import { run } from '../terminal.js'
 
-const world = new AuditedWorld()
-world.tick(minute)
-const before = world.leaves.length - 1
-world.carry({ by: 'alice', set: { '/prod/a': 17 } }, quorum)
-const first = world.leaves.length - 1
-world.carry({ by: 'alice', set: { '/prod/a': 18 } }, quorum)
-const second = world.leaves.length - 1
-world.carry({ by: 'alice', set: { '/prod/a': null } }, quorum)
-const last = world.leaves.length - 1
+const harness = new AuditHarness()
+harness.tick(minute)
+const before = harness.leaves.length - 1
+harness.carry({ by: 'alice', set: { '/prod/a': 17 } }, quorum)
+const first = harness.leaves.length - 1
+harness.carry({ by: 'alice', set: { '/prod/a': 18 } }, quorum)
+const second = harness.leaves.length - 1
+harness.carry({ by: 'alice', set: { '/prod/a': null } }, quorum)
+const last = harness.leaves.length - 1
 
 const workingDirectory = t.testdir({
-  policy: world.trustPolicy(),
-  'genesis.json': Buffer.from(encodeCanonical(world.genesis as unknown as Json)),
+  policy: harness.trustPolicy(),
+  'genesis.json': Buffer.from(encodeCanonical(harness.genesis as unknown as Json)),
 })
 const cli = (...argv: readonly string[]) => run(['audit', ...argv], { workingDirectory })
 
-const log = new StaticLog(world.leaves.map(({ bytes }) => bytes))
-log.checkpoint = new TextDecoder().decode(world.checkpointCommand().note)
+const log = new StaticLog(harness.leaves.map(({ bytes }) => bytes))
+log.checkpoint = new TextDecoder().decode(harness.checkpointCommand().note)
 const url = await log.listen()
 await cli('monitor', url, '--policy', 'policy', '--mirror', 'mirror', '--once')
 await log.close()
@@ -58,7 +58,7 @@ await t.test('a value, an older one, and none', async (t) => {
 })
 
 await t.test('what a key of genesis is has a proof too, without its standing', async (t) => {
-  const keyId = world.genesis.keys[0]?.keyId ?? ''
+  const keyId = harness.genesis.keys[0]?.keyId ?? ''
   t.equal((await prove(last, `/sys/keys/${keyId}`)).exit, 0)
   t.equal((await cli('verify', 'proof.json', '--policy', 'policy')).exit, 0)
 })

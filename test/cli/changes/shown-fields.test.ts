@@ -19,21 +19,21 @@ import { compareRevisions, stageText } from '../../../src/client/review/index.js
 import { envelopeFromJson, type Json } from '../../../src/signing/index.js'
 import type { ChangeView } from '../../../src/state-machine/index.js'
 import { fieldEdits, unseen } from '../../support/field-edits.js'
-import { decisionWorld, notShown, withRollbacks } from '../../client/review/decision-harness.js'
+import { decisionHarness, notShown, withRollbacks } from '../../client/review/decision-harness.js'
 import {
   proposalEdits,
   viewOf,
   withoutFingerprint,
-  world,
+  harness,
 } from '../../client/review/proposal-edits.js'
 import { casesOf } from '../../support/property-seed.js'
 import { exampleAgent, json, person } from '../../support/state-machine/harness.js'
-import { worldTerminal } from '../harness-terminal.js'
+import { harnessTerminal } from '../harness-terminal.js'
 
 const folder = t.testdir()
 
 await t.test('a proposal', async (t) => {
-  const { client: real, directory } = await worldTerminal(world, path.join(folder, 'proposals'))
+  const { client: real, directory } = await harnessTerminal(harness, path.join(folder, 'proposals'))
   const cluster = await readClusterDirectory(directory)
   const served = new Map<string, ChangeView>()
   const client = {
@@ -55,7 +55,7 @@ await t.test('a proposal', async (t) => {
       word: 'approve',
       person: 'carol',
       style: plainStyle,
-      nowMs: world.now,
+      nowMs: harness.now,
     } as const
     return withoutFingerprint(decisionSheet(await opened(body), options).join('\n'), body)
   }
@@ -63,10 +63,10 @@ await t.test('a proposal', async (t) => {
   t.same(await unseen(edits, sheet), [], 'in the terminal')
 
   const forModel = async (body: ProposeBody) =>
-    withoutFingerprint(JSON.stringify(changeOf(await opened(body), world.now)), body)
+    withoutFingerprint(JSON.stringify(changeOf(await opened(body), harness.now)), body)
   t.same(await unseen(edits, forModel), [], 'by MCP')
 
-  const revisionOf = (body: ProposeBody) => openRevision(viewOf(body), world)
+  const revisionOf = (body: ProposeBody) => openRevision(viewOf(body), harness)
   const untold = edits.filter(({ before, after }) => {
     const told = compareRevisions(revisionOf(before), revisionOf(after), timeText)
     return Object.values(told).flat().length === 0
@@ -89,7 +89,7 @@ await t.test('a proposal', async (t) => {
   })
   const adding = (one: Person) =>
     sheet(
-      world.proposeBody({
+      harness.proposeBody({
         by: 'alice',
         changeId: '5e'.repeat(16),
         set: { '/sys/people/new': json(one) },
@@ -111,12 +111,12 @@ await t.test('labels of a stage cannot pass for other labels', (t) => {
   t.end()
 })
 
-const scene = decisionWorld()
-const { cs, client, sent } = await worldTerminal(scene.world, path.join(folder, 'decisions'))
-const reading = { world: scene.world, timeText }
+const setup = decisionHarness()
+const { cs, client, sent } = await harnessTerminal(setup.harness, path.join(folder, 'decisions'))
+const reading = { harness: setup.harness, timeText }
 
 await t.test('every decision', async (t) => {
-  for (const [word, changeId] of scene.changes) {
+  for (const [word, changeId] of setup.changes) {
     const command = word === 'pause' || word === 'resume' ? ['stage', word] : [word]
     const comment = [word === 'reject' ? '--reason' : '--comment', 'As we agreed']
     const argv = [...command, changeId, ...comment]
@@ -128,17 +128,17 @@ await t.test('every decision', async (t) => {
 })
 
 await t.test('a rollback shows what it sets, and a proposed one what it undoes', async (t) => {
-  const { world } = decisionWorld()
-  const { inverse, planned } = withRollbacks(world)
-  const { contentDigest } = world.change(planned)
-  const undoing = world.propose({
+  const { harness } = decisionHarness()
+  const { inverse, planned } = withRollbacks(harness)
+  const { contentDigest } = harness.change(planned)
+  const undoing = harness.propose({
     by: 'alice',
     kind: 'rollback',
     title: 'Tidy up',
     set: { '/prod/limit': 20 },
     target: { changeId: planned, contentDigest },
   })
-  const { cs, client } = await worldTerminal(world, path.join(folder, 'rollbacks'))
+  const { cs, client } = await harnessTerminal(harness, path.join(folder, 'rollbacks'))
   const sets = async (id: string, more = {}): Promise<string> => {
     const { stderr } = await cs(['rollback', id, '--yes'], { client: { ...client, ...more } })
     return (
@@ -171,11 +171,11 @@ await t.test('a rollback shows what it sets, and a proposed one what it undoes',
 })
 
 await t.test('the risk that is shown is that of the report that an approval names', async (t) => {
-  const changeId = scene.world.propose({ by: 'alice' }).changeId
-  scene.world.report('analyser', changeId, 'high')
-  const change = scene.world.change(changeId)
+  const changeId = setup.harness.propose({ by: 'alice' }).changeId
+  setup.harness.report('analyser', changeId, 'high')
+  const change = setup.harness.change(changeId)
   const [high] = change.reports
-  const { envelope } = scene.world.riskCommand('analyser', changeId, 'low')
+  const { envelope } = setup.harness.riskCommand('analyser', changeId, 'low')
   const reports = [
     { ...high!, envelope, tier: 'low', messageDigest: '' },
     { ...high!, tier: 'low', counts: false },

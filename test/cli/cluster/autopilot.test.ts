@@ -2,7 +2,7 @@
 import path from 'node:path'
 import t from 'tap'
 import { clusterMethods } from '../../../src/wire/index.js'
-import { autopilot, HealingWorld } from '../../support/state-machine/healing-harness.js'
+import { autopilot, HealingHarness } from '../../support/state-machine/healing-harness.js'
 import { minute } from '../../support/state-machine/harness.js'
 import { loneMachine } from '../lone-machine.js'
 import { run, type Ran } from '../terminal.js'
@@ -12,12 +12,12 @@ await run(['init', '--example', '--dir', 'c'], { workingDirectory })
 const lone = await loneMachine(path.join(workingDirectory, 'c'))
 
 /** Over the wire and back, as from a node. */
-function show(world: HealingWorld, ...more: readonly string[]): Promise<Ran> {
+function show(harness: HealingHarness, ...more: readonly string[]): Promise<Ran> {
   const { response } = clusterMethods.getHealing
   const client = {
     ...lone,
     getHealing: () => {
-      const healing = world.machine.reads.healing()
+      const healing = harness.machine.reads.healing()
       const { healing: value } = response.decode(response.encode({ healing, revision: 9 }))
       return Promise.resolve({ value, revision: 9 })
     },
@@ -27,25 +27,25 @@ function show(world: HealingWorld, ...more: readonly string[]): Promise<Ran> {
 }
 
 await t.test('who is isolated, since when, and what comes next', async (t) => {
-  const world = new HealingWorld()
-  world.agree('isolate', 'node-3')
-  world.tick(4 * minute)
-  const { stdout } = await show(world)
+  const harness = new HealingHarness()
+  harness.agree('isolate', 'node-3')
+  harness.tick(4 * minute)
+  const { stdout } = await show(harness)
   t.match(stdout, /autopilot: on, set by change [0-9a-f]{8}\nmust agree: 2 of detectors\n/)
   t.match(stdout, /silent for 10m: standby-1\n/)
   t.match(stdout, /node-3 +\d.* ago +detectors +\d.* ago +Detectors find: silent\./)
-  const { result } = (await show(world, '--json')).json
+  const { result } = (await show(harness, '--json')).json
   t.match(result, { healing: { isolated: [{ node: 'node-3' }] }, revision: 9 })
 })
 
 await t.test('what was done before, and whether it helped', async (t) => {
-  const world = new HealingWorld()
-  world.agree('isolate', 'node-2', { symptoms: ['slow-disk'], away: [] })
-  world.agree('release', 'node-2', { outcome: 'failed' })
-  world.agree('isolate', 'node-3')
-  world.tick(10 * minute)
-  world.agree('replace', 'node-3')
-  const { stdout } = await show(world)
+  const harness = new HealingHarness()
+  harness.agree('isolate', 'node-2', { symptoms: ['slow-disk'], away: [] })
+  harness.agree('release', 'node-2', { outcome: 'failed' })
+  harness.agree('isolate', 'node-3')
+  harness.tick(10 * minute)
+  harness.agree('replace', 'node-3')
+  const { stdout } = await show(harness)
   t.match(stdout, /standby for a voter that is silent for 10m: none\n/)
   t.match(stdout, /No node is isolated\./)
   t.match(stdout, /node-2 +isolated for slow-disk +\d.* ago +failed\n/)
@@ -55,7 +55,7 @@ await t.test('what was done before, and whether it helped', async (t) => {
 
 await t.test('a standby that is no learner of the cluster is named', async (t) => {
   const standby = ['standby-1', 'standby-9']
-  const { stdout } = await show(new HealingWorld({ autopilot: { ...autopilot, standby } }))
+  const { stdout } = await show(new HealingHarness({ autopilot: { ...autopilot, standby } }))
   t.match(
     stdout,
     /10m: standby-1\nnot usable as standby: standby-9\n {2}A standby must be a learner/,
@@ -63,7 +63,7 @@ await t.test('a standby that is no learner of the cluster is named', async (t) =
 })
 
 await t.test('without an autopilot it says how to propose one', async (t) => {
-  const { stdout, stderr } = await show(new HealingWorld({ autopilot: null }))
+  const { stdout, stderr } = await show(new HealingHarness({ autopilot: null }))
   t.match(stdout, /autopilot: not set\n/)
   t.match(stderr, /propose --as alice --set-file \/sys\/cluster\/autopilot=autopilot\.yaml/)
 })

@@ -5,7 +5,7 @@ import { askMajority } from '../../../src/cli/deployments/ask-majority.js'
 import { votersOf } from '../../../src/cli/deployments/voters.js'
 import { deploymentPath } from '../../../src/client/deployments/index.js'
 import type { ClusterDirectory, CountersignClient } from '../../../src/client/index.js'
-import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
+import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 
 const deployment = { artifact: 'shop', target: 'prod', digest: `sha256:${'5'.repeat(64)}` }
 const path = deploymentPath(deployment)
@@ -99,15 +99,15 @@ await t.test('nobody else is a second node', async (t) => {
 })
 
 await t.test('the voters are those of the receipt, also after a restore', async (t) => {
-  const world = new ReceiptWorld({}, 8)
-  world.tick(60_000)
-  const changeId = world.activated({ '/prod/limit': 1 })
+  const harness = new ReceiptHarness({}, 8)
+  harness.tick(60_000)
+  const changeId = harness.activated({ '/prod/limit': 1 })
   const client = { listChanges: () => Promise.resolve({ value: [] }) } as never
-  const folder = { clusterId: world.clusterId, restores: [] } as unknown as ClusterDirectory
+  const folder = { clusterId: harness.clusterId, restores: [] } as unknown as ClusterDirectory
   const proven = async () =>
-    votersOf(client, await world.receiptBytes(changeId), folder, world.trust)
-  const members = () => world.machine.membership().nodes.map(({ id }) => id)
+    votersOf(client, await harness.receiptBytes(changeId), folder, harness.trust)
+  const members = () => harness.machine.membership().nodes.map(({ id }) => id)
   t.same(await proven(), members())
-  world.restore()
+  harness.restore()
   t.same(await proven(), members())
 })

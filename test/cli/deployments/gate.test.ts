@@ -10,7 +10,7 @@ import { plainStyle } from '../../../src/cli/terminal-text.js'
 import { deploymentPath } from '../../../src/client/deployments/index.js'
 import { composePropose, openRevision, sign } from '../../../src/client/index.js'
 import { readKeyFile } from '../../../src/signing/key-file.js'
-import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
+import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import { loneMachine, tick } from '../lone-machine.js'
 import { run, type Ran, type TerminalOptions } from '../terminal.js'
 
@@ -199,7 +199,7 @@ await t.test('an active change is not enough: its receipt must be verified', asy
     exit: 8,
     json: { error: { code: 'DEPLOYMENT_UNANSWERED', message: /NOT_CERTIFIED/ } },
   })
-  const elsewhere = new ReceiptWorld()
+  const elsewhere = new ReceiptHarness()
   const foreign = await elsewhere.receiptBytes(elsewhere.activated({ '/prod/a': 1 }))
   const receipt = () => Promise.resolve(foreign)
   const ran = await gate('l', [], { client: { ...client, receipt } })

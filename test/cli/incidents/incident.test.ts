@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
 import { encodeDetached } from '../../../src/signing/index.js'
-import { badChange, watchedWorld } from '../../support/state-machine/watched-changes.js'
+import { badChange, watchedHarness } from '../../support/state-machine/watched-changes.js'
 import { second } from '../../support/state-machine/harness.js'
 import { loneMachine } from '../lone-machine.js'
 import { run, type Ran } from '../terminal.js'
@@ -12,19 +12,19 @@ const workingDirectory = t.testdir()
 await run(['init', '--example', '--dir', 'c'], { workingDirectory })
 const lone = await loneMachine(path.join(workingDirectory, 'c'))
 
-const world = watchedWorld()
-const changeId = badChange(world)
-const began = world.machine.logTime
-world.tick(20 * second)
+const harness = watchedHarness()
+const changeId = badChange(harness)
+const began = harness.machine.logTime
+harness.tick(20 * second)
 const samples = [-2, -1, 0, 1, 2].map((n) => [began + n * 5 * second, n < 0 ? 1 : 9])
 for (const by of ['detector-1', 'detector-2']) {
   const why = 'the value is 9 <1/s>, the nearest ever seen 1 1/s'
   const shown = { why, blamed: 'it stands out', unit: '1/s', sources: [{ id: 'prom', samples }] }
   const part = encodeDetached(shown, '00'.repeat(16))
   const fields = { from: began, to: began + 10 * second, evidenceDigest: part.digest }
-  world.apply({ ...world.detectCommand(by, changeId, fields), detached: [part.bytes] })
+  harness.apply({ ...harness.detectCommand(by, changeId, fields), detached: [part.bytes] })
 }
-const { reads } = world.machine
+const { reads } = harness.machine
 const client = {
   ...lone,
   listIncidents: () => Promise.resolve({ value: reads.incidents({ limit: 10 }), revision: 9 }),

@@ -19,7 +19,7 @@ import {
   outcome,
   person,
   signerOf,
-  World,
+  StateMachineHarness,
 } from '../../support/state-machine/harness.js'
 
 interface Life {
@@ -34,36 +34,36 @@ interface Life {
 
 const founders = ['alice', 'bob', 'carol']
 
-function worldOf(founding: Founding): World {
+function harnessOf(founding: Founding): StateMachineHarness {
   const nodes = [1, 2, 3].map((n) => nodeAt(`node-${n}`, 7100 + n))
-  return new World({ genesis: makeGenesis(founding, nodes, monday) })
+  return new StateMachineHarness({ genesis: makeGenesis(founding, nodes, monday) })
 }
 
 function live(t: Test, founding: Founding, { at, by, approvers, joins, beside }: Life): void {
-  const world = worldOf(founding)
-  world.carry({ by, set: { [at]: 1 } }, approvers)
-  world.carry({ by, set: { [at]: 2 } }, approvers)
-  t.equal(world.value(at), 2)
+  const harness = harnessOf(founding)
+  harness.carry({ by, set: { [at]: 1 } }, approvers)
+  harness.carry({ by, set: { [at]: 2 } }, approvers)
+  t.equal(harness.value(at), 2)
 
-  const members = world.genesis.groups.find(({ name }) => name === joins)?.members ?? []
+  const members = harness.genesis.groups.find(({ name }) => name === joins)?.members ?? []
   const set = {
     '/sys/people/dave': json(person('dave')),
-    [`/sys/keys/${signerOf('dave').keyId}`]: json(world.newKey('dave')),
+    [`/sys/keys/${signerOf('dave').keyId}`]: json(harness.newKey('dave')),
     [`/sys/groups/${joins}`]: json(group(joins, [...members, 'dave'])),
   }
-  world.carry({ by: 'alice', set }, ['bob', 'carol'])
-  t.equal(outcome(world.acknowledge('dave')), 'accepted')
-  const coolOffMs = durationMs(world.genesis.coolOff)
-  world.tick(minute)
+  harness.carry({ by: 'alice', set }, ['bob', 'carol'])
+  t.equal(outcome(harness.acknowledge('dave')), 'accepted')
+  const coolOffMs = durationMs(harness.genesis.coolOff)
+  harness.tick(minute)
   if (coolOffMs > minute) {
-    const { changeId } = world.propose({ by, set: { [at]: 3 } })
-    for (const one of ['dave', ...beside]) world.approve(one, changeId)
-    t.equal(world.state(changeId), 'OPEN', 'a new key has to cool off')
-    t.equal(outcome(world.withdraw(by, changeId)), 'WITHDRAWN')
+    const { changeId } = harness.propose({ by, set: { [at]: 3 } })
+    for (const one of ['dave', ...beside]) harness.approve(one, changeId)
+    t.equal(harness.state(changeId), 'OPEN', 'a new key has to cool off')
+    t.equal(outcome(harness.withdraw(by, changeId)), 'WITHDRAWN')
   }
-  world.tick(coolOffMs)
-  world.carry({ by, set: { [at]: 4 } }, ['dave', ...beside])
-  t.equal(world.value(at), 4)
+  harness.tick(coolOffMs)
+  harness.carry({ by, set: { [at]: 4 } }, ['dave', ...beside])
+  t.equal(harness.value(at), 4)
 }
 
 const example = exampleFounding([
@@ -75,11 +75,11 @@ await t.test('init --example', async (t) => {
   const life = { at: '/prod/a', approvers: ['bob', 'carol'], joins: 'operators', beside: ['bob'] }
   live(t, example, { ...life, by: 'alice' })
   await t.test('and the agent proposes for alice', async (t) => {
-    const world = worldOf(example)
+    const harness = harnessOf(example)
     const provenance = { model: 'm', promptDigest: 'd', tool: 't' }
     const set = { '/prod/a': 1 }
-    world.carry({ by: 'agent', sponsor: 'alice', provenance, set }, ['bob', 'carol'])
-    t.equal(world.value('/prod/a'), 1)
+    harness.carry({ by: 'agent', sponsor: 'alice', provenance, set }, ['bob', 'carol'])
+    t.equal(harness.value('/prod/a'), 1)
   })
 })
 

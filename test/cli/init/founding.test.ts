@@ -30,7 +30,7 @@ async function genesisIn(directory: string): Promise<Genesis> {
   return decoded.genesis
 }
 
-async function scene(t: Test) {
+async function setup(t: Test) {
   const folder = t.testdir()
   const codes = await handIn(folder, 'alice', 'bob', 'carol')
   const init = (answers: readonly string[], ...options: readonly string[]) =>
@@ -39,7 +39,7 @@ async function scene(t: Test) {
 }
 
 await t.test('it asks for what it needs, and checks each answer at once', async (t) => {
-  const { folder, codes, init, made } = await scene(t)
+  const { folder, codes, init, made } = await setup(t)
   await handIn(folder, 'dora')
   const answers: readonly (readonly [question: RegExp, answer: string])[] = [
     [/^Name of the cluster \[production\]/, 'Pay ments'],
@@ -103,7 +103,7 @@ await t.test('it asks for what it needs, and checks each answer at once', async 
 })
 
 await t.test('Enter takes what is usual, and the shown command says the same', async (t) => {
-  const { folder, init, made } = await scene(t)
+  const { folder, init, made } = await setup(t)
   const ran = await init(['', '', '', '', '', '', '', ''])
   t.equal(ran.exit, 0, ran.stderr)
   const [line = ''] = /countersign init \\\n(?: {4}--\S+ \S+ \\\n)+ {4}--yes/.exec(ran.stderr) ?? []
@@ -123,7 +123,7 @@ await t.test('Enter takes what is usual, and the shown command says the same', a
 })
 
 await t.test('cancelling at any question creates nothing', async (t) => {
-  const { folder, init } = await scene(t)
+  const { folder, init } = await setup(t)
   const before = await readdir(folder)
   for (let answered = 0; answered < 8; answered++) {
     const ran = await init(Array.from({ length: answered }, () => ''))
@@ -135,7 +135,7 @@ await t.test('cancelling at any question creates nothing', async (t) => {
 })
 
 await t.test('where a cluster is already, nobody is asked anything', async (t) => {
-  const { init, made } = await scene(t)
+  const { init, made } = await setup(t)
   await mkdir(made)
   await writeFile(path.join(made, 'mine.txt'), 'text')
   const ran = await init([''])
@@ -144,7 +144,7 @@ await t.test('where a cluster is already, nobody is asked anything', async (t) =
 })
 
 await t.test('a draft is a genesis file that founds the same cluster', async (t) => {
-  const { folder, init } = await scene(t)
+  const { folder, init } = await setup(t)
   const people = ['alice', 'bob', 'carol'].flatMap((id) => ['--person', `${id}.key-request.json`])
   const drafted = await init([], ...people, '--draft', 'founding.yaml', '--yes')
   t.equal(drafted.exit, 0, drafted.stderr)
@@ -155,7 +155,7 @@ await t.test('a draft is a genesis file that founds the same cluster', async (t)
 })
 
 await t.test('mistakes in options are named before anything is made', async (t) => {
-  const { folder, init } = await scene(t)
+  const { folder, init } = await setup(t)
   const [one, two, three] = ['alice', 'bob', 'carol'].map((id) => `${id}.key-request.json`)
   const cases: readonly (readonly [options: string, message: RegExp])[] = [
     [`--person ${String(one)} --person ${String(two)}`, /Too few people: .* you named 2 people/],
@@ -173,7 +173,7 @@ await t.test('mistakes in options are named before anything is made', async (t) 
 })
 
 await t.test('everybody can compare what the cluster was founded with', async (t) => {
-  const { folder, codes, init, made } = await scene(t)
+  const { folder, codes, init, made } = await setup(t)
   t.equal((await init(Array.from({ length: 8 }, () => ''))).exit, 0)
   const here = { workingDirectory: folder }
   const { stdout } = await run(['genesis'], here)
@@ -187,7 +187,7 @@ await t.test('everybody can compare what the cluster was founded with', async (t
 })
 
 await t.test('three people with keys of their own change something', async (t) => {
-  const { folder, init, made } = await scene(t)
+  const { folder, init, made } = await setup(t)
   t.equal((await init(Array.from({ length: 8 }, () => ''))).exit, 0)
   const client = await loneMachine(made)
   const as = async (person: string, ...words: string[]) => {
@@ -205,7 +205,7 @@ await t.test(
   async (t) => {
     const manual = readRepositoryFile('docs/operating.md').replaceAll(' \\\n', '')
     const [page = ''] = /^## Found a cluster\n.*?^## /ms.exec(manual) ?? []
-    const { folder } = await scene(t)
+    const { folder } = await setup(t)
     await handIn(folder, 'dave')
     const [, file = ''] = /```yaml\n(.*?)```/s.exec(page) ?? []
     await writeFile(path.join(folder, 'founding.yaml'), file)
@@ -258,7 +258,7 @@ await t.test(
 )
 
 await t.test('a genesis file that is not good is refused with what to do', async (t) => {
-  const { folder, init } = await scene(t)
+  const { folder, init } = await setup(t)
   const people = ['alice', 'bob', 'carol'].flatMap((id) => ['--person', `${id}.key-request.json`])
   await init([], ...people, '--draft', 'founding.yaml', '--yes')
   const file = path.join(folder, 'founding.yaml')

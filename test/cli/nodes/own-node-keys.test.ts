@@ -18,7 +18,7 @@ const requestOf = (id: string, machine = 'machine'): string =>
 const enrolmentOf = (id: string): string =>
   `../founder/.countersign/enrolments/${id}.enrolment.json`
 
-async function scene(t: Test) {
+async function setup(t: Test) {
   const root = t.testdir({ founder: {}, machine: {}, other: {} })
   const on =
     (where: string) =>
@@ -44,7 +44,7 @@ async function privateKeysIn(folder: string): Promise<string[]> {
 }
 
 await t.test('the founder gets no key of the node, also not by a renewal', async (t) => {
-  const { root, at, read, machine, founder, code } = await scene(t)
+  const { root, at, read, machine, founder, code } = await setup(t)
   const init = await founder(`init --example --node ${requestOf('a')} --also-name shop.example`)
   t.match(init, { exit: 0, stdout: code, stderr: 'key ack --node' })
   t.match((await founder('genesis')).stdout, code)
@@ -70,7 +70,7 @@ await t.test('the founder gets no key of the node, also not by a renewal', async
 })
 
 await t.test('a request counts only as all its keys have signed it', async (t) => {
-  const { root, at, read, founder, other } = await scene(t)
+  const { root, at, read, founder, other } = await setup(t)
   await other(`key new --node a=${otherHost}`)
   type Request = Record<string, Json> & Record<'keys' | 'proofs', Record<string, string>>
   const own = JSON.parse(await read(requestOf('a'))) as Request
@@ -101,7 +101,7 @@ await t.test('a request counts only as all its keys have signed it', async (t) =
 })
 
 await t.test('the node refuses a genesis or certificate with other keys', async (t) => {
-  const { at, read, machine, founder } = await scene(t)
+  const { at, read, machine, founder } = await setup(t)
   await founder(`init --example --node ${requestOf('a')} --node b=${otherHost}`)
   const honest = JSON.parse(await read(enrolmentOf('a'))) as { genesis: string }
   const genesis = JSON.parse(honest.genesis) as {
@@ -136,7 +136,7 @@ await t.test('the node refuses a genesis or certificate with other keys', async 
 })
 
 await t.test('node add and node replace take a request, and show approvers its code', async (t) => {
-  const { root, at, read, machine, founder, other, code } = await scene(t)
+  const { root, at, read, machine, founder, other, code } = await setup(t)
   await other(`key new --node a=${otherHost}`)
   await other(`key new --node first=${otherHost}`)
   await founder(`init --example --node ${requestOf('first', 'other')}`)

@@ -5,7 +5,7 @@ import { decisionLines } from '../../../src/cli/present/change-sheet.js'
 import { needText } from '../../../src/client/review/index.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
 import { encodeDetached, type Json } from '../../../src/signing/index.js'
-import { minute, person, World } from '../../support/state-machine/harness.js'
+import { minute, person, StateMachineHarness } from '../../support/state-machine/harness.js'
 
 const report: Json = {
   ...{ tier: 'high', scorePpm: 700_000, omitted: 2, analyser: '0.1.0' },
@@ -34,20 +34,20 @@ const risk = { high: { need: [{ count: 2, group: 'operators' }] } }
 const humans = ['alice', 'bob', 'carol'].map((name) => person(name))
 const people = [...humans, person('analyser', { kind: 'service' })]
 
-function proposed(): { readonly world: World; readonly changeId: string } {
-  const world = new World({ people, prod: { risk }, genesis: { featureLevel: 4 } })
-  world.tick(minute)
-  return { world, changeId: world.propose({ by: 'alice' }).changeId }
+function proposed(): { readonly harness: StateMachineHarness; readonly changeId: string } {
+  const harness = new StateMachineHarness({ people, prod: { risk }, genesis: { featureLevel: 4 } })
+  harness.tick(minute)
+  return { harness, changeId: harness.propose({ by: 'alice' }).changeId }
 }
 
 await t.test('tier, findings with advice, and the rollback', (t) => {
-  const { world, changeId } = proposed()
-  t.match(riskLines(world.change(changeId), plainStyle), [/^Risk: no report yet/])
-  t.equal(riskJson(world.change(changeId)), null)
+  const { harness, changeId } = proposed()
+  t.match(riskLines(harness.change(changeId), plainStyle), [/^Risk: no report yet/])
+  t.equal(riskJson(harness.change(changeId)), null)
   const part = encodeDetached(report, '11'.repeat(16))
-  const command = world.riskCommand('analyser', changeId, 'high', { reportDigest: part.digest })
-  world.apply({ ...command, detached: [part.bytes] })
-  const change = world.change(changeId)
+  const command = harness.riskCommand('analyser', changeId, 'high', { reportDigest: part.digest })
+  harness.apply({ ...command, detached: [part.bytes] })
+  const change = harness.change(changeId)
   t.same(riskLines(change, plainStyle), ['Risk: high (by analyser)', ...told])
   t.match(riskJson(change), { person: 'analyser', tier: 'high', counts: true, report })
   t.same(previewLines(report, plainStyle), ['Risk: high', ...told])
@@ -55,11 +55,11 @@ await t.test('tier, findings with advice, and the rollback', (t) => {
 })
 
 await t.test('a report that came too late is shown as such', (t) => {
-  const { world, changeId } = proposed()
-  world.tick(minute)
-  world.tick(2 * minute)
-  world.report('analyser', changeId, 'low')
-  const [head, ...rest] = riskLines(world.change(changeId), plainStyle)
+  const { harness, changeId } = proposed()
+  harness.tick(minute)
+  harness.tick(2 * minute)
+  harness.report('analyser', changeId, 'low')
+  const [head, ...rest] = riskLines(harness.change(changeId), plainStyle)
   t.match(
     head,
     /^Risk: low \(by analyser; it came too late and does not change the required approvals\)$/,
@@ -91,14 +91,14 @@ await t.test('a preview says what the rule asks for at this risk, and what other
 })
 
 await t.test('a signer is shown only the start of the last comment of each person', (t) => {
-  const { world, changeId } = proposed()
+  const { harness, changeId } = proposed()
   for (const letter of ['a', 'b']) {
     const part = encodeDetached(letter.repeat(4000), '00'.repeat(16))
-    const said = world.decisionCommand('reject', 'bob', changeId, { commentDigest: part.digest })
-    world.apply({ ...said, detached: [part.bytes] })
+    const said = harness.decisionCommand('reject', 'bob', changeId, { commentDigest: part.digest })
+    harness.apply({ ...said, detached: [part.bytes] })
   }
   const shown = (comments: 'whole' | 'brief'): string =>
-    decisionLines(world.change(changeId), plainStyle, comments).join('\n')
+    decisionLines(harness.change(changeId), plainStyle, comments).join('\n')
   t.match(shown('whole'), /"a{4000}"[^]*"b{4000}"/)
   t.match(shown('brief'), /"b{300}… \(the rest: countersign show\)"/)
   t.notMatch(shown('brief'), /aaa/)
@@ -108,10 +108,10 @@ await t.test('a signer is shown only the start of the last comment of each perso
 await t.test(
   'an approval from before the report: who has to approve again, and no digests',
   (t) => {
-    const { world, changeId } = proposed()
-    world.approve('bob', changeId)
-    world.report('analyser', changeId, 'high')
-    const [line = ''] = decisionLines(world.change(changeId), plainStyle)
+    const { harness, changeId } = proposed()
+    harness.approve('bob', changeId)
+    harness.report('analyser', changeId, 'high')
+    const [line = ''] = decisionLines(harness.change(changeId), plainStyle)
     t.match(line, /bob approves, does not count: .*; bob has to approve again \(RISK_CHANGED\)$/)
     t.notMatch(line, /[0-9a-f]{16}/)
     t.end()

@@ -7,7 +7,13 @@ import { genesisLines } from '../../../src/cli/present/genesis-sheet.js'
 import { compareCodeUnits } from '../../../src/signing/index.js'
 import { fieldEdits, replaced, unseen } from '../../support/field-edits.js'
 import { breakGlass } from '../../support/state-machine/emergencies.js'
-import { exampleAgent, genesisOf, group, keyOf, person } from '../../support/state-machine/harness.js'
+import {
+  exampleAgent,
+  genesisOf,
+  group,
+  keyOf,
+  person,
+} from '../../support/state-machine/harness.js'
 
 function passkey(algorithm: 'webauthn-es256' | 'webauthn-ed25519', given = {}): PersonKey {
   const { keyId, description } = new SoftAuthenticator(algorithm, 'bob', given)

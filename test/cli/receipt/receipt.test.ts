@@ -10,7 +10,7 @@ import { encodeCanonical, type Json } from '../../../src/signing/index.js'
 import { exampleCosigner, vkeyOf } from '../../support/example-log.js'
 import { readRepositoryFile } from '../../support/repository.js'
 import { minute } from '../../support/state-machine/harness.js'
-import { quorum, ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
+import { quorum, ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import { renderReceipt } from '../../../src/audit/receipt/index.js'
 import {
   bringingTheKey,
@@ -20,17 +20,17 @@ import {
 } from '../../audit/receipt/lineage-cases.js'
 import { run } from '../terminal.js'
 
-const world = new ReceiptWorld()
-world.tick(minute)
+const harness = new ReceiptHarness()
+harness.tick(minute)
 const changeId = 'b634dc4bee5098af36caa39eda6757e2'
-world.activated({ '/prod/limit': 25 }, { changeId, title: 'Raise the limit' })
-const receipt = new TextDecoder().decode(await world.receiptBytes(changeId))
-const genesis = new TextDecoder().decode(encodeCanonical(world.genesis as unknown as Json))
-const other = new ReceiptWorld({ genesis: { name: 'other' } })
+harness.activated({ '/prod/limit': 25 }, { changeId, title: 'Raise the limit' })
+const receipt = new TextDecoder().decode(await harness.receiptBytes(changeId))
+const genesis = new TextDecoder().decode(encodeCanonical(harness.genesis as unknown as Json))
+const other = new ReceiptHarness({ genesis: { name: 'other' } })
 
 const invented = await withInventedKey()
 const older = await withInventedKey({}, 10)
-const brought = withSteps(invented.receipt, signedStep(invented.world, bringingTheKey))
+const brought = withSteps(invented.receipt, signedStep(invented.harness, bringingTheKey))
 
 const workingDirectory = t.testdir({
   'invented.receipt.json': renderReceipt(invented.receipt),
@@ -38,7 +38,7 @@ const workingDirectory = t.testdir({
   'level-11.json': Buffer.from(encodeCanonical(invented.receipt.genesis)),
   'older.receipt.json': renderReceipt(older.receipt),
   'level-10.json': Buffer.from(encodeCanonical(older.receipt.genesis)),
-  'strict-policy': `${older.world.trustPolicy()}require lineage\n`,
+  'strict-policy': `${older.harness.trustPolicy()}require lineage\n`,
   'change.receipt.json': receipt,
   'forged.receipt.json': receipt
     .replace('Raise the limit', 'Lower the limit')
@@ -147,7 +147,7 @@ await t.test('what a node gives is judged before it is handed on', async (t) => 
   const files = { 'genesis.json': genesis, 'ca.pem': '' }
   const cluster = {
     format: 1,
-    clusterId: world.clusterId,
+    clusterId: harness.clusterId,
     name: 'example',
     ca: 'ca.pem',
     nodes: [],

@@ -9,22 +9,26 @@ import { Rates, type Picture } from '../../../src/cli/top/cluster-watch.js'
 import { openScreen, type Screen, type ScreenEvents } from '../../../src/cli/top/screen.js'
 import { firstView, press, type View } from '../../../src/cli/top/view.js'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
-import { stage } from '../../support/grpc-harness.js'
+import { grpcHarness } from '../../support/grpc-harness.js'
 import { run } from '../terminal.js'
 
 await t.test('a cluster with open changes, live, while a node goes away', async (t) => {
-  const on = await stage(t)
-  const { world } = on.cluster
-  const { changeId } = world.propose({ by: 'alice', set: { '/prod/a': 1 }, title: 'First of all' })
-  world.propose({ by: 'alice', set: { '/prod/b': 1 }, title: 'Another one' })
+  const on = await grpcHarness(t)
+  const { harness } = on.cluster
+  const { changeId } = harness.propose({
+    by: 'alice',
+    set: { '/prod/a': 1 },
+    title: 'First of all',
+  })
+  harness.propose({ by: 'alice', set: { '/prod/b': 1 }, title: 'Another one' })
   const cluster = {
-    ...{ format: 1, clusterId: world.clusterId, name: 'example', ca: 'ca.pem' },
+    ...{ format: 1, clusterId: harness.clusterId, name: 'example', ca: 'ca.pem' },
     nodes: on.addresses.map((client, i) => ({ id: `node-${i + 1}`, client, status: '' })),
   }
   const workingDirectory = t.testdir({
     '.countersign': {
       'cluster.json': JSON.stringify(cluster),
-      'genesis.json': new TextDecoder().decode(encodeCanonical(world.genesis as unknown as Json)),
+      'genesis.json': new TextDecoder().decode(encodeCanonical(harness.genesis as unknown as Json)),
       'ca.pem': '',
     },
   })

@@ -1,28 +1,28 @@
 /** `--proven`: the command line believes genesis.json, and no node. */
 import t from 'tap'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
-import { stage } from '../../support/grpc-harness.js'
+import { grpcHarness } from '../../support/grpc-harness.js'
 import { minute } from '../../support/state-machine/harness.js'
-import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
+import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import { run } from '../terminal.js'
 
 await t.test('get and watch take what is proven, and nothing else', async (t) => {
-  const world = new ReceiptWorld()
-  world.tick(minute)
-  world.activated({ '/prod/limit': 25 })
-  const on = await stage(t, { world, size: 1 })
+  const harness = new ReceiptHarness()
+  harness.tick(minute)
+  harness.activated({ '/prod/limit': 25 })
+  const on = await grpcHarness(t, { harness, size: 1 })
   const [node] = on.cluster.nodes
   if (node === undefined) throw new Error('no node')
-  node.receipt = (changeId, { level }) => world.receiptBytes(changeId, level)
+  node.receipt = (changeId, { level }) => harness.receiptBytes(changeId, level)
 
   const cluster = {
-    ...{ format: 1, clusterId: world.clusterId, name: 'example', ca: 'ca.pem' },
+    ...{ format: 1, clusterId: harness.clusterId, name: 'example', ca: 'ca.pem' },
     nodes: on.addresses.map((client, i) => ({ id: `node-${i + 1}`, client, status: '' })),
   }
   const workingDirectory = t.testdir({
     '.countersign': {
       'cluster.json': JSON.stringify(cluster),
-      'genesis.json': new TextDecoder().decode(encodeCanonical(world.genesis as unknown as Json)),
+      'genesis.json': new TextDecoder().decode(encodeCanonical(harness.genesis as unknown as Json)),
       'ca.pem': '',
     },
   })

@@ -12,15 +12,15 @@ import {
 import { generateIdentity, sealValue } from '../../../src/client/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
-import { above, edgeBelow, youngWorld, type Above } from '../../daemons/edge/upstream.js'
+import { upstream, edgeBelow, newHarness, type Upstream } from '../../daemons/edge/upstream.js'
 
-interface Scene extends Above {
+interface Setup extends Upstream {
   readonly cacheDir: string
   open(options?: Partial<ConfigOptions>): Promise<Config>
 }
 
-async function scene(t: Test): Promise<Scene> {
-  const on = await above(t)
+async function setup(t: Test): Promise<Setup> {
+  const on = await upstream(t)
   const cacheDir = mkdtempSync(path.join(os.tmpdir(), 'countersign-config-'))
   t.teardown(() => {
     rmSync(cacheDir, { recursive: true, force: true })
@@ -30,7 +30,7 @@ async function scene(t: Test): Promise<Scene> {
     async open(options = {}) {
       const config = await openConfig({
         ...{ cluster: { addresses: on.addresses }, prefix: '/prod/', cacheDir },
-        trust: { genesis: encodeCanonical(on.world.genesis as unknown as Json) },
+        trust: { genesis: encodeCanonical(on.harness.genesis as unknown as Json) },
         startWithinMs: 10_000,
         ...options,
       })
@@ -59,7 +59,7 @@ async function codeOf(promise: Promise<unknown>): Promise<string> {
 await t.test(
   'a service gets values of the type of its defaults, and hears of changes',
   async (t) => {
-    const on = await scene(t)
+    const on = await setup(t)
     on.write('/prod/limit', 10)
     on.write('/prod/log/level', 'info')
     const config = await on.open()
@@ -85,7 +85,7 @@ await t.test(
 )
 
 await t.test('a value of another type is told once, and the default serves', async (t) => {
-  const on = await scene(t)
+  const on = await setup(t)
   on.write('/prod/limit', 'ten')
   const config = await on.open()
   const problems: string[] = []
@@ -99,7 +99,7 @@ await t.test('a value of another type is told once, and the default serves', asy
 await t.test(
   'it starts with what it had while nobody answers, and goes on from there',
   async (t) => {
-    const on = await scene(t)
+    const on = await setup(t)
     on.write('/prod/limit', 10)
     on.write('/prod/old', 1)
     await (await on.open()).close()
@@ -127,7 +127,7 @@ await t.test(
 await t.test(
   'when the last one that serves it is gone, it is told, and keeps its values',
   async (t) => {
-    const on = await scene(t)
+    const on = await setup(t)
     on.write('/prod/limit', 10)
     const config = await on.open()
     const stale = next(config, 'stale')
@@ -138,9 +138,9 @@ await t.test(
 )
 
 await t.test('it never goes back to what an older copy shows', async (t) => {
-  const on = await scene(t)
+  const on = await setup(t)
   on.write('/prod/limit', 10)
-  const behind = await above(t, youngWorld())
+  const behind = await upstream(t, newHarness())
   behind.write('/prod/limit', 10)
   on.write('/prod/limit', 11)
   on.write('/prod/new', 1)
@@ -151,7 +151,7 @@ await t.test('it never goes back to what an older copy shows', async (t) => {
 })
 
 await t.test('it opens what is sealed for it, and keeps it sealed', async (t) => {
-  const on = await scene(t)
+  const on = await setup(t)
   const { secret: identity, recipient } = await generateIdentity()
   const services = [{ name: 'payments', recipient }]
   on.write('/prod/token', { ...(await sealValue('/prod/token', 'open sesame', services)) })
@@ -165,7 +165,7 @@ await t.test('it opens what is sealed for it, and keeps it sealed', async (t) =>
 })
 
 await t.test('a damaged cache, or that of another reader, is none', async (t) => {
-  const on = await scene(t)
+  const on = await setup(t)
   on.write('/prod/limit', 10)
   await (await on.open()).close()
   for (const api of on.apis) await api.stop()
@@ -182,9 +182,9 @@ await t.test('a damaged cache, or that of another reader, is none', async (t) =>
 await t.test(
   'an edge serves it as a node does; one that proves nothing is not believed',
   async (t) => {
-    const on = await scene(t)
+    const on = await setup(t)
     on.write('/prod/limit', 10)
-    const { edge } = await edgeBelow(t, on.world, {
+    const { edge } = await edgeBelow(t, on.harness, {
       join: on.addresses,
       directory: path.join(on.cacheDir, 'edge'),
     })

@@ -7,18 +7,18 @@ import {
   isSameContent,
 } from '../../../src/client/review/index.js'
 import { encodeDetached } from '../../../src/signing/index.js'
-import { World, type ProposeFields } from '../../support/state-machine/harness.js'
+import { StateMachineHarness, type ProposeFields } from '../../support/state-machine/harness.js'
 
 const timeText = (ms: number): string => `at ${ms}`
 
 /** Two revisions of one change, each opened from the bytes that alice has signed. */
 function differenceOf(first: Omit<ProposeFields, 'by'>, second: Omit<ProposeFields, 'by'>) {
-  const world = new World()
-  const { changeId } = world.propose({ by: 'alice', title: 'It', ...first })
-  world.revise(changeId, { by: 'alice', title: 'It', ...second })
-  const change = world.change(changeId)
+  const harness = new StateMachineHarness()
+  const { changeId } = harness.propose({ by: 'alice', title: 'It', ...first })
+  harness.revise(changeId, { by: 'alice', title: 'It', ...second })
+  const change = harness.change(changeId)
   const [before, after] = [1, 2].map((revision) =>
-    openRevision(change, { clusterId: world.clusterId, revision }),
+    openRevision(change, { clusterId: harness.clusterId, revision }),
   )
   return compareRevisions(before!, after!, timeText)
 }
@@ -85,15 +85,15 @@ await t.test('the rollback that is signed with the change is compared too', (t) 
 })
 
 await t.test('who has to look again: those whose last word was about an earlier revision', (t) => {
-  const world = new World()
-  const { changeId } = world.propose({ by: 'alice', set: { '/prod/a': 60 } })
-  world.approve('bob', changeId)
-  const seenBy = (person: string) => earlierDecision(world.change(changeId), person)?.revision
+  const harness = new StateMachineHarness()
+  const { changeId } = harness.propose({ by: 'alice', set: { '/prod/a': 60 } })
+  harness.approve('bob', changeId)
+  const seenBy = (person: string) => earlierDecision(harness.change(changeId), person)?.revision
   t.equal(seenBy('bob'), undefined, 'it is still what he approved')
-  world.revise(changeId, { by: 'alice', set: { '/prod/a': 525600 } })
+  harness.revise(changeId, { by: 'alice', set: { '/prod/a': 525600 } })
   t.equal(seenBy('bob'), 1)
   t.equal(seenBy('carol'), undefined, 'she has said nothing')
-  world.approve('bob', changeId)
+  harness.approve('bob', changeId)
   t.equal(seenBy('bob'), undefined)
   t.end()
 })

@@ -11,27 +11,35 @@ import {
   type Word,
 } from '../../../src/client/review/index.js'
 import type { ChangeView } from '../../../src/state-machine/index.js'
-import { AuditedWorld } from '../../support/state-machine/audit-harness.js'
-import { broken, emergency, worldOf } from '../../support/state-machine/emergencies.js'
-import { goingOut, plan, stagedWorld } from '../../support/state-machine/staged-changes.js'
-import { group, hour, json, minute, monday, outcome, second } from '../../support/state-machine/harness.js'
-import type { ProposeFields, World } from '../../support/state-machine/harness.js'
+import { AuditHarness } from '../../support/state-machine/audit-harness.js'
+import { broken, emergency, harnessOf } from '../../support/state-machine/emergencies.js'
+import { goingOut, plan, stagedHarness } from '../../support/state-machine/staged-changes.js'
+import {
+  group,
+  hour,
+  json,
+  minute,
+  monday,
+  outcome,
+  second,
+} from '../../support/state-machine/harness.js'
+import type { ProposeFields, StateMachineHarness } from '../../support/state-machine/harness.js'
 import { casesOf } from '../../support/property-seed.js'
 
 const timeText = (ms: number): string => new Date(ms).toISOString().slice(5, 16)
 
-function standingOf(world: World, changeId: string): Standing {
-  const change = world.change(changeId)
-  const groups = world.genesis.groups.map(({ name, members }) => [name, members] as const)
-  return { change, opened: openRevision(change, world), groups: Object.fromEntries(groups) }
+function standingOf(harness: StateMachineHarness, changeId: string): Standing {
+  const change = harness.change(changeId)
+  const groups = harness.genesis.groups.map(({ name, members }) => [name, members] as const)
+  return { change, opened: openRevision(change, harness), groups: Object.fromEntries(groups) }
 }
 
-function sign(world: World, word: Word, person: string, changeId: string) {
-  if (word === 'pause' || word === 'resume') return world.steer(word, person, changeId)
+function sign(harness: StateMachineHarness, word: Word, person: string, changeId: string) {
+  if (word === 'pause' || word === 'resume') return harness.steer(word, person, changeId)
   if (word === 'withdraw' || word === 'activate' || word === 'rollback') {
-    return world.apply(world.actionCommand(word, person, changeId))
+    return harness.apply(harness.actionCommand(word, person, changeId))
   }
-  return world.decide(word, person, changeId)
+  return harness.decide(word, person, changeId)
 }
 
 const effectsOfMoves: Partial<Record<ChangeView['state'], Consequence['effect']>> = {
@@ -51,43 +59,46 @@ function effectOf(before: ChangeView, after: ChangeView): Consequence['effect'] 
 }
 
 /** Signs it, and says what was foretold and what happened. */
-function tried(world: World, word: Word, person: string, changeId: string) {
-  const standing = standingOf(world, changeId)
+function tried(harness: StateMachineHarness, word: Word, person: string, changeId: string) {
+  const standing = standingOf(harness, changeId)
   const told = consequenceOf(word, standing, person, timeText)
-  const applied = sign(world, word, person, changeId)
+  const applied = sign(harness, word, person, changeId)
   if (applied.result?.kind !== 'accepted') throw new Error(`${word}: ${outcome(applied)}`)
-  return { told, happened: effectOf(standing.change, world.change(changeId)) }
+  return { told, happened: effectOf(standing.change, harness.change(changeId)) }
 }
 
 const humans = ['alice', 'bob', 'carol', 'dave', 'erin']
 const security = group('security', ['dave', 'erin'])
 const line = (count: number, name: string): Line => ({ count, group: name })
 
-type Scene = readonly [world: World, changeId: string]
+type Setup = readonly [harness: StateMachineHarness, changeId: string]
 
 function proposed(
   approvers: readonly string[],
   prod: Partial<Rule> = {},
   fields: Partial<ProposeFields> = {},
   groups: readonly Group[] = [security],
-): Scene {
-  const world = new AuditedWorld({ humans, groups, prod, governance: { weakeningDelay: '24h' } }, 7)
-  world.tick(minute)
-  const { changeId } = world.propose({ by: 'alice', ...fields })
-  world.tick(second)
-  for (const person of approvers) world.approve(person, changeId)
-  return [world, changeId]
+): Setup {
+  const harness = new AuditHarness(
+    { humans, groups, prod, governance: { weakeningDelay: '24h' } },
+    7,
+  )
+  harness.tick(minute)
+  const { changeId } = harness.propose({ by: 'alice', ...fields })
+  harness.tick(second)
+  for (const person of approvers) harness.approve(person, changeId)
+  return [harness, changeId]
 }
 
-function within<W extends World>(world: W, change: (world: W) => string): Scene {
-  const changeId = change(world)
-  world.tick(second)
-  return [world, changeId]
+function within<W extends StateMachineHarness>(harness: W, change: (harness: W) => string): Setup {
+  const changeId = change(harness)
+  harness.tick(second)
+  return [harness, changeId]
 }
 
-function then([world, changeId]: Scene, word: Word, person: string): Scene {
-  sign(world, word, person, changeId)
-  return [world, changeId]
+function then([harness, changeId]: Setup, word: Word, person: string): Setup {
+  sign(harness, word, person, changeId)
+  return [harness, changeId]
 }
 
 const manual = { activate: 'manual' } as const
@@ -99,18 +110,18 @@ const grant = {
 } as const
 const last = 'Yours is the last approval needed.'
 
-function behindBake(): Scene {
-  const [world] = proposed(['bob', 'carol'], grant, { set: { '/prod/a': 1, '/prod/b': 1 } })
+function behindBake(): Setup {
+  const [harness] = proposed(['bob', 'carol'], grant, { set: { '/prod/a': 1, '/prod/b': 1 } })
   const set = { '/prod/a': 2, '/prod/b': 2 }
   return then(
-    within(world, () => world.propose({ by: 'alice', set }).changeId),
+    within(harness, () => harness.propose({ by: 'alice', set }).changeId),
     'approve',
     'bob',
   )
 }
 
 // prettier-ignore
-const table: readonly (readonly [name: string, () => Scene, Word, person: string, text: string])[] = [
+const table: readonly (readonly [name: string, () => Setup, Word, person: string, text: string])[] = [
   ['the first of two', () => proposed([]), 'approve', 'bob',
     'Nothing takes effect yet. After yours, the change needs 1 more approval from operators.'],
   ['several groups are missing', () => proposed([], twoGroups), 'approve', 'bob',
@@ -124,7 +135,7 @@ const table: readonly (readonly [name: string, () => Scene, Word, person: string
     `${last} The change takes effect by itself as soon as nothing blocks it. It waits for the bake time of 00000000 (until 01-05T00:16).`],
   ['in stages', () => proposed(['bob'], grant, { stages: plan }), 'approve', 'carol',
     `${last} The change takes effect at once, first for 10 % of the units.`],
-  ['an emergency', () => within(worldOf(), (world) => world.propose(emergency({ '/prod/a': 2 })).changeId), 'approve', 'bob',
+  ['an emergency', () => within(harnessOf(), (harness) => harness.propose(emergency({ '/prod/a': 2 })).changeId), 'approve', 'bob',
     `${last} The change takes effect at once. It is rolled back unless it is ratified within 24 hours.`],
   ['no veto', () => proposed([]), 'reject', 'bob',
     'This does not stop the change. Its policy has no veto. Others can still approve it. To stop it, withdraw it.'],
@@ -145,9 +156,9 @@ const table: readonly (readonly [name: string, () => Scene, Word, person: string
   ['by another', () => proposed(['bob']), 'withdraw', 'carol',
     "This closes somebody else's change: alice proposed it. Its approval is lost. It cannot be reopened, only proposed again."],
   ['by hand', () => proposed(['bob', 'carol'], {}, manual), 'activate', 'alice', 'The change takes effect at once.'],
-  ['the first of two', () => within(worldOf(), broken), 'ratify', 'carol',
+  ['the first of two', () => within(harnessOf(), broken), 'ratify', 'carol',
     'After yours, the change needs 1 more ratification from leads. Otherwise it is rolled back at 01-06T00:02.'],
-  ['the last one', () => then(within(worldOf(), broken), 'ratify', 'carol'), 'ratify', 'dave',
+  ['the last one', () => then(within(harnessOf(), broken), 'ratify', 'carol'), 'ratify', 'dave',
     'Yours is the last ratification needed. The change stays in effect.'],
   ['the first of two', () => proposed(['bob', 'carol'], grant), 'rollback', 'dave',
     'Nothing changes yet. The rollback needs 1 more request from security.'],
@@ -155,17 +166,17 @@ const table: readonly (readonly [name: string, () => Scene, Word, person: string
     'This rolls back 1 value at once, without further approvals.'],
   ['the first of two', () => proposed(['bob', 'carol'], grant, { stages: plan }), 'pause', 'dave',
     'Nothing changes yet. To pause it takes 1 more request from security.'],
-  ['alone', () => within(stagedWorld(), goingOut), 'pause', 'dave',
+  ['alone', () => within(stagedHarness(), goingOut), 'pause', 'dave',
     'No further stage begins. Units that have the change keep it.'],
-  ['alone', () => then(within(stagedWorld(), goingOut), 'pause', 'dave'), 'resume', 'dave',
+  ['alone', () => then(within(stagedHarness(), goingOut), 'pause', 'dave'), 'resume', 'dave',
     'The rollout goes on by itself, stage by stage.'],
 ]
 
-for (const [name, scene, word, person, text] of table) {
+for (const [name, setup, word, person, text] of table) {
   await t.test(`${word}: ${name}`, async (t) => {
-    const [world, changeId] = scene()
-    t.ok(wordsFor(standingOf(world, changeId), person).includes(word), 'it is offered')
-    const { told, happened } = tried(world, word, person, changeId)
+    const [harness, changeId] = setup()
+    t.ok(wordsFor(standingOf(harness, changeId), person).includes(word), 'it is offered')
+    const { told, happened } = tried(harness, word, person, changeId)
     t.equal([told.text, told.waitsFor ?? []].flat().join(' '), text)
     t.equal(told.effect, happened)
   })
@@ -173,8 +184,8 @@ for (const [name, scene, word, person, text] of table) {
 
 await t.test('where a weakening would be delayed, no moment is promised', async (t) => {
   const set = { '/sys/groups/security': json(group('security', ['bob', 'dave', 'erin'])) }
-  const [world, changeId] = proposed(['bob'], twoGroups, { set })
-  const { told, happened } = tried(world, 'approve', 'carol', changeId)
+  const [harness, changeId] = proposed(['bob'], twoGroups, { set })
+  const { told, happened } = tried(harness, 'approve', 'carol', changeId)
   t.same(told, {
     effect: 'may-activate',
     text: `${last} The change takes effect at once, unless it is delayed. If it weakens a rule, it takes effect by itself after 24 hours.`,
@@ -189,10 +200,10 @@ await t.test('"Activate" is offered only where the nodes would do it', async (t)
     [later, false],
     [{ ...manual, ...later }, false],
   ] as const) {
-    const [world, changeId] = proposed(['bob', 'carol'], {}, fields)
-    t.equal(world.state(changeId), 'APPROVED')
-    t.equal(wordsFor(standingOf(world, changeId), 'alice').includes('activate'), isOffered)
-    t.equal(outcome(world.activate('alice', changeId)) === 'ACTIVE', isOffered)
+    const [harness, changeId] = proposed(['bob', 'carol'], {}, fields)
+    t.equal(harness.state(changeId), 'APPROVED')
+    t.equal(wordsFor(standingOf(harness, changeId), 'alice').includes('activate'), isOffered)
+    t.equal(outcome(harness.activate('alice', changeId)) === 'ACTIVE', isOffered)
   }
 })
 
@@ -218,13 +229,13 @@ await t.test('under any rules: what is offered is accepted, and does what was to
           ...{ bake: { for: '15m' }, rollback: { plan: 'inverse', by: [line(2, 'red')] } },
         }
         const groups = [group('red', red), group('blue', blue)]
-        const [world, changeId] = proposed([], prod, isManual ? manual : {}, groups)
+        const [harness, changeId] = proposed([], prod, isManual ? manual : {}, groups)
         for (const [person, pick] of steps) {
-          const words = wordsFor(standingOf(world, changeId), person)
+          const words = wordsFor(standingOf(harness, changeId), person)
           // Mostly the first, so that changes get far.
           const word = words[pick] ?? words.find((one) => one !== 'withdraw')
           if (word === undefined) continue
-          const { told, happened } = tried(world, word, person, changeId)
+          const { told, happened } = tried(harness, word, person, changeId)
           seen.add(happened)
           if (told.effect !== happened) throw new Error(`${word}: ${happened}, but: ${told.text}`)
         }

@@ -9,14 +9,14 @@ import {
   shortCode,
   type Envelope,
 } from '../../../src/signing/index.js'
-import { AuditedWorld } from '../../support/state-machine/audit-harness.js'
+import { AuditHarness } from '../../support/state-machine/audit-harness.js'
 import { breakGlass, emergency } from '../../support/state-machine/emergencies.js'
 import { group, minute, person, type ProposeFields } from '../../support/state-machine/harness.js'
 
 const humans = ['alice', 'bob', 'carol', 'dave']
 
-export function decisionWorld() {
-  const world = new AuditedWorld(
+export function decisionHarness() {
+  const harness = new AuditHarness(
     {
       humans,
       people: [...humans.map((id) => person(id)), person('analyser', { kind: 'service' })],
@@ -29,16 +29,16 @@ export function decisionWorld() {
     },
     featureLevelMax,
   )
-  world.tick(minute)
+  harness.tick(minute)
   const made = (name: string, approvers: readonly string[], more: Partial<ProposeFields> = {}) => {
     const changeId = Buffer.from(name.padEnd(16, '-')).toString('hex')
-    world.propose({ by: 'alice', set: { [`/prod/${name}`]: 1 }, changeId, ...more })
-    for (const by of approvers) world.approve(by, changeId)
+    harness.propose({ by: 'alice', set: { [`/prod/${name}`]: 1 }, changeId, ...more })
+    for (const by of approvers) harness.approve(by, changeId)
     return changeId
   }
   const reported = made('approve', [])
-  world.revise(reported, { by: 'alice', set: { '/prod/approve': 2 } })
-  world.report('analyser', reported, 'medium')
+  harness.revise(reported, { by: 'alice', set: { '/prod/approve': 2 } })
+  harness.report('analyser', reported, 'medium')
   const stages = [
     { share: 10, bake: '5m' },
     { share: 100, bake: '5m' },
@@ -54,28 +54,28 @@ export function decisionWorld() {
     pause: made('pause', ['bob', 'dave'], { stages }),
     resume: made('resume', ['bob', 'dave'], { stages }),
   }
-  world.tick(minute)
-  world.steer('pause', 'dave', changes.resume)
-  return { world, changes: Object.entries(changes) as [Word, string][] }
+  harness.tick(minute)
+  harness.steer('pause', 'dave', changes.resume)
+  return { harness, changes: Object.entries(changes) as [Word, string][] }
 }
 
 /** Two active changes that one person may roll back: one to the values before it, one by its own plan. */
-export function withRollbacks(world: AuditedWorld) {
+export function withRollbacks(harness: AuditHarness) {
   const approvers = ['bob', 'dave']
-  world.carry(
+  harness.carry(
     { by: 'alice', set: { '/prod/pool': 20, '/prod/limit': 20, '/prod/gone': 'here' } },
     approvers,
   )
-  world.tick(minute)
-  world.tick(20 * minute)
+  harness.tick(minute)
+  harness.tick(20 * minute)
   const set = { '/prod/pool': 2, '/prod/gone': null, '/prod/added': true }
   const rollback = { plan: 'ops', ops: [{ action: 'put', path: '/prod/limit', value: 7 }] } as const
-  const inverse = world.carry({ by: 'alice', set }, approvers).changeId
-  const planned = world.carry(
+  const inverse = harness.carry({ by: 'alice', set }, approvers).changeId
+  const planned = harness.carry(
     { by: 'alice', title: 'Lower the limit', set: { '/prod/limit': 2 }, rollback },
     approvers,
   ).changeId
-  world.tick(minute)
+  harness.tick(minute)
   return { inverse, planned }
 }
 
@@ -96,14 +96,14 @@ export function notShown(
   sheet: string,
   { envelope, detached }: Sent,
   {
-    world,
+    harness,
     timeText,
     form,
-  }: { readonly world: AuditedWorld; readonly timeText: TimeText; readonly form?: Check },
+  }: { readonly harness: AuditHarness; readonly timeText: TimeText; readonly form?: Check },
 ): readonly string[] {
   const body = JSON.parse(new TextDecoder().decode(envelope.body)) as Record<string, unknown>
   const [comment] = detached.map(decodeDetached)
-  const reports = world.machine.reads.change(String(body['changeId']))?.reports
+  const reports = harness.machine.reads.change(String(body['changeId']))?.reports
   const tierOf = (digest: string) =>
     reports?.find(({ messageDigest }) => messageDigest === digest)?.tier
   const isApproval = ['approve', 'ratify'].includes(String(body['decision']))

@@ -10,13 +10,13 @@ import {
   policy,
   rule,
   signerOf,
-  World,
-  type WorldOptions,
+  StateMachineHarness,
+  type HarnessOptions,
 } from '../../support/state-machine/harness.js'
 
 const path = '/prod/payments/timeout_ms'
-const newest: WorldOptions = { genesis: { featureLevel: 9 } }
-const withRollback: WorldOptions = {
+const newest: HarnessOptions = { genesis: { featureLevel: 9 } }
+const withRollback: HarnessOptions = {
   ...newest,
   prod: {
     bake: { for: '1h', watch: ['errors'] },
@@ -27,21 +27,26 @@ const withRollback: WorldOptions = {
 const refused = ({ result }: Applied): string =>
   result?.kind === 'refused' ? result.refusal.message : 'not refused'
 
-const blocked = (world: World, changeId: string): string =>
-  world.change(changeId).explanation.blocked.at(-1)?.message ?? 'not blocked'
+const blocked = (harness: StateMachineHarness, changeId: string): string =>
+  harness.change(changeId).explanation.blocked.at(-1)?.message ?? 'not blocked'
 
-const opened = (world: World): string => world.propose({ by: 'alice' }).changeId
-const active = (world: World): string => world.carry({ by: 'alice' }, ['bob', 'carol']).changeId
+const opened = (harness: StateMachineHarness): string => harness.propose({ by: 'alice' }).changeId
+const active = (harness: StateMachineHarness): string =>
+  harness.carry({ by: 'alice' }, ['bob', 'carol']).changeId
 
-const withRule = (fields: Parameters<typeof rule>[2]) => (world: World) =>
+const withRule = (fields: Parameters<typeof rule>[2]) => (harness: StateMachineHarness) =>
   refused(
-    world.propose({
+    harness.propose({
       by: 'alice',
       set: { '/sys/policies/new': json(policy(rule('r', ['/new/**'], fields))) },
     }),
   )
 
-type Story = readonly [plain: string, play: (world: World) => string, options?: WorldOptions]
+type Story = readonly [
+  plain: string,
+  play: (harness: StateMachineHarness) => string,
+  options?: HarnessOptions,
+]
 
 const stories: readonly Story[] = [
   [
@@ -165,15 +170,15 @@ const stories: readonly Story[] = [
 
 await t.test('what the state machine refuses, in plain words', (t) => {
   for (const [plain, play, options = newest] of stories) {
-    const recorded = play(new World(options))
+    const recorded = play(new StateMachineHarness(options))
     t.equal(plainWords(recorded), plain, recorded)
   }
   t.end()
 })
 
 await t.test('missing approvals are counted, also inside another message', (t) => {
-  const world = new World()
-  const missing = blocked(world, opened(world))
+  const harness = new StateMachineHarness()
+  const missing = blocked(harness, opened(harness))
   t.not(plainWords(missing), missing)
   t.equal(plainWords(missing), missingApprovals(missing))
   t.equal(

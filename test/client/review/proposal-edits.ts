@@ -11,13 +11,13 @@ import {
 } from '../../../src/signing/index.js'
 import type { ChangeView } from '../../../src/state-machine/index.js'
 import { fieldEdits, replaced, type FieldEdit } from '../../support/field-edits.js'
-import { AuditedWorld } from '../../support/state-machine/audit-harness.js'
+import { AuditHarness } from '../../support/state-machine/audit-harness.js'
 import { minute, monday, type ProposeFields } from '../../support/state-machine/harness.js'
 
 // No path has a value yet, so no edit has to wait for the proof of an old one.
-export const world = new AuditedWorld({}, featureLevelMax)
-world.tick(minute)
-const real = world.change(world.propose({ by: 'alice' }).changeId)
+export const harness = new AuditHarness({}, featureLevelMax)
+harness.tick(minute)
+const real = harness.change(harness.propose({ by: 'alice' }).changeId)
 
 const part = (value: Json) => encodeDetached(value, '00'.repeat(16))
 const [large, planned, reason, other] = [
@@ -31,7 +31,7 @@ const sealed = (ciphertext: string) => ({ ciphertext, keyReference: 'age:api/qpz
 const digest = 'ab'.repeat(32)
 
 const bodyOf = (fields: Omit<ProposeFields, 'by'>): ProposeBody =>
-  world.proposeBody({ by: 'alice', changeId: '5e'.repeat(16), ...fields })
+  harness.proposeBody({ by: 'alice', changeId: '5e'.repeat(16), ...fields })
 
 const examples: readonly ProposeBody[] = [
   bodyOf({

@@ -16,10 +16,18 @@ import {
   makeAuthority,
 } from '../../../src/provisioning/authority.js'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
-import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
-import { above, type Above } from '../edge/upstream.js'
+import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
+import { upstream, type Upstream } from '../edge/upstream.js'
 import { until } from '../../support/in-process-cluster.js'
-import { hour, json, minute, outcome, policy, rule, signerOf } from '../../support/state-machine/harness.js'
+import {
+  hour,
+  json,
+  minute,
+  outcome,
+  policy,
+  rule,
+  signerOf,
+} from '../../support/state-machine/harness.js'
 import { approvalsOf, imageOf, pathOf, pod, post, reviewBody } from './objects.js'
 
 const authority = await makeAuthority('test', { wallMs: Date.now() })
@@ -35,25 +43,25 @@ const tls = {
 const policyPath = '/admission/default'
 const usual = { format: 1, namespaces: { shop: 'prod/shop' } }
 
-function cluster(t: Test): Promise<Above> {
+function cluster(t: Test): Promise<Upstream> {
   const rollback = { plan: 'inverse', by: [{ count: 1, group: 'operators' }] } as const
   const paths = ['/admission/**', '/deployments/**']
   const document = policy(rule('deployments', paths, { bake: { for: '15m' }, rollback }))
-  const world = new ReceiptWorld({ policies: [{ name: 'deployments', document }] }, 8)
-  world.tick(minute)
-  return above(t, world)
+  const harness = new ReceiptHarness({ policies: [{ name: 'deployments', document }] }, 8)
+  harness.tick(minute)
+  return upstream(t, harness)
 }
 
-async function webhookBelow(t: Test, on: Above, options: Partial<AdmissionOptions> = {}) {
-  const { world } = on
+async function webhookBelow(t: Test, on: Upstream, options: Partial<AdmissionOptions> = {}) {
+  const { harness } = on
   const events: AdmissionEvent[] = []
   /** How far its clocks have run since the world last moved. */
   const passed = { wallMs: 0, elapsedMs: 0 }
   const directory = options.directory ?? path.join(t.testdir(), 'copy')
   const admission = await startAdmission({
     ...{ name: 'default', listen: '127.0.0.1:0', http: '127.0.0.1:0', tls, directory },
-    ...{ join: [on.address], genesis: encodeCanonical(json(world.genesis)), level: 'certified' },
-    ...{ wallMs: () => world.now + passed.wallMs, elapsedMs: () => passed.elapsedMs },
+    ...{ join: [on.address], genesis: encodeCanonical(json(harness.genesis)), level: 'certified' },
+    ...{ wallMs: () => harness.now + passed.wallMs, elapsedMs: () => passed.elapsedMs },
     log: (event) => events.push(event) > 0,
     alarmed: () => undefined,
     failed: (error) => {
@@ -68,7 +76,7 @@ async function webhookBelow(t: Test, on: Above, options: Partial<AdmissionOption
   /** Until it has all that the world has certified. */
   async function caughtUp(changeId: string): Promise<void> {
     on.cluster.deliver()
-    const revision = world.machine.reads.change(changeId)?.activation?.index ?? Infinity
+    const revision = harness.machine.reads.change(changeId)?.activation?.index ?? Infinity
     await until(
       () => admission.status().viewAgeMs !== null && admission.status().revision >= revision,
     )
@@ -78,7 +86,7 @@ async function webhookBelow(t: Test, on: Above, options: Partial<AdmissionOption
     reasonOf: async (n: number) => (await ask(n)).auditAnnotations.reason,
     get: (route: string) => fetch(`${admission.statusUrl}${route}`),
     async set(values: Readonly<Record<string, Json>>, fields = {}): Promise<string> {
-      const changeId = world.activated(values, fields)
+      const changeId = harness.activated(values, fields)
       await caughtUp(changeId)
       return changeId
     },
@@ -110,19 +118,19 @@ await t.test('it follows approvals, revocations, rollbacks and its policy', asyn
   })
   t.notOk('object' in webhook.events.at(-1)!)
 
-  const open = on.world.propose({ by: 'alice', set: approvalsOf([2]) })
-  on.world.approve('bob', open.changeId)
+  const open = on.harness.propose({ by: 'alice', set: approvalsOf([2]) })
+  on.harness.approve('bob', open.changeId)
   await webhook.set({ [pathOf(3)]: approvalsOf([1])[pathOf(1)]!, ...approvalsOf([4]) })
   t.equal(await webhook.reasonOf(2), 'not-approved', 'one approval of two')
   t.match((await webhook.ask(3)).status?.message, 'it names another target or digest')
   // A deletion waits for the end of the bake time, which begins with the next tick.
-  on.world.tick()
-  on.world.tick(16 * minute)
+  on.harness.tick()
+  on.harness.tick(16 * minute)
   await webhook.set({}, { ops: [{ action: 'delete', path: pathOf(4) }] })
   t.equal(await webhook.reasonOf(4), 'revoked')
   const undone = await webhook.set(approvalsOf([5]))
   t.equal(await webhook.reasonOf(5), 'approved')
-  on.world.askBack('bob', undone)
+  on.harness.askBack('bob', undone)
   await webhook.set({ '/prod/a': 1 })
   t.equal(await webhook.reasonOf(5), 'revoked')
 
@@ -136,10 +144,10 @@ await t.test('it follows approvals, revocations, rollbacks and its policy', asyn
 })
 
 await t.test('with the schema, nodes refuse a malformed policy', async (t) => {
-  const { world } = await cluster(t)
-  world.activated({ '/sys/schemas/admission': json(policySchema) })
+  const { harness } = await cluster(t)
+  harness.activated({ '/sys/schemas/admission': json(policySchema) })
   const propose = (value: Json) =>
-    outcome(world.propose({ by: 'alice', set: { [policyPath]: value } }))
+    outcome(harness.propose({ by: 'alice', set: { [policyPath]: value } }))
   t.equal(propose({ ...usual, stale: { afterMinutes: 0, fail: 'open' } }), 'SCHEMA_INVALID')
   t.equal(propose(usual), 'OPEN')
 })
@@ -164,7 +172,7 @@ await t.test('it starts from its disk, and fails open only after it has tried', 
   t.equal(await again.reasonOf(2), 'fail-open')
 
   const { viewSeenAt } = again.admission.status()
-  on.world.tick(minute)
+  on.harness.tick(minute)
   await on.restart(on.node)
   await again.set({ '/prod/a': 1 })
   await until(() => again.admission.status().viewSeenAt !== viewSeenAt)
@@ -174,9 +182,9 @@ await t.test('it starts from its disk, and fails open only after it has tried', 
 
 await t.test('an approval that it may no longer read does not count', async (t) => {
   const on = await cluster(t)
-  const { world } = on
+  const { harness } = on
   const folder = t.testdir()
-  const readAs = { clusterId: world.clusterId, person: 'bob', signer: signerOf('bob') }
+  const readAs = { clusterId: harness.clusterId, person: 'bob', signer: signerOf('bob') }
   const anonymous = await webhookBelow(t, on, { directory: path.join(folder, 'a') })
   await anonymous.set({ [policyPath]: usual, ...approvalsOf([1]) })
   t.equal(await anonymous.reasonOf(1), 'approved')

@@ -6,15 +6,15 @@ import { CountersignError } from '../../../src/base/errors.js'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
 import { minute, signerOf } from '../../support/state-machine/harness.js'
 import { until } from '../../support/in-process-cluster.js'
-import { above, edgeBelow, youngWorld } from './upstream.js'
+import { upstream, edgeBelow, newHarness } from './upstream.js'
 
 await t.test(
   'it serves what it has when nobody is above it, and after its own restart',
   async (t) => {
-    const on = await above(t)
+    const on = await upstream(t)
     const directory = t.testdir()
     const place = { join: [on.address], directory }
-    const first = await edgeBelow(t, on.world, place)
+    const first = await edgeBelow(t, on.harness, place)
     on.write('/prod/a', 1)
     const revision = on.write('/prod/b/c', { deep: true })
     await until(() => first.edge.status().ready && first.edge.status().revision === revision)
@@ -26,8 +26,8 @@ await t.test(
     t.same(await first.get('/config/prod/b/c'), [200, { deep: true }])
     await first.edge.stop()
 
-    on.world.tick(minute)
-    const again = await edgeBelow(t, on.world, place)
+    on.harness.tick(minute)
+    const again = await edgeBelow(t, on.harness, place)
     t.match(again.edge.status(), { ready: true, revision, above: { following: null } })
     t.ok((again.edge.status().viewAgeMs ?? 0) >= minute, 'it says how old that is')
     t.same(await again.get('/config/prod/a'), [200, 1])
@@ -42,25 +42,25 @@ await t.test(
 )
 
 await t.test('an edge whose clock is behind takes no token that is over', async (t) => {
-  const on = await above(t)
+  const on = await upstream(t)
   on.write('/prod/a', 1)
-  const { world } = on
-  const below = await edgeBelow(t, world, {
-    ...{ join: [on.address], directory: t.testdir(), wallMs: () => world.now - 60 * minute },
+  const { harness } = on
+  const below = await edgeBelow(t, harness, {
+    ...{ join: [on.address], directory: t.testdir(), wallMs: () => harness.now - 60 * minute },
   })
   await until(() => below.edge.status().ready)
-  const readAs = { clusterId: world.clusterId, person: 'alice', signer: signerOf('alice') }
+  const readAs = { clusterId: harness.clusterId, person: 'alice', signer: signerOf('alice') }
   const ask = (madeMs: number) =>
     below.get('/config/prod/a', { authorization: `Bearer ${composeReadToken(readAs, madeMs)}` })
-  t.same(await ask(world.now), [200, 1])
-  t.match(await ask(world.now - 60 * minute), [401, { error: { code: 'TOKEN_REFUSED' } }])
+  t.same(await ask(harness.now), [200, 1])
+  t.match(await ask(harness.now - 60 * minute), [401, { error: { code: 'TOKEN_REFUSED' } }])
 })
 
 await t.test('a question that fails is asked again, of the same one above', async (t) => {
-  const on = await above(t)
+  const on = await upstream(t)
   on.showsCheckpoint = false
   const revision = on.write('/prod/a', 1)
-  const { edge } = await edgeBelow(t, on.world, { join: [on.address], directory: t.testdir() })
+  const { edge } = await edgeBelow(t, on.harness, { join: [on.address], directory: t.testdir() })
   await until(() => edge.status().above.problem?.code === 'NOT_CERTIFIED')
   await until(() => edge.status().revision === revision)
   t.match(edge.status(), { ready: false, above: { following: on.address } })
@@ -70,7 +70,7 @@ await t.test('a question that fails is asked again, of the same one above', asyn
 })
 
 await t.test('a receipt is waited for, unless the cluster keeps it no longer', async (t) => {
-  const on = await above(t)
+  const on = await upstream(t)
   const receipt = on.node.receipt.bind(on.node)
   const missing = (index: number) => () =>
     Promise.reject(
@@ -79,7 +79,7 @@ await t.test('a receipt is waited for, unless the cluster keeps it no longer', a
   on.node.receipt = missing(300)
   const revision = on.write('/prod/a', 1)
   const place = { join: [on.address], directory: t.testdir() }
-  const below = await edgeBelow(t, on.world, place)
+  const below = await edgeBelow(t, on.harness, place)
   const { edge } = below
   await until(() => edge.status().above.following !== null)
   on.node.receipt = missing(3)
@@ -90,17 +90,17 @@ await t.test('a receipt is waited for, unless the cluster keeps it no longer', a
 })
 
 await t.test('edges form a tree, and the lower one proves what it takes', async (t) => {
-  const on = await above(t)
+  const on = await upstream(t)
   on.write('/prod/a', 1)
   const folder = t.testdir()
-  const upper = await edgeBelow(t, on.world, {
+  const upper = await edgeBelow(t, on.harness, {
     ...{ join: [on.address], directory: path.join(folder, 'upper') },
   })
   await until(() => upper.edge.status().ready)
   t.equal(upper.completions(), 1)
   const join = [upper.edge.grpcAddress ?? '']
-  const lower = await edgeBelow(t, on.world, { join, directory: path.join(folder, 'lower') })
-  const genesis = encodeCanonical(on.world.genesis as unknown as Json)
+  const lower = await edgeBelow(t, on.harness, { join, directory: path.join(folder, 'lower') })
+  const genesis = encodeCanonical(on.harness.genesis as unknown as Json)
   const client = connect({ addresses: join, plaintext: true, local: true, trust: { genesis } })
   t.teardown(() => {
     client.close()
@@ -109,8 +109,8 @@ await t.test('edges form a tree, and the lower one proves what it takes', async 
   t.equal((await client.list('/')).value.length, upper.edge.status().paths)
   await t.rejects(client.get('/prod/a', { local: false }), { code: 'ASK_A_NODE' })
   await t.rejects(client.history('/prod/a', { local: true }), { code: 'ASK_A_NODE' })
-  on.world.carry({ by: 'alice', ops: [{ action: 'delete', path: '/prod/a' }] }, ['bob', 'carol'])
-  on.world.certify()
+  on.harness.carry({ by: 'alice', ops: [{ action: 'delete', path: '/prod/a' }] }, ['bob', 'carol'])
+  on.harness.certify()
   const revision = on.write('/prod/b', 2)
   await until(() => lower.edge.status().ready && lower.edge.status().revision === revision)
   t.match(await lower.get('/config/prod/'), [200, { entries: [{ path: '/prod/b', value: 2 }] }])
@@ -120,10 +120,10 @@ await t.test('edges form a tree, and the lower one proves what it takes', async 
 await t.test(
   'a value that nobody has signed is refused, and another one above is taken',
   async (t) => {
-    const on = await above(t)
+    const on = await upstream(t)
     on.write('/prod/a', 1)
     const honest = on.address
-    const liar = await above(t, on.world)
+    const liar = await upstream(t, on.harness)
     const watch = liar.node.watch.bind(liar.node)
     liar.node.watch = (request, next) =>
       watch(request, (batch) => {
@@ -131,7 +131,7 @@ await t.test(
         next({ ...batch, written: batch.written.map((each) => ({ ...each, content })) })
       })
     const folder = t.testdir()
-    const alone = await edgeBelow(t, on.world, {
+    const alone = await edgeBelow(t, on.harness, {
       ...{ join: [liar.address], directory: path.join(folder, 'alone') },
     })
     await until(() => {
@@ -142,27 +142,27 @@ await t.test(
     t.match(await alone.get('/config/prod/a'), [503, { error: { code: 'NODE_STARTING' } }])
 
     const join = [liar.address, honest]
-    const both = await edgeBelow(t, on.world, { join, directory: path.join(folder, 'both') })
+    const both = await edgeBelow(t, on.harness, { join, directory: path.join(folder, 'both') })
     await until(() => both.edge.status().ready && both.edge.status().revision > 1)
     t.same(await both.get('/config/prod/a'), [200, 1])
   },
 )
 
 await t.test('neither another history nor an older one is taken from above', async (t) => {
-  const on = await above(t)
+  const on = await upstream(t)
   on.write('/prod/a', 1)
   const place = { join: [on.address], directory: t.testdir() }
-  const before = await edgeBelow(t, on.world, place)
+  const before = await edgeBelow(t, on.harness, place)
   const revision = on.write('/prod/a', 2)
   await until(() => before.edge.status().ready && before.edge.status().revision === revision)
   await before.edge.stop()
 
-  const older = youngWorld()
+  const older = newHarness()
   older.certify()
   older.activated({ '/prod/a': 1 })
   older.tick(60 * minute)
   older.certify()
-  const past = await above(t, older)
+  const past = await upstream(t, older)
   const setBack = await edgeBelow(t, older, { ...place, join: [past.address] })
   await until(() => setBack.alarms.length > 0)
   t.same(setBack.alarms, ['roll-back'])

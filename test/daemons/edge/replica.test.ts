@@ -7,11 +7,11 @@ import type { WatchBatch } from '../../../src/node/ports/index.js'
 import { EdgeStore } from '../../../src/storage/index.js'
 import { NaiveTree } from '../../support/naive-tree.js'
 import { day, hour, minute } from '../../support/state-machine/harness.js'
-import { youngWorld } from './upstream.js'
+import { newHarness } from './upstream.js'
 
 async function below(t: Test) {
-  const world = youngWorld()
-  const { genesis, clusterId, trust } = world
+  const harness = newHarness()
+  const { genesis, clusterId, trust } = harness
   const store = await EdgeStore.open(t.testdir(), clusterId)
   t.teardown(() => store.close())
   const replica = await Replica.read({
@@ -22,30 +22,30 @@ async function below(t: Test) {
     replica,
     clusterId,
     level: 'certified',
-    wallMs: () => world.now,
+    wallMs: () => harness.now,
     isReady: () => true,
   })
   const proofs: Proofs = async function* (first, second) {
-    const tree = new NaiveTree(world.leaves.map(({ bytes }) => bytes))
+    const tree = new NaiveTree(harness.leaves.map(({ bytes }) => bytes))
     yield await Promise.resolve(proveConsistency(first, second, tree.read))
   }
   const take = async (): Promise<void> => {
     const batches: ProvenBatch[] = []
-    for (const batch of world.machine.writtenSince(replica.view.revision, '/')) {
-      batches.push({ ...batch, receipt: await world.receiptBytes(batch.changeId) })
+    for (const batch of harness.machine.writtenSince(replica.view.revision, '/')) {
+      batches.push({ ...batch, receipt: await harness.receiptBytes(batch.changeId) })
     }
-    const note = new TextEncoder().encode(world.machine.audit()?.certified?.note)
+    const note = new TextEncoder().encode(harness.machine.audit()?.certified?.note)
     await replica.checkpoint(note, batches.at(-1)?.revision ?? 0, proofs)
     await replica.activated(batches, proofs, (news) => {
       port.activated(news)
     })
   }
-  return { world, store, replica, port, take }
+  return { harness, store, replica, port, take }
 }
 
 await t.test('nobody is told that he has what he was not given yet', async (t) => {
-  const { world, store, replica, port, take } = await below(t)
-  world.activated({ '/prod/a': 1 })
+  const { harness, store, replica, port, take } = await below(t)
+  harness.activated({ '/prod/a': 1 })
   await take()
 
   const given: WatchBatch[] = []
@@ -60,8 +60,8 @@ await t.test('nobody is told that he has what he was not given yet', async (t) =
     t.ok(watch.delivered() <= has, 'while something is written down')
     await write(records)
   }
-  world.tick(minute)
-  world.activated({ '/prod/a': 2 })
+  harness.tick(minute)
+  harness.activated({ '/prod/a': 2 })
   await take()
   t.equal(writes, 3, 'the checkpoint, the change, and that the view has all of both')
   t.match(given, [{ revision: replica.view.revision, written: [{ path: '/prod/a' }] }])
@@ -71,15 +71,15 @@ await t.test('nobody is told that he has what he was not given yet', async (t) =
 await t.test(
   'a view that was signed while the clocks of the nodes were ahead is not the latest for ever',
   async (t) => {
-    const { world, replica, take } = await below(t)
-    world.now += 300 * day
-    world.activated({ '/prod/a': 1 })
+    const { harness, replica, take } = await below(t)
+    harness.now += 300 * day
+    harness.activated({ '/prod/a': 1 })
     await take()
     const ahead = replica.confirmed?.revision ?? 0
-    world.now -= 300 * day
-    world.activated({ '/prod/a': 2 })
+    harness.now -= 300 * day
+    harness.activated({ '/prod/a': 2 })
     await take()
     t.ok((replica.confirmed?.revision ?? 0) > ahead)
-    t.equal(replica.ageMs(world.now + hour), hour)
+    t.equal(replica.ageMs(harness.now + hour), hour)
   },
 )

@@ -3,25 +3,25 @@ import path from 'node:path'
 import t, { type Test } from 'tap'
 import { day, json, minute, signerOf } from '../../support/state-machine/harness.js'
 import { until } from '../../support/in-process-cluster.js'
-import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
+import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import { EdgeStore } from '../../../src/storage/index.js'
-import { above, edgeBelow, type Above } from './upstream.js'
+import { upstream, edgeBelow, type Upstream } from './upstream.js'
 
 /** What is in the backup. */
-function backedUp(): ReceiptWorld {
-  const world = new ReceiptWorld({}, 8)
-  world.tick(minute)
-  world.activated({ '/prod/both': 1, '/prod/kept': 'x'.repeat(20_000) })
-  return world
+function backedUp(): ReceiptHarness {
+  const harness = new ReceiptHarness({}, 8)
+  harness.tick(minute)
+  harness.activated({ '/prod/both': 1, '/prod/kept': 'x'.repeat(20_000) })
+  return harness
 }
 
 /** A folder of an edge that has seen what is lost, and the nodes that have it. */
-async function before(t: Test): Promise<{ readonly directory: string; readonly old: Above }> {
-  const old = await above(t, backedUp())
+async function before(t: Test): Promise<{ readonly directory: string; readonly old: Upstream }> {
+  const old = await upstream(t, backedUp())
   old.write('/prod/lost', 1)
   const revision = old.write('/prod/both', 2)
   const directory = path.join(t.testdir(), 'edge')
-  const { edge } = await edgeBelow(t, old.world, { join: [old.address], directory })
+  const { edge } = await edgeBelow(t, old.harness, { join: [old.address], directory })
   await until(() => edge.status().ready && edge.status().revision === revision)
   await edge.stop()
   return { directory, old }
@@ -29,32 +29,32 @@ async function before(t: Test): Promise<{ readonly directory: string; readonly o
 
 const restoredFrom = 999_999_999
 
-function restoredWorld(): ReceiptWorld {
-  const world = backedUp()
-  world.restore()
-  return world
+function restoredHarness(): ReceiptHarness {
+  const harness = backedUp()
+  harness.restore()
+  return harness
 }
 
 await t.test('an edge goes over to the restored cluster, and never back', async (t) => {
   const { directory, old } = await before(t)
   const [api] = old.apis
   await api?.stop()
-  const on = await above(t, restoredWorld())
+  const on = await upstream(t, restoredHarness())
   const join = [old.address, on.address]
   const switches: unknown[] = []
   const switched = (to: unknown) => switches.push(to)
-  const first = await edgeBelow(t, on.world, { join, directory, switched })
+  const first = await edgeBelow(t, on.harness, { join, directory, switched })
   await until(() => first.edge.status().revision > restoredFrom)
   t.same(await first.get('/config/prod/both'), [200, 1])
   const paths = ['/prod/both', '/prod/lost']
-  t.same(switches, [{ name: on.world.restores[0], epoch: 1, setBack: 2, paths }])
+  t.same(switches, [{ name: on.harness.restores[0], epoch: 1, setBack: 2, paths }])
   t.match(await first.get('/config/prod/lost'), [404, { error: { code: 'UNKNOWN_PATH' } }])
   const revision = on.write('/prod/after', 1)
   await until(() => first.edge.status().revision === revision)
   await first.edge.stop()
 
   await old.restart(old.node)
-  const back = await edgeBelow(t, on.world, { join: [old.address], directory })
+  const back = await edgeBelow(t, on.harness, { join: [old.address], directory })
   old.write('/prod/both', 3)
   await until(() => back.edge.status().above.problem?.code === 'CHECKPOINT_UNDECIDED')
   t.match(back.edge.status(), { ready: true, revision })
@@ -63,15 +63,15 @@ await t.test('an edge goes over to the restored cluster, and never back', async 
 })
 
 await t.test('a new edge, one below it, and who watches them', async (t) => {
-  const on = await above(t, restoredWorld())
+  const on = await upstream(t, restoredHarness())
   const revision = on.write('/prod/after', 1)
   const folder = t.testdir()
   const place = (name: string, address: string) => ({
-    ...{ join: [address], directory: path.join(folder, name), restores: on.world.restores },
+    ...{ join: [address], directory: path.join(folder, name), restores: on.harness.restores },
   })
-  const upper = await edgeBelow(t, on.world, place('upper', on.address))
+  const upper = await edgeBelow(t, on.harness, place('upper', on.address))
   await until(() => upper.edge.status().ready && upper.edge.status().revision === revision)
-  const lower = await edgeBelow(t, on.world, place('lower', upper.edge.grpcAddress ?? ''))
+  const lower = await edgeBelow(t, on.harness, place('lower', upper.edge.grpcAddress ?? ''))
   await until(() => lower.edge.status().ready && lower.edge.status().revision === revision)
   t.same(await lower.get('/config/prod/both'), [200, 1])
   const later = on.write('/prod/both', 3)
@@ -81,7 +81,7 @@ await t.test('a new edge, one below it, and who watches them', async (t) => {
 
 await t.test('a restore that too few people have signed is none', async (t) => {
   const { directory } = await before(t)
-  const on = await above(t, restoredWorld())
+  const on = await upstream(t, restoredHarness())
   const receipt = on.node.receipt.bind(on.node)
   on.node.receipt = async (changeId, how) => {
     const file = JSON.parse(new TextDecoder().decode(await receipt(changeId, how))) as {
@@ -90,7 +90,7 @@ await t.test('a restore that too few people have signed is none', async (t) => {
     file.epoch.signatures.pop()
     return new TextEncoder().encode(JSON.stringify(file))
   }
-  const below = await edgeBelow(t, on.world, { join: [on.address], directory })
+  const below = await edgeBelow(t, on.harness, { join: [on.address], directory })
   await until(() => below.edge.status().above.problem?.code === 'UNPROVEN')
   t.same(await below.get('/config/prod/both'), [200, 2])
 })
@@ -98,8 +98,8 @@ await t.test('a restore that too few people have signed is none', async (t) => {
 const impatient = { checkpointEveryMs: 20, followAgainMs: 10, refusedForMs: 0 }
 
 /** An edge of this folder meets the cluster; resolves with why it cannot follow. */
-async function refusing(t: Test, on: Above, directory: string) {
-  const below = await edgeBelow(t, on.world, { join: [on.address], directory, pace: impatient })
+async function refusing(t: Test, on: Upstream, directory: string) {
+  const below = await edgeBelow(t, on.harness, { join: [on.address], directory, pace: impatient })
   await until(() => below.edge.status().stuck?.code === 'UNPROVEN')
   return { ...below, why: below.edge.status().stuck?.message }
 }
@@ -108,11 +108,11 @@ await t.test('an edge takes no drill, says so, and is ready again with productio
   const { directory, old } = await before(t)
   const drill = backedUp()
   drill.restore('lives')
-  const met = await refusing(t, await above(t, drill), directory)
+  const met = await refusing(t, await upstream(t, drill), directory)
   t.match(await met.get('/readyz'), [503, { error: { message: /cannot follow.*restore drill/ } }])
   t.same(await met.get('/config/prod/both'), [200, 2], 'it serves what it has')
   await met.edge.stop()
-  const back = await edgeBelow(t, old.world, { join: [old.address], directory, pace: impatient })
+  const back = await edgeBelow(t, old.harness, { join: [old.address], directory, pace: impatient })
   const revision = old.write('/prod/both', 3)
   await until(() => back.edge.status().revision === revision)
   t.match(await back.get('/readyz'), [200])
@@ -122,33 +122,33 @@ await t.test('the copy of a drill is dropped where the drill is not named', asyn
   const { directory, old } = await before(t)
   const drill = backedUp()
   drill.restore('lives')
-  const on = await above(t, drill)
+  const on = await upstream(t, drill)
   const revision = on.write('/prod/practice', 1)
   const { restores } = drill
   const practice = await edgeBelow(t, drill, { join: [on.address], directory, restores })
   await until(() => practice.edge.status().revision === revision)
   await practice.edge.stop()
-  const back = await edgeBelow(t, old.world, { join: [old.address], directory })
+  const back = await edgeBelow(t, old.harness, { join: [old.address], directory })
   await until(() => back.edge.status().ready)
   t.same(await back.get('/config/prod/both'), [200, 2])
   t.match(await back.get('/config/prod/practice'), [404])
 })
 
 await t.test('keys that the edge knows as revoked restore nothing', async (t) => {
-  const old = await above(t, backedUp())
+  const old = await upstream(t, backedUp())
   const key = `/sys/keys/${signerOf('bob').keyId}`
-  const revoked = json({ ...(old.world.value(key) as object), status: 'revoked' })
+  const revoked = json({ ...(old.harness.value(key) as object), status: 'revoked' })
   const laptop = signerOf('bob, new laptop')
-  const added = json(old.world.newKey('bob', laptop))
-  const changeId = old.world.activated({ [key]: revoked, [`/sys/keys/${laptop.keyId}`]: added })
-  const revision = old.world.change(changeId).activation?.index
+  const added = json(old.harness.newKey('bob', laptop))
+  const changeId = old.harness.activated({ [key]: revoked, [`/sys/keys/${laptop.keyId}`]: added })
+  const revision = old.harness.change(changeId).activation?.index
   const directory = path.join(t.testdir(), 'edge')
-  const { edge } = await edgeBelow(t, old.world, { join: [old.address], directory })
+  const { edge } = await edgeBelow(t, old.harness, { join: [old.address], directory })
   await until(() => edge.status().ready && edge.status().revision === revision)
   await edge.stop()
-  const on = await above(t, restoredWorld())
+  const on = await upstream(t, restoredHarness())
   const { why } = await refusing(t, on, directory)
-  t.match(why, `--restore ${on.world.restores.join()}`)
+  t.match(why, `--restore ${on.harness.restores.join()}`)
 })
 
 await t.test('a restore that the old cluster outlived by a day needs its name', async (t) => {
@@ -157,22 +157,22 @@ await t.test('a restore that the old cluster outlived by a day needs its name', 
     [2 * day, true],
   ] as const) {
     await t.test(`${livedMs / day} days`, async (t) => {
-      const world = backedUp()
-      world.tick(livedMs)
-      const old = await above(t, world)
+      const harness = backedUp()
+      harness.tick(livedMs)
+      const old = await upstream(t, harness)
       const revision = old.write('/prod/both', 2)
       const directory = path.join(t.testdir(), 'edge')
-      const { edge } = await edgeBelow(t, world, { join: [old.address], directory })
+      const { edge } = await edgeBelow(t, harness, { join: [old.address], directory })
       await until(() => edge.status().ready && edge.status().revision === revision)
       await edge.stop()
-      const on = await above(t, restoredWorld())
-      const restores = needsName ? on.world.restores : []
+      const on = await upstream(t, restoredHarness())
+      const restores = needsName ? on.harness.restores : []
       if (needsName) {
         const met = await refusing(t, on, directory)
         t.match(met.why, `--restore ${restores.join()}`)
         await met.edge.stop()
       }
-      const below = await edgeBelow(t, on.world, { join: [on.address], directory, restores })
+      const below = await edgeBelow(t, on.harness, { join: [on.address], directory, restores })
       await until(() => below.edge.status().revision > restoredFrom)
       t.same(await below.get('/config/prod/both'), [200, 1])
     })
@@ -183,27 +183,27 @@ await t.test('a new edge needs the name, and so does a document without a statem
   const { directory } = await before(t)
   const unmarked = backedUp()
   unmarked.restore(null)
-  for (const [world, folder] of [
-    [restoredWorld(), `${directory}-new`],
+  for (const [harness, folder] of [
+    [restoredHarness(), `${directory}-new`],
     [unmarked, directory],
   ] as const) {
-    const { why } = await refusing(t, await above(t, world), folder)
-    t.match(why, `--restore ${world.restores.join()}`)
+    const { why } = await refusing(t, await upstream(t, harness), folder)
+    t.match(why, `--restore ${harness.restores.join()}`)
   }
 })
 
 await t.test(
   'a restore that an edge has stored needs no name, also in the older layout',
   async (t) => {
-    const on = await above(t, restoredWorld())
+    const on = await upstream(t, restoredHarness())
     const place = { join: [on.address], directory: path.join(t.testdir(), 'edge') }
-    const first = await edgeBelow(t, on.world, { ...place, restores: on.world.restores })
+    const first = await edgeBelow(t, on.harness, { ...place, restores: on.harness.restores })
     await until(() => first.edge.status().ready && first.edge.status().revision > restoredFrom)
     await first.edge.stop()
-    const store = await EdgeStore.open(place.directory, on.world.clusterId)
+    const store = await EdgeStore.open(place.directory, on.harness.clusterId)
     await store.write([{ key: 'receipt/restore', content: null }])
     await store.close()
-    const again = await edgeBelow(t, on.world, place)
+    const again = await edgeBelow(t, on.harness, place)
     const revision = on.write('/prod/both', 3)
     await until(() => again.edge.status().revision === revision)
     t.same(await again.get('/config/prod/both'), [200, 3])

@@ -5,15 +5,15 @@ import { startEdge, type Edge, type EdgeOptions } from '../../../src/daemons/edg
 import type { NodeStatus } from '../../../src/node/ports/index.js'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
 import type { FakeNode } from '../../support/fake-cluster.js'
-import { stage, type Stage } from '../../support/grpc-harness.js'
+import { grpcHarness, type GrpcHarness } from '../../support/grpc-harness.js'
 import { NaiveTree } from '../../support/naive-tree.js'
 import { minute } from '../../support/state-machine/harness.js'
-import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
+import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 
-export interface Above extends Stage {
+export interface Upstream extends GrpcHarness {
   readonly node: FakeNode
   readonly address: string
-  readonly world: ReceiptWorld
+  readonly harness: ReceiptHarness
   /** False: it answers no question for its latest checkpoint. */
   showsCheckpoint: boolean
   /** Something takes effect, certified; its revision. */
@@ -21,21 +21,21 @@ export interface Above extends Stage {
 }
 
 /** Worlds in which the same has happened have the same log. */
-export function youngWorld(): ReceiptWorld {
-  const world = new ReceiptWorld()
-  world.tick(minute)
-  return world
+export function newHarness(): ReceiptHarness {
+  const harness = new ReceiptHarness()
+  harness.tick(minute)
+  return harness
 }
 
-export async function above(t: Test, world = youngWorld()): Promise<Above> {
-  const on = await stage(t, { world, size: 1 })
+export async function upstream(t: Test, harness = newHarness()): Promise<Upstream> {
+  const on = await grpcHarness(t, { harness, size: 1 })
   const [node] = on.cluster.nodes
   const [address] = on.addresses
   if (node === undefined || address === undefined) throw new Error('no node')
-  node.receipt = (changeId, { level }) => world.receiptBytes(changeId, level)
+  node.receipt = (changeId, { level }) => harness.receiptBytes(changeId, level)
   const status = node.status.bind(node)
   node.status = (): NodeStatus => {
-    const certified = world.machine.audit()?.certified ?? null
+    const certified = harness.machine.audit()?.certified ?? null
     const audit = { size: 0, flushed: 0, missing: null, differing: [] }
     return { ...status(), audit: { ...audit, certified: certified && { ...certified, ageMs: 0 } } }
   }
@@ -43,29 +43,29 @@ export async function above(t: Test, world = youngWorld()): Promise<Above> {
     value: {
       upToDate: () => Promise.resolve(),
       checkpoint: () =>
-        scene.showsCheckpoint ? (world.machine.audit()?.certified?.note ?? null) : null,
+        setup.showsCheckpoint ? (harness.machine.audit()?.certified?.note ?? null) : null,
       consistency: (from: number, to: number) => {
-        const tree = new NaiveTree(world.leaves.map(({ bytes }) => bytes))
-        const isHeld = to <= world.leaves.length
+        const tree = new NaiveTree(harness.leaves.map(({ bytes }) => bytes))
+        const isHeld = to <= harness.leaves.length
         return Promise.resolve(
           isHeld ? proveConsistency(BigInt(from), BigInt(to), tree.read) : null,
         )
       },
     },
   })
-  if (world.machine.audit()?.certified === null) world.certify()
-  const scene: Above = {
-    ...{ ...on, node, address, world, showsCheckpoint: true },
+  if (harness.machine.audit()?.certified === null) harness.certify()
+  const setup: Upstream = {
+    ...{ ...on, node, address, harness, showsCheckpoint: true },
     write(path, value) {
-      const changeId = world.activated({ [path]: value })
+      const changeId = harness.activated({ [path]: value })
       on.cluster.deliver()
-      return world.machine.reads.change(changeId)?.activation?.index ?? 0
+      return harness.machine.reads.change(changeId)?.activation?.index ?? 0
     },
   }
-  return scene
+  return setup
 }
 
-export interface EdgeStage {
+export interface EdgeHarness {
   readonly edge: Edge
   readonly alarms: string[]
   /** How often it was told that there is a whole configuration. */
@@ -77,17 +77,17 @@ export interface EdgeStage {
 /** An edge of this world's cluster; it stops at the end of the test, or before. */
 export async function edgeBelow(
   t: Test,
-  world: ReceiptWorld,
+  harness: ReceiptHarness,
   options: Pick<EdgeOptions, 'join' | 'directory'> & Partial<EdgeOptions>,
-): Promise<EdgeStage> {
+): Promise<EdgeHarness> {
   const alarms: string[] = []
   let completions = 0
   const edge = await startEdge({
-    genesis: encodeCanonical(world.genesis as unknown as Json),
+    genesis: encodeCanonical(harness.genesis as unknown as Json),
     level: 'certified',
     http: { listen: '127.0.0.1:0', callers: 'loopback' },
     grpc: { listen: '127.0.0.1:0', tls: 'plaintext' },
-    wallMs: () => world.now,
+    wallMs: () => harness.now,
     completed: () => {
       completions += 1
     },

@@ -4,31 +4,31 @@ import t, { type Test } from 'tap'
 import { restoreId } from '../../../src/approval/index.js'
 import { connect } from '../../../src/client/index.js'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
-import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
+import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import { until } from '../../support/in-process-cluster.js'
 import { minute } from '../../support/state-machine/harness.js'
-import { above, edgeBelow } from './upstream.js'
+import { upstream, edgeBelow } from './upstream.js'
 
 const set = { '/prod/motd': 'hello' }
 
 const steps = {
-  proposed: (world: ReceiptWorld) => world.propose({ by: 'alice', set, changeId: restoreId }),
-  approved: (world: ReceiptWorld) => world.activated(set, { changeId: restoreId }),
-  restored: (world: ReceiptWorld) => {
-    world.restore()
+  proposed: (harness: ReceiptHarness) => harness.propose({ by: 'alice', set, changeId: restoreId }),
+  approved: (harness: ReceiptHarness) => harness.activated(set, { changeId: restoreId }),
+  restored: (harness: ReceiptHarness) => {
+    harness.restore()
   },
 }
 
 async function readersGoOn(t: Test, history: readonly (keyof typeof steps)[]): Promise<void> {
-  const world = new ReceiptWorld({}, 8)
-  world.tick(minute)
-  for (const step of history) steps[step](world)
-  world.certify()
-  const on = await above(t, world)
+  const harness = new ReceiptHarness({}, 8)
+  harness.tick(minute)
+  for (const step of history) steps[step](harness)
+  harness.certify()
+  const on = await upstream(t, harness)
   const folder = t.testdir()
-  const { restores } = world
+  const { restores } = harness
   const below = (name: string, address: string) =>
-    edgeBelow(t, world, { join: [address], directory: path.join(folder, name), restores })
+    edgeBelow(t, harness, { join: [address], directory: path.join(folder, name), restores })
   const upper = await below('upper', on.address)
   await until(() => upper.edge.status().ready)
   const lower = await below('lower', upper.edge.grpcAddress ?? '')
@@ -37,7 +37,7 @@ async function readersGoOn(t: Test, history: readonly (keyof typeof steps)[]): P
   const motd = history.includes('approved') ? [200, 'hello'] : [404]
   t.match(await lower.get('/config/prod/motd'), motd)
 
-  const trust = { genesis: encodeCanonical(world.genesis as unknown as Json), restores }
+  const trust = { genesis: encodeCanonical(harness.genesis as unknown as Json), restores }
   for (const address of [on.address, upper.edge.grpcAddress ?? '']) {
     const client = connect({ addresses: [address], plaintext: true, local: true, trust })
     t.teardown(() => client.close())

@@ -32,7 +32,7 @@ import { readKeyFile } from '../../../src/signing/key-file.js'
 import { WitnessState } from '../../../src/storage/index.js'
 import { ExampleLog, submissionOf, utf8 } from '../../support/example-log.js'
 import { NaiveTree } from '../../support/naive-tree.js'
-import { World } from '../../support/state-machine/harness.js'
+import { StateMachineHarness } from '../../support/state-machine/harness.js'
 import { run, type Ran } from '../../cli/terminal.js'
 
 const tree = NaiveTree.ofSize(40)
@@ -77,8 +77,8 @@ await t.test('init makes key, configuration and state, once', async (t) => {
 await t.test(
   'init for a cluster takes the log keys of its nodes, and says what they need',
   async (t) => {
-    const { genesis, clusterId } = new World({ genesis: { featureLevel: 3 } })
-    const old = new World().genesis
+    const { genesis, clusterId } = new StateMachineHarness({ genesis: { featureLevel: 3 } })
+    const old = new StateMachineHarness().genesis
     await writeFile(at('genesis.json'), encodeCanonical(genesis as unknown as Json))
     await writeFile(at('old.json'), encodeCanonical(old as unknown as Json))
     const named = ['witness', 'init', 'c', '--name', 'witness.example/c', '--genesis']

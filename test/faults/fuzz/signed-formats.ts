@@ -38,7 +38,7 @@ import {
 import { featureLevelMax } from '../../../src/state-machine/index.js'
 import { exampleCosigner, ExampleLog, vkeyOf } from '../../support/example-log.js'
 import { NaiveTree } from '../../support/naive-tree.js'
-import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
+import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import { minute } from '../../support/state-machine/harness.js'
 import { geneses, oneOfEach, submitted } from './recorded.js'
 import { refusedWith, utf8, type Parser, type Target } from './target.js'
@@ -228,13 +228,16 @@ export const notes: Target = [
 ]
 
 /** Whatever is done to the file: if it is still valid, it says the same of the change. */
-async function receiptOf(name: string, story: (world: ReceiptWorld) => string): Promise<Parser> {
-  const world = new ReceiptWorld()
-  world.tick(minute)
-  const seed = await world.receiptBytes(story(world))
+async function receiptOf(
+  name: string,
+  story: (harness: ReceiptHarness) => string,
+): Promise<Parser> {
+  const harness = new ReceiptHarness()
+  harness.tick(minute)
+  const seed = await harness.receiptBytes(story(harness))
   const reportOn = (input: Uint8Array) => {
     const read = decodeReceiptFile(inOrder(input))
-    return read.kind === 'ok' ? checkReceiptFile(read.value, world.trust) : undefined
+    return read.kind === 'ok' ? checkReceiptFile(read.value, harness.trust) : undefined
   }
   const truth = reportOn(seed)?.change
   return {
@@ -249,10 +252,10 @@ async function receiptOf(name: string, story: (world: ReceiptWorld) => string): 
 }
 
 export const receipts: Target = [
-  await receiptOf('receipt', (world) => world.activated({ '/prod/limit': 25 })),
-  await receiptOf('receipt after a restore', (world) => {
-    world.activated({ '/prod/limit': 25 })
-    world.restore()
-    return world.activated({ '/prod/limit': 26 })
+  await receiptOf('receipt', (harness) => harness.activated({ '/prod/limit': 25 })),
+  await receiptOf('receipt after a restore', (harness) => {
+    harness.activated({ '/prod/limit': 25 })
+    harness.restore()
+    return harness.activated({ '/prod/limit': 26 })
   }),
 ]

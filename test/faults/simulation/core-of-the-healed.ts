@@ -3,7 +3,11 @@
  * configuration that may still count, those of tails that were never committed and of entries on their
  * way among them.
  */
-import { configurationOf, decodeConfiguration, type Configuration } from '../../../src/raft/index.js'
+import {
+  configurationOf,
+  decodeConfiguration,
+  type Configuration,
+} from '../../../src/raft/index.js'
 import { isQuorum } from './log-view.js'
 import type { Oracles } from './oracles.js'
 import type { SeededRandom } from '../../support/random.js'

@@ -4,12 +4,16 @@ import type { HeldAuditLog } from '../../../src/node/recovery/peer-answers.js'
 import { verifyStrict } from '../../../src/signing/index.js'
 import type { TreePoint } from '../../../src/storage/index.js'
 import { MemoryAuditLogDisk } from '../../support/memory-stores.js'
-import { nodeAt, World, type WorldOptions } from '../../support/state-machine/harness.js'
+import {
+  nodeAt,
+  StateMachineHarness,
+  type HarnessOptions,
+} from '../../support/state-machine/harness.js'
 
 export const founders = [1, 2, 3].map((n) => nodeAt(`node-${n}`, 7100 + n))
 
-export function auditedWorld(options: WorldOptions = {}): World {
-  return new World({
+export function auditHarness(options: HarnessOptions = {}): StateMachineHarness {
+  return new StateMachineHarness({
     ...options,
     genesis: { featureLevel: 3, nodes: founders, ...options.genesis },
   })
@@ -23,12 +27,12 @@ export interface ToldLog {
 }
 
 /** Another machine, which applies the first entries again. */
-export function tell(world: World, entries = world.log.length): ToldLog {
-  const machine = createMachine(world.genesis, world.clusterId)
+export function tell(harness: StateMachineHarness, entries = harness.log.length): ToldLog {
+  const machine = createMachine(harness.genesis, harness.clusterId)
   const leaves = [...machine.genesisLeaves()]
   const records = new Map<string, Uint8Array>()
   const writes = [...machine.genesisWrites()]
-  for (const [at, command] of world.log.slice(0, entries).entries()) {
+  for (const [at, command] of harness.log.slice(0, entries).entries()) {
     const index = at + 1
     const applied =
       command === null

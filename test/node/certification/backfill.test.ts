@@ -11,7 +11,7 @@ import { encodeDetached } from '../../../src/signing/index.js'
 import type { AuditLogStore } from '../../../src/storage/index.js'
 import { MemoryAuditLogDisk } from '../../support/memory-stores.js'
 import type { FetchAnswer, Wanted } from '../../../src/wire/index.js'
-import { auditedWorld, holderOf, tell, treeIn } from './audited-log.js'
+import { auditHarness, holderOf, tell, treeIn } from './audited-log.js'
 import { InProcessCluster, until } from '../../support/in-process-cluster.js'
 import { allAgree, write } from '../engine/work.js'
 
@@ -29,15 +29,15 @@ const hurried: Clock = {
 const log = pino({ level: 'silent' })
 
 /** Some hundred leaves, one of which names a detached part. */
-const world = auditedWorld()
+const harness = auditHarness()
 const long = encodeDetached({ long: 'x'.repeat(200) }, '11'.repeat(16))
-world.propose({
+harness.propose({
   by: 'bob',
   ops: [{ action: 'put', path: '/prod/b', detached: { digest: long.digest, size: long.size } }],
   detached: [long.bytes],
 })
-for (let at = 0; at < 280; at += 1) world.propose({ by: 'alice', set: { '/prod/a': at } })
-const told = tell(world)
+for (let at = 0; at < 280; at += 1) harness.propose({ by: 'alice', set: { '/prod/a': at } })
+const told = tell(harness)
 const holder = await holderOf(told)
 const { machine } = told
 const whole = treeIn(machine)

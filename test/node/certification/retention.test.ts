@@ -6,7 +6,7 @@ import { treeAnswer } from '../../../src/node/recovery/peer-answers.js'
 import { firstCovering } from '../../../src/node/certification/receipts.js'
 import { removeOldEntries } from '../../../src/node/snapshots/snapshots.js'
 import { group, json, nodeAt } from '../../support/state-machine/harness.js'
-import { auditedWorld, holderOf, tell } from './audited-log.js'
+import { auditHarness, holderOf, tell } from './audited-log.js'
 import { InProcessCluster, until } from '../../support/in-process-cluster.js'
 import { allAgree, write } from '../engine/work.js'
 
@@ -15,20 +15,20 @@ const path = '/sys/cluster/auditFrom'
 const quorum = ['bob', 'carol']
 
 await t.test('what a receipt or a snapshot still needs stays', async (t) => {
-  const world = auditedWorld()
+  const harness = auditHarness()
   const cosigners = ['node-1', 'node-2', 'node-3']
   const fill = (count: number): void => {
-    for (let at = 0; at < count; at += 1) world.propose({ by: 'bob', set: { '/prod/a': at } })
+    for (let at = 0; at < count; at += 1) harness.propose({ by: 'bob', set: { '/prod/a': at } })
   }
   fill(300)
-  const added = world.machine.audit()?.size ?? 0
-  world.carry({ by: 'alice', set: { '/sys/nodes/node-4': json(nodeAt('node-4', 7104)) } }, quorum)
+  const added = harness.machine.audit()?.size ?? 0
+  harness.carry({ by: 'alice', set: { '/sys/nodes/node-4': json(nodeAt('node-4', 7104)) } }, quorum)
   fill(230)
-  world.apply(world.checkpointCommand({ cosigners }))
+  harness.apply(harness.checkpointCommand({ cosigners }))
   fill(700)
-  world.apply(world.checkpointCommand({ cosigners }))
-  world.carry({ by: 'alice', set: { [path]: 1100 } }, quorum)
-  const told = tell(world)
+  harness.apply(harness.checkpointCommand({ cosigners }))
+  harness.carry({ by: 'alice', set: { [path]: 1100 } }, quorum)
+  const told = tell(harness)
   const { store } = await holderOf(told)
   await store.flush()
   const [member = 0] = told.machine.retention().members
@@ -64,16 +64,16 @@ await t.test('what a receipt or a snapshot still needs stays', async (t) => {
 await t.test('the leaves of an activation and of its rollback outlive their bundle', async (t) => {
   const rollback = { plan: 'inverse', by: [{ count: 1, group: 'leads' }] } as const
   const prod = { bake: { for: '15m' }, rollback }
-  const world = auditedWorld({
+  const harness = auditHarness({
     genesis: { featureLevel: 5 },
     groups: [group('leads', ['bob'])],
     prod,
   })
-  world.tick(60_000)
-  const { changeId } = world.carry({ by: 'alice', set: { '/prod/b': 1 } }, quorum)
-  world.askBack('bob', changeId)
-  for (let at = 0; at < 300; at += 1) world.propose({ by: 'bob', set: { '/prod/a': at } })
-  const told = tell(world)
+  harness.tick(60_000)
+  const { changeId } = harness.carry({ by: 'alice', set: { '/prod/b': 1 } }, quorum)
+  harness.askBack('bob', changeId)
+  for (let at = 0; at < 300; at += 1) harness.propose({ by: 'bob', set: { '/prod/a': at } })
+  const told = tell(harness)
   const { store } = await holderOf(told)
   await store.flush()
   await store.removeEntries(256, [])

@@ -21,7 +21,7 @@ import { noteKeyTypes, verifierKey } from '../../../src/signing/index.js'
 import { WitnessState, type AuditLogStore } from '../../../src/storage/index.js'
 import { MemoryAuditLogDisk } from '../../support/memory-stores.js'
 import { exampleCosigner } from '../../support/example-log.js'
-import { monday, nodeAt, World } from '../../support/state-machine/harness.js'
+import { monday, nodeAt, StateMachineHarness } from '../../support/state-machine/harness.js'
 
 const founders = [1, 2, 3].map((n) => nodeAt(`node-${n}`, 7100 + n))
 
@@ -50,7 +50,7 @@ export class HandClock implements Clock {
 
 /** State and leaves of one node, as far as it has applied what is committed. */
 export class ClusterImage implements WitnessedNode {
-  readonly world = new World({ genesis: { featureLevel: 3, nodes: founders } })
+  readonly harness = new StateMachineHarness({ genesis: { featureLevel: 3, nodes: founders } })
   readonly leaves: AuditLogStore = new MemoryAuditLogDisk().open()
   isLeader = true
   catchUp: WitnessedNode['catchUp'] = () => Promise.resolve()
@@ -58,17 +58,17 @@ export class ClusterImage implements WitnessedNode {
   static async founded(): Promise<ClusterImage> {
     const image = new ClusterImage()
     await image.leaves.startAt({ size: 0, frontier: [] })
-    await image.leaves.append(image.world.machine.genesisLeaves())
+    await image.leaves.append(image.harness.machine.genesisLeaves())
     return image
   }
 
-  audit = (): AuditFacts | null => this.world.machine.audit()
+  audit = (): AuditFacts | null => this.harness.machine.audit()
   certified = (): CertifiedCheckpoint | null => this.audit()?.certified ?? null
   treeSize = (): number => this.audit()?.size ?? 0
   leads = (): boolean => this.isLeader
 
   async apply(command: Command): Promise<Applied> {
-    const applied = this.world.apply(command)
+    const applied = this.harness.apply(command)
     await this.leaves.append(applied.leaves)
     return applied
   }
@@ -76,15 +76,15 @@ export class ClusterImage implements WitnessedNode {
   /** So many changes are proposed, and the tree is certified. */
   async grow(changes: number, certified = true): Promise<number> {
     for (let i = 0; i < changes; i++) {
-      await this.apply(this.world.proposeCommand({ by: 'alice' }))
+      await this.apply(this.harness.proposeCommand({ by: 'alice' }))
     }
-    if (certified) await this.apply(this.world.checkpointCommand())
+    if (certified) await this.apply(this.harness.checkpointCommand())
     return this.audit()?.certified?.size ?? 0
   }
 
   /** Applies what the other one has applied, up to this entry of the log. */
-  async follow(other: ClusterImage, to = other.world.index): Promise<void> {
-    for (const command of other.world.log.slice(this.world.index, to)) {
+  async follow(other: ClusterImage, to = other.harness.index): Promise<void> {
+    for (const command of other.harness.log.slice(this.harness.index, to)) {
       if (command !== null) await this.apply(command)
     }
   }

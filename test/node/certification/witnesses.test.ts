@@ -189,7 +189,7 @@ await t.test('a cluster that was set back to an older image is found out at once
 
   // It goes on as if nothing had happened, and outgrows what the witness knows.
   answers.splice(0)
-  older.world.now += minute
+  older.harness.now += minute
   await older.grow(12)
   await asking.pass(2 * minute)
   t.match(asking.facts, { cosigned: null, alarm: { kind: 'split-view', own: certifiedOf(older) } })
@@ -211,7 +211,7 @@ await t.test('one that has grown again before its witness is asked is found out 
   await older.follow(image)
   const size = await image.grow(4)
   await new Asking(t, image, [link]).settled()
-  older.world.newChangeId()
+  older.harness.newChangeId()
   await older.grow(6, false)
   t.ok(older.treeSize() >= size && (older.certified()?.size ?? 0) < size)
   const asking = new Asking(t, older, [link])
@@ -224,7 +224,7 @@ await t.test('another tree of the same size is a contradiction too', async (t) =
   const fork = await ClusterImage.founded()
   const { link } = await realWitness(t, image)
   await image.grow(3)
-  fork.world.newChangeId()
+  fork.harness.newChangeId()
   await fork.grow(3)
   t.equal(fork.audit()?.certified?.size, image.audit()?.certified?.size)
   await new Asking(t, image, [link]).settled()

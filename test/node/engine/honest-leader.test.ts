@@ -8,7 +8,7 @@ import type { LogStore } from '../../../src/storage/index.js'
 import { command, InProcessCluster, until } from '../../support/in-process-cluster.js'
 
 /** A cluster whose disks can be made to wait, and whose wall clock can be moved on. */
-class Stage {
+class Setup {
   aheadMs = 0
   #held: Promise<void> = Promise.resolve()
   release = (): void => undefined
@@ -66,12 +66,12 @@ class Stage {
 const leads = (node: ClusterNode): boolean => node.status().raft.role === 'leader'
 
 await t.test('a stranger that writes to a leader in its first moment forges nothing', async (t) => {
-  const stage = new Stage()
-  const { cluster } = stage
-  t.teardown(() => stage.end())
-  stage.hold()
+  const setup = new Setup()
+  const { cluster } = setup
+  t.teardown(() => setup.end())
+  setup.hold()
   await cluster.startAll()
-  const leader = await stage.anyLeader()
+  const leader = await setup.anyLeader()
   const stranger = generateSigner()
   const composed = composePropose({
     ...{ clusterId: cluster.clusterId, person: 'mallory', keyId: stranger.keyId, title: 'Hello' },
@@ -80,15 +80,15 @@ await t.test('a stranger that writes to a leader in its first moment forges noth
   })
   const answer = leader.submit(command(sign(composed, stranger))).catch(() => null)
   await new Promise(setImmediate)
-  stage.release()
+  setup.release()
   t.not((await answer)?.kind, 'accepted')
-  t.equal(await stage.forged(), 0)
+  t.equal(await setup.forged(), 0)
 })
 
 await t.test('a Tick does not follow an approval that changes the voters', async (t) => {
-  const stage = new Stage()
-  const { cluster } = stage
-  t.teardown(() => stage.end())
+  const setup = new Setup()
+  const { cluster } = setup
+  t.teardown(() => setup.end())
   await cluster.startAll()
   const { alice } = cluster.people
   const first = (await cluster.leader()).status().nodeId
@@ -99,22 +99,22 @@ await t.test('a Tick does not follow an approval that changes the voters', async
     base: paths.map((path) => ({ path, modRevision: 1 })),
   })
   const { changeId } = composed.body
-  await stage.ask((leader) => leader.submit(command(sign(composed, alice))))
-  const second = await stage.ask((leader) => cluster.approve('bob', changeId, leader))
-  await stage.ask((leader) => leader.submit(command(second)))
-  const last = await stage.ask((leader) => cluster.approve('carol', changeId, leader))
+  await setup.ask((leader) => leader.submit(command(sign(composed, alice))))
+  const second = await setup.ask((leader) => cluster.approve('bob', changeId, leader))
+  await setup.ask((leader) => leader.submit(command(second)))
+  const last = await setup.ask((leader) => cluster.approve('carol', changeId, leader))
   const leader = await cluster.leader()
-  stage.hold()
+  setup.hold()
   const approved = leader.submit(command(last)).catch(() => null)
   await new Promise(setImmediate)
   // Log time is old by now, so the next command brings a Tick with the stamps of two voters.
-  stage.aheadMs = 60_000
+  setup.aheadMs = 60_000
   const next = leader.submit(command(cluster.propose('alice', '/prod/a', 1).message))
   const answered = next.catch(() => null)
   for (let turn = 0; turn < 20; turn += 1) await new Promise(setImmediate)
-  stage.release()
+  setup.release()
   await Promise.all([approved, answered])
-  await stage.ask((now) => now.submit(command(last)))
+  await setup.ask((now) => now.submit(command(last)))
   const machine = cluster.machines.get(first)
   await until(() => machine?.membership().nodes.length === 1)
   await until(() => machine?.status().appliedIndex === cluster.node(first).status().raft.lastIndex)

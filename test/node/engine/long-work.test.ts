@@ -6,7 +6,11 @@ import { ApplyLoop } from '../../../src/node/engine/apply-loop.js'
 import { replaceStore } from '../../../src/node/recovery/fill-store.js'
 import { foundingSnapshot, logIndex, term, type Entry } from '../../../src/raft/index.js'
 import { createMachine, MultisetDigest, recordHash } from '../../../src/state-machine/index.js'
-import { MemoryAuditLogDisk, MemorySnapshotDisk, MemoryStateDisk } from '../../support/memory-stores.js'
+import {
+  MemoryAuditLogDisk,
+  MemorySnapshotDisk,
+  MemoryStateDisk,
+} from '../../support/memory-stores.js'
 import { recorded } from '../recovery/histories.js'
 
 const { genesis, clusterId } = recorded('level-9.ndjson')

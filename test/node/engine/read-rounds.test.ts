@@ -4,7 +4,7 @@ import { Reads } from '../../../src/node/engine/reads.js'
 import { logIndex } from '../../../src/raft/index.js'
 
 /** Reads without a core: the test begins and ends the rounds. */
-function scene() {
+function setup() {
   const asked: number[] = []
   const answers: string[] = []
   const parts = {
@@ -28,7 +28,7 @@ function scene() {
 }
 
 await t.test('reads share a round, but never one that began before them', async (t) => {
-  const { reads, asked, answers, read, confirm } = scene()
+  const { reads, asked, answers, read, confirm } = setup()
   await read('a')
   await read('b')
   reads.roundBegan()
@@ -44,7 +44,7 @@ await t.test('reads share a round, but never one that began before them', async 
 })
 
 await t.test('a round that fails is followed by the next, and a stop ends both', async (t) => {
-  const { reads, asked, answers, read } = scene()
+  const { reads, asked, answers, read } = setup()
   await read('a')
   reads.roundBegan()
   await read('b')

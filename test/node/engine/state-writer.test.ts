@@ -8,7 +8,7 @@ import { ManualClock } from '../../support/manual-clock.js'
 const configuration = { configuration: foundingSnapshot(['a']).configuration, index: logIndex(0) }
 
 /** Writes of the store end when the test says so. */
-function scene(snapshotEntries = 1000) {
+function setup(snapshotEntries = 1000) {
   const clock = new ManualClock()
   const written: string[] = []
   const stored: StoredBatch[] = []
@@ -45,7 +45,7 @@ function scene(snapshotEntries = 1000) {
 }
 
 await t.test('many batches are one write, with each record as it ends up', async (t) => {
-  const { clock, written, stored, add, endWrite } = scene()
+  const { clock, written, stored, add, endWrite } = setup()
   await add(1)
   await add(2)
   await turn()
@@ -59,7 +59,7 @@ await t.test('many batches are one write, with each record as it ends up', async
 })
 
 await t.test('no state is written before its leaves', async (t) => {
-  const { writer, written, add } = scene()
+  const { writer, written, add } = setup()
   let leavesWritten = (_size: number): void => undefined
   await add(1, new Promise((resolve) => (leavesWritten = resolve)))
   void writer.flush()
@@ -71,7 +71,7 @@ await t.test('no state is written before its leaves', async (t) => {
 })
 
 await t.test('what is full is written at once, and a slow store holds the next up', async (t) => {
-  const { written, add, endWrite } = scene(1)
+  const { written, add, endWrite } = setup(1)
   await add(1)
   await turn()
   let hasRoom = false
@@ -83,7 +83,7 @@ await t.test('what is full is written at once, and a slow store holds the next u
 })
 
 await t.test('who asks hears of what is gathered, then of an empty batch', async (t) => {
-  const { writer, stored, add, endWrite } = scene()
+  const { writer, stored, add, endWrite } = setup()
   await add(1)
   writer.repeatStored()
   await endWrite()
@@ -99,7 +99,7 @@ await t.test('who asks hears of what is gathered, then of an empty batch', async
 })
 
 await t.test('after a failed write nothing is written', async (t) => {
-  const { writer, written, stored, failures, add, endWrite } = scene(1)
+  const { writer, written, stored, failures, add, endWrite } = setup(1)
   await add(1)
   await endWrite(new Error('EIO'))
   await add(2)

@@ -13,8 +13,8 @@ import {
   person,
   second,
   signerOf,
-  World,
-  type WorldOptions,
+  StateMachineHarness,
+  type HarnessOptions,
 } from '../../support/state-machine/harness.js'
 import { ManualClock, startMs } from '../../support/manual-clock.js'
 
@@ -42,7 +42,7 @@ export const errors: Signal = {
 }
 
 /** Tells what is applied, as a node does. */
-class ToldWorld extends World {
+class ObservedHarness extends StateMachineHarness {
   readonly listeners = new Set<AppliedListener>()
 
   override apply(command: Command): Applied {
@@ -52,14 +52,14 @@ class ToldWorld extends World {
   }
 }
 
-interface SceneOptions extends WorldOptions {
+interface IncidentHarnessOptions extends HarnessOptions {
   readonly mode?: 'act' | 'watch'
   readonly signal?: Signal
   readonly running?: readonly string[]
 }
 
-export class Scene {
-  readonly world: ToldWorld
+export class IncidentHarness {
+  readonly harness: ObservedHarness
   readonly clock = new ManualClock()
   readonly lines: string[] = []
   /** What was handed over to the leader; while `isLost`, it does not arrive. */
@@ -70,37 +70,42 @@ export class Scene {
   readonly #listeners = new Set<(taken: TakenSample) => void>()
   readonly #watched: ReturnType<typeof watchSignal>
 
-  constructor({ mode = 'act', signal = errors, running = nodes, ...options }: SceneOptions = {}) {
+  constructor({
+    mode = 'act',
+    signal = errors,
+    running = nodes,
+    ...options
+  }: IncidentHarnessOptions = {}) {
     const people = [
       ...[exampleAgent, ...humans.map((id) => person(id))],
       ...nodes.map((node) => person(detectorOf(node), { kind: 'service', node })),
     ]
     const groups = [group('detectors', nodes.map(detectorOf))]
     const genesis = { featureLevel: 6 }
-    this.world = new ToldWorld({ humans, people, groups, prod, genesis, ...options })
-    this.#watched = watchSignal(signal, undefined, this.world.now)
+    this.harness = new ObservedHarness({ humans, people, groups, prod, genesis, ...options })
+    this.#watched = watchSignal(signal, undefined, this.harness.now)
     for (const nodeId of running) this.#run(nodeId, mode)
     this.pass(10, 0)
   }
 
   #run(nodeId: string, mode: 'act' | 'watch'): void {
-    const { world, clock } = this
+    const { harness, clock } = this
     const feed = this.#watched.feeds.get('prom')
     const told = (facts: { readonly action?: string }, message: string): void => {
       this.lines.push(`${nodeId}: ${facts.action ?? '-'}: ${message}`)
     }
     const responder = new Responder({
-      ...{ nodeId, clusterId: world.clusterId, key: signerOf(detectorOf(nodeId)), mode, clock },
-      ...{ machine: world.machine, agreementMs: minute },
+      ...{ nodeId, clusterId: harness.clusterId, key: signerOf(detectorOf(nodeId)), mode, clock },
+      ...{ machine: harness.machine, agreementMs: minute },
       node: {
         onApplied: (listener) => {
-          world.listeners.add(listener)
-          return { close: () => world.listeners.delete(listener) }
+          harness.listeners.add(listener)
+          return { close: () => harness.listeners.delete(listener) }
         },
         pass: (statement) => {
           this.passed.push(statement)
           if (this.isClosed && actionOf(statement) === 'rollback') this.#refuse(statement)
-          else if (!this.isLost) world.apply({ kind: 'submit', ...statement })
+          else if (!this.isLost) harness.apply({ kind: 'submit', ...statement })
         },
       },
       signals: {
@@ -127,7 +132,7 @@ export class Scene {
       messageDigest: messageDigest(envelope.type, envelope.body),
       refusal: refusal('ROLLBACK_CONFLICT', 'Written since.'),
     }
-    for (const listener of this.world.listeners) listener({ index: 0, events: [event] })
+    for (const listener of this.harness.listeners) listener({ index: 0, events: [event] })
   }
 
   /** Seconds in which each sample is this; null: there is none. */
@@ -140,7 +145,7 @@ export class Scene {
     const rounds = this.#watched.feeds.get('prom')?.units
     this.#pass(seconds, () => {
       const values = units.map((unit) => ({ reader: { unit }, value: valueOf(unit) }))
-      const round = { at: this.world.now, units: values }
+      const round = { at: this.harness.now, units: values }
       rounds?.keep(round)
       return rounds?.total(round) ?? null
     })
@@ -148,12 +153,12 @@ export class Scene {
 
   #pass(seconds: number, valueNow: () => number | null): void {
     for (let n = 0; n < seconds; n++) {
-      this.world.tick(second)
-      this.clock.skewMs = this.world.now - startMs - this.clock.nowMs - second
+      this.harness.tick(second)
+      this.clock.skewMs = this.harness.now - startMs - this.clock.nowMs - second
       const value = valueNow()
       if (value !== null) {
-        const sample = { at: this.world.now, value }
-        this.#watched.feeds.get('prom')?.offer(sample, this.world.now)
+        const sample = { at: this.harness.now, value }
+        this.#watched.feeds.get('prom')?.offer(sample, this.harness.now)
         for (const listener of this.#listeners) {
           listener({ signal: this.#watched.signal, source: 'prom', sample })
         }
@@ -163,12 +168,12 @@ export class Scene {
   }
 
   change(value: number, path = '/prod/a'): string {
-    return this.world.carry({ by: 'alice', set: { [path]: value } }, quorum).changeId
+    return this.harness.carry({ by: 'alice', set: { [path]: value } }, quorum).changeId
   }
 
   /** What detectors have said so far, as the log has it. */
   said(changeId: string): readonly string[] {
-    return this.world.log.flatMap((command) => {
+    return this.harness.log.flatMap((command) => {
       if (command?.kind !== 'submit' || !command.envelope.type.includes('.detect.')) return []
       const body = bodyOf(command)
       return body.changeId === changeId ? [`${body.person} ${body.action}`] : []

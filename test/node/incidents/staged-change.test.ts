@@ -2,7 +2,7 @@
 import t from 'tap'
 import type { Signal, Stage } from '../../../src/approval/index.js'
 import { noise } from '../../incidents/signals.js'
-import { errors, quorum, Scene } from './incident-harness.js'
+import { errors, quorum, IncidentHarness } from './incident-harness.js'
 
 const byUnit: Signal = {
   ...errors,
@@ -25,7 +25,7 @@ const stages: readonly Stage[] = [
 
 /** Each unit reads the setting by its own name, and does as it says. */
 class Shop {
-  readonly scene = new Scene({ signal: byUnit, genesis: { featureLevel: 7 } })
+  readonly setup = new IncidentHarness({ signal: byUnit, genesis: { featureLevel: 7 } })
   readonly #draw = noise(3)
   /** Something that has nothing to do with any change. */
   outage = 0
@@ -35,12 +35,12 @@ class Shop {
   }
 
   setting(unit: string): unknown {
-    const content = this.scene.world.machine.reads.get('/prod/a', { unit })?.content
+    const content = this.setup.harness.machine.reads.get('/prod/a', { unit })?.content
     return content === undefined || content.kind === 'sealed' ? undefined : content.value
   }
 
   pass(seconds: number): void {
-    this.scene.passUnits(seconds, units, (unit) => {
+    this.setup.passUnits(seconds, units, (unit) => {
       const harm = this.setting(unit) === 'bad' ? 8 : 0
       return 2 + this.#draw() / 5 + harm + this.outage
     })
@@ -48,7 +48,7 @@ class Shop {
 
   goOut(value: string): string {
     const set = { '/prod/a': value }
-    return this.scene.world.carry({ by: 'alice', set, stages }, quorum).changeId
+    return this.setup.harness.carry({ by: 'alice', set, stages }, quorum).changeId
   }
 
   having(value: string): number {
@@ -62,11 +62,11 @@ await t.test('what harms the first units goes back before the others have it', (
   const reached = shop.having('bad')
   t.ok(reached > 0 && reached < units.length / 4, `${reached} of ${units.length}`)
   shop.pass(2)
-  t.equal(shop.scene.world.state(changeId), 'ACTIVE')
+  t.equal(shop.setup.harness.state(changeId), 'ACTIVE')
   shop.pass(3)
-  t.equal(shop.scene.world.state(changeId), 'ROLLED_BACK')
+  t.equal(shop.setup.harness.state(changeId), 'ROLLED_BACK')
   t.equal(shop.having('bad'), 0)
-  t.same(shop.scene.said(changeId), ['detector-1 rollback', 'detector-2 rollback'])
+  t.same(shop.setup.said(changeId), ['detector-1 rollback', 'detector-2 rollback'])
   t.end()
 })
 
@@ -75,7 +75,7 @@ await t.test('a good change reaches everybody', (t) => {
   const changeId = shop.goOut('good')
   shop.pass(150)
   t.equal(shop.having('good'), units.length)
-  t.same([shop.scene.world.state(changeId), shop.scene.said(changeId)], ['ACTIVE', []])
+  t.same([shop.setup.harness.state(changeId), shop.setup.said(changeId)], ['ACTIVE', []])
   t.end()
 })
 
@@ -85,7 +85,7 @@ await t.test('an outage of all units is not its fault', (t) => {
   shop.pass(10)
   shop.outage = 100
   shop.pass(20)
-  t.same([shop.scene.world.state(changeId), shop.scene.said(changeId)], ['ACTIVE', []])
-  t.match(shop.scene.lines, [/this node cannot act on it/])
+  t.same([shop.setup.harness.state(changeId), shop.setup.said(changeId)], ['ACTIVE', []])
+  t.match(shop.setup.lines, [/this node cannot act on it/])
   t.end()
 })

@@ -19,7 +19,7 @@ const statement = (word: PayloadWord, bytes = 10): Statement => ({
   detached: [new Uint8Array(bytes)],
 })
 
-function sceneOf(leader: string | null) {
+function setupOf(leader: string | null) {
   const clock = new ManualClock()
   const submitted: Command[] = []
   const sent: string[] = []
@@ -37,21 +37,21 @@ function sceneOf(leader: string | null) {
 }
 
 await t.test('the leader submits its own, a follower sends it there', (t) => {
-  const leader = sceneOf('node-1')
+  const leader = setupOf('node-1')
   leader.relay.pass(statement('detect'))
   t.same([leader.submitted.length, leader.sent], [1, []])
-  const follower = sceneOf('node-2')
+  const follower = setupOf('node-2')
   follower.relay.pass(statement('detect'))
   follower.relay.received('node-3', statement('detect'))
   t.same([follower.submitted.length, follower.sent], [0, ['node-2']])
-  const nobody = sceneOf(null)
+  const nobody = setupOf(null)
   nobody.relay.pass(statement('detect'))
   t.same([nobody.submitted.length, nobody.sent], [0, []])
   t.end()
 })
 
 await t.test('of a peer only the word of a detector is taken, and little of it', (t) => {
-  const { clock, relay, submitted } = sceneOf('node-1')
+  const { clock, relay, submitted } = setupOf('node-1')
   const taken = (word: PayloadWord, bytes?: number): boolean => {
     const before = submitted.length
     relay.received('node-2', statement(word, bytes))

@@ -61,7 +61,7 @@ await t.test('the command follows hints, and passes over nodes that are down', a
   })
   const asked: string[] = []
   const down = new CountersignError('UNREACHABLE', 'It is down.')
-  const world =
+  const harness =
     (answers: Readonly<Record<string, () => TransferOutcome>>) =>
     ({ id }: Asked): Promise<TransferOutcome> => {
       asked.push(id)
@@ -69,7 +69,7 @@ await t.test('the command follows hints, and passes over nodes that are down', a
       return answer === undefined ? Promise.reject(down) : Promise.resolve(answer())
     }
 
-  const hinted = world({
+  const hinted = harness({
     'node-2': () => outcome('node-3', false),
     'node-3': () => outcome('node-1', true),
   })
@@ -80,7 +80,7 @@ await t.test('the command follows hints, and passes over nodes that are down', a
   })
   t.strictSame(asked.splice(0), ['node-2', 'node-3'], 'this node first, then its hint')
 
-  const partly = world({ 'node-3': () => outcome('node-1', true) })
+  const partly = harness({ 'node-3': () => outcome('node-1', true) })
   await transferBy(config, 'node-1', partly)
   t.strictSame(asked.splice(0), ['node-2', 'node-1', 'node-3'])
 
@@ -89,18 +89,18 @@ await t.test('the command follows hints, and passes over nodes that are down', a
     { code: 'TRANSFER_FAILED' },
     'not the named one',
   )
-  await t.rejects(transferBy(config, null, world({})), { code: 'UNREACHABLE' })
-  const lost = world({ 'node-1': () => outcome(null, false) })
+  await t.rejects(transferBy(config, null, harness({})), { code: 'UNREACHABLE' })
+  const lost = harness({ 'node-1': () => outcome(null, false) })
   await t.rejects(transferBy(config, null, lost), { code: 'UNREACHABLE' }, 'the last word counts')
   const refused = (): never => {
     throw new CountersignError('INPUT_INVALID', 'It is no voter.')
   }
   asked.splice(0)
-  await t.rejects(transferBy(config, 'node-9', world({ 'node-2': refused })), {
+  await t.rejects(transferBy(config, 'node-9', harness({ 'node-2': refused })), {
     code: 'INPUT_INVALID',
   })
   t.strictSame(asked.splice(0), ['node-2'], 'a refusal that every node would give is the answer')
-  const circle = world({
+  const circle = harness({
     'node-1': () => outcome('node-2', false),
     'node-2': () => outcome('node-1', false),
   })

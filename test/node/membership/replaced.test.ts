@@ -5,22 +5,22 @@ import { beginEpoch } from '../../../src/state-machine/index.js'
 import { ReplacedNodes, Replacement, type Replaced } from '../../../src/node/membership/replaced.js'
 import { jointToJson, verifyStrict, type Json } from '../../../src/signing/index.js'
 import type { RestoreOutcome, RestoreShown } from '../../../src/wire/index.js'
-import { AuditedWorld, quorum } from '../../support/state-machine/audit-harness.js'
+import { AuditHarness, quorum } from '../../support/state-machine/audit-harness.js'
 import { ended, planned, restored, signed } from '../../support/state-machine/restores.js'
 import { minute } from '../../support/state-machine/harness.js'
 import { ManualClock } from '../../support/manual-clock.js'
 
 const quiet = { error: () => undefined, warn: () => undefined }
 
-function oldWorld(): AuditedWorld {
-  const world = new AuditedWorld({}, 8)
-  world.tick(minute)
-  return world
+function olderHarness(): AuditHarness {
+  const harness = new AuditHarness({}, 8)
+  harness.tick(minute)
+  return harness
 }
 
-function documentOf(world: AuditedWorld, old: OldCluster | null, by = quorum): Json {
+function documentOf(harness: AuditHarness, old: OldCluster | null, by = quorum): Json {
   const reason = old === null ? 'Fire' : stateOldCluster('Fire', old)
-  return jointToJson(signed(planned(world, reason), by))
+  return jointToJson(signed(planned(harness, reason), by))
 }
 
 interface Situation {
@@ -31,16 +31,16 @@ interface Situation {
   readonly knowsLeader?: true
 }
 
-function shownTo(t: Test, world: AuditedWorld, { old, by, ran, knowsLeader }: Situation) {
+function shownTo(t: Test, harness: AuditHarness, { old, by, ran, knowsLeader }: Situation) {
   const clock = new ManualClock()
   const ends: Replaced[] = []
   const replacement = new Replacement({
-    ...{ machine: world.machine, clock, log: quiet },
-    startedAt: () => world.now + (ran ? -1 : 1),
+    ...{ machine: harness.machine, clock, log: quiet },
+    startedAt: () => harness.now + (ran ? -1 : 1),
     knowsLeader: () => knowsLeader ?? false,
     end: (why) => ends.push(why),
   })
-  const restore = documentOf(world, old, by && [...by])
+  const restore = documentOf(harness, old, by && [...by])
   const asked = replacement.shown({ restore, asks: true })
   clock.pass(minute)
   t.equal(ends.length, 0, 'a question does nothing')
@@ -65,7 +65,7 @@ const cases: readonly (readonly [string, Situation, RestoreOutcome])[] = [
 
 for (const [name, situation, expected] of cases) {
   await t.test(`${name}: ${expected}`, (t) => {
-    const { outcome, ends } = shownTo(t, oldWorld(), situation)
+    const { outcome, ends } = shownTo(t, olderHarness(), situation)
     t.equal(outcome, expected)
     t.equal(ends.length, expected === 'ends' ? 1 : 0)
     if (expected === 'ends')
@@ -75,25 +75,25 @@ for (const [name, situation, expected] of cases) {
 }
 
 await t.test('a document of the epoch that the node is in, or of no epoch, is none', (t) => {
-  const world = oldWorld()
-  const body = planned(world, stateOldCluster('Fire', 'gone'))
+  const harness = olderHarness()
+  const body = planned(harness, stateOldCluster('Fire', 'gone'))
   const restore = signed(body, quorum)
-  restored(world, beginEpoch(ended(world), restore, verifyStrict))
-  t.equal(world.machine.laterEpoch(jointToJson(restore)), null)
-  t.equal(world.machine.laterEpoch({ payload: 'x' }), null)
-  t.equal(world.machine.laterEpoch(null), null)
+  restored(harness, beginEpoch(ended(harness), restore, verifyStrict))
+  t.equal(harness.machine.laterEpoch(jointToJson(restore)), null)
+  t.equal(harness.machine.laterEpoch({ payload: 'x' }), null)
+  t.equal(harness.machine.laterEpoch(null), null)
   t.end()
 })
 
 /** A restored cluster, and what its leader says to the old nodes. */
 function leaderOf(old: OldCluster | null, answers: Readonly<Record<string, RestoreOutcome>>) {
-  const world = oldWorld()
+  const harness = olderHarness()
   const reason = old === null ? 'Fire' : stateOldCluster('Fire', old)
-  const restore = signed(planned(world, reason), quorum)
-  restored(world, beginEpoch(ended(world), restore, verifyStrict))
+  const restore = signed(planned(harness, reason), quorum)
+  restored(harness, beginEpoch(ended(harness), restore, verifyStrict))
   const said: string[] = []
   const nodes = new ReplacedNodes({
-    ...{ machine: world.machine, clock: new ManualClock(), log: quiet },
+    ...{ machine: harness.machine, clock: new ManualClock(), log: quiet },
     leads: () => true,
     show: ({ id, address }, shown: RestoreShown) => {
       said.push(`${shown.asks ? 'ask' : 'tell'} ${id} at ${address}`)

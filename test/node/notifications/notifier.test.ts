@@ -7,16 +7,16 @@ import { Notifier, type NotifierOptions } from '../../../src/node/notifications/
 import type { NoticeType } from '../../../src/node/notifications/news.js'
 import { webhookAt, type Webhook } from '../../../src/node/notifications/webhook.js'
 import type { AppliedListener, ConfigReads } from '../../../src/node/ports/index.js'
-import { AuditedWorld } from '../../support/state-machine/audit-harness.js'
+import { AuditHarness } from '../../support/state-machine/audit-harness.js'
 import { readRepositoryFile } from '../../support/repository.js'
-import { HealingWorld } from '../../support/state-machine/healing-harness.js'
-import { goingOut, stagedWorld } from '../../support/state-machine/staged-changes.js'
-import { badChange, watchedWorld } from '../../support/state-machine/watched-changes.js'
+import { HealingHarness } from '../../support/state-machine/healing-harness.js'
+import { goingOut, stagedHarness } from '../../support/state-machine/staged-changes.js'
+import { badChange, watchedHarness } from '../../support/state-machine/watched-changes.js'
 import { minute, second } from '../../support/state-machine/harness.js'
 import { ManualClock, startMs } from '../../support/manual-clock.js'
 import { receiver, secret, type Received, type Receiver } from './receiver.js'
 
-type World = ReturnType<typeof watchedWorld>
+type StateMachineHarness = ReturnType<typeof watchedHarness>
 
 /** Of the `data` of each event that any test here has led to. */
 const fieldsTold = new Map<string, readonly string[]>()
@@ -24,7 +24,7 @@ const fieldsTold = new Map<string, readonly string[]>()
 /** A node whose wall clock shows the log time of its machine. */
 class Told {
   readonly clock = new ManualClock()
-  readonly world: World
+  readonly harness: StateMachineHarness
   readonly notifier: Notifier
   role = 'leader'
   /** How many notices each read has made. */
@@ -34,12 +34,12 @@ class Told {
   #answered: Promise<unknown> = Promise.resolve()
 
   constructor(
-    world: World,
+    harness: StateMachineHarness,
     { url, isAnswering }: Receiver,
     types: readonly NoticeType[] = webhookEvents.filter((type) => !type.startsWith('change.')),
   ) {
-    this.world = world
-    this.clock.skewMs = world.machine.logTime - startMs
+    this.harness = harness
+    this.clock.skewMs = harness.machine.logTime - startMs
     const node = {
       onApplied: (listener: AppliedListener) => {
         this.#listener = listener
@@ -50,7 +50,7 @@ class Told {
         if (consistency !== 'linearizable' || this.role !== 'leader') {
           return Promise.reject(new CountersignError('NOT_LEADER', 'another one leads'))
         }
-        const value = query(world.machine.reads)
+        const value = query(harness.machine.reads)
         this.made.push((value as readonly unknown[]).length)
         return Promise.resolve({ value, revision: 1 })
       },
@@ -96,17 +96,17 @@ class Told {
 const ok = (response: { writeHead: (status: number) => { end: () => void } }, status = 204) =>
   response.writeHead(status).end()
 
-function takenBack(world: World): string {
-  const changeId = badChange(world)
-  for (const by of ['detector-1', 'detector-2']) world.detect(by, changeId)
+function takenBack(harness: StateMachineHarness): string {
+  const changeId = badChange(harness)
+  for (const by of ['detector-1', 'detector-2']) harness.detect(by, changeId)
   return changeId
 }
 
 await t.test('a receiver that fails twice gets it a third time, under the same id', async (t) => {
   const hook = await receiver((n, response) => ok(response, n < 2 ? 503 : 204))
-  const world = watchedWorld()
-  const told = new Told(world, hook)
-  const changeId = takenBack(world)
+  const harness = watchedHarness()
+  const told = new Told(harness, hook)
+  const changeId = takenBack(harness)
   told.applied()
   await told.until(() => told.facts?.taken === 1)
   t.match(told.facts, { failed: 2, waiting: 0, givenUp: 0 })
@@ -128,9 +128,9 @@ await t.test('a receiver that fails twice gets it a third time, under the same i
 
 await t.test('a new leader tells the latest hour again, under the same ids', async (t) => {
   const hook = await receiver((_, response) => ok(response))
-  const world = watchedWorld()
-  takenBack(world)
-  const [old, next] = [new Told(world, hook), new Told(world, hook)]
+  const harness = watchedHarness()
+  takenBack(harness)
+  const [old, next] = [new Told(harness, hook), new Told(harness, hook)]
   next.role = 'follower'
   await old.until(() => old.facts?.taken === 1)
   next.clock.pass(minute)
@@ -146,7 +146,7 @@ await t.test('a new leader tells the latest hour again, under the same ids', asy
   old.role = 'leader'
   await old.until(() => old.facts?.taken === 2)
   t.equal(hook.received[2]?.id, before?.id, 'nobody knows what the one in between has sent')
-  const late = new Told(world, hook)
+  const late = new Told(harness, hook)
   late.clock.skewMs += 61 * minute
   late.clock.pass(minute)
   await new Promise(setImmediate)
@@ -159,12 +159,12 @@ await t.test(
   'a dead receiver gets one request at a time, and is given up after an hour',
   async (t) => {
     const hook = await receiver(null)
-    const world = watchedWorld()
+    const harness = watchedHarness()
     for (const value of [2, 3, 4]) {
-      const changeId = badChange(world, value)
-      for (const by of ['detector-1', 'detector-2']) world.detect(by, changeId)
+      const changeId = badChange(harness, value)
+      for (const by of ['detector-1', 'detector-2']) harness.detect(by, changeId)
     }
-    const told = new Told(world, hook)
+    const told = new Told(harness, hook)
     await told.until(() => told.facts?.waiting === 3)
     await hook.until(1)
     t.equal(hook.received.length, 1)
@@ -182,11 +182,11 @@ await t.test(
 
 await t.test('what nobody acts on, and approvals that are wanted, come by time', async (t) => {
   const hook = await receiver((_, response) => ok(response))
-  const world = watchedWorld()
-  const changeId = badChange(world)
-  world.detect('detector-1', changeId)
-  const open = world.propose({ by: 'alice', set: { '/prod/b': 'secret value' } })
-  const told = new Told(world, hook)
+  const harness = watchedHarness()
+  const changeId = badChange(harness)
+  harness.detect('detector-1', changeId)
+  const open = harness.propose({ by: 'alice', set: { '/prod/b': 'secret value' } })
+  const told = new Told(harness, hook)
   await told.until(() => told.facts?.taken === 1)
   t.match(hook.received, [
     { body: { type: 'approval.wanted', data: { changeId: open.changeId, people: ['bob'] } } },
@@ -199,15 +199,15 @@ await t.test('what nobody acts on, and approvals that are wanted, come by time',
 })
 
 await t.test('what nodes did about each other', async (t) => {
-  const world = new HealingWorld()
-  world.agree('isolate', 'node-2', { symptoms: ['slow-disk'], away: [] })
-  world.tick(minute)
-  world.agree('release', 'node-2')
-  world.agree('isolate', 'node-3')
-  world.tick(10 * minute)
-  world.agree('replace', 'node-3')
+  const harness = new HealingHarness()
+  harness.agree('isolate', 'node-2', { symptoms: ['slow-disk'], away: [] })
+  harness.tick(minute)
+  harness.agree('release', 'node-2')
+  harness.agree('isolate', 'node-3')
+  harness.tick(10 * minute)
+  harness.agree('replace', 'node-3')
   const hook = await receiver((_, response) => ok(response))
-  const told = new Told(world, hook)
+  const told = new Told(harness, hook)
   await told.until(() => told.facts?.taken === 3)
   t.match(
     hook.received.map(({ body }) => body),
@@ -225,16 +225,16 @@ await t.test(
   'people hear that a change has reached its next stage, and that it is held',
   async (t) => {
     const hook = await receiver((_, response) => ok(response))
-    const world = stagedWorld()
-    const changeId = goingOut(world)
-    world.tick(second)
-    world.tick(5 * minute)
-    const told = new Told(world, hook)
+    const harness = stagedHarness()
+    const changeId = goingOut(harness)
+    harness.tick(second)
+    harness.tick(5 * minute)
+    const told = new Told(harness, hook)
     await told.until(() => told.facts?.taken === 1)
-    world.steer('pause', 'dave', changeId)
+    harness.steer('pause', 'dave', changeId)
     await told.until(() => told.facts?.taken === 2)
-    world.steer('resume', 'dave', changeId)
-    world.tick(10 * minute)
+    harness.steer('resume', 'dave', changeId)
+    harness.tick(10 * minute)
     await told.until(() => told.facts?.taken === 3)
     t.match(hook.received, [
       {
@@ -251,9 +251,9 @@ await t.test(
 const changeEvents = webhookEvents.filter((type) => type.startsWith('change.'))
 
 /** What its author hears of each change: event and text, by the id of the change. */
-async function toldOf(world: World, count: number): Promise<Received[]> {
+async function toldOf(harness: StateMachineHarness, count: number): Promise<Received[]> {
   const hook = await receiver((_, response) => ok(response))
-  const told = new Told(world, hook, changeEvents)
+  const told = new Told(harness, hook, changeEvents)
   await told.until(() => told.facts?.taken === count)
   told.clock.pass(minute)
   await new Promise(setImmediate)
@@ -264,16 +264,16 @@ async function toldOf(world: World, count: number): Promise<Received[]> {
 
 await t.test('the author hears what became of a change, once each', async (t) => {
   const humans = ['alice', 'bob', 'carol']
-  const world = new AuditedWorld({ humans, prod: { veto: [{ count: 1, group: 'operators' }] } })
-  world.tick(minute)
-  const { changeId: live } = world.carry({ by: 'alice', set: { '/prod/b': 'secret value' } }, [
+  const harness = new AuditHarness({ humans, prod: { veto: [{ count: 1, group: 'operators' }] } })
+  harness.tick(minute)
+  const { changeId: live } = harness.carry({ by: 'alice', set: { '/prod/b': 'secret value' } }, [
     'bob',
     'carol',
   ])
-  const { changeId: refused } = world.propose({ by: 'alice', set: { '/prod/c': 1 } })
-  world.reject('bob', refused)
-  world.tick(second)
-  const received = await toldOf(world, 3)
+  const { changeId: refused } = harness.propose({ by: 'alice', set: { '/prod/c': 1 } })
+  harness.reject('bob', refused)
+  harness.tick(second)
+  const received = await toldOf(harness, 3)
   const texts = received.map(({ body: { type, text } }) => `${type}: ${text}`).sort()
   t.match(texts, [
     /^change.active: The change .{8} ".*" is active\.$/,
@@ -286,7 +286,7 @@ await t.test('the author hears what became of a change, once each', async (t) =>
     t.ok(isSigned)
   }
   t.notMatch(JSON.stringify(received), /secret value/)
-  const again = await toldOf(world, 3)
+  const again = await toldOf(harness, 3)
   t.same(
     new Set(again.map(({ id, body }) => id + JSON.stringify(body))),
     new Set(received.map(({ id, body }) => id + JSON.stringify(body))),
@@ -295,13 +295,13 @@ await t.test('the author hears what became of a change, once each', async (t) =>
 })
 
 await t.test('many notices are made in several reads, and each is sent once', async (t) => {
-  const world = new AuditedWorld({ humans: ['alice', 'bob', 'carol'] })
-  world.tick(minute)
+  const harness = new AuditHarness({ humans: ['alice', 'bob', 'carol'] })
+  harness.tick(minute)
   for (let n = 0; n < 40; n += 1) {
-    world.carry({ by: 'alice', set: { [`/prod/many/${n}`]: n } }, ['bob', 'carol'])
+    harness.carry({ by: 'alice', set: { [`/prod/many/${n}`]: n } }, ['bob', 'carol'])
   }
   const hook = await receiver((_, response) => ok(response))
-  const told = new Told(world, hook, ['change.active'])
+  const told = new Told(harness, hook, ['change.active'])
   await told.until(() => told.facts?.taken === 40)
   t.same(told.made.slice(0, 3), [16, 16, 8])
   t.equal(new Set(hook.received.map(({ id }) => id)).size, 40)
@@ -311,12 +311,12 @@ await t.test('many notices are made in several reads, and each is sent once', as
 })
 
 await t.test('the author hears in time that a change will expire, and how it ended', async (t) => {
-  const world = new AuditedWorld({ humans: ['alice', 'bob', 'carol'] })
-  world.tick(minute)
-  const { changeId: late } = world.propose({ by: 'alice', set: { '/prod/b': 1 } })
-  world.tick(second)
-  world.tick(54 * 60 * minute)
-  t.match(await toldOf(world, 1), [
+  const harness = new AuditHarness({ humans: ['alice', 'bob', 'carol'] })
+  harness.tick(minute)
+  const { changeId: late } = harness.propose({ by: 'alice', set: { '/prod/b': 1 } })
+  harness.tick(second)
+  harness.tick(54 * 60 * minute)
+  t.match(await toldOf(harness, 1), [
     {
       body: {
         type: 'change.expiring',
@@ -325,14 +325,14 @@ await t.test('the author hears in time that a change will expire, and how it end
       },
     },
   ])
-  const { changeId: stale } = world.propose({ by: 'alice', set: { '/prod/a': 1 } })
-  world.carry({ by: 'bob', set: { '/prod/a': 2 } }, ['alice', 'carol'])
-  const closed = (await toldOf(world, 4)).filter(({ body }) => body.type === 'change.closed')
+  const { changeId: stale } = harness.propose({ by: 'alice', set: { '/prod/a': 1 } })
+  harness.carry({ by: 'bob', set: { '/prod/a': 2 } }, ['alice', 'carol'])
+  const closed = (await toldOf(harness, 4)).filter(({ body }) => body.type === 'change.closed')
   t.match(closed, [
     { body: { text: /somebody changed/, data: { changeId: stale, state: 'STALE' } } },
   ])
-  world.tick(18 * 60 * minute)
-  t.match(await toldOf(world, 1), [
+  harness.tick(18 * 60 * minute)
+  t.match(await toldOf(harness, 1), [
     { body: { type: 'change.closed', text: /has expired/, data: { changeId: late } } },
   ])
 })

@@ -17,7 +17,7 @@ import {
 import type { AppliedPoint } from '../../../src/storage/index.js'
 import { MemoryStateDisk } from '../../support/memory-stores.js'
 import { casesOf } from '../../support/property-seed.js'
-import { AuditedWorld, quorum } from '../../support/state-machine/audit-harness.js'
+import { AuditHarness, quorum } from '../../support/state-machine/audit-harness.js'
 import { move, Story } from '../../support/state-machine/random-story.js'
 import { applyTo, recorded, type History } from './histories.js'
 
@@ -156,12 +156,12 @@ async function compare(history: History, turns: readonly string[]): Promise<void
 }
 
 function raisedToAudit(): History {
-  const world = new AuditedWorld({}, 2)
-  world.carry({ by: 'alice', set: { '/prod/a': 1 } }, quorum)
-  world.carry({ by: 'alice', set: { '/sys/cluster/featureLevel': 3 } }, quorum)
-  world.carry({ by: 'alice', set: { '/prod/a': 2 } }, quorum)
-  assert.ok(world.machine.audit())
-  return world
+  const harness = new AuditHarness({}, 2)
+  harness.carry({ by: 'alice', set: { '/prod/a': 1 } }, quorum)
+  harness.carry({ by: 'alice', set: { '/sys/cluster/featureLevel': 3 } }, quorum)
+  harness.carry({ by: 'alice', set: { '/prod/a': 2 } }, quorum)
+  assert.ok(harness.machine.audit())
+  return harness
 }
 
 const histories = [
@@ -185,7 +185,7 @@ await t.test('the same results and answers in random stories', () =>
     fc.asyncProperty(fc.array(move, { minLength: 15, maxLength: 30 }), turns, (moves, each) => {
       const story = new Story()
       for (const one of moves) story.play(one)
-      return compare(story.world, each)
+      return compare(story.harness, each)
     }),
     { numRuns: casesOf(9) },
   ),

@@ -10,30 +10,34 @@ import { indexStore, replaceStore, sourceIn } from '../../../src/node/recovery/f
 import { configurationOf, logIndex, term } from '../../../src/raft/index.js'
 import { verifyStrict } from '../../../src/signing/index.js'
 import type { SnapshotStore, StateStore } from '../../../src/storage/index.js'
-import { MemoryAuditLogDisk, MemorySnapshotDisk, MemoryStateDisk } from '../../support/memory-stores.js'
-import { AuditedWorld } from '../../support/state-machine/audit-harness.js'
-import { World } from '../../support/state-machine/harness.js'
+import {
+  MemoryAuditLogDisk,
+  MemorySnapshotDisk,
+  MemoryStateDisk,
+} from '../../support/memory-stores.js'
+import { AuditHarness } from '../../support/state-machine/audit-harness.js'
+import { StateMachineHarness } from '../../support/state-machine/harness.js'
 
 const term1 = 1
 
 /** A snapshot at 4, a state store that is two changes further, and the machine that they came from. */
 async function worked(): Promise<{
-  readonly world: World
+  readonly harness: StateMachineHarness
   readonly whole: Machine
   readonly disk: MemoryStateDisk
   readonly snapshotStore: SnapshotStore
 }> {
-  const world = new World()
-  world.carry({ by: 'alice', set: { '/prod/a': 1 } }, ['bob', 'carol'])
-  const snapshotAt = world.log.length
-  world.carry({ by: 'alice', set: { '/prod/a': 2 } }, ['bob', 'carol'])
-  const whole = createMachine(world.genesis, world.clusterId)
-  const snapshotStore = await new MemorySnapshotDisk(world.clusterId).open()
+  const harness = new StateMachineHarness()
+  harness.carry({ by: 'alice', set: { '/prod/a': 1 } }, ['bob', 'carol'])
+  const snapshotAt = harness.log.length
+  harness.carry({ by: 'alice', set: { '/prod/a': 2 } }, ['bob', 'carol'])
+  const whole = createMachine(harness.genesis, harness.clusterId)
+  const snapshotStore = await new MemorySnapshotDisk(harness.clusterId).open()
   const disk = new MemoryStateDisk()
   const store = disk.open()
   const records = new Map<string, Uint8Array>()
   for (const { key, value } of whole.genesisWrites()) if (value !== null) records.set(key, value)
-  for (const [at, command] of world.log.entries()) {
+  for (const [at, command] of harness.log.entries()) {
     const index = at + 1
     const { writes, digest } =
       command === null
@@ -48,7 +52,7 @@ async function worked(): Promise<{
     const sorted = [...records].sort(([a], [b]) => (a < b ? -1 : 1))
     await snapshotStore.save(
       {
-        clusterId: world.clusterId,
+        clusterId: harness.clusterId,
         index: logIndex(index),
         term: term(term1),
         configuration: configurationOf(['1']),
@@ -63,7 +67,7 @@ async function worked(): Promise<{
     await replaceStore(store, [sorted], { index, term: term1, digest })
   }
   await indexStore(store, disk.applied!)
-  return { world, whole, disk, snapshotStore }
+  return { harness, whole, disk, snapshotStore }
 }
 
 /** `scans`: how often all records were read. */
@@ -91,25 +95,25 @@ function watched(store: StateStore) {
 }
 
 function recovered(
-  { world, snapshotStore }: Awaited<ReturnType<typeof worked>>,
+  { harness, snapshotStore }: Awaited<ReturnType<typeof worked>>,
   stateStore: StateStore,
 ) {
-  const { genesis, clusterId } = world
-  const lastIndex = world.log.length
+  const { genesis, clusterId } = harness
+  const lastIndex = harness.log.length
   const auditLog = new MemoryAuditLogDisk().open()
   const stores = { stateStore, auditLog, snapshotStore }
   return recoverState({ genesis, clusterId, ...stores, firstIndex: 1, lastIndex })
 }
 
 await t.test('a state store that was thrown away when it was opened is told of', async (t) => {
-  const { world, snapshotStore } = await worked()
+  const { harness, snapshotStore } = await worked()
   const options = {
-    genesis: world.genesis,
-    clusterId: world.clusterId,
+    genesis: harness.genesis,
+    clusterId: harness.clusterId,
     snapshotStore,
     auditLog: new MemoryAuditLogDisk().open(),
     firstIndex: 1,
-    lastIndex: world.log.length,
+    lastIndex: harness.log.length,
   }
   const empty = new MemoryStateDisk().open()
   const silent = await recoverState({ ...options, stateStore: empty })
@@ -122,7 +126,7 @@ await t.test('a start reads what is in force, and history when it is asked for',
   const made = await worked()
   const { store, seen } = watched(made.disk.open())
   const { machine, appliedIndex, rebuilt } = await recovered(made, store)
-  t.same([rebuilt, seen.scans, appliedIndex], [null, 0, made.world.log.length])
+  t.same([rebuilt, seen.scans, appliedIndex], [null, 0, made.harness.log.length])
   const history = /^(change|revision|decision|write|activation|seen|subject)\//
   t.same(
     seen.keys.filter((key) => history.test(key)),
@@ -153,13 +157,13 @@ for (const [how, hurt] of Object.entries(hurts)) {
 
   await t.test(`an old record is ${how}: nothing is applied once it is met`, async (t) => {
     const made = await worked()
-    const { world, disk } = made
-    const changeId = world.machine.reads.changes({ limit: 9 }).at(-1)!.changeId
+    const { harness, disk } = made
+    const changeId = harness.machine.reads.changes({ limit: 9 }).at(-1)!.changeId
     hurt(disk.records, `change/${changeId}`)
     const { machine, rebuilt } = await recovered(made, disk.open())
     t.equal(rebuilt, null)
-    const index = world.index + 1
-    const command = world.proposeCommand({ by: 'alice', changeId })
+    const index = harness.index + 1
+    const command = harness.proposeCommand({ by: 'alice', changeId })
     const damage = { code: 'STORE_DAMAGED' }
     t.throws(() => machine.apply({ index, term: term1, command }, verifyStrict), damage)
     t.throws(() => machine.skip(index, term1), damage)
@@ -195,12 +199,16 @@ for (const [how, hurt] of Object.entries(hurts)) {
 }
 
 await t.test('a value that was edited together with its checksum is never given out', async (t) => {
-  const world = new AuditedWorld()
-  world.carry({ by: 'alice', set: { '/prod/a': 1975 } }, ['bob', 'carol'])
+  const harness = new AuditHarness()
+  harness.carry({ by: 'alice', set: { '/prod/a': 1975 } }, ['bob', 'carol'])
   const disk = new MemoryStateDisk()
   const store = disk.open()
-  const applied = { index: world.index, term: term1, digest: world.machine.status().stateDigest }
-  await replaceStore(store, [[...world.records]], applied)
+  const applied = {
+    index: harness.index,
+    term: term1,
+    digest: harness.machine.status().stateDigest,
+  }
+  await replaceStore(store, [[...harness.records]], applied)
 
   const key = 'entry//prod/a'
   const value = Buffer.from(Buffer.from(disk.records.get(key)!).toString().replace('1975', '1'))
@@ -212,7 +220,7 @@ await t.test('a value that was edited together with its checksum is never given 
   await store.write([{ key, value }, ...pages, forgedHead], applied)
 
   const stored = { source: sourceIn(store), digest: applied.digest }
-  const machine = openMachine(world.genesis, world.clusterId, stored)!
+  const machine = openMachine(harness.genesis, harness.clusterId, stored)!
   t.throws(() => machine.reads.get('/prod/a'), { code: 'STORE_DAMAGED', message: /state map/ })
   t.notOk(await store.isWhole())
 })

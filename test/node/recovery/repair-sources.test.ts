@@ -12,7 +12,7 @@ import type { RepairSources } from '../../../src/storage/index.js'
 import { MemorySnapshotDisk } from '../../support/memory-stores.js'
 import type { FetchAnswer, Holding, Wanted } from '../../../src/wire/index.js'
 import { entry } from '../../storage/log-store.js'
-import { World } from '../../support/state-machine/harness.js'
+import { StateMachineHarness } from '../../support/state-machine/harness.js'
 
 const clusterId = 'c1'.repeat(32)
 type Answering = (peer: string, wanted: Wanted) => AsyncIterable<FetchAnswer>
@@ -23,7 +23,14 @@ function sourcesOf(answers: Answering, configuration: Partial<Configuration>): R
   const peers = { fetch: answers, links: () => [] }
   const log = pino({ level: 'silent' })
   const trust = new SnapshotTrust({
-    ...{ nodeId: 'n1', machine: new World().machine, peers, clock: systemClock, turns, log },
+    ...{
+      nodeId: 'n1',
+      machine: new StateMachineHarness().machine,
+      peers,
+      clock: systemClock,
+      turns,
+      log,
+    },
     relied: () => Promise.resolve(),
   })
   return createRepairSources({

@@ -33,7 +33,7 @@ class HandClock implements Clock {
   }
 }
 
-interface Stage {
+interface Setup {
   readonly clock: HandClock
   readonly scrub: Scrub
   readonly asked: number[]
@@ -43,7 +43,7 @@ interface Stage {
   readonly read: string[]
 }
 
-async function stage(
+async function setup(
   t: Test,
   options: {
     readonly everyHours?: number
@@ -52,7 +52,7 @@ async function stage(
     readonly verify?: (first: LogIndex) => Promise<LogIndex | null>
     readonly leaves?: (rest: () => Promise<void>) => Promise<CountersignError | null>
   },
-): Promise<Stage> {
+): Promise<Setup> {
   const clock = new HandClock()
   const said: string[] = []
   const read: string[] = []
@@ -83,7 +83,7 @@ async function stage(
 }
 
 await t.test('the log is read in portions with pauses, and again after the hours', async (t) => {
-  const { clock, asked, failures } = await stage(t, {
+  const { clock, asked, failures } = await setup(t, {
     verify: (first) => Promise.resolve(first < 129 ? logIndex(first + 64) : null),
   })
   t.equal(clock.next(), 2 * hourMs)
@@ -98,7 +98,7 @@ await t.test('the log is read in portions with pauses, and again after the hours
 })
 
 await t.test('what a start left unread is read soon, also where the scrub is off', async (t) => {
-  const { clock, read, asked } = await stage(t, { everyHours: 0, isUnchecked: true })
+  const { clock, read, asked } = await setup(t, { everyHours: 0, isUnchecked: true })
   t.ok(clock.next() <= 60_000)
   await new Promise((resolve) => setImmediate(resolve))
   t.strictSame([read, asked, clock.waiting], [['tables'], [], []])
@@ -108,7 +108,7 @@ await t.test(
   'the records of the state are read with pauses, and damage ends the node',
   async (t) => {
     const damage = new CountersignError('STORE_DAMAGED', 'a record is not what was written')
-    const { clock, failures } = await stage(t, {
+    const { clock, failures } = await setup(t, {
       *records() {
         for (let record = 0; record < 200; record += 1) yield
         throw damage
@@ -124,11 +124,11 @@ await t.test(
 
 await t.test('damage is reported once, and ends the scrub', async (t) => {
   const damage = new CountersignError('STORE_DAMAGED', 'entry 7 does not fit its digest')
-  const { clock, scrub, failures } = await stage(t, { verify: () => Promise.reject(damage) })
+  const { clock, scrub, failures } = await setup(t, { verify: () => Promise.reject(damage) })
   clock.next()
   await scrub.stop()
   t.strictSame(failures, [])
-  const again = await stage(t, { verify: () => Promise.reject(damage) })
+  const again = await setup(t, { verify: () => Promise.reject(damage) })
   again.clock.next()
   while (again.failures.length === 0) await new Promise((resolve) => setImmediate(resolve))
   t.strictSame(again.failures, [damage])
@@ -137,7 +137,7 @@ await t.test('damage is reported once, and ends the scrub', async (t) => {
 
 await t.test('damaged leaves are told, and the node goes on', async (t) => {
   const damage = new CountersignError('TILES_DAMAGED', 'an entry does not give its hash')
-  const { clock, failures, said } = await stage(t, {
+  const { clock, failures, said } = await setup(t, {
     leaves: async (rest) => {
       await rest()
       return damage
@@ -153,9 +153,9 @@ await t.test('damaged leaves are told, and the node goes on', async (t) => {
 })
 
 await t.test('zero hours: never; and a stop does not wait for the pause', async (t) => {
-  const never = await stage(t, { everyHours: 0 })
+  const never = await setup(t, { everyHours: 0 })
   t.equal(never.clock.waiting.length, 0)
-  const { clock, scrub, asked } = await stage(t, { verify: () => Promise.resolve(logIndex(2)) })
+  const { clock, scrub, asked } = await setup(t, { verify: () => Promise.resolve(logIndex(2)) })
   clock.next()
   await clock.untilWaiting()
   await scrub.stop()
@@ -164,7 +164,7 @@ await t.test('zero hours: never; and a stop does not wait for the pause', async 
 
 await t.test('damage that somebody else has read begins a scrub at once', async (t) => {
   for (const everyHours of [2, 0]) {
-    const { scrub, asked } = await stage(t, { everyHours })
+    const { scrub, asked } = await setup(t, { everyHours })
     scrub.now()
     scrub.now()
     while (asked.length === 0) await new Promise((resolve) => setImmediate(resolve))

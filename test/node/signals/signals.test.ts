@@ -10,7 +10,7 @@ import type { PulledValue } from '../../../src/node/signals/prometheus.js'
 import { Signals, type SignalsOptions } from '../../../src/node/signals/signals.js'
 import type { Envelope, Json } from '../../../src/signing/index.js'
 import { repositoryRoot } from '../../support/repository.js'
-import { person, signerOf, World } from '../../support/state-machine/harness.js'
+import { person, signerOf, StateMachineHarness } from '../../support/state-machine/harness.js'
 import { ManualClock, startMs } from '../../support/manual-clock.js'
 
 const quorum = ['bob', 'carol']
@@ -30,8 +30,11 @@ const errors: Signal = {
   ],
 }
 
-class Scene {
-  readonly world = new World({ people: [...people, ...services], genesis: { featureLevel: 5 } })
+class Setup {
+  readonly harness = new StateMachineHarness({
+    people: [...people, ...services],
+    genesis: { featureLevel: 5 },
+  })
   readonly clock = new ManualClock()
   readonly lines: string[] = []
   readonly asked: string[] = []
@@ -41,7 +44,7 @@ class Scene {
   #listener: AppliedListener = () => undefined
 
   constructor(ofToken: ConfiguredSources['ofToken'] = () => new Set()) {
-    const { world } = this
+    const { harness } = this
     const ask = (query: string, signal: AbortSignal): Promise<PulledValue> => {
       this.asked.push(query)
       return this.answer(signal)
@@ -49,12 +52,12 @@ class Scene {
     this.signals = new Signals({
       node: {
         read: (_consistency, query) =>
-          Promise.resolve({ value: query(world.machine.reads), revision: world.index }),
+          Promise.resolve({ value: query(harness.machine.reads), revision: harness.index }),
         onApplied: (listener) => {
           this.#listener = listener
           return { close: () => undefined }
         },
-        status: () => ({ machine: world.machine.status() }),
+        status: () => ({ machine: harness.machine.status() }),
       } as SignalsOptions['node'],
       sources: { prometheus: new Map([['prom', { ask }]]), ofToken },
       clock: this.clock,
@@ -69,8 +72,8 @@ class Scene {
   /** A change that the quorum has approved, as the node hears of it. */
   async put(document: Signal): Promise<void> {
     const set = { [`/sys/signals/${document.name}`]: document as unknown as Json }
-    this.world.carry({ by: 'alice', kind: 'policy', set }, quorum)
-    this.#listener({ index: this.world.index + 100, events: [] })
+    this.harness.carry({ by: 'alice', kind: 'policy', set }, quorum)
+    this.#listener({ index: this.harness.index + 100, events: [] })
     await settle()
   }
 
@@ -81,7 +84,7 @@ class Scene {
   signed(by: string, given: Partial<Posted> = {}): Envelope {
     const sample = { signal: 'errors', source: 'probe', at: this.clock.wallMs(), value: 0.25 }
     const { keyId } = signerOf(by)
-    const { clusterId } = this.world
+    const { clusterId } = this.harness
     const samples = [{ ...sample, ...given }]
     const message = composeSamples({ clusterId, person: by, keyId, samples })
     return sign(message, signerOf(by)).envelope
@@ -109,42 +112,42 @@ async function settle(): Promise<void> {
   for (let i = 0; i < 20; i++) await Promise.resolve()
 }
 
-async function collecting(t: Test, ofToken?: ConfiguredSources['ofToken']): Promise<Scene> {
-  const scene = new Scene(ofToken)
-  await scene.signals.start()
-  t.teardown(() => scene.signals.stop())
-  await scene.put(errors)
-  return scene
+async function collecting(t: Test, ofToken?: ConfiguredSources['ofToken']): Promise<Setup> {
+  const setup = new Setup(ofToken)
+  await setup.signals.start()
+  t.teardown(() => setup.signals.stop())
+  await setup.put(errors)
+  return setup
 }
 
 await t.test('Prometheus is asked at the pace of the signal, one question at a time', async (t) => {
-  const scene = await collecting(t)
+  const setup = await collecting(t)
   const pass = async (ms: number): Promise<void> => {
-    scene.clock.pass(ms)
+    setup.clock.pass(ms)
     await settle()
   }
   await pass(2500)
   await pass(5000)
-  t.same(scene.asked, ['sum(errors)', 'sum(errors)'])
-  t.same(scene.values('prom'), [1, 1])
+  t.same(setup.asked, ['sum(errors)', 'sum(errors)'])
+  t.same(setup.values('prom'), [1, 1])
   let release: (value: PulledValue) => void = () => undefined
-  scene.answer = () => new Promise((resolve) => (release = resolve))
+  setup.answer = () => new Promise((resolve) => (release = resolve))
   await pass(5000)
   await pass(12_000)
-  t.equal(scene.asked.length, 3, 'nothing piles up behind a slow answer')
+  t.equal(setup.asked.length, 3, 'nothing piles up behind a slow answer')
   release({ kind: 'problem', why: 'the query returns no data' })
   await settle()
-  t.match(scene.signals.list(), [
+  t.match(setup.signals.list(), [
     {
       state: 'missing',
       failing: true,
       sources: [{ problem: 'the query returns no data' }, {}, {}],
     },
   ])
-  scene.answer = () => Promise.reject(new Error('fetch failed', { cause: new Error('refused') }))
+  setup.answer = () => Promise.reject(new Error('fetch failed', { cause: new Error('refused') }))
   await pass(5000)
-  t.match(scene.signals.list()[0]?.sources[0], { problem: 'Prometheus does not answer: refused' })
-  scene.answer = (signal) =>
+  t.match(setup.signals.list()[0]?.sources[0], { problem: 'Prometheus does not answer: refused' })
+  setup.answer = (signal) =>
     new Promise((_, reject) => {
       signal.onabort = () => {
         reject(signal.reason as Error)
@@ -152,42 +155,42 @@ await t.test('Prometheus is asked at the pace of the signal, one question at a t
     })
   await pass(5000)
   await pass(5000)
-  t.match(scene.signals.list()[0]?.sources[0], {
+  t.match(setup.signals.list()[0]?.sources[0], {
     problem: 'Prometheus does not answer: timeout after 5 s',
   })
-  scene.answer = () => Promise.resolve(valueAt(scene.clock.wallMs(), 2))
+  setup.answer = () => Promise.resolve(valueAt(setup.clock.wallMs(), 2))
   await pass(5000)
-  t.match(scene.signals.list(), [{ state: 'partial', failing: false }])
-  t.same(scene.lines, [
+  t.match(setup.signals.list(), [{ state: 'partial', failing: false }])
+  t.same(setup.lines, [
     'the query returns no data',
     'Prometheus does not answer: refused',
     'Prometheus does not answer: timeout after 5 s',
     'a signal source works again',
   ])
-  const count = scene.asked.length
-  await scene.put({ ...errors, sources: errors.sources.slice(1) })
+  const count = setup.asked.length
+  await setup.put({ ...errors, sources: errors.sources.slice(1) })
   await pass(20_000)
-  t.equal(scene.asked.length, count, 'a source that is gone is not asked')
+  t.equal(setup.asked.length, count, 'a source that is gone is not asked')
 })
 
 await t.test('a source that is scraped seldom is heard all the time', async (t) => {
-  const scene = await collecting(t)
-  const { clock, signals } = scene
-  await scene.put({ ...errors, sources: errors.sources.slice(0, 1) })
+  const setup = await collecting(t)
+  const { clock, signals } = setup
+  await setup.put({ ...errors, sources: errors.sources.slice(0, 1) })
   // Once a minute, and the latest was 40 seconds ago.
   const at = clock.wallMs() - 40_000
-  scene.answer = () => Promise.resolve(valueAt(at, 1))
+  setup.answer = () => Promise.resolve(valueAt(at, 1))
   clock.pass(2500)
   await settle()
   t.match(signals.list(), [{ state: 'fresh', failing: false }])
-  scene.answer = () => Promise.resolve({ kind: 'same' })
+  setup.answer = () => Promise.resolve({ kind: 'same' })
   for (let i = 0; i < 12; i++) {
     clock.pass(5000)
     await settle()
     t.match(signals.list(), [{ state: 'fresh', sources: [{ heardAt: Number }] }])
   }
-  t.same(scene.values('prom'), [1])
-  scene.answer = () => Promise.resolve({ kind: 'problem', why: 'the query returns no data' })
+  t.same(setup.values('prom'), [1])
+  setup.answer = () => Promise.resolve({ kind: 'problem', why: 'the query returns no data' })
   for (let i = 0; i < 4; i++) {
     clock.pass(5000)
     await settle()
@@ -196,12 +199,12 @@ await t.test('a source that is scraped seldom is heard all the time', async (t) 
 })
 
 await t.test('who asks at the moment of the scrapes misses none for long', async (t) => {
-  const scene = await collecting(t)
-  const { clock } = scene
+  const setup = await collecting(t)
+  const { clock } = setup
   const begunMs = clock.wallMs() + 2500
   let questions = 0
   let latest = 0
-  scene.answer = () => {
+  setup.answer = () => {
     questions += 1
     // Each second one is found a moment later than it is asked for.
     const lateMs = questions % 2 === 0 ? 10 : 0
@@ -216,81 +219,84 @@ await t.test('who asks at the moment of the scrapes misses none for long', async
     clock.pass(2500)
     await settle()
   }
-  t.equal(scene.values('prom').length, 20)
+  t.equal(setup.values('prom').length, 20)
 })
 
 await t.test('a source that this node is not told of says so', async (t) => {
-  const scene = await collecting(t)
-  await scene.put({ ...errors, sources: [{ id: 'other', kind: 'prometheus', query: 'x' }] })
-  scene.clock.pass(2500)
+  const setup = await collecting(t)
+  await setup.put({ ...errors, sources: [{ id: 'other', kind: 'prometheus', query: 'x' }] })
+  setup.clock.pass(2500)
   await settle()
-  t.match(scene.signals.list()[0]?.sources[0]?.problem, /no url for the source other/)
+  t.match(setup.signals.list()[0]?.sources[0]?.problem, /no url for the source other/)
 })
 
 await t.test('services post; each sample once, and to whoever listens', async (t) => {
-  const scene = await collecting(t)
+  const setup = await collecting(t)
   const heard: unknown[] = []
-  const subscription = scene.signals.onSample(({ signal, source, sample }) =>
+  const subscription = setup.signals.onSample(({ signal, source, sample }) =>
     heard.push([signal.name, source, sample]),
   )
-  const envelope = scene.signed('prober')
-  t.same(await scene.signals.post(envelope), ['taken'])
-  t.same(await scene.signals.post(envelope), ['old'], 'the same message again')
-  scene.clock.pass(1000)
-  t.same(await scene.post('prober'), ['soon'])
-  t.same(await scene.post('prober', { at: startMs + 3_600_000 }), ['untimely'])
+  const envelope = setup.signed('prober')
+  t.same(await setup.signals.post(envelope), ['taken'])
+  t.same(await setup.signals.post(envelope), ['old'], 'the same message again')
+  setup.clock.pass(1000)
+  t.same(await setup.post('prober'), ['soon'])
+  t.same(await setup.post('prober', { at: startMs + 3_600_000 }), ['untimely'])
   t.same(heard, [['errors', 'probe', { at: startMs, value: 0.25 }]])
   subscription.close()
-  scene.clock.pass(5000)
-  t.same(await scene.post('prober', { value: -3 }), ['taken'])
+  setup.clock.pass(5000)
+  t.same(await setup.post('prober', { value: -3 }), ['taken'])
   t.equal(heard.length, 1)
-  t.same(scene.values('probe'), [0.25, -3])
-  t.same(scene.signals.samplesOf('errors', 'probe', startMs + 1, Infinity).length, 1)
-  t.same(scene.signals.samplesOf('errors', 'nobody', 0, Infinity), [])
+  t.same(setup.values('probe'), [0.25, -3])
+  t.same(setup.signals.samplesOf('errors', 'probe', startMs + 1, Infinity).length, 1)
+  t.same(setup.signals.samplesOf('errors', 'nobody', 0, Infinity), [])
 })
 
 await t.test('whoever is not named may not post, and nobody else can in their name', async (t) => {
-  const scene = await collecting(t)
+  const setup = await collecting(t)
   const refuses = async (posted: Promise<unknown>, code: string): Promise<void> => {
     await t.rejects(posted, { code }, code)
   }
-  await refuses(scene.post('stranger'), 'NOT_A_POSTER')
-  await refuses(scene.post('prober', { source: 'prom' }), 'NOT_A_POSTER')
-  await refuses(scene.post('prober', { signal: 'latency' }), 'UNKNOWN_SIGNAL')
-  await refuses(scene.post('prober', { source: 'other' }), 'UNKNOWN_SIGNAL')
-  await refuses(scene.post('alice'), 'KEY_USE')
-  await refuses(scene.post('nobody'), 'UNKNOWN_KEY')
-  const good = scene.signed('prober')
-  const { signature } = scene.signed('prober', { value: 9 })
-  await refuses(scene.signals.post({ ...good, signature }), 'BAD_SIGNATURE')
-  const { type } = scene.world.ackEnvelope('prober')
-  await refuses(scene.signals.post({ ...good, type }), 'BAD_TYPE')
-  await refuses(scene.signals.post({ ...good, body: new Uint8Array(41_000) }), 'TOO_LARGE')
-  await refuses(scene.post('prober', { at: -1 }), 'BODY_INVALID')
+  await refuses(setup.post('stranger'), 'NOT_A_POSTER')
+  await refuses(setup.post('prober', { source: 'prom' }), 'NOT_A_POSTER')
+  await refuses(setup.post('prober', { signal: 'latency' }), 'UNKNOWN_SIGNAL')
+  await refuses(setup.post('prober', { source: 'other' }), 'UNKNOWN_SIGNAL')
+  await refuses(setup.post('alice'), 'KEY_USE')
+  await refuses(setup.post('nobody'), 'UNKNOWN_KEY')
+  const good = setup.signed('prober')
+  const { signature } = setup.signed('prober', { value: 9 })
+  await refuses(setup.signals.post({ ...good, signature }), 'BAD_SIGNATURE')
+  const { type } = setup.harness.ackEnvelope('prober')
+  await refuses(setup.signals.post({ ...good, type }), 'BAD_TYPE')
+  await refuses(setup.signals.post({ ...good, body: new Uint8Array(41_000) }), 'TOO_LARGE')
+  await refuses(setup.post('prober', { at: -1 }), 'BODY_INVALID')
   const away = { ...services[0], status: 'suspended' } as unknown as Json
-  scene.world.carry({ by: 'alice', kind: 'identity', set: { '/sys/people/prober': away } }, quorum)
-  await refuses(scene.post('prober'), 'PERSON_INACTIVE')
-  t.same(scene.values('probe'), [])
+  setup.harness.carry(
+    { by: 'alice', kind: 'identity', set: { '/sys/people/prober': away } },
+    quorum,
+  )
+  await refuses(setup.post('prober'), 'PERSON_INACTIVE')
+  t.same(setup.values('probe'), [])
 })
 
 await t.test('exporters of OpenTelemetry feed the sources of their token', async (t) => {
-  const scene = await collecting(t, (token) => new Set(token === 'right' ? ['collector'] : []))
-  t.equal(scene.signals.exporter('wrong'), null)
-  const exporter = scene.signals.exporter('right')
+  const setup = await collecting(t, (token) => new Set(token === 'right' ? ['collector'] : []))
+  t.equal(setup.signals.exporter('wrong'), null)
+  const exporter = setup.signals.exporter('right')
   const exported = (name: string): Buffer =>
     readFileSync(path.join(repositoryRoot, 'test/fixtures/otlp', name))
   // 40 requests, and 30 more by 1.654 seconds later.
   const recordedMs = 1_797_512_078_269
-  scene.clock.skewMs = recordedMs - startMs
+  setup.clock.skewMs = recordedMs - startMs
   exporter?.take(exported('export-1.json'), 'json')
-  t.same(scene.values('collector'), [], 'a first total says no rate')
+  t.same(setup.values('collector'), [], 'a first total says no rate')
   exporter?.take(exported('export-2.json'), 'json')
-  const [rate = 0] = scene.values('collector')
+  const [rate = 0] = setup.values('collector')
   t.equal(rate, 30 / 1.654)
-  await scene.put({
+  await setup.put({
     ...errors,
     sources: [{ id: 'collector', kind: 'otlp', query: 'http.server.requests' }],
   })
   exporter?.take(exported('export-2.bin'), 'protobuf')
-  t.match(scene.signals.list()[0]?.sources[0]?.problem, /several series match/)
+  t.match(setup.signals.list()[0]?.sources[0]?.problem, /several series match/)
 })

@@ -8,13 +8,18 @@ import {
 } from '../../../src/node/snapshots/snapshot-maker.js'
 import { configurationOf, logIndex, term } from '../../../src/raft/index.js'
 import type { LogStore, SnapshotStore, StateStore } from '../../../src/storage/index.js'
-import { MemoryAuditLogDisk, MemoryLogDisk, MemorySnapshotDisk, MemoryStateDisk } from '../../support/memory-stores.js'
+import {
+  MemoryAuditLogDisk,
+  MemoryLogDisk,
+  MemorySnapshotDisk,
+  MemoryStateDisk,
+} from '../../support/memory-stores.js'
 import { leavesOf, pointAt } from '../../storage/audit-log/audit-log-store.js'
 
 const clusterId = 'c1'.repeat(32)
 
 /** A maker on empty stores that saves after each entry. */
-async function scene(
+async function setup(
   ports: Partial<
     Pick<
       SnapshotMakerPorts,
@@ -51,7 +56,7 @@ async function scene(
 await t.test('a snapshot that a peer is being fed outlives a newer one', async (t) => {
   const payload = new Uint8Array([1])
   let fed: readonly number[] = []
-  const { maker, snapshotStore, logStore, stateStore } = await scene({ fed: () => fed })
+  const { maker, snapshotStore, logStore, stateStore } = await setup({ fed: () => fed })
   const digest = new MultisetDigest()
   digest.add(recordHash('row/a', payload))
   const save = async (index: number): Promise<void> => {
@@ -85,7 +90,7 @@ await t.test('a snapshot that a peer is being fed outlives a newer one', async (
 })
 
 await t.test('a large snapshot waits until a tenth of its size was applied', async (t) => {
-  const { maker, snapshotStore, logStore, stateStore } = await scene({})
+  const { maker, snapshotStore, logStore, stateStore } = await setup({})
   const row = { key: 'row/a', value: new Uint8Array(20 * 1024 * 1024) }
   const digest = new MultisetDigest()
   digest.add(recordHash(row.key, row.value))
@@ -118,7 +123,7 @@ await t.test('a large snapshot waits until a tenth of its size was applied', asy
 
 await t.test('what was applied in earlier lives of the process counts', async (t) => {
   const saved: number[] = []
-  const { maker, logStore, stateStore } = await scene({
+  const { maker, logStore, stateStore } = await setup({
     appliedBefore: { entries: 2, bytes: 2 },
     snapshotEntries: 4,
     saved: ({ index }) => saved.push(index),
@@ -152,7 +157,7 @@ await t.test('no leaf is lost with the log that is cut for a snapshot', async (t
   const auditLog = disk.open()
   await auditLog.startAt(pointAt(0))
   let survived: unknown = 'not saved'
-  const { maker, logStore, stateStore } = await scene({
+  const { maker, logStore, stateStore } = await setup({
     auditLog,
     saved: () => {
       // The log may be cut from now on, and the power may go.
@@ -182,7 +187,7 @@ await t.test('no leaf is lost with the log that is cut for a snapshot', async (t
 
 await t.test('an interrupted snapshot leaves nothing and is no failure of the node', async (t) => {
   const failures: unknown[] = []
-  const { maker, snapshotStore, logStore, stateStore } = await scene({
+  const { maker, snapshotStore, logStore, stateStore } = await setup({
     saved: () => t.fail('it was interrupted'),
     failed: (thrown) => failures.push(thrown),
   })

@@ -12,8 +12,8 @@ import type { Clock, Peers } from '../../../src/node/ports/index.js'
 import { SnapshotTrust } from '../../../src/node/snapshots/snapshot-trust.js'
 import type { SnapshotInfo } from '../../../src/storage/index.js'
 import { MemoryAuditLogDisk } from '../../support/memory-stores.js'
-import { json, nodeAt, World } from '../../support/state-machine/harness.js'
-import { auditedWorld, holderOf, tell, type ToldLog } from '../certification/audited-log.js'
+import { json, nodeAt, StateMachineHarness } from '../../support/state-machine/harness.js'
+import { auditHarness, holderOf, tell, type ToldLog } from '../certification/audited-log.js'
 import { command, InProcessCluster, until } from '../../support/in-process-cluster.js'
 import { allAgree, write } from '../engine/work.js'
 
@@ -87,16 +87,16 @@ const hurried: Clock = {
 }
 
 const quorum = ['bob', 'carol']
-const world = auditedWorld()
-const fresh = new World({ genesis: world.genesis }).machine
-world.carry({ by: 'alice', set: { '/prod/a': 1 } }, quorum)
-world.apply(world.checkpointCommand())
-const early = tell(world)
-world.carry({ by: 'alice', set: { '/prod/a': 2 } }, quorum)
-const middle = tell(world)
-world.carry({ by: 'alice', set: { '/prod/a': 3 } }, quorum)
-world.apply(world.checkpointCommand())
-const late = tell(world)
+const harness = auditHarness()
+const fresh = new StateMachineHarness({ genesis: harness.genesis }).machine
+harness.carry({ by: 'alice', set: { '/prod/a': 1 } }, quorum)
+harness.apply(harness.checkpointCommand())
+const early = tell(harness)
+harness.carry({ by: 'alice', set: { '/prod/a': 2 } }, quorum)
+const middle = tell(harness)
+harness.carry({ by: 'alice', set: { '/prod/a': 3 } }, quorum)
+harness.apply(harness.checkpointCommand())
+const late = tell(harness)
 const silent: readonly Shown[] = [lacking, lacking]
 
 await t.test('what is certified needs nobody else', async (t) => {
@@ -148,7 +148,7 @@ const forgeries: Readonly<Record<string, (evidence: TreeEvidence) => TreeEvidenc
   'another root in the checkpoint': inNote((note) =>
     note.replace(/\n(.{43}=)\n/, `\n${'A'.repeat(43)}=\n`),
   ),
-  'a bad signature of the log': signatureFlipped(world.clusterId),
+  'a bad signature of the log': signatureFlipped(harness.clusterId),
   'a bad cosignature': signatureFlipped('node/node-2'),
   'no checkpoint at all, but a text': inCertified(() => ({ note: encoder.encode('none') })),
   'another last leaf of the checkpoint': inCertified(({ last }) => ({
@@ -225,7 +225,7 @@ await t.test('what is newer than the checkpoint must be known to all in contact'
   const soonCertified: Shown = (size) => (++asked < 12 ? sender(size) : showing(late)(size))
   t.equal(await judged({ ...offered, shown: [soonCertified, behind] }), 'taken')
 
-  const fork = auditedWorld()
+  const fork = auditHarness()
   while (tell(fork).leaves.length < middle.leaves.length) {
     fork.propose({ by: 'carol', set: { '/prod/other': fork.index } })
   }
@@ -235,12 +235,12 @@ await t.test('what is newer than the checkpoint must be known to all in contact'
 await t.test(
   'a cluster that has certified nothing, or has other members, keeps nobody out',
   async (t) => {
-    const young = auditedWorld()
+    const young = auditHarness()
     young.carry({ by: 'alice', set: { '/prod/a': 7 } }, quorum)
     const told = tell(young)
     const offered = {
       records: told.records,
-      machine: new World({ genesis: young.genesis }).machine,
+      machine: new StateMachineHarness({ genesis: young.genesis }).machine,
     }
     t.equal(await judged({ ...offered, shown: [showing(told), showing(told)] }), 'taken')
     t.equal(
@@ -266,7 +266,7 @@ await t.test(
 )
 
 await t.test('below the feature level of the audit log the digest is all', async (t) => {
-  const old = new World()
+  const old = new StateMachineHarness()
   old.carry({ by: 'alice', set: { '/prod/a': 1 } }, quorum)
   const { records, machine } = tell(old)
   t.equal(await judged({ records, machine, shown: [lacking] }), 'taken')
@@ -364,12 +364,12 @@ await t.test(
 
 for (const where of ['in', 'after']) {
   await t.test(`a node whose checkpoint lies ${where} a gap still shows its tree`, async (t) => {
-    const world = auditedWorld()
-    world.apply(world.checkpointCommand({ cosigners: ['node-1', 'node-2', 'node-3'] }))
-    const installed = treeOf(tell(world).machine)
-    world.propose({ by: 'bob', set: { '/prod/a': 1 } })
-    if (where === 'after') world.apply(world.checkpointCommand())
-    const { machine, leaves } = tell(world)
+    const harness = auditHarness()
+    harness.apply(harness.checkpointCommand({ cosigners: ['node-1', 'node-2', 'node-3'] }))
+    const installed = treeOf(tell(harness).machine)
+    harness.propose({ by: 'bob', set: { '/prod/a': 1 } })
+    if (where === 'after') harness.apply(harness.checkpointCommand())
+    const { machine, leaves } = tell(harness)
     const store = new MemoryAuditLogDisk().open()
     await store.startAt(installed)
     await store.append(leaves.slice(installed.size))

@@ -9,13 +9,13 @@ import { at, eventually, group, heartbeat, patient, startPeers, type Started } f
 /** Long enough for a busy machine to say Hello; what never says it is waited for. */
 const timing = { ...patient, helloTimeoutMs: 3000, helloTimeoutMaxMs: 3000 }
 
-interface Scene extends Started {
+interface Setup extends Started {
   readonly own: PeersOptions
   /** A node whose key and certificate the hostile client has. */
   readonly stolen: PeersOptions
 }
 
-async function scene(t: Test, slower: Partial<TransportTiming> = {}): Promise<Scene> {
+async function setup(t: Test, slower: Partial<TransportTiming> = {}): Promise<Setup> {
   const options = await group(2)
   const own = { ...at(options, 0), timing: { ...timing, ...slower } }
   return { ...(await startPeers(t, own)), own, stolen: at(options, 1) }
@@ -31,7 +31,7 @@ function connect(t: Test, own: PeersOptions): net.Socket {
 
 type Stream = ClientDuplexStream<Uint8Array, Uint8Array>
 
-function openStream(t: Test, { own, stolen }: Scene): Stream {
+function openStream(t: Test, { own, stolen }: Setup): Stream {
   const { ca, certificate, key } = stolen.tls
   const client = new Client(
     own.listen,
@@ -75,7 +75,7 @@ async function failure(stream: Stream): Promise<ServiceError> {
 }
 
 /** The node still takes its real peer. */
-async function stillServes(t: Test, { seen, peers, stolen }: Scene): Promise<void> {
+async function stillServes(t: Test, { seen, peers, stolen }: Setup): Promise<void> {
   const real = await startPeers(t, stolen)
   await real.seen.until(() => real.seen.hellos.size === 1)
   real.peers.send('node-1', [heartbeat('node-2', 'node-1', 77)])
@@ -86,7 +86,7 @@ async function stillServes(t: Test, { seen, peers, stolen }: Scene): Promise<voi
 }
 
 await t.test('bytes that are no TLS', async (t) => {
-  const s = await scene(t)
+  const s = await setup(t)
   const socket = connect(t, s.own)
   socket.write('GET / HTTP/1.1\r\nHost: node\r\n\r\n')
   socket.resume()
@@ -95,7 +95,7 @@ await t.test('bytes that are no TLS', async (t) => {
 })
 
 await t.test('a client that connects and says nothing', async (t) => {
-  const s = await scene(t)
+  const s = await setup(t)
   const socket = connect(t, s.own)
   socket.resume()
   await once(socket, 'close')
@@ -104,7 +104,7 @@ await t.test('a client that connects and says nothing', async (t) => {
 })
 
 await t.test('more silent clients than the door has room for: the oldest goes first', async (t) => {
-  const s = await scene(t, { helloTimeoutMaxMs: 60_000 })
+  const s = await setup(t, { helloTimeoutMaxMs: 60_000 })
   const sockets: net.Socket[] = []
   for (let count = 0; count < 66; count += 1) {
     const socket = connect(t, s.own).resume()
@@ -120,14 +120,14 @@ await t.test('more silent clients than the door has room for: the oldest goes fi
 })
 
 await t.test('a client that finishes TLS and never says Hello', async (t) => {
-  const s = await scene(t)
+  const s = await setup(t)
   const error = await failure(openStream(t, s))
   t.match(error, { code: 14 })
   t.equal(s.peers.counters().strangersCut, 1)
   await stillServes(t, s)
 })
 
-const bad: [string, (scene: Scene) => Uint8Array[], RegExp][] = [
+const bad: [string, (setup: Setup) => Uint8Array[], RegExp][] = [
   ['a first frame that is no frame', () => [new Uint8Array([255, 255, 255])], /cannot be decoded/],
   [
     'messages before Hello',
@@ -164,7 +164,7 @@ const bad: [string, (scene: Scene) => Uint8Array[], RegExp][] = [
 
 for (const [name, frames, sentence] of bad) {
   await t.test(`${name}: the stream is closed with a sentence, and counted`, async (t) => {
-    const s = await scene(t)
+    const s = await setup(t)
     const stream = openStream(t, s)
     for (const frame of frames(s)) stream.write(frame)
     t.match(await failure(stream), { code: 3, details: sentence })
@@ -174,7 +174,7 @@ for (const [name, frames, sentence] of bad) {
 }
 
 await t.test('a frame larger than the limit', async (t) => {
-  const s = await scene(t)
+  const s = await setup(t)
   const stream = openStream(t, s)
   stream.write(encodeFrame(helloOf(s.stolen)))
   stream.write(new Uint8Array(messageBytesMax + 1))
@@ -183,7 +183,7 @@ await t.test('a frame larger than the limit', async (t) => {
 })
 
 await t.test('a method that does not exist', async (t) => {
-  const s = await scene(t)
+  const s = await setup(t)
   const { ca, certificate, key } = s.stolen.tls
   const client = new Client(
     s.own.listen,
@@ -203,7 +203,7 @@ await t.test('a method that does not exist', async (t) => {
 })
 
 await t.test('a stream that another stream of the same node replaces', async (t) => {
-  const s = await scene(t)
+  const s = await setup(t)
   const first = openStream(t, s)
   first.write(encodeFrame(helloOf(s.stolen)))
   await once(first, 'data')

@@ -4,7 +4,7 @@ import t from 'tap'
 import { stateOldCluster, type GenesisNode, type RecoverBody } from '../../../src/approval/index.js'
 import { restoreLines, unsigned } from '../../../src/provisioning/restore/restore-file.js'
 import { nodeCode } from '../../../src/client/review/index.js'
-import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
+import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import { planned } from '../../support/state-machine/restores.js'
 import { day, nodeOf } from '../../support/state-machine/harness.js'
 
@@ -22,7 +22,7 @@ await t.test('no text of the document leaves its line', (t) => {
 })
 
 await t.test('the preparer does not choose how much is lost', (t) => {
-  const honest = planned(new ReceiptWorld({}, 8))
+  const honest = planned(new ReceiptHarness({}, 8))
   const nowMs = honest.logTime + 30 * day
   const undated = { ...honest, at: honest.logTime }
   const edited = { ...honest, at: nowMs, logTime: nowMs }
@@ -34,7 +34,7 @@ await t.test('the preparer does not choose how much is lost', (t) => {
 })
 
 await t.test('each new node has the code that its operator saw', (t) => {
-  const body = planned(new ReceiptWorld({}, 8))
+  const body = planned(new ReceiptHarness({}, 8))
   const lines = restoreLines(body, unsigned(body), { nowMs: body.at })
   const codes = lines.flatMap((line) => /^ +node code +(\S+)$/.exec(line)?.[1] ?? [])
   t.same(codes, body.nodes.map(nodeCode))

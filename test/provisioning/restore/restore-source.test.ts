@@ -9,33 +9,33 @@ import {
   writeRestoreFile,
 } from '../../../src/provisioning/restore/restore-file.js'
 import { replaySurvivor } from '../../../src/provisioning/restore/verify-source.js'
-import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
+import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import { planned } from '../../support/state-machine/restores.js'
 import { minute } from '../../support/state-machine/harness.js'
 import { run } from '../../cli/terminal.js'
 
-function worldWith(limit: number): ReceiptWorld {
-  const world = new ReceiptWorld({}, 8)
-  world.tick(minute)
-  world.activated({ '/prod/limit': limit, '/prod/large': 'x'.repeat(20_000) })
-  world.tick(minute)
-  return world
+function harnessWith(limit: number): ReceiptHarness {
+  const harness = new ReceiptHarness({}, 8)
+  harness.tick(minute)
+  harness.activated({ '/prod/limit': limit, '/prod/large': 'x'.repeat(20_000) })
+  harness.tick(minute)
+  return harness
 }
 
 await t.test('a survivor counts only if its audit log leads to its state', (t) => {
-  const world = worldWith(5)
-  const { leaves, machine, genesis, clusterId } = world
+  const harness = harnessWith(5)
+  const { leaves, machine, genesis, clusterId } = harness
   const survivor = { nodeId: 'node-1', leaves, machine }
   const cluster = { genesis, clusterId, restores: [] }
   t.doesNotThrow(() => replaySurvivor(survivor, cluster))
-  const edited = { ...survivor, machine: worldWith(5000).machine }
+  const edited = { ...survivor, machine: harnessWith(5000).machine }
   t.throws(() => replaySurvivor(edited, cluster), { code: 'REPLAY_DIFFERS' })
   const pruned = { ...survivor, leaves: null }
   t.throws(() => replaySurvivor(pruned, cluster), { code: 'REPLAY_UNDECIDED' })
-  world.restore()
-  const restored = { ...survivor, machine: world.machine }
+  harness.restore()
+  const restored = { ...survivor, machine: harness.machine }
   t.throws(() => replaySurvivor(restored, cluster), /add "restores": \["[0-9a-f]{64}"\]/)
-  t.doesNotThrow(() => replaySurvivor(restored, { ...cluster, restores: world.restores }))
+  t.doesNotThrow(() => replaySurvivor(restored, { ...cluster, restores: harness.restores }))
   t.end()
 })
 
@@ -47,7 +47,7 @@ await t.test('a real restore is not signed unverified, unless the signer says so
   const clusterFile = path.join(folder, 'cluster.json')
   const cluster = JSON.parse(await readFile(clusterFile, 'utf8')) as { readonly clusterId: string }
   const file = path.join(folder, 'restore.json')
-  const body = planned(worldWith(5), stateOldCluster('Just a drill, honestly', 'silent'))
+  const body = planned(harnessWith(5), stateOldCluster('Just a drill, honestly', 'silent'))
   await writeRestoreFile(file, unsigned({ ...body, clusterId: cluster.clusterId }))
 
   t.match(await cs('restore sign --as bob --yes'), { exit: 2, stderr: /Add --backup/ })

@@ -3,13 +3,13 @@ import t from 'tap'
 import { Callers } from '../../../src/server/access/index.js'
 import { composeReadToken } from '../../../src/client/index.js'
 import { FakeCluster } from '../../support/fake-cluster.js'
-import { stage } from '../../support/grpc-harness.js'
+import { grpcHarness } from '../../support/grpc-harness.js'
 import { signerOf } from '../../support/state-machine/harness.js'
 
-function scene() {
-  const { world, first } = new FakeCluster({ size: 1 })
+function setup() {
+  const { harness, first } = new FakeCluster({ size: 1 })
   const callers = new Callers({ present: first.present, messagesPerSecond: 1, readsPerSecond: 1 })
-  const { clusterId } = world
+  const { clusterId } = harness
   const read = (person: string) =>
     callers.reader(`Bearer ${composeReadToken({ clusterId, person, signer: signerOf(person) })}`)
   const write = (person: string) => callers.takeMessage(signerOf(person).keyId)
@@ -23,7 +23,7 @@ const tooMuch = {
 }
 
 await t.test('reads and messages are counted for each person, and apart', (t) => {
-  const { callers, read, write } = scene()
+  const { callers, read, write } = setup()
   for (let i = 0; i < 5; i++) t.equal(read('alice').person, 'alice')
   t.throws(() => read('alice'), tooMuch)
   t.equal(read('bob').person, 'bob')
@@ -36,12 +36,12 @@ await t.test('reads and messages are counted for each person, and apart', (t) =>
 })
 
 await t.test('what somebody else sends in her name costs her nothing', async (t) => {
-  const set = await stage(t, { size: 1 })
+  const set = await grpcHarness(t, { size: 1 })
   const { client, cluster } = set
   const { envelope, detached } = await set.propose('alice', [
     { action: 'put', path: '/prod/a', value: 1 },
   ])
-  const { write } = scene()
+  const { write } = setup()
   for (let i = 0; i < 20; i++) write('alice')()
   const forged = { ...envelope, signature: new Uint8Array(64) }
   await t.rejects(client.propose({ envelope: forged, detached }), { code: 'BAD_SIGNATURE' })

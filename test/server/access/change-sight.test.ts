@@ -3,31 +3,33 @@ import t from 'tap'
 import { everybody, nodeFor } from '../../../src/server/access/index.js'
 import type { ConfigReads } from '../../../src/node/ports/index.js'
 import { LiveUpdates } from '../../../src/server/admin/live.js'
-import { AuditedWorld } from '../../support/state-machine/audit-harness.js'
+import { AuditHarness } from '../../support/state-machine/audit-harness.js'
 import { json, signerOf } from '../../support/state-machine/harness.js'
 import { FakeNode, openedAt } from '../../support/fake-admin-node.js'
 
 const quorum = ['bob', 'carol']
 const secret = '/prod/secret/limit'
 
-function scene() {
-  const world = new AuditedWorld({}, 8)
+function setup() {
+  const harness = new AuditHarness({}, 8)
   const closed = { paths: ['/prod/secret/**'], people: ['alice'], groups: [] }
   const set = { '/sys/readers/secret': json(closed) }
-  world.carry({ by: 'alice', set, kind: 'policy' }, quorum)
-  const node = Object.assign(new FakeNode(), { machine: world.machine })
-  const { reads } = world.machine
-  Object.defineProperty(node, 'present', { value: { clusterId: () => world.clusterId, ...reads } })
+  harness.carry({ by: 'alice', set, kind: 'policy' }, quorum)
+  const node = Object.assign(new FakeNode(), { machine: harness.machine })
+  const { reads } = harness.machine
+  Object.defineProperty(node, 'present', {
+    value: { clusterId: () => harness.clusterId, ...reads },
+  })
   const forNobody = nodeFor(node, everybody)
   const ask = async (query: (reads: ConfigReads) => unknown) =>
     (await forNobody.read('local', query)).value
-  return { world, node, forNobody, ask }
+  return { harness, node, forNobody, ask }
 }
 
 await t.test('a revision that was superseded stays closed', async (t) => {
-  const { world, ask } = scene()
-  const { changeId } = world.propose({ by: 'alice', set: { [secret]: 'hidden' } })
-  world.revise(changeId, { by: 'alice', set: { '/prod/open': 1 } })
+  const { harness, ask } = setup()
+  const { changeId } = harness.propose({ by: 'alice', set: { [secret]: 'hidden' } })
+  harness.revise(changeId, { by: 'alice', set: { '/prod/open': 1 } })
   const refused = { code: 'TOKEN_NEEDED', details: { changeId } }
   await t.rejects(
     ask((reads) => reads.change(changeId)),
@@ -38,17 +40,17 @@ await t.test('a revision that was superseded stays closed', async (t) => {
 })
 
 await t.test('a refusal does not name what the change writes', async (t) => {
-  const { world, ask } = scene()
-  const { changeId } = world.propose({ by: 'alice', set: { [secret]: 1 } })
+  const { harness, ask } = setup()
+  const { changeId } = harness.propose({ by: 'alice', set: { [secret]: 1 } })
   const thrown = await ask((reads) => reads.change(changeId)).catch((error: unknown) => error)
   t.match(thrown, { code: 'TOKEN_NEEDED' })
   t.notMatch(JSON.stringify([thrown, (thrown as Error).message]), 'secret')
 })
 
 await t.test('nobody gets a closed change explained by a preview that names it', async (t) => {
-  const { world, ask } = scene()
-  const { changeId } = world.propose({ by: 'alice', set: { [secret]: 1 } })
-  const forged = world.proposeCommand({
+  const { harness, ask } = setup()
+  const { changeId } = harness.propose({ by: 'alice', set: { [secret]: 1 } })
+  const forged = harness.proposeCommand({
     ...{ by: 'bob', changeId, revision: 2, previousDigest: '0'.repeat(64) },
     ...{ set: { '/prod/open': 1 }, signer: signerOf('stranger') },
   })
@@ -61,11 +63,11 @@ await t.test('nobody gets a closed change explained by a preview that names it',
 await t.test(
   'the live view goes on when something closed is changed, and is silent about it',
   async (t) => {
-    const { world, forNobody: node } = scene()
+    const { harness, forNobody: node } = setup()
     const clock = () => ({ nowMs: openedAt, tickMs: 10 })
     const teller = new LiveUpdates({ node, signals: undefined, response: undefined, clock })
-    const { changeId: closed } = world.propose({ by: 'alice', set: { [secret]: 1 } })
-    const { changeId: open } = world.propose({ by: 'alice', set: { '/prod/open': 1 } })
+    const { changeId: closed } = harness.propose({ by: 'alice', set: { [secret]: 1 } })
+    const { changeId: open } = harness.propose({ by: 'alice', set: { '/prod/open': 1 } })
     const { whole, news } = await teller.look({
       touched: new Set([closed, open]),
       needsSnapshot: true,
@@ -77,11 +79,11 @@ await t.test(
 )
 
 await t.test('a short page does not cost a look for each thing that is closed', async (t) => {
-  const { world, node } = scene()
-  const { changeId } = world.propose({ by: 'alice', set: { '/prod/open': 1 } })
-  for (let count = 0; count < 60; count++) world.propose({ by: 'bob', set: { [secret]: count } })
+  const { harness, node } = setup()
+  const { changeId } = harness.propose({ by: 'alice', set: { '/prod/open': 1 } })
+  for (let count = 0; count < 60; count++) harness.propose({ by: 'bob', set: { [secret]: count } })
   let looks = 0
-  const { reads } = world.machine
+  const { reads } = harness.machine
   const counting: typeof reads = {
     ...reads,
     changes: (filter) => {

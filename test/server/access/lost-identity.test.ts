@@ -11,21 +11,24 @@ import { encodeCanonical, type Json } from '../../../src/signing/index.js'
 import { writeKeyFile } from '../../../src/signing/key-file.js'
 import { createStatusServer } from '../../../src/server/admin/server.js'
 import { FakeCluster } from '../../support/fake-cluster.js'
-import { AuditedWorld } from '../../support/state-machine/audit-harness.js'
+import { AuditHarness } from '../../support/state-machine/audit-harness.js'
 import { run } from '../../cli/terminal.js'
 import { json, signerOf } from '../../support/state-machine/harness.js'
 
 const quorum = ['bob', 'carol']
 
-async function scene(t: Test) {
-  const world = new AuditedWorld({ humans: ['alice', 'bob', 'carol', 'dan'] }, 8)
-  world.tickTo(Date.now())
+async function setup(t: Test) {
+  const harness = new AuditHarness({ humans: ['alice', 'bob', 'carol', 'dan'] }, 8)
+  harness.tickTo(Date.now())
   for (const path of ['/prod/open', '/prod/secret/a']) {
-    world.carry({ by: 'alice', set: { [path]: `at ${path}` } }, quorum)
+    harness.carry({ by: 'alice', set: { [path]: `at ${path}` } }, quorum)
   }
   const closed = { paths: ['/prod/secret/**'], people: ['alice'], groups: [] }
-  world.carry({ by: 'alice', set: { '/sys/readers/secret': json(closed) }, kind: 'policy' }, quorum)
-  const cluster = new FakeCluster({ world, size: 1 })
+  harness.carry(
+    { by: 'alice', set: { '/sys/readers/secret': json(closed) }, kind: 'policy' },
+    quorum,
+  )
+  const cluster = new FakeCluster({ harness, size: 1 })
   const node = Object.assign(cluster.first, {
     onApplied: () => ({ close: () => undefined }),
     onLatency: () => ({ close: () => undefined }),
@@ -40,7 +43,7 @@ async function scene(t: Test) {
   t.teardown(() => api.stop())
   const http = createStatusServer({ node, listen: '' })
   t.teardown(() => http.close())
-  const { clusterId } = world
+  const { clusterId } = harness
 
   const readAs = (person: string, more: Partial<ReadAs> = {}): ReadAs => ({
     ...{ clusterId, person, signer: signerOf(person) },
@@ -57,8 +60,8 @@ async function scene(t: Test) {
     return client
   }
   const change = (path: string, fields: object) => {
-    const document = json({ ...(world.value(path) as object), ...fields })
-    world.carry({ by: 'alice', set: { [path]: document } }, quorum)
+    const document = json({ ...(harness.value(path) as object), ...fields })
+    harness.carry({ by: 'alice', set: { [path]: document } }, quorum)
     cluster.deliver()
   }
   const get = async (url: string, reader?: ReadAs, more: Record<string, string> = {}) => {
@@ -66,7 +69,7 @@ async function scene(t: Test) {
     const headers = { ...(authorization && { authorization }), ...more }
     return http.inject({ url: `/config${url}`, headers })
   }
-  return { address: api.address, world, cluster, http, readAs, clientOf, change, get }
+  return { address: api.address, harness, cluster, http, readAs, clientOf, change, get }
 }
 
 const ways = [
@@ -92,7 +95,7 @@ const ways = [
 
 for (const { name, path, fields, why } of ways) {
   await t.test(`${name} reads what nobody reads, and hears why`, async (t) => {
-    const { change, clientOf, readAs, get } = await scene(t)
+    const { change, clientOf, readAs, get } = await setup(t)
     const heard: string[] = []
     const alice = clientOf(readAs('alice', { notCounted: (why) => heard.push(why) }))
     const nobody = clientOf()
@@ -119,7 +122,7 @@ for (const { name, path, fields, why } of ways) {
 }
 
 await t.test('somebody who is not registered yet reads as nobody too', async (t) => {
-  const { clientOf, readAs, get } = await scene(t)
+  const { clientOf, readAs, get } = await setup(t)
   const dave = readAs('dave', { signer: signerOf('dave') })
   t.match(await clientOf(dave).get('/prod/open'), { value: { path: '/prod/open' } })
   await t.rejects(clientOf(dave).get('/prod/secret/a'), {
@@ -130,7 +133,7 @@ await t.test('somebody who is not registered yet reads as nobody too', async (t)
 })
 
 await t.test('a program that must not run on less is refused', async (t) => {
-  const { change, clientOf, readAs, get } = await scene(t)
+  const { change, clientOf, readAs, get } = await setup(t)
   const { path, fields } = ways[0]
   const service = clientOf(readAs('alice', { isRequired: true }))
   t.match(await service.get('/prod/open'), { value: { path: '/prod/open' } })
@@ -144,12 +147,12 @@ await t.test('a program that must not run on less is refused', async (t) => {
 })
 
 await t.test('an open watch ends with its key, and shows nothing more before', async (t) => {
-  const { change, world, cluster, clientOf, readAs } = await scene(t)
+  const { change, harness, cluster, clientOf, readAs } = await setup(t)
   const events = clientOf(readAs('alice')).watch({ prefix: '/prod/' })
   t.match(await events.next(), { value: { kind: 'started' } })
   const { path, fields } = ways[0]
   change(path, fields)
-  world.carry({ by: 'bob', set: { '/prod/secret/a': 'after it' } }, ['carol', 'dan'])
+  harness.carry({ by: 'bob', set: { '/prod/secret/a': 'after it' } }, ['carol', 'dan'])
   cluster.deliver()
   const seen: unknown[] = []
   const end = await (async () => {
@@ -164,7 +167,7 @@ await t.test('an open watch ends with its key, and shows nothing more before', a
 })
 
 await t.test('an open stream over HTTP ends in the same way', async (t) => {
-  const { change, http, readAs } = await scene(t)
+  const { change, http, readAs } = await setup(t)
   const url = await http.listen({ host: '127.0.0.1', port: 0 })
   const headers = {
     authorization: `Bearer ${composeReadToken(readAs('alice'))}`,
@@ -179,8 +182,8 @@ await t.test('an open stream over HTTP ends in the same way', async (t) => {
 })
 
 /** The folder of somebody who works with the command line, with a key of alice. */
-async function folderOf(t: Test, { world, address }: Awaited<ReturnType<typeof scene>>) {
-  const { clusterId, genesis } = world
+async function folderOf(t: Test, { harness, address }: Awaited<ReturnType<typeof setup>>) {
+  const { clusterId, genesis } = harness
   const nodes = [{ id: 'node-1', client: address, status: address }]
   const workingDirectory = t.testdir({
     '.countersign': {
@@ -196,7 +199,7 @@ async function folderOf(t: Test, { world, address }: Awaited<ReturnType<typeof s
 }
 
 await t.test('the command line answers with a revoked key, and warns once', async (t) => {
-  const there = await scene(t)
+  const there = await setup(t)
   const workingDirectory = await folderOf(t, there)
   const get = () =>
     run(['get', '/prod/open', '--as', 'alice'], { workingDirectory, plaintext: true })
@@ -209,7 +212,7 @@ await t.test('the command line answers with a revoked key, and warns once', asyn
 })
 
 await t.test('a key that was just made is not used to read', async (t) => {
-  const workingDirectory = await folderOf(t, await scene(t))
+  const workingDirectory = await folderOf(t, await setup(t))
   const answers = ['a passphrase', 'a passphrase']
   const made = await run(['key', 'new', '--as', 'erin'], {
     ...{ workingDirectory, plaintext: true, answers },

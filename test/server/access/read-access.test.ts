@@ -19,7 +19,7 @@ import {
 } from '../../../src/wire/index.js'
 import { FakeCluster } from '../../support/fake-cluster.js'
 import { proposal } from '../../support/grpc-harness.js'
-import { AuditedWorld } from '../../support/state-machine/audit-harness.js'
+import { AuditHarness } from '../../support/state-machine/audit-harness.js'
 import { json, signerOf } from '../../support/state-machine/harness.js'
 import { casesOf } from '../../support/property-seed.js'
 
@@ -78,27 +78,27 @@ function textIn(answer: unknown): string {
 
 const nobody: readonly string[] = []
 
-async function scene(documents: readonly Readers[]) {
-  const world = new AuditedWorld({}, 8)
-  world.tickTo(Date.now())
+async function setup(documents: readonly Readers[]) {
+  const harness = new AuditHarness({}, 8)
+  harness.tickTo(Date.now())
   const changeIds = paths.map(
-    (path) => world.carry({ by: 'alice', set: { [path]: valueOf(path) } }, quorum).changeId,
+    (path) => harness.carry({ by: 'alice', set: { [path]: valueOf(path) } }, quorum).changeId,
   )
   for (const [i, document] of documents.entries()) {
     const set = { [`/sys/readers/r${i}`]: json(document) }
-    world.carry({ by: 'alice', set, kind: 'policy' }, quorum)
+    harness.carry({ by: 'alice', set, kind: 'policy' }, quorum)
   }
-  const cluster = new FakeCluster({ world, size: 1 })
+  const cluster = new FakeCluster({ harness, size: 1 })
   const node: NodePort = Object.assign(cluster.first, {
     // As a receipt has it: the signed bytes of the whole change.
     receipt: (id: string) =>
-      Promise.resolve(Buffer.from(textIn(world.machine.reads.change(id)?.revisions))),
+      Promise.resolve(Buffer.from(textIn(harness.machine.reads.change(id)?.revisions))),
     onApplied: () => ({ close: () => undefined }),
     onLatency: () => ({ close: () => undefined }),
   })
   const audit = { checkpoint: () => null, witnessed: () => null }
   Object.defineProperty(node, 'audit', { value: audit })
-  return { world, cluster, node, changeIds }
+  return { harness, cluster, node, changeIds }
 }
 
 function mayRead(documents: readonly Readers[], person: Asker, path: string): boolean {
@@ -133,13 +133,13 @@ await t.test('each call that reads is tried below', (t) => {
 await t.test('property: no answer over gRPC holds what is closed to its reader', async (t) => {
   await fc.assert(
     fc.asyncProperty(documents, fc.constantFrom(...askers), async (closed, person) => {
-      const { cluster, node, changeIds } = await scene(closed)
+      const { cluster, node, changeIds } = await setup(closed)
       const api = await startApi({
         ...{ node, listen: '127.0.0.1:0', tls: 'plaintext' },
         limits: { stopGraceMs: 10, watchProgressMs: 20 },
       })
       cluster.first.clientAddress = api.address
-      const { clusterId } = cluster.world
+      const { clusterId } = cluster.harness
       const client = connect({
         ...{ addresses: [api.address], plaintext: true, deadlineMs: 5000 },
         ...(person !== null && { readAs: { clusterId, person, signer: signerOf(person) } }),
@@ -190,9 +190,9 @@ await t.test('property: no answer over gRPC holds what is closed to its reader',
 await t.test('property: nor does one over HTTP', async (t) => {
   await fc.assert(
     fc.asyncProperty(documents, fc.constantFrom(...askers), async (closed, person) => {
-      const { world, node, changeIds } = await scene(closed)
+      const { harness, node, changeIds } = await setup(closed)
       const server = createStatusServer({ node, listen: '' })
-      const { clusterId } = world
+      const { clusterId } = harness
       const authorization =
         person === null
           ? undefined
@@ -222,7 +222,7 @@ await t.test('property: nor does one over HTTP', async (t) => {
 
 await t.test('a refusal is the same whether anything stands there or not', async (t) => {
   const closed = { paths: ['/prod/secret/**'], people: ['alice'], groups: [] }
-  const { node, world } = await scene([closed])
+  const { node, harness } = await setup([closed])
   const server = createStatusServer({ node, listen: '' })
   t.teardown(() => server.close())
   const ask = async (path: string, headers = {}) => {
@@ -231,7 +231,7 @@ await t.test('a refusal is the same whether anything stands there or not', async
   }
   t.match(await ask('/prod/secret/b'), /^401 .*TOKEN_NEEDED/)
   t.equal(await ask('/prod/secret/nothing'), await ask('/prod/secret/b'))
-  const { clusterId } = world
+  const { clusterId } = harness
   const tokenOf = (person: string, more = {}, nowMs = Date.now()) => ({
     authorization: `Bearer ${composeReadToken({ clusterId, person, signer: signerOf(person), ...more }, nowMs)}`,
   })

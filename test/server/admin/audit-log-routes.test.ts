@@ -15,7 +15,7 @@ import { FakeNode, openedAt } from '../../support/fake-admin-node.js'
 const note = 'example/c1\n300\nnot checked here\n\n— key signature\n'
 
 /** 310 leaves, of which 300 are certified, unless told otherwise. */
-async function scene(
+async function setup(
   t: Test,
   certified: number | null = 300,
   witnessed: string | null = null,
@@ -51,7 +51,7 @@ async function scene(
 }
 
 await t.test('the checkpoint is the note that was certified', async (t) => {
-  const server = await scene(t)
+  const server = await setup(t)
   const answer = await server.inject('/tlog/checkpoint')
   t.equal(answer.statusCode, 200)
   t.equal(answer.headers['content-type'], 'text/plain; charset=utf-8')
@@ -60,9 +60,9 @@ await t.test('the checkpoint is the note that was certified', async (t) => {
 })
 
 await t.test('below another prefix, the log as far as witnesses have cosigned it', async (t) => {
-  const without = await (await scene(t)).inject('/tlog/witnessed/checkpoint')
+  const without = await (await setup(t)).inject('/tlog/witnessed/checkpoint')
   t.match([without.statusCode, without.json()], [503, { error: { code: 'UNWITNESSED' } }])
-  const server = await scene(t, 300, 'an earlier note')
+  const server = await setup(t, 300, 'an earlier note')
   const answer = await server.inject('/tlog/witnessed/checkpoint')
   t.equal(answer.payload, 'an earlier note')
   t.equal(answer.headers['cache-control'], 'public, max-age=5')
@@ -72,7 +72,7 @@ await t.test('below another prefix, the log as far as witnesses have cosigned it
 })
 
 await t.test('what was removed by decision is said to be, and its hashes are there', async (t) => {
-  const server = await scene(t, 300, null, 270)
+  const server = await setup(t, 300, null, 270)
   const gone = await server.inject('/tlog/tile/entries/000')
   const error = { code: 'UNKNOWN_TILE', details: { entriesFrom: 256 } }
   t.match([gone.statusCode, gone.json()], [404, { error }])
@@ -84,7 +84,7 @@ await t.test('what was removed by decision is said to be, and its hashes are the
 })
 
 await t.test('before there is one, that is said, and no tile is public', async (t) => {
-  const server = await scene(t, null)
+  const server = await setup(t, null)
   const answer = await server.inject('/tlog/checkpoint')
   t.equal(answer.statusCode, 404)
   t.match(answer.json(), { error: { code: 'NOT_CERTIFIED', retryable: true } })
@@ -96,7 +96,7 @@ await t.test('before there is one, that is said, and no tile is public', async (
 await t.test(
   'tiles and bundles of the certified tree, also of leaves that are pending',
   async (t) => {
-    const server = await scene(t)
+    const server = await setup(t)
     const full = await server.inject('/tlog/tile/0/000')
     t.equal(full.statusCode, 200)
     t.equal(full.headers['content-type'], 'application/octet-stream')
@@ -116,7 +116,7 @@ await t.test(
 )
 
 await t.test('detached parts by their digest', async (t) => {
-  const server = await scene(t)
+  const server = await setup(t)
   const url = `/tlog/parts/${detachedDigest(partOf(0))}`
   const answer = await server.inject(url)
   t.ok(answer.rawPayload.equals(partOf(0)))
@@ -142,7 +142,7 @@ const hostile = [
 ]
 
 await t.test('what is no path of the log is not found, and nothing else happens', async (t) => {
-  const server = await scene(t)
+  const server = await setup(t)
   for (const path of hostile) {
     const { statusCode } = await server.inject(`/tlog/${path}`)
     t.ok(statusCode === 404 || statusCode === 400, `${path}: ${statusCode}`)

@@ -2,28 +2,28 @@
 import t from 'tap'
 import { composeReadToken } from '../../../src/client/index.js'
 import { createStatusServer } from '../../../src/server/admin/server.js'
-import { AuditedWorld } from '../../support/state-machine/audit-harness.js'
+import { AuditHarness } from '../../support/state-machine/audit-harness.js'
 import { json, signerOf } from '../../support/state-machine/harness.js'
 import { FakeNode } from '../../support/fake-admin-node.js'
 
 await t.test('a restricted change is found and shown only to its readers', async (t) => {
-  const world = new AuditedWorld({}, 8)
+  const harness = new AuditHarness({}, 8)
   const closed = { paths: ['/prod/secret/**'], people: ['alice'], groups: [] }
-  world.carry({ by: 'alice', set: { '/sys/readers/secret': json(closed) }, kind: 'policy' }, [
+  harness.carry({ by: 'alice', set: { '/sys/readers/secret': json(closed) }, kind: 'policy' }, [
     'bob',
     'carol',
   ])
   const [open = '', hidden = ''] = ['b634a', 'b634c'].map((digits) => digits.padEnd(32, '0'))
-  world.propose({ by: 'alice', changeId: open })
-  world.propose({ by: 'alice', changeId: hidden, set: { '/prod/secret/limit': 1 } })
+  harness.propose({ by: 'alice', changeId: open })
+  harness.propose({ by: 'alice', changeId: hidden, set: { '/prod/secret/limit': 1 } })
 
-  const node = Object.assign(new FakeNode(), { machine: world.machine })
-  const present = { clusterId: () => world.clusterId, ...world.machine.reads }
+  const node = Object.assign(new FakeNode(), { machine: harness.machine })
+  const present = { clusterId: () => harness.clusterId, ...harness.machine.reads }
   Object.defineProperty(node, 'present', { value: present })
   const server = createStatusServer({ node, listen: '127.0.0.1:0' })
   t.teardown(() => server.close())
   const get = async (id: string, person?: string): Promise<object> => {
-    const reader = person && { clusterId: world.clusterId, person, signer: signerOf(person) }
+    const reader = person && { clusterId: harness.clusterId, person, signer: signerOf(person) }
     const headers = reader ? { 'countersign-token': composeReadToken(reader, Date.now()) } : {}
     return (await server.inject({ url: `/changes/${id}`, headers })).json<object>()
   }

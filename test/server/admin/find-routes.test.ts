@@ -11,9 +11,9 @@ import type {
 import type { SearchAnswer, WaitingAnswer } from '../../../src/server/admin/index.js'
 import { rollbackNoticeMs, searchLengthMax } from '../../../src/server/admin/limits.js'
 import { createStatusServer } from '../../../src/server/admin/server.js'
-import { AuditedWorld } from '../../support/state-machine/audit-harness.js'
-import { broken, emergency, worldOf } from '../../support/state-machine/emergencies.js'
-import { badChange, quorum, watchedWorld } from '../../support/state-machine/watched-changes.js'
+import { AuditHarness } from '../../support/state-machine/audit-harness.js'
+import { broken, emergency, harnessOf } from '../../support/state-machine/emergencies.js'
+import { badChange, quorum, watchedHarness } from '../../support/state-machine/watched-changes.js'
 import {
   day,
   hour,
@@ -24,14 +24,14 @@ import {
   rule,
   signerOf,
 } from '../../support/state-machine/harness.js'
-import { World } from '../../support/state-machine/harness.js'
+import { StateMachineHarness } from '../../support/state-machine/harness.js'
 import { FakeNode } from '../../support/fake-admin-node.js'
 
-function portOf(t: Test, world: World) {
-  const node = Object.assign(new FakeNode(), { machine: world.machine })
-  const present = { clusterId: () => world.clusterId, ...world.machine.reads }
+function portOf(t: Test, harness: StateMachineHarness) {
+  const node = Object.assign(new FakeNode(), { machine: harness.machine })
+  const present = { clusterId: () => harness.clusterId, ...harness.machine.reads }
   Object.defineProperty(node, 'present', { value: present })
-  const wallMs = () => world.machine.logTime
+  const wallMs = () => harness.machine.logTime
   const server = createStatusServer({ node, listen: '127.0.0.1:0', wallMs })
   t.teardown(() => server.close())
   const get = async <T>(url: string, headers = {}): Promise<T> =>
@@ -47,20 +47,20 @@ const titlesOf = ({ changes }: { changes: readonly { title: string }[] }) =>
   changes.map(({ title }) => title)
 
 await t.test('each person is asked for what only they can move on', async (t) => {
-  const world = worldOf({ prod: { windows: [{ days: ['mon'], from: '0h', to: '5h' }] } })
-  const { own, get } = portOf(t, world)
+  const harness = harnessOf({ prod: { windows: [{ days: ['mon'], from: '0h', to: '5h' }] } })
+  const { own, get } = portOf(t, harness)
   const propose = (title: string, more = {}) =>
-    world.propose({ by: 'alice', title, set: { [`/prod/${title}`]: 1 }, ...more }).changeId
+    harness.propose({ by: 'alice', title, set: { [`/prod/${title}`]: 1 }, ...more }).changeId
   const manual = propose('manual', { activate: 'manual' })
-  for (const person of quorum) world.approve(person, manual)
+  for (const person of quorum) harness.approve(person, manual)
   const rejected = propose('rejected')
-  world.reject('carol', rejected)
+  harness.reject('carol', rejected)
   propose('short', { open: '30m' })
   propose('planned', { schedule: { notBefore: monday + 2 * hour } })
-  const ratified = broken(world)
-  world.propose({ ...emergency({ '/prod/fire': 1 }), title: 'fire' })
-  world.tick()
-  const toRatify = [world.change(ratified).title, 'ratification', 'reverts']
+  const ratified = broken(harness)
+  harness.propose({ ...emergency({ '/prod/fire': 1 }), title: 'fire' })
+  harness.tick()
+  const toRatify = [harness.change(ratified).title, 'ratification', 'reverts']
   const [short, planned, toActivate] = [
     ['short', 'approval', 'expires'],
     ['planned', 'approval', 'opens'],
@@ -74,8 +74,8 @@ await t.test('each person is asked for what only they can move on', async (t) =>
   t.strictSame(await own('alice'), [toActivate], 'an author approves nothing')
   t.match(await get('/waiting'), { own: { count: 0 }, others: { count: 6 } })
 
-  world.revise(rejected, { by: 'alice', title: 'again', set: { '/prod/rejected': 2 } })
-  world.decide('ratify', 'carol', ratified)
+  harness.revise(rejected, { by: 'alice', title: 'again', set: { '/prod/rejected': 2 } })
+  harness.decide('ratify', 'carol', ratified)
   t.strictSame(
     (await own('carol')).map(([title]) => title),
     ['short', 'planned', 'manual', 'again'],
@@ -86,13 +86,13 @@ await t.test(
   'the most urgent is found among many, also by the last of a large group',
   async (t) => {
     const humans = Array.from({ length: 30 }, (_, n) => `person-${n + 10}`)
-    const world = new World({ humans: ['alice', ...humans] })
+    const harness = new StateMachineHarness({ humans: ['alice', ...humans] })
     for (let n = 0; n < 350; n++) {
       const soon = n === 7 || n === 333 ? { open: `${1000 - n}s` } : {}
-      world.propose({ by: humans[n % 10] ?? '', title: String(n), ...soon })
+      harness.propose({ by: humans[n % 10] ?? '', title: String(n), ...soon })
     }
-    world.tick()
-    const { get } = portOf(t, world)
+    harness.tick()
+    const { get } = portOf(t, harness)
     const answers = await Promise.all(
       ['person-39', 'person-10'].map((who) => get<WaitingAnswer>(`/waiting?person=${who}&limit=3`)),
     )
@@ -107,21 +107,21 @@ await t.test(
 )
 
 await t.test('a new key waits for its owner until it is acknowledged', async (t) => {
-  const world = new World()
-  const { get } = portOf(t, world)
+  const harness = new StateMachineHarness()
+  const { get } = portOf(t, harness)
   const signer = signerOf('the second of alice')
-  const set = { [`/sys/keys/${signer.keyId}`]: json(world.newKey('alice', signer)) }
-  world.carry({ by: 'alice', set }, quorum)
-  world.tick()
+  const set = { [`/sys/keys/${signer.keyId}`]: json(harness.newKey('alice', signer)) }
+  harness.carry({ by: 'alice', set }, quorum)
+  harness.tick()
   const keysOf = async (who: string) => (await get<WaitingAnswer>(`/waiting?person=${who}`)).keys
   t.match(await keysOf('alice'), { length: 1, 0: { keyId: signer.keyId, state: 'pending' } })
   t.strictSame(await keysOf('bob'), [])
-  world.acknowledge('alice', signer)
+  harness.acknowledge('alice', signer)
   t.strictSame(await keysOf('alice'), [])
 })
 
 await t.test('a node that could not be read is asked again', async (t) => {
-  const { node, get } = portOf(t, new World())
+  const { node, get } = portOf(t, new StateMachineHarness())
   node.failure = new Error('no')
   t.match(await get('/waiting'), { error: { code: 'INTERNAL' } })
   node.failure = null
@@ -147,28 +147,28 @@ await t.test('a window ends where no other one goes on', (t) => {
 })
 
 await t.test('a rollback is announced for some hours, and on its change for ever', async (t) => {
-  const world = watchedWorld()
-  const { get } = portOf(t, world)
+  const harness = watchedHarness()
+  const { get } = portOf(t, harness)
   const asked = async (query = '') => (await get<RollbacksAnswer>(`/rollbacks${query}`)).rollbacks
-  const changeId = badChange(world)
+  const changeId = badChange(harness)
   t.strictSame(await asked(`?change=${changeId}`), [])
-  for (const by of ['detector-1', 'detector-2']) world.detect(by, changeId, { from: world.now })
-  const told = [{ changeId, at: world.now, trigger: 'errors', by: ['detector-1', 'detector-2'] }]
+  for (const by of ['detector-1', 'detector-2']) harness.detect(by, changeId, { from: harness.now })
+  const told = [{ changeId, at: harness.now, trigger: 'errors', by: ['detector-1', 'detector-2'] }]
   for (const query of ['', '?path=/prod/a', '?path=/prod/']) t.match(await asked(query), told)
   t.strictSame(await asked('?path=/prod/b'), [])
-  world.tick(rollbackNoticeMs + minute)
+  harness.tick(rollbackNoticeMs + minute)
   t.strictSame(await asked(), [])
   t.match(await asked(`?change=${changeId}`), told)
-  const next = badChange(world, 3)
-  world.askBack('dave', next)
+  const next = badChange(harness, 3)
+  harness.askBack('dave', next)
   t.match(await asked(), { length: 1, 0: { changeId: next, trigger: null, by: ['dave'] } })
 })
 
 await t.test('a search goes on by its cursor, and a short id finds its change', async (t) => {
-  const world = new World()
-  const { get } = portOf(t, world)
-  for (const title of ['Pool one', 'Other', 'Pool two']) world.propose({ by: 'alice', title })
-  world.propose({ by: 'bob', title: 'Short', changeId: 'b634'.padEnd(32, '0') })
+  const harness = new StateMachineHarness()
+  const { get } = portOf(t, harness)
+  for (const title of ['Pool one', 'Other', 'Pool two']) harness.propose({ by: 'alice', title })
+  harness.propose({ by: 'bob', title: 'Short', changeId: 'b634'.padEnd(32, '0') })
   const first = await get<SearchAnswer>('/search?q=+pool++alice&limit=1')
   t.strictSame(titlesOf(first), ['Pool two'])
   const second = await get<SearchAnswer>(`/search?q=pool&limit=1&cursor=${first.next ?? ''}`)
@@ -188,17 +188,23 @@ await t.test('nothing is told of a change that is closed to those who look on', 
     bake: { for: '15m' },
     rollback: { plan: 'inverse', by: [{ count: 1, group: 'operators' }] },
   } as const
-  const world = new AuditedWorld({ prod }, 8)
+  const harness = new AuditHarness({ prod }, 8)
   const closed = { paths: ['/prod/secret/**'], people: ['alice'], groups: [] }
-  world.carry({ by: 'alice', set: { '/sys/readers/secret': json(closed) }, kind: 'policy' }, quorum)
+  harness.carry(
+    { by: 'alice', set: { '/sys/readers/secret': json(closed) }, kind: 'policy' },
+    quorum,
+  )
   const title = 'Hush'
-  const undone = world.carry({ by: 'alice', title, set: { '/prod/secret/a': 1 } }, quorum).changeId
-  world.tick()
-  world.askBack('bob', undone)
-  t.equal(world.state(undone), 'ROLLED_BACK')
-  const { changeId } = world.propose({ by: 'alice', title, set: { '/prod/secret/b': 1 } })
-  world.revise(changeId, { by: 'alice', title, set: { '/prod/open': 1 } })
-  const { get } = portOf(t, world)
+  const undone = harness.carry(
+    { by: 'alice', title, set: { '/prod/secret/a': 1 } },
+    quorum,
+  ).changeId
+  harness.tick()
+  harness.askBack('bob', undone)
+  t.equal(harness.state(undone), 'ROLLED_BACK')
+  const { changeId } = harness.propose({ by: 'alice', title, set: { '/prod/secret/b': 1 } })
+  harness.revise(changeId, { by: 'alice', title, set: { '/prod/open': 1 } })
+  const { get } = portOf(t, harness)
   for (const url of [
     '/search',
     '/search?order=decided',
@@ -210,7 +216,7 @@ await t.test('nothing is told of a change that is closed to those who look on', 
   }
   t.match(await get('/waiting?person=bob'), { own: { count: 0 }, others: { count: 0 } })
 
-  const reader = { clusterId: world.clusterId, person: 'alice', signer: signerOf('alice') }
+  const reader = { clusterId: harness.clusterId, person: 'alice', signer: signerOf('alice') }
   const asAlice = { 'countersign-token': composeReadToken(reader, Date.now()) }
   for (const url of ['/search?q=hush', '/rollbacks', '/waiting', '/changes', '/incidents']) {
     const answers = await Promise.all([get(url, asAlice), get(url)])
@@ -224,23 +230,23 @@ await t.test(
   async (t) => {
     const rollback = { plan: 'inverse', by: [{ count: 1, group: 'operators' }] } as const
     const document = policy(rule('all', ['/deployments/**'], { bake: { for: '1m' }, rollback }))
-    const world = new AuditedWorld({ policies: [{ name: 'deployments', document }] }, 8)
+    const harness = new AuditHarness({ policies: [{ name: 'deployments', document }] }, 8)
     const write = (target: string, isRevoked = false) => {
       const deployment = { artifact: 'app', digest: `sha256:${'a'.repeat(64)}`, target }
       const set = { [deploymentPath(deployment)]: isRevoked ? null : deploymentValue(deployment) }
-      const { changeId } = world.carry({ by: 'alice', set }, quorum)
-      world.tick()
+      const { changeId } = harness.carry({ by: 'alice', set }, quorum)
+      harness.tick()
       return changeId
     }
     const closed = { paths: ['/deployments/secret/**'], people: ['alice'], groups: [] }
-    world.carry(
+    harness.carry(
       { by: 'alice', set: { '/sys/readers/secret': json(closed) }, kind: 'policy' },
       quorum,
     )
     for (const target of ['secret', 'prod', 'production']) write(target)
-    world.tick(hour)
-    world.askBack('bob', write('prod', true))
-    const { get } = portOf(t, world)
+    harness.tick(hour)
+    harness.askBack('bob', write('prod', true))
+    const { get } = portOf(t, harness)
     const listed = async (query: string) =>
       (await get<DeploymentsAnswer>(`/deployments${query}`)).deployments.map(
         ({ target, state, author }) => [target, state, author],

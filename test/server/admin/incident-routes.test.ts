@@ -6,10 +6,10 @@ import type { Sample } from '../../../src/incidents/index.js'
 import type { IncidentAnswer, IncidentSignals } from '../../../src/server/admin/index.js'
 import { incidentBeforeMs, seriesShownMax } from '../../../src/server/admin/limits.js'
 import { createStatusServer } from '../../../src/server/admin/server.js'
-import type { AuditedWorld } from '../../support/state-machine/audit-harness.js'
-import { goingOut, stagedWorld, units } from '../../support/state-machine/staged-changes.js'
-import { badChange, quorum, watchedWorld } from '../../support/state-machine/watched-changes.js'
-import { minute, second, type World } from '../../support/state-machine/harness.js'
+import type { AuditHarness } from '../../support/state-machine/audit-harness.js'
+import { goingOut, stagedHarness, units } from '../../support/state-machine/staged-changes.js'
+import { badChange, quorum, watchedHarness } from '../../support/state-machine/watched-changes.js'
+import { minute, second, type StateMachineHarness } from '../../support/state-machine/harness.js'
 import { FakeNode } from '../../support/fake-admin-node.js'
 
 const source: SourceFacts = {
@@ -22,12 +22,12 @@ const errors: SignalFacts = {
   ...{ state: 'fresh', failing: false, sources: [source] },
 }
 
-function serverOf(t: Test, world: World, signals?: Partial<SignalsPort>) {
+function serverOf(t: Test, harness: StateMachineHarness, signals?: Partial<SignalsPort>) {
   const node = new FakeNode()
   node.read = (_consistency, query) =>
-    Promise.resolve({ value: query(world.machine.reads), revision: 7 })
+    Promise.resolve({ value: query(harness.machine.reads), revision: 7 })
   const server = createStatusServer({
-    ...{ node, listen: '127.0.0.1:0', wallMs: () => world.machine.logTime },
+    ...{ node, listen: '127.0.0.1:0', wallMs: () => harness.machine.logTime },
     ...(signals && { signals: { list: () => [errors], ...signals } as SignalsPort }),
   })
   t.teardown(() => server.close())
@@ -35,20 +35,20 @@ function serverOf(t: Test, world: World, signals?: Partial<SignalsPort>) {
 }
 
 /** Two detectors have taken it back. */
-function incident(world: AuditedWorld): { readonly changeId: string; readonly began: number } {
-  const changeId = badChange(world)
-  const began = world.machine.logTime + 10 * second
-  world.tick(30 * second)
-  world.detect('detector-1', changeId, { from: began })
-  world.tick(5 * second)
-  world.detect('detector-2', changeId, { from: began })
+function incident(harness: AuditHarness): { readonly changeId: string; readonly began: number } {
+  const changeId = badChange(harness)
+  const began = harness.machine.logTime + 10 * second
+  harness.tick(30 * second)
+  harness.detect('detector-1', changeId, { from: began })
+  harness.tick(5 * second)
+  harness.detect('detector-2', changeId, { from: began })
   return { changeId, began }
 }
 
 await t.test('an incident with what led to it, and what detectors showed', async (t) => {
-  const world = watchedWorld()
-  const { changeId } = incident(world)
-  const server = serverOf(t, world)
+  const harness = watchedHarness()
+  const { changeId } = incident(harness)
+  const server = serverOf(t, harness)
   const answer = await server.inject(`/incidents/${changeId}`)
   const { incident: told } = answer.json<{ incident: IncidentAnswer }>()
   t.match(told, { changeId, state: 'rolled-back', timeline: [{ what: 'activated' }] })
@@ -65,17 +65,17 @@ await t.test('an incident with what led to it, and what detectors showed', async
 })
 
 await t.test('the signals around it, with what else went live', async (t) => {
-  const world = watchedWorld()
-  const innocent = world.carry({ by: 'alice', set: { '/prod/b': 7 } }, quorum).changeId
-  world.tick(minute)
-  const { changeId, began } = incident(world)
+  const harness = watchedHarness()
+  const innocent = harness.carry({ by: 'alice', set: { '/prod/b': 7 } }, quorum).changeId
+  harness.tick(minute)
+  const { changeId, began } = incident(harness)
   const asked: [number, number][] = []
   const samples: readonly Sample[] = [
     { at: began, value: 3 },
     { at: began + 5000, value: Number.NaN },
   ]
   const many = { ...errors, name: 'latency', sources: Array.from({ length: 20 }, () => source) }
-  const server = serverOf(t, world, {
+  const server = serverOf(t, harness, {
     list: () => [many, errors, { ...errors, name: 'other' }],
     samplesOf: (_signal, _source, from, to) => {
       asked.push([from, to])
@@ -84,7 +84,7 @@ await t.test('the signals around it, with what else went live', async (t) => {
   })
   const around = (await server.inject(`/incidents/${changeId}/signals`)).json<IncidentSignals>()
   t.match(around, {
-    ...{ nodeId: 'node-1', to: world.machine.logTime },
+    ...{ nodeId: 'node-1', to: harness.machine.logTime },
     signals: [{ name: 'errors', isBlamed: true, sources: [{ values: [3, null], units: null }] }],
   })
   t.equal(around.signals.length, 1, 'a signal that the change is not watched by is another story')
@@ -93,27 +93,27 @@ await t.test('the signals around it, with what else went live', async (t) => {
     [innocent, changeId],
   )
   const activated = around.wentLive.at(-1)?.at ?? 0
-  t.same(asked, [[activated - incidentBeforeMs, world.machine.logTime]])
+  t.same(asked, [[activated - incidentBeforeMs, harness.machine.logTime]])
   t.ok(many.sources.length > seriesShownMax)
-  t.same((await serverOf(t, world).inject(`/incidents/${changeId}/signals`)).json(), {
+  t.same((await serverOf(t, harness).inject(`/incidents/${changeId}/signals`)).json(), {
     ...around,
     signals: [],
   })
 })
 
 await t.test('units that have the change beside those that have not', async (t) => {
-  const world = stagedWorld()
-  const changeId = goingOut(world)
-  const at = world.machine.logTime
-  world.tick(second)
-  world.askBack('dave', changeId)
-  const { plan = [], moves = [] } = world.change(changeId).rollout ?? {}
+  const harness = stagedHarness()
+  const changeId = goingOut(harness)
+  const at = harness.machine.logTime
+  harness.tick(second)
+  harness.askBack('dave', changeId)
+  const { plan = [], moves = [] } = harness.change(changeId).rollout ?? {}
   t.ok(plan.length > 1 && moves.length === 1)
   const values = new Map(
     units.map((unit) => [unit.unit, isReached(plan, 0, changeId, unit) ? 9 : 1]),
   )
   const readers = new Map(units.map((unit) => [unit.unit, unit]))
-  const server = serverOf(t, world, {
+  const server = serverOf(t, harness, {
     list: () => [{ ...errors, sources: [{ ...source, units: units.length }] }],
     samplesOf: () => [],
     roundsOf: () => [{ at, values }],

@@ -1,7 +1,7 @@
 import t from 'tap'
 import type { MachineEvent } from '../../../src/state-machine/index.js'
 import { LiveUpdates, OtherNodes, touchedBy } from '../../../src/server/admin/live.js'
-import { World } from '../../support/state-machine/harness.js'
+import { StateMachineHarness } from '../../support/state-machine/harness.js'
 import { FakeNode, openedAt } from '../../support/fake-admin-node.js'
 
 interface News {
@@ -11,10 +11,10 @@ interface News {
 }
 
 await t.test('after the whole only what has changed is told', async (t) => {
-  const world = new World()
+  const harness = new StateMachineHarness()
   const node = new FakeNode()
-  node.machine = world.machine
-  const ids = Array.from({ length: 40 }, () => world.propose({ by: 'alice' }).changeId)
+  node.machine = harness.machine
+  const ids = Array.from({ length: 40 }, () => harness.propose({ by: 'alice' }).changeId)
   let nowMs = openedAt
   const clock = () => ({ nowMs, tickMs: 10 })
   const teller = new LiveUpdates({ node, signals: undefined, response: undefined, clock })
@@ -26,8 +26,8 @@ await t.test('after the whole only what has changed is told', async (t) => {
 
   nowMs += 1000
   const oldest = ids[0] ?? ''
-  world.approve('bob', oldest)
-  world.approve('carol', oldest)
+  harness.approve('bob', oldest)
+  harness.approve('carol', oldest)
   const { whole: none, news } = await teller.look({
     touched: new Set([oldest, 'gone']),
     needsSnapshot: false,
@@ -44,15 +44,15 @@ await t.test('after the whole only what has changed is told', async (t) => {
 })
 
 await t.test('events name the changes that they touch', (t) => {
-  const world = new World()
-  const { changeId, events } = world.propose({ by: 'alice' })
+  const harness = new StateMachineHarness()
+  const { changeId, events } = harness.propose({ by: 'alice' })
   t.ok(touchedBy(events).includes(changeId))
-  world.approve('bob', changeId)
-  const activated: readonly MachineEvent[] = world
+  harness.approve('bob', changeId)
+  const activated: readonly MachineEvent[] = harness
     .approve('carol', changeId)
     .events.filter(({ kind }) => kind === 'activated')
   t.strictSame(touchedBy(activated), [changeId])
-  t.strictSame(touchedBy(world.tick().events), [])
+  t.strictSame(touchedBy(harness.tick().events), [])
   t.end()
 })
 

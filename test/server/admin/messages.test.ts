@@ -17,39 +17,39 @@ import {
 } from '../../../src/signing/index.js'
 import type { MessagesPort } from '../../../src/server/admin/signing-routes.js'
 import { createStatusServer } from '../../../src/server/admin/server.js'
-import { signerOf, World } from '../../support/state-machine/harness.js'
+import { signerOf, StateMachineHarness } from '../../support/state-machine/harness.js'
 import { FakeNode } from '../../support/fake-admin-node.js'
 
 type Message = Parameters<MessagesPort['submit']>[0]
 
-interface Scene {
-  readonly world: World
+interface Setup {
+  readonly harness: StateMachineHarness
   readonly server: FastifyInstance
   readonly submitted: Message[]
   readonly previewed: Message[]
 }
 
-function scene(
+function setup(
   t: Test,
   callers: ConfigCallers = 'loopback',
   burst = 100,
   config: ConfigCallers = 'loopback',
-): Scene {
-  const world = new World()
+): Setup {
+  const harness = new StateMachineHarness()
   const node = new FakeNode()
-  node.machine = world.machine
+  node.machine = harness.machine
   const submitted: Message[] = []
   const previewed: Message[] = []
   const submit = (message: Message): Promise<object> => {
     submitted.push(message)
-    const { result } = world.submit(message.envelope, message.detached)
+    const { result } = harness.submit(message.envelope, message.detached)
     return result?.kind === 'refused'
       ? Promise.reject(CountersignError.fromRefusal(result.refusal))
       : Promise.resolve(result ?? {})
   }
   const preview: MessagesPort['preview'] = (message) => {
     previewed.push(message)
-    const seen = world.machine.reads.preview({ kind: 'submit', ...message })
+    const seen = harness.machine.reads.preview({ kind: 'submit', ...message })
     return Promise.resolve({ ...seen, risk: { tier: 'low' } })
   }
   const server = createStatusServer({
@@ -64,7 +64,7 @@ function scene(
     },
   })
   t.teardown(() => server.close())
-  return { world, server, submitted, previewed }
+  return { harness, server, submitted, previewed }
 }
 
 const bodyOf = ({ envelope, detached }: Message): { envelope: Json; detached: string[] } => ({
@@ -73,7 +73,7 @@ const bodyOf = ({ envelope, detached }: Message): { envelope: Json; detached: st
 })
 
 async function post(
-  { server }: Scene,
+  { server }: Setup,
   payload: object,
   headers: Record<string, string> = {},
   url = '/messages',
@@ -83,15 +83,15 @@ async function post(
 }
 
 await t.test('a signed decision is judged by the cluster', async (t) => {
-  const here = scene(t)
-  const { world } = here
-  const { changeId } = world.propose({ by: 'alice' })
-  world.approve('bob', changeId)
-  const command = world.decisionCommand('approve', 'carol', changeId)
+  const here = setup(t)
+  const { harness } = here
+  const { changeId } = harness.propose({ by: 'alice' })
+  harness.approve('bob', changeId)
+  const command = harness.decisionCommand('approve', 'carol', changeId)
   const answer = await post(here, bodyOf(command), { 'sec-fetch-site': 'same-origin' })
   t.match(answer, { status: 200, json: { state: 'ACTIVE', changeId } })
-  const own = world.propose({ by: 'alice' }).changeId
-  const refused = await post(here, bodyOf(world.decisionCommand('approve', 'alice', own)))
+  const own = harness.propose({ by: 'alice' }).changeId
+  const refused = await post(here, bodyOf(harness.decisionCommand('approve', 'alice', own)))
   t.match(refused, { status: 403, json: { error: { code: 'SELF_APPROVAL' } } })
 })
 
@@ -102,8 +102,8 @@ function forPreview({ envelope, detached }: Message): Message {
 }
 
 await t.test('a proposal is taken, with large values and a reason', async (t) => {
-  const here = scene(t)
-  const { clusterId, machine } = here.world
+  const here = setup(t)
+  const { clusterId, machine } = here.harness
   const alice = signerOf('alice')
   const paths = ['/prod/a', '/prod/b']
   const proposal = composePropose({
@@ -121,24 +121,24 @@ await t.test('a proposal is taken, with large values and a reason', async (t) =>
 await t.test(
   'a preview has the guards of a message and of a read, and writes nothing',
   async (t) => {
-    const here = scene(t)
-    const { world } = here
-    const good = bodyOf(forPreview(world.proposeCommand({ by: 'alice' })))
-    const preview = async (where: Scene, body: object, headers = {}) =>
+    const here = setup(t)
+    const { harness } = here
+    const good = bodyOf(forPreview(harness.proposeCommand({ by: 'alice' })))
+    const preview = async (where: Setup, body: object, headers = {}) =>
       (await post(where, body, headers, '/previews')).json
     const refused = (code: string) => ({ error: { code } })
     t.match(
       await preview(here, good, { 'sec-fetch-site': 'cross-site' }),
       refused('CALLER_REFUSED'),
     )
-    t.match(await preview(scene(t, 'off'), good), refused('CALLER_REFUSED'))
-    t.match(await preview(scene(t, 'open', 100, 'off'), good), refused('CALLER_REFUSED'))
-    const ofBob = bodyOf(forPreview(world.proposeCommand({ by: 'bob' })))
+    t.match(await preview(setup(t, 'off'), good), refused('CALLER_REFUSED'))
+    t.match(await preview(setup(t, 'open', 100, 'off'), good), refused('CALLER_REFUSED'))
+    const ofBob = bodyOf(forPreview(harness.proposeCommand({ by: 'bob' })))
     t.match(await preview(here, ofBob), refused('BAD_SIGNATURE'))
-    const decision = bodyOf(world.decisionCommand('approve', 'carol', 'a'.repeat(32)))
+    const decision = bodyOf(harness.decisionCommand('approve', 'carol', 'a'.repeat(32)))
     t.match(await preview(here, decision), refused('BAD_TYPE'))
     t.strictSame(here.previewed, [])
-    const tired = scene(t, 'loopback', 1)
+    const tired = setup(t, 'loopback', 1)
     await preview(tired, ofBob)
     t.match(await preview(tired, good), refused('RATE_LIMITED'))
 
@@ -147,15 +147,15 @@ await t.test(
       explanation: { floor: { need: 2 } },
       risk: { tier: 'low' },
     })
-    t.strictSame(world.machine.reads.changes({ limit: 1 }), [])
+    t.strictSame(harness.machine.reads.changes({ limit: 1 }), [])
   },
 )
 
 await t.test('what nobody has signed does not reach the cluster', async (t) => {
-  const here = scene(t)
-  const { world } = here
-  const { changeId } = world.propose({ by: 'alice' })
-  const good = world.decisionCommand('approve', 'carol', changeId)
+  const here = setup(t)
+  const { harness } = here
+  const { changeId } = harness.propose({ by: 'alice' })
+  const good = harness.decisionCommand('approve', 'carol', changeId)
   const body = Uint8Array.from(good.envelope.body)
   body[20] = 65
   const stranger = signerOf('stranger')
@@ -163,7 +163,7 @@ await t.test('what nobody has signed does not reach the cluster', async (t) => {
     ['changed', bodyOf({ ...good, envelope: { ...good.envelope, body } }), 'BAD_SIGNATURE'],
     [
       'an unknown key',
-      bodyOf(world.decisionCommand('approve', 'carol', changeId, {}, stranger)),
+      bodyOf(harness.decisionCommand('approve', 'carol', changeId, {}, stranger)),
       'UNKNOWN_KEY',
     ],
     [
@@ -173,12 +173,12 @@ await t.test('what nobody has signed does not reach the cluster', async (t) => {
     ],
     [
       'a proposal of a stranger',
-      bodyOf(world.proposeCommand({ by: 'alice', signer: stranger })),
+      bodyOf(harness.proposeCommand({ by: 'alice', signer: stranger })),
       'UNKNOWN_KEY',
     ],
     [
       'a proposal signed for a preview',
-      bodyOf(forPreview(world.proposeCommand({ by: 'alice' }))),
+      bodyOf(forPreview(harness.proposeCommand({ by: 'alice' }))),
       'BAD_SIGNATURE',
     ],
     [
@@ -189,7 +189,7 @@ await t.test('what nobody has signed does not reach the cluster', async (t) => {
     [
       'a long proposal',
       bodyOf({
-        ...world.proposeCommand({ by: 'alice' }),
+        ...harness.proposeCommand({ by: 'alice' }),
         detached: [new Uint8Array(limits.commandBytesMax)],
       }),
       'TOO_LARGE',
@@ -206,8 +206,8 @@ await t.test('what nobody has signed does not reach the cluster', async (t) => {
 })
 
 await t.test('other pages, proxies and a switched-off port are refused', async (t) => {
-  const here = scene(t)
-  const good = bodyOf(here.world.decisionCommand('approve', 'carol', 'a'.repeat(32)))
+  const here = setup(t)
+  const good = bodyOf(here.harness.decisionCommand('approve', 'carol', 'a'.repeat(32)))
   const refused = { status: 403, json: { error: { code: 'CALLER_REFUSED' } } }
   for (const headers of [
     { 'sec-fetch-site': 'cross-site' },
@@ -218,24 +218,24 @@ await t.test('other pages, proxies and a switched-off port are refused', async (
   ]) {
     t.match(await post(here, good, headers), refused, JSON.stringify(headers))
   }
-  t.match(await post(scene(t, 'off'), good), refused)
+  t.match(await post(setup(t, 'off'), good), refused)
   t.strictSame(here.submitted, [])
-  const open = await post(scene(t, 'open'), good, { host: 'ops.example' })
+  const open = await post(setup(t, 'open'), good, { host: 'ops.example' })
   t.match(open.json, { error: { code: 'UNKNOWN_CHANGE' } })
 })
 
 await t.test('whoever sends only noise has to wait', async (t) => {
-  const here = scene(t, 'loopback', 3)
+  const here = setup(t, 'loopback', 3)
   for (let count = 0; count < 3; count += 1) await post(here, { envelope: {} })
-  const good = bodyOf(here.world.decisionCommand('approve', 'carol', 'a'.repeat(32)))
+  const good = bodyOf(here.harness.decisionCommand('approve', 'carol', 'a'.repeat(32)))
   t.match(await post(here, good), { status: 429, json: { error: { code: 'RATE_LIMITED' } } })
 })
 
 await t.test('what was signed for another cluster is noise too', async (t) => {
-  const here = scene(t, 'loopback', 3)
-  const { changeId } = here.world.propose({ by: 'alice' })
+  const here = setup(t, 'loopback', 3)
+  const { changeId } = here.harness.propose({ by: 'alice' })
   const other = { clusterId: '0'.repeat(64) }
-  const foreign = bodyOf(here.world.decisionCommand('approve', 'carol', changeId, other))
+  const foreign = bodyOf(here.harness.decisionCommand('approve', 'carol', changeId, other))
   for (let count = 0; count < 3; count += 1) {
     t.match((await post(here, foreign)).json, { error: { code: 'WRONG_CLUSTER' } })
   }
@@ -244,10 +244,10 @@ await t.test('what was signed for another cluster is noise too', async (t) => {
 })
 
 await t.test('a change comes with its signed bytes, to those who may see values', async (t) => {
-  const { world, server } = scene(t)
-  const first = world.propose({ by: 'alice', set: { '/prod/limit': 1 } }).changeId
-  for (const person of ['bob', 'carol']) world.approve(person, first)
-  const second = world.propose({ by: 'alice', set: { '/prod/limit': 2 } })
+  const { harness, server } = setup(t)
+  const first = harness.propose({ by: 'alice', set: { '/prod/limit': 1 } }).changeId
+  for (const person of ['bob', 'carol']) harness.approve(person, first)
+  const second = harness.propose({ by: 'alice', set: { '/prod/limit': 2 } })
   const { changeId } = second
   const answer = (await server.inject(`/changes/${changeId}?asker=bob`)).json<object>()
   t.match(answer, {
@@ -257,7 +257,7 @@ await t.test('a change comes with its signed bytes, to those who may see values'
     },
     before: [{ path: '/prod/limit', content: { value: 1 } }],
   })
-  for (const person of ['bob', 'carol']) world.approve(person, changeId)
+  for (const person of ['bob', 'carol']) harness.approve(person, changeId)
   const after = (await server.inject(`/changes/${changeId}`)).json<object>()
   t.match(after, { before: [{ content: { value: 1 } }] }, 'what stood there before it')
   const elsewhere = await server.inject({
@@ -270,10 +270,10 @@ await t.test('a change comes with its signed bytes, to those who may see values'
 })
 
 await t.test('the beginning of an id finds its change, or names the candidates', async (t) => {
-  const { world, server } = scene(t)
+  const { harness, server } = setup(t)
   const [one = '', other = ''] = ['b634a', 'b634c'].map((digits) => digits.padEnd(32, '0'))
-  for (const changeId of [one, other]) world.propose({ by: 'alice', changeId, title: changeId })
-  world.approve('bob', one)
+  for (const changeId of [one, other]) harness.propose({ by: 'alice', changeId, title: changeId })
+  harness.approve('bob', one)
   const get = async (id: string) =>
     (await server.inject(`/changes/${id}`)).json<{ groups: object }>()
   t.match(await get('b634a'), { change: { changeId: one } })

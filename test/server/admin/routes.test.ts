@@ -8,18 +8,18 @@ import { logIndex } from '../../../src/raft/index.js'
 import { encodeDetached } from '../../../src/signing/index.js'
 import { bodyBytesMax, headerBytesMax } from '../../../src/server/admin/limits.js'
 import { createStatusServer } from '../../../src/server/admin/server.js'
-import { World } from '../../support/state-machine/harness.js'
+import { StateMachineHarness } from '../../support/state-machine/harness.js'
 import { FakeNode, openedAt, starting } from '../../support/fake-admin-node.js'
 
-interface Scene {
+interface Setup {
   readonly node: FakeNode
   readonly server: FastifyInstance
   readonly logged: string[]
 }
 
-const { genesis } = new World()
+const { genesis } = new StateMachineHarness()
 
-function scene(t: Test): Scene {
+function setup(t: Test): Setup {
   const node = new FakeNode()
   const logged: string[] = []
   const server = createStatusServer({
@@ -40,7 +40,7 @@ async function json(server: FastifyInstance, url: string): Promise<Record<string
 const id = (letter: string): string => letter.repeat(32)
 
 await t.test('health: the process answers, whatever the cluster does', async (t) => {
-  const { node, server } = scene(t)
+  const { node, server } = setup(t)
   node.ready = false
   node.raft = { ...node.raft, leader: null }
   const answer = await server.inject('/healthz')
@@ -49,7 +49,7 @@ await t.test('health: the process answers, whatever the cluster does', async (t)
 })
 
 await t.test('readiness says why not', async (t) => {
-  const { node, server } = scene(t)
+  const { node, server } = setup(t)
   t.strictSame((await server.inject('/readyz')).json(), { ready: true, role: 'leader' })
   node.ready = false
   const behind = await server.inject('/readyz')
@@ -62,7 +62,7 @@ await t.test('readiness says why not', async (t) => {
 })
 
 await t.test('an isolated node hands out no configuration, and tells how it fares', async (t) => {
-  const { node, server } = scene(t)
+  const { node, server } = setup(t)
   node.refuseClients = () => {
     throw new CountersignError('NODE_ISOLATED', 'Ask node-2.')
   }
@@ -73,7 +73,7 @@ await t.test('an isolated node hands out no configuration, and tells how it fare
 })
 
 await t.test('status of a leader: everything, with the lag of each peer', async (t) => {
-  const { node, server } = scene(t)
+  const { node, server } = setup(t)
   node.changes = [
     { changeId: id('a'), state: 'OPEN', title: 'one' },
     { changeId: id('b'), state: 'APPROVED', title: 'two' },
@@ -117,7 +117,7 @@ await t.test('status of a leader: everything, with the lag of each peer', async 
 })
 
 await t.test('status of a follower that has lost everybody', async (t) => {
-  const { node, server } = scene(t)
+  const { node, server } = setup(t)
   node.connected = false
   node.raft = { ...node.raft, role: 'follower', leader: null, peers: [] }
   t.match(await json(server, '/status'), {
@@ -142,7 +142,7 @@ const report = {
 } as const
 
 await t.test('changes: what, who, where it stands, who could move it', async (t) => {
-  const { node, server } = scene(t)
+  const { node, server } = setup(t)
   const seat = { policy: 'pay', rule: 'r', line: 0, group: 'approvers' }
   node.changes = [
     {
@@ -206,7 +206,7 @@ await t.test('changes: what, who, where it stands, who could move it', async (t)
 })
 
 await t.test('changes: pages and filters', async (t) => {
-  const { node, server } = scene(t)
+  const { node, server } = setup(t)
   node.changes = ['a', 'b', 'c', 'd', 'e'].map((letter) => ({
     changeId: id(letter),
     state: letter === 'e' ? 'ACTIVE' : 'OPEN',
@@ -234,7 +234,7 @@ await t.test('changes: pages and filters', async (t) => {
 })
 
 await t.test('a query that is not valid names what is wrong', async (t) => {
-  const { server } = scene(t)
+  const { server } = setup(t)
   const rows: [string, RegExp][] = [
     ['limit=0', /limit must be >= 1/],
     ['limit=201', /limit must be <= 200/],
@@ -253,7 +253,7 @@ await t.test('a query that is not valid names what is wrong', async (t) => {
 })
 
 await t.test('what does not exist is answered with what does', async (t) => {
-  const { server } = scene(t)
+  const { server } = setup(t)
   for (const [method, url] of [
     ['GET', '/admin?x=<script>'],
     ['POST', '/status'],
@@ -272,12 +272,12 @@ await t.test('what does not exist is answered with what does', async (t) => {
 })
 
 await t.test('every route of the list answers', async (t) => {
-  const { node, server } = scene(t)
+  const { node, server } = setup(t)
   node.note = 'a note\n'
   node.witnessed = 'a note\n'
-  const world = new World()
-  node.machine = world.machine
-  const { changeId } = world.propose({ by: 'alice' })
+  const harness = new StateMachineHarness()
+  node.machine = harness.machine
+  const { changeId } = harness.propose({ by: 'alice' })
   node.receipts.set(changeId, new Uint8Array([123, 125]))
   const { error } = (await server.inject('/nowhere')).json<{
     error: { details: { routes: { path: string }[] } }
@@ -296,7 +296,7 @@ await t.test('every route of the list answers', async (t) => {
 })
 
 await t.test('a receipt is handed out as it is, or it is said why there is none', async (t) => {
-  const { node, server } = scene(t)
+  const { node, server } = setup(t)
   node.receipts.set('a'.repeat(32), new Uint8Array([123, 125]))
   const given = await server.inject(`/receipts/${'a'.repeat(32)}`)
   t.equal(given.body, '{}')
@@ -307,7 +307,7 @@ await t.test('a receipt is handed out as it is, or it is said why there is none'
 })
 
 await t.test('a node that cannot be read now says so with its code', async (t) => {
-  const { node, server } = scene(t)
+  const { node, server } = setup(t)
   node.failure = starting
   const answer = await server.inject('/changes')
   t.equal(answer.statusCode, 503)
@@ -315,7 +315,7 @@ await t.test('a node that cannot be read now says so with its code', async (t) =
 })
 
 await t.test('what nobody expected goes to the log, not to the stranger', async (t) => {
-  const { node, server, logged } = scene(t)
+  const { node, server, logged } = setup(t)
   node.failure = new Error('the secret path /home/x')
   const answer = await server.inject('/changes')
   t.equal(answer.statusCode, 500)
@@ -325,7 +325,7 @@ await t.test('what nobody expected goes to the log, not to the stranger', async 
 })
 
 await t.test('every answer carries the security headers', async (t) => {
-  const { server } = scene(t)
+  const { server } = setup(t)
   for (const url of ['/', '/status', '/nowhere', '/page/main.js', '/metrics']) {
     const { headers } = await server.inject(url)
     t.match(
@@ -344,7 +344,7 @@ await t.test('every answer carries the security headers', async (t) => {
 })
 
 await t.test('the page loads nothing from elsewhere and has no inline code', async (t) => {
-  const { server } = scene(t)
+  const { server } = setup(t)
   const page = await server.inject('/')
   t.match(page.headers['content-type'], /^text\/html/)
   const links = [...page.body.matchAll(/(?:src|href)="([^"]+)"/gu)].map((match) => match[1] ?? '')
@@ -373,7 +373,7 @@ await t.test('the page loads nothing from elsewhere and has no inline code', asy
 })
 
 await t.test('an address that cannot be decoded is refused like any other input', async (t) => {
-  const { server } = scene(t)
+  const { server } = setup(t)
   const answer = await server.inject('/%ff')
   t.equal(answer.statusCode, 400)
   t.match(answer.json(), { error: { code: 'INPUT_INVALID' } })
@@ -404,7 +404,7 @@ await t.test(
 )
 
 await t.test('a body and a head have their bounds', async (t) => {
-  const { server } = scene(t)
+  const { server } = setup(t)
   const posted = (bytes: number) =>
     server.inject({
       method: 'POST',
@@ -429,7 +429,7 @@ await t.test('a body and a head have their bounds', async (t) => {
 })
 
 await t.test('closing lets go of the node', async (t) => {
-  const { node, server } = scene(t)
+  const { node, server } = setup(t)
   await server.ready()
   t.ok(node.listeners > 0)
   await server.close()

@@ -20,7 +20,7 @@ const facts: SignalFacts = {
   ],
 }
 
-function scene(t: Test): { readonly server: FastifyInstance; readonly taken: string[] } {
+function setup(t: Test): { readonly server: FastifyInstance; readonly taken: string[] } {
   const taken: string[] = []
   const signals: Pick<SignalsPort, 'list' | 'exporter'> = {
     list: () => [
@@ -60,7 +60,7 @@ function scene(t: Test): { readonly server: FastifyInstance; readonly taken: str
 const authorization = 'Bearer right'
 
 await t.test('status and metrics show what is missing', async (t) => {
-  const { server } = scene(t)
+  const { server } = setup(t)
   t.match((await server.inject('/status')).json(), {
     signals: [{ name: 'errors' }, { name: 'latency', failing: true }],
     response: { mode: 'act', signed: 2, bad: [{ signal: 'errors', changeId: 'c1' }] },
@@ -81,7 +81,7 @@ await t.test('status and metrics show what is missing', async (t) => {
 })
 
 await t.test('exporters send metrics as protobuf and JSON, packed and plain', async (t) => {
-  const { server, taken } = scene(t)
+  const { server, taken } = setup(t)
   const send = async (type: string, payload: Buffer | string, more: object = {}) => {
     const headers = { authorization, 'content-type': type, ...more }
     return server.inject({ method: 'POST', url: '/v1/metrics', headers, payload })

@@ -6,19 +6,19 @@ import type { HistoryAnswer, StatusOptions, ValuesAnswer } from '../../../src/se
 import { folderCountMax, valuesSearchedMax } from '../../../src/server/admin/limits.js'
 import { createStatusServer } from '../../../src/server/admin/server.js'
 import type { Json } from '../../../src/signing/index.js'
-import { AuditedWorld } from '../../support/state-machine/audit-harness.js'
-import { json, signerOf, World } from '../../support/state-machine/harness.js'
+import { AuditHarness } from '../../support/state-machine/audit-harness.js'
+import { json, signerOf, StateMachineHarness } from '../../support/state-machine/harness.js'
 import { FakeNode } from '../../support/fake-admin-node.js'
 
-function scene(t: Test, world: World, more: Partial<StatusOptions> = {}) {
-  const node = Object.assign(new FakeNode(), { machine: world.machine })
-  const present = { clusterId: () => world.clusterId, ...world.machine.reads }
+function setup(t: Test, harness: StateMachineHarness, more: Partial<StatusOptions> = {}) {
+  const node = Object.assign(new FakeNode(), { machine: harness.machine })
+  const present = { clusterId: () => harness.clusterId, ...harness.machine.reads }
   Object.defineProperty(node, 'present', { value: present })
   const server = createStatusServer({ node, listen: '127.0.0.1:0', ...more })
   t.teardown(() => server.close())
   const get = async <T = ValuesAnswer>(url: string, headers = {}): Promise<T> =>
     (await server.inject({ url, headers })).json<T>()
-  const write = (set: Record<string, Json>) => world.carry({ by: 'alice', set }, ['bob', 'carol'])
+  const write = (set: Record<string, Json>) => harness.carry({ by: 'alice', set }, ['bob', 'carol'])
   return { node, get, write }
 }
 
@@ -31,7 +31,7 @@ const numbered = (prefix: string, count: number): Record<string, Json> =>
   Object.fromEntries(Array.from({ length: count }, (_, n) => [`${prefix}${n}`, n]))
 
 await t.test('a few values are listed whole, many by their folders', async (t) => {
-  const { get, write } = scene(t, new World())
+  const { get, write } = setup(t, new StateMachineHarness())
   const { changeId } = write({ '/prod/shop/pool': 10, '/prod/shop/db/host': 'db-3' })
   const few = await get('/values')
   t.strictSame(placesIn(few), ['/sys/', '/prod/shop/db/host', '/prod/shop/pool'])
@@ -44,7 +44,7 @@ await t.test('a few values are listed whole, many by their folders', async (t) =
 })
 
 await t.test('pages of any length show each value once, in a folder or in a search', async (t) => {
-  const { get, write } = scene(t, new World())
+  const { get, write } = setup(t, new StateMachineHarness())
   // Names that sort around the "/" that ends a folder.
   const names = ['a', 'a-', 'a.b', 'a0', 'a~', 'b']
   const paths = names.flatMap((one) => [
@@ -76,7 +76,7 @@ await t.test('pages of any length show each value once, in a folder or in a sear
 })
 
 await t.test('a search wants every word, in the path or also in the value', async (t) => {
-  const { get, write } = scene(t, new World())
+  const { get, write } = setup(t, new StateMachineHarness())
   write({
     '/prod/shop/Pool': 10,
     '/prod/mail/pool': { padding: 'x'.repeat(500), url: 'smtp://DB-3' },
@@ -90,12 +90,12 @@ await t.test('a search wants every word, in the path or also in the value', asyn
 })
 
 await t.test('one search reads a bounded number of values, and says where to go on', async (t) => {
-  const world = new World()
-  const { node, get } = scene(t, world)
+  const harness = new StateMachineHarness()
+  const { node, get } = setup(t, harness)
   let read = 0
   const nameOf = (n: number): string => `/prod/${String(n).padStart(9, '0')}`
-  const reads: typeof world.machine.reads = {
-    ...world.machine.reads,
+  const reads: typeof harness.machine.reads = {
+    ...harness.machine.reads,
     paths: (_prefix, { limit, after = nameOf(0) }) => {
       const paths = Array.from({ length: limit }, (_, n) => nameOf(Number(after.slice(-9)) + n + 1))
       return { paths, next: paths.at(-1) ?? null }
@@ -113,7 +113,7 @@ await t.test('one search reads a bounded number of values, and says where to go 
 await t.test(
   'a history names who approved each write, and is cut by number and size',
   async (t) => {
-    const { get, write } = scene(t, new World())
+    const { get, write } = setup(t, new StateMachineHarness())
     const ids = [1, 2, 3].map((value) => write({ '/prod/a': value }).changeId)
     const first = await get<HistoryAnswer>('/values/history?path=/prod/a&limit=2')
     t.match(first.writes, [
@@ -135,14 +135,14 @@ await t.test(
 )
 
 await t.test('what is restricted is shown to its readers only', async (t) => {
-  const world = new AuditedWorld({}, 8)
-  const { get, write } = scene(t, world)
+  const harness = new AuditHarness({}, 8)
+  const { get, write } = setup(t, harness)
   write({ '/prod/secret/limit': 'hidden', '/prod/open': 'shown', '/prod/z': 1 })
   const closed = { paths: ['/prod/secret/**'], people: ['alice'], groups: [] }
   const set = { '/sys/readers/secret': json(closed) }
-  world.carry({ by: 'alice', set, kind: 'policy' }, ['bob', 'carol'])
+  harness.carry({ by: 'alice', set, kind: 'policy' }, ['bob', 'carol'])
   const as = (person: string, nowMs = Date.now()) => {
-    const reader = { clusterId: world.clusterId, person, signer: signerOf(person) }
+    const reader = { clusterId: harness.clusterId, person, signer: signerOf(person) }
     return { 'countersign-token': composeReadToken(reader, nowMs) }
   }
   const lists = ['', '&limit=2', '&q=limit', '&q=hidden&in=values', '&q=prod&limit=2']
@@ -168,7 +168,7 @@ await t.test('what is restricted is shown to its readers only', async (t) => {
 })
 
 await t.test('callers and input are checked', async (t) => {
-  const { get } = scene(t, new World())
+  const { get } = setup(t, new StateMachineHarness())
   for (const url of ['/values', '/values/current?path=/a', '/values/history?path=/a']) {
     t.match(await get(url, { host: 'ops.example' }), { error: { code: 'CALLER_REFUSED' } }, url)
   }

@@ -60,7 +60,7 @@ await t.test('a node with a wrong clock explains it by the one that it judges by
   })
   const signer = signerOf('bob')
   const composed = composePropose({
-    ...{ clusterId: cluster.world.clusterId, person: 'bob', keyId: signer.keyId, title: 'Late' },
+    ...{ clusterId: cluster.harness.clusterId, person: 'bob', keyId: signer.keyId, title: 'Late' },
     ops: [{ action: 'put', path: '/prod/a', value: 1 }],
     base: [{ path: '/prod/a', modRevision: 0 }],
     notAfter: now - day,

@@ -3,25 +3,25 @@ import t, { type Test } from 'tap'
 import { startApi } from '../../../src/server/grpc/index.js'
 import { connect, type CountersignClient } from '../../../src/client/index.js'
 import type { ConfigReads, NodePort, PresentState } from '../../../src/node/ports/index.js'
-import { badChange, watchedWorld } from '../../support/state-machine/watched-changes.js'
+import { badChange, watchedHarness } from '../../support/state-machine/watched-changes.js'
 import { minute } from '../../support/state-machine/harness.js'
 import { FakeCluster } from '../../support/fake-cluster.js'
 
-const world = watchedWorld()
+const harness = watchedHarness()
 const ids = [2, 3].map((value) => {
-  const changeId = badChange(world, value)
-  world.detect('detector-1', changeId)
-  if (value === 2) world.tick(16 * minute)
+  const changeId = badChange(harness, value)
+  harness.detect('detector-1', changeId)
+  if (value === 2) harness.tick(16 * minute)
   return changeId
 }) as [string, string]
-world.detect('detector-2', ids[1])
-const { reads } = world.machine
+harness.detect('detector-2', ids[1])
+const { reads } = harness.machine
 
 const { first } = new FakeCluster()
 const node = {
   refuseClients: () => undefined,
   present: {
-    clusterId: () => world.clusterId,
+    clusterId: () => harness.clusterId,
     get: (path, viewer) => reads.get(path, viewer),
     list: (prefix, page, viewer) => reads.list(prefix, page, viewer),
     pathsOf: () => [],
@@ -50,7 +50,7 @@ await t.test('one incident arrives as it is told, with the signed words', async 
     t.same(value, reads.incident(changeId))
     t.equal(revision, 7)
   }
-  const changeId = badChange(world, 4)
+  const changeId = badChange(harness, 4)
   await t.rejects(client.getIncident(changeId), { code: 'UNKNOWN_INCIDENT' })
   await t.rejects(client.getIncident('x'), { code: 'INPUT_INVALID' })
 })

@@ -4,12 +4,12 @@ import { Client, credentials } from '@grpc/grpc-js'
 import t from 'tap'
 import { clusterMethods, configMethods } from '../../../src/wire/index.js'
 import { call, framed, isClosed, session } from './raw-session.js'
-import { stage } from '../../support/grpc-harness.js'
+import { grpcHarness } from '../../support/grpc-harness.js'
 
 const watchAll = configMethods.watch.request.encode({ prefix: '/prod/', afterRevision: 0 })
 
 await t.test('a call above those of its connection waits until one ends', async (t) => {
-  const on = await stage(t, { size: 1, limits: { streamsPerConnectionMax: 2 } })
+  const on = await grpcHarness(t, { size: 1, limits: { streamsPerConnectionMax: 2 } })
   const own = new Client(on.addresses[0] ?? '', credentials.createInsecure())
   t.teardown(() => {
     own.close()
@@ -38,7 +38,7 @@ await t.test('a call above those of its connection waits until one ends', async 
 
 await t.test('an old connection is asked to go, and closed when it stays', async (t) => {
   const limits = { connectionAgeMs: 2000, connectionAgeGraceMs: 200 }
-  const on = await stage(t, { size: 1, limits })
+  const on = await grpcHarness(t, { size: 1, limits })
   const old = session(t, on)
   const asked = once(old, 'goaway')
   const closed = isClosed(old)
@@ -54,11 +54,11 @@ await t.test('an old connection is asked to go, and closed when it stays', async
 
 await t.test('what all watches hold together is bounded, and nothing is lost', async (t) => {
   const bytesMax = 100_000
-  const on = await stage(t, {
+  const on = await grpcHarness(t, {
     size: 1,
     limits: { watchQueuesBytesMax: bytesMax, watchStallMs: 60_000 },
   })
-  const { world } = on.cluster
+  const { harness } = on.cluster
   const deaf = session(t, on, { initialWindowSize: 0 })
   const got = [0, 0, 0]
   for (const index of got.keys()) {
@@ -72,9 +72,9 @@ await t.test('what all watches hold together is bounded, and nothing is lost', a
   const valueBytes = 30_000
   for (let i = 0; i < changes; i += 1) {
     const value = `${i}${'x'.repeat(valueBytes)}`
-    const { changeId } = world.propose({ by: 'alice', set: { '/prod/big': value } })
-    world.approve('bob', changeId)
-    world.approve('carol', changeId)
+    const { changeId } = harness.propose({ by: 'alice', set: { '/prod/big': value } })
+    harness.approve('bob', changeId)
+    harness.approve('carol', changeId)
     on.cluster.deliver()
     await new Promise(setImmediate)
     mostQueued = Math.max(mostQueued, on.apis[0].counters().watchQueueBytes)

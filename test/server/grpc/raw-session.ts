@@ -4,11 +4,11 @@ import http2 from 'node:http2'
 import type { Test } from 'tap'
 import type { Refusal } from '../../../src/base/errors.js'
 import { decodeRefusal, refusalTrailer } from '../../../src/wire/index.js'
-import type { Stage } from '../../support/grpc-harness.js'
+import type { GrpcHarness } from '../../support/grpc-harness.js'
 
 export function session(
   t: Test,
-  on: Stage,
+  on: GrpcHarness,
   settings: http2.Settings = {},
 ): http2.ClientHttp2Session {
   const opened = http2.connect(`http://${on.addresses[0] ?? ''}`, { settings })

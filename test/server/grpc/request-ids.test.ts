@@ -12,7 +12,7 @@ interface Line {
   readonly code?: string
 }
 
-async function scene(t: Test) {
+async function setup(t: Test) {
   const cluster = new FakeCluster({ size: 1 })
   const lines: Line[] = []
   const note = (facts: object) => void lines.push(facts)
@@ -38,7 +38,7 @@ async function idIn(call: Promise<unknown>): Promise<unknown> {
 }
 
 await t.test('a read has an id that its client made', async (t) => {
-  const { client, lines } = await scene(t)
+  const { client, lines } = await setup(t)
   const id = await idIn(client.get('/prod/nothing'))
   t.match(id, /^[0-9a-f]{32}$/)
   t.match(lines.at(-1), { requestId: id, code: 'UNKNOWN_PATH' })
@@ -46,7 +46,7 @@ await t.test('a read has an id that its client made', async (t) => {
 })
 
 await t.test('a signed message is called by its own bytes, alone and on a stream', async (t) => {
-  const { cluster, client, lines } = await scene(t)
+  const { cluster, client, lines } = await setup(t)
   const message = await proposal(client, cluster, 'alice', [
     { action: 'put', path: '/prod/a', value: 1 },
   ])

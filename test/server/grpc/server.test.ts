@@ -26,7 +26,7 @@ import {
 import { google } from '../../../src/wire/protobuf.js'
 import { FakeCluster } from '../../support/fake-cluster.js'
 import { call, framed, refusalIn, session } from './raw-session.js'
-import { stage } from '../../support/grpc-harness.js'
+import { grpcHarness } from '../../support/grpc-harness.js'
 
 const put = (at: string, value: unknown) =>
   ({ action: 'put', path: at, value: value as never }) as const
@@ -80,7 +80,7 @@ function refusalOf(metadata: Metadata | undefined): Refusal | null {
 }
 
 await t.test('every code crosses as its status, with code, sentence and facts', async (t) => {
-  const on = await stage(t, { size: 1 })
+  const on = await grpcHarness(t, { size: 1 })
   const client = rawClient(t, on.addresses[0])
   const message = await on.propose('alice', [put('/prod/a', 1)])
   const bytes = changesMethods.propose.request.encode(message)
@@ -99,7 +99,7 @@ await t.test('every code crosses as its status, with code, sentence and facts', 
 })
 
 await t.test('hostile bytes get our code and harm nobody', async (t) => {
-  const on = await stage(t, { size: 1 })
+  const on = await grpcHarness(t, { size: 1 })
   const client = rawClient(t, on.addresses[0])
   const garbage = Buffer.from('ffffffffffffffffff', 'hex')
   for (const method of [...Object.values(changesMethods), ...Object.values(configMethods)]) {
@@ -146,7 +146,7 @@ await t.test('hostile bytes get our code and harm nobody', async (t) => {
 })
 
 await t.test('a message through the wrong call is BAD_TYPE', async (t) => {
-  const on = await stage(t, { size: 1 })
+  const on = await grpcHarness(t, { size: 1 })
   const client = rawClient(t, on.addresses[0])
   const message = await on.propose('alice', [put('/prod/a', 1)])
   for (const name of ['decide', 'withdraw', 'activate', 'rollback', 'acknowledge'] as const) {
@@ -160,7 +160,7 @@ await t.test('a message through the wrong call is BAD_TYPE', async (t) => {
 })
 
 await t.test('fields out of their grammar are named', async (t) => {
-  const on = await stage(t, { size: 1 })
+  const on = await grpcHarness(t, { size: 1 })
   const { client } = on
   for (const bad of ['prod', '/', '/a//b', '/a/../b', `/${'x'.repeat(129)}`, '/é', '']) {
     await t.rejects(client.get(bad), { code: 'INPUT_INVALID', details: { field: 'path' } }, bad)
@@ -201,7 +201,7 @@ await t.test('fields out of their grammar are named', async (t) => {
 })
 
 await t.test('noise is slowed down, with the time to wait; others are served', async (t) => {
-  const on = await stage(t, {
+  const on = await grpcHarness(t, {
     size: 1,
     limits: {
       noisePerConnection: { burst: 3, perSecond: 0.001 },
@@ -235,7 +235,7 @@ await t.test('noise is slowed down, with the time to wait; others are served', a
 })
 
 await t.test('noise of one address is slowed down on every connection from there', async (t) => {
-  const on = await stage(t, {
+  const on = await grpcHarness(t, {
     size: 1,
     limits: { noisePerAddress: { burst: 3, perSecond: 0.001 } },
   })
@@ -250,7 +250,7 @@ await t.test('noise of one address is slowed down on every connection from there
 })
 
 await t.test('too many calls at once are BUSY, and room comes back', async (t) => {
-  const on = await stage(t, { size: 1, limits: { callsInFlightMax: 2 } })
+  const on = await grpcHarness(t, { size: 1, limits: { callsInFlightMax: 2 } })
   const message = await on.propose('alice', [put('/prod/a', 1)])
   const releases: (() => void)[] = []
   const held = (): Promise<never> =>
@@ -272,7 +272,7 @@ await t.test('too many calls at once are BUSY, and room comes back', async (t) =
 
 await t.test('a watcher that never reads is cut; memory stays bounded, others go on', async (t) => {
   const bytesMax = 256 * 1024
-  const on = await stage(t, {
+  const on = await grpcHarness(t, {
     size: 1,
     limits: {
       watchQueueBytesMax: bytesMax,
@@ -281,7 +281,7 @@ await t.test('a watcher that never reads is cut; memory stays bounded, others go
       watchProgressMs: 20,
     },
   })
-  const { world } = on.cluster
+  const { harness } = on.cluster
   const quick = on.client.watch({ prefix: '/prod/', afterRevision: 0 })
   t.match(await quick.next(), { value: { kind: 'started', revision: 0 } })
   // An HTTP/2 client that grants no room: nothing of the stream can be delivered.
@@ -293,13 +293,13 @@ await t.test('a watcher that never reads is cut; memory stays bounded, others go
   const revisions: number[] = []
   let mostQueued = 0
   for (let i = 0; i < 40; i += 1) {
-    const { changeId } = world.propose({
+    const { changeId } = harness.propose({
       by: 'alice',
       set: { '/prod/big': `${i}${'x'.repeat(30_000)}` },
     })
-    world.approve('bob', changeId)
-    world.approve('carol', changeId)
-    revisions.push(world.index)
+    harness.approve('bob', changeId)
+    harness.approve('carol', changeId)
+    revisions.push(harness.index)
     on.cluster.deliver()
     mostQueued = Math.max(mostQueued, on.apis[0].counters().watchQueueBytes)
   }
@@ -322,7 +322,7 @@ await t.test('a watcher that never reads is cut; memory stays bounded, others go
 })
 
 await t.test('a node that is not ready serves no watch, and ends those it has', async (t) => {
-  const on = await stage(t, { size: 1 })
+  const on = await grpcHarness(t, { size: 1 })
   const raw = rawClient(t, on.addresses[0])
   const watch = (): Promise<Refusal | null> =>
     new Promise((resolve) => {
@@ -340,7 +340,7 @@ await t.test('a node that is not ready serves no watch, and ends those it has', 
 })
 
 await t.test('garbage on a stream ends that stream only', async (t) => {
-  const on = await stage(t, { size: 1 })
+  const on = await grpcHarness(t, { size: 1 })
   const raw = rawClient(t, on.addresses[0])
   const call = raw.makeBidiStreamRequest(changesMethods.proposeStream.path, same, same)
   const failed = new Promise<Refusal | null>((resolve) => {
@@ -362,7 +362,7 @@ await t.test('garbage on a stream ends that stream only', async (t) => {
 })
 
 await t.test('ProposeStream answers in any order and keeps its window', async (t) => {
-  const on = await stage(t, { size: 1, limits: { submitStreamWindow: 2 } })
+  const on = await grpcHarness(t, { size: 1, limits: { submitStreamWindow: 2 } })
   const message = await on.propose('alice', [put('/prod/a', 1)])
   const raw = rawClient(t, on.addresses[0])
   const releases: (() => void)[] = []
@@ -405,13 +405,13 @@ await t.test('ProposeStream answers in any order and keeps its window', async (t
 })
 
 await t.test('pages stay below their bytes and miss nothing', async (t) => {
-  const on = await stage(t, { size: 1, limits: { pageBytesMax: 5_000 } })
-  const { world } = on.cluster
+  const on = await grpcHarness(t, { size: 1, limits: { pageBytesMax: 5_000 } })
+  const { harness } = on.cluster
   const set: Record<string, string> = {}
   for (let i = 0; i < 20; i += 1) set[`/prod/k${String(i).padStart(2, '0')}`] = 'v'.repeat(1000)
-  const { changeId } = world.propose({ by: 'alice', set })
-  world.approve('bob', changeId)
-  world.approve('carol', changeId)
+  const { changeId } = harness.propose({ by: 'alice', set })
+  harness.approve('bob', changeId)
+  harness.approve('carol', changeId)
   const before = on.cluster.first.reads
   const { value } = await on.client.list('/prod/')
   t.same(
@@ -422,11 +422,11 @@ await t.test('pages stay below their bytes and miss nothing', async (t) => {
 })
 
 await t.test('a large answer that was sent makes room for the next', async (t) => {
-  const on = await stage(t, { size: 1 })
-  const { world } = on.cluster
+  const on = await grpcHarness(t, { size: 1 })
+  const { harness } = on.cluster
   for (let i = 0; i < 9; i += 1) {
     const set = { [`/prod/k${i}`]: 'v'.repeat(32_000) }
-    world.carry({ by: 'alice', set }, ['bob', 'carol'])
+    harness.carry({ by: 'alice', set }, ['bob', 'carol'])
   }
   const lists = Array.from({ length: largeAnswersMax + 4 }, () =>
     on.client.list('/prod/', { deadlineMs: 120_000 }),
@@ -435,7 +435,7 @@ await t.test('a large answer that was sent makes room for the next', async (t) =
 })
 
 await t.test('stop refuses new work, ends watches and frees the port', async (t) => {
-  const on = await stage(t, { size: 1 })
+  const on = await grpcHarness(t, { size: 1 })
   const raw = rawClient(t, on.addresses[0])
   const request = Buffer.from(configMethods.watch.request.encode({ prefix: '/' }))
   const call = raw.makeServerStreamRequest(configMethods.watch.path, same, same, request)
@@ -466,7 +466,7 @@ await t.test('plaintext is for loopback only', async (t) => {
 })
 
 await t.test('facts that do not fit the headers are left out, never the code', async (t) => {
-  const on = await stage(t, { size: 1 })
+  const on = await grpcHarness(t, { size: 1 })
   const message = await on.propose('alice', [put('/prod/a', 1)])
   on.cluster.first.twists.push(() =>
     Promise.reject(

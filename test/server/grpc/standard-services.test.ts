@@ -15,7 +15,7 @@ import descriptor, { type IFileDescriptorProto } from 'protobufjs/ext/descriptor
 import t, { type Test } from 'tap'
 import { startConfigApi } from '../../../src/server/grpc/index.js'
 import { repositoryRoot } from '../../support/repository.js'
-import { stage } from '../../support/grpc-harness.js'
+import { grpcHarness } from '../../support/grpc-harness.js'
 
 type Constructor<Made> = new (address: string, how: unknown) => Made
 
@@ -75,7 +75,7 @@ function tools(t: Test, address: string) {
 }
 
 await t.test('a node tells its health, and that of the leader by a name of its own', async (t) => {
-  const on = await stage(t, { size: 3 })
+  const on = await grpcHarness(t, { size: 3 })
   const all = on.addresses.map((address) => tools(t, address))
   const leaders = await Promise.all(all.map(({ check }) => check('leader')))
   const leading = on.cluster.nodes.map((node) => node.status().raft.role === 'leader')
@@ -96,7 +96,7 @@ await t.test('a node tells its health, and that of the leader by a name of its o
 })
 
 await t.test('a watch of health hears of a change, also as the first call', async (t) => {
-  const on = await stage(t, { size: 1 })
+  const on = await grpcHarness(t, { size: 1 })
   const { asksHealth } = tools(t, on.addresses[0] ?? '')
   const watch = asksHealth.watch({ service: '' }).on('error', () => undefined)
   t.same(await once(watch, 'data'), [{ status: 'SERVING' }])
@@ -110,7 +110,7 @@ await t.test('a watch of health hears of a change, also as the first call', asyn
 })
 
 await t.test('a request for health that cannot be decoded fails alone', async (t) => {
-  const on = await stage(t, { size: 1 })
+  const on = await grpcHarness(t, { size: 1 })
   const { asksHealth, check } = tools(t, on.addresses[0] ?? '')
   const same = (bytes: Buffer) => bytes
   const error = await new Promise((resolve) => {
@@ -122,7 +122,7 @@ await t.test('a request for health that cannot be decoded fails alone', async (t
 })
 
 await t.test('an edge tells of what it offers, and of nothing else', async (t) => {
-  const { cluster } = await stage(t, { size: 1 })
+  const { cluster } = await grpcHarness(t, { size: 1 })
   const api = await startConfigApi({
     ...{ source: cluster.first, listen: '127.0.0.1:0', tls: 'plaintext' },
   })
@@ -145,7 +145,7 @@ await t.test('an edge tells of what it offers, and of nothing else', async (t) =
 })
 
 await t.test('what is reflected has maps as Go programs want them', async (t) => {
-  const on = await stage(t, { size: 1 })
+  const on = await grpcHarness(t, { size: 1 })
   const { reflect } = tools(t, on.addresses[0] ?? '')
   const { fileDescriptorResponse } = await reflect({
     fileContainingSymbol: 'grpc.health.v1.Health',

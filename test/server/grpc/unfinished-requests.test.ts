@@ -5,7 +5,7 @@ import net from 'node:net'
 import t from 'tap'
 import { changesMethods } from '../../../src/wire/index.js'
 import { call, isClosed, refusalIn, session } from './raw-session.js'
-import { stage } from '../../support/grpc-harness.js'
+import { grpcHarness } from '../../support/grpc-harness.js'
 
 /** Says that a message of 1 MiB follows, and sends the first half of it. */
 function half(of: http2.ClientHttp2Session): http2.ClientHttp2Stream {
@@ -22,7 +22,7 @@ const isConnected = async (of: http2.ClientHttp2Session): Promise<void> => {
 }
 
 await t.test('a request that does not arrive whole in time ends its connection', async (t) => {
-  const on = await stage(t, { size: 1, limits: { requestTimeoutMs: 300 } })
+  const on = await grpcHarness(t, { size: 1, limits: { requestTimeoutMs: 300 } })
   const slow = session(t, on)
   await isConnected(slow)
   const closed = isClosed(slow)
@@ -33,7 +33,7 @@ await t.test('a request that does not arrive whole in time ends its connection',
 
 await t.test('the oldest unfinished requests make room, others are served', async (t) => {
   const limits = { unfinishedRequestsMax: 4, requestTimeoutMs: 60_000 }
-  const on = await stage(t, { size: 1, limits })
+  const on = await grpcHarness(t, { size: 1, limits })
   const greedy = session(t, on)
   const modest = session(t, on)
   await Promise.all([isConnected(greedy), isConnected(modest)])
@@ -46,7 +46,7 @@ await t.test('the oldest unfinished requests make room, others are served', asyn
 })
 
 await t.test('a message without its end is unfinished too', async (t) => {
-  const on = await stage(t, { size: 1, limits: { requestTimeoutMs: 300 } })
+  const on = await grpcHarness(t, { size: 1, limits: { requestTimeoutMs: 300 } })
   const slow = session(t, on)
   await isConnected(slow)
   const closed = isClosed(slow)
@@ -57,7 +57,7 @@ await t.test('a message without its end is unfinished too', async (t) => {
 })
 
 await t.test('streams of requests are bounded in number', async (t) => {
-  const on = await stage(t, { size: 1, limits: { requestStreamsPerConnectionMax: 2 } })
+  const on = await grpcHarness(t, { size: 1, limits: { requestStreamsPerConnectionMax: 2 } })
   const own = session(t, on)
   const streams = [1, 2].map(() => call(own, changesMethods.proposeStream.path))
   const third = call(own, changesMethods.proposeStream.path)
@@ -77,7 +77,7 @@ await t.test('streams of requests are bounded in number', async (t) => {
 })
 
 await t.test('streams of requests of all connections together are bounded too', async (t) => {
-  const on = await stage(t, { size: 1, limits: { requestStreamsMax: 2 } })
+  const on = await grpcHarness(t, { size: 1, limits: { requestStreamsMax: 2 } })
   const path = changesMethods.proposeStream.path
   const taken = [1, 2].map(() => call(session(t, on), path))
   const third = session(t, on)
@@ -95,7 +95,7 @@ await t.test('streams of requests of all connections together are bounded too', 
 })
 
 await t.test('a connection on which no call begins is closed', async (t) => {
-  const on = await stage(t, { size: 1, limits: { firstCallMs: 200 } })
+  const on = await grpcHarness(t, { size: 1, limits: { firstCallMs: 200 } })
   const [host, port] = (on.addresses[0] ?? '').split(':')
   const socket = net.connect(Number(port), host)
   await isClosed(socket.resume())
@@ -104,7 +104,7 @@ await t.test('a connection on which no call begins is closed', async (t) => {
 
 await t.test('silent connections do not keep others out', async (t) => {
   const limits = { connectionsMax: 3, firstCallMs: 60_000 }
-  const on = await stage(t, { size: 1, limits })
+  const on = await grpcHarness(t, { size: 1, limits })
   const [host, port] = (on.addresses[0] ?? '').split(':')
   const silent: net.Socket[] = []
   for (let count = 0; count < 3; count += 1) {
@@ -124,7 +124,7 @@ await t.test('silent connections do not keep others out', async (t) => {
 })
 
 await t.test('when all connections are taken, the next caller is told so, and cut', async (t) => {
-  const on = await stage(t, { size: 1, limits: { connectionsMax: 1 } })
+  const on = await grpcHarness(t, { size: 1, limits: { connectionsMax: 1 } })
   t.match(await on.client.status(), { nodeId: 'node-1' })
   const next = session(t, on)
   const closed = isClosed(next)

@@ -19,7 +19,7 @@ import { FakeCluster } from '../../support/fake-cluster.js'
 
 const quorum = ['bob', 'carol']
 
-async function scene(
+async function setup(
   t: Test,
   callers: ConfigCallers = 'loopback',
   limits: Partial<ConfigHttpLimits> = {},
@@ -49,9 +49,9 @@ async function scene(
   return {
     ...{ cluster, server, routes, url, bounds },
     write(set: Readonly<Record<string, Json>>) {
-      const { changeId } = cluster.world.carry({ by: 'alice', set }, quorum)
+      const { changeId } = cluster.harness.carry({ by: 'alice', set }, quorum)
       cluster.deliver()
-      return cluster.world.machine.reads.change(changeId)?.activation?.index ?? 0
+      return cluster.harness.machine.reads.change(changeId)?.activation?.index ?? 0
     },
     get: (path: string, headers: Record<string, string> = {}) =>
       fetch(`${url}${path}`, { headers }),
@@ -59,7 +59,7 @@ async function scene(
 }
 
 await t.test('values and lists, with tags that hold as long as they do', async (t) => {
-  const on = await scene(t)
+  const on = await setup(t)
   const revision = on.write({ '/prod/x/a': { b: [1] }, '/prod/x/c/d': 'x', '/prod/other': 1 })
   const value = await on.get('/config/prod/x/a')
   t.same([value.status, await value.json()], [200, { b: [1] }])
@@ -90,7 +90,7 @@ await t.test('values and lists, with tags that hold as long as they do', async (
 })
 
 await t.test('HEAD is GET without a body, and never a stream', async (t) => {
-  const on = await scene(t)
+  const on = await setup(t)
   on.write({ '/prod/x/a': 1 })
   const head = (path: string, headers: Record<string, string> = {}) =>
     fetch(`${on.url}${path}`, { method: 'HEAD', headers })
@@ -108,7 +108,7 @@ await t.test('HEAD is GET without a body, and never a stream', async (t) => {
 })
 
 await t.test('If-None-Match takes lists, weak tags and "*"', async (t) => {
-  const on = await scene(t)
+  const on = await setup(t)
   const tag = `"${on.write({ '/prod/x/a': 1 })}"`
   const cases: readonly (readonly [string, string, number])[] = [
     ['/config/prod/x/a', tag, 304],
@@ -128,7 +128,7 @@ await t.test('If-None-Match takes lists, weak tags and "*"', async (t) => {
 })
 
 await t.test('what cannot be answered has a code', async (t) => {
-  const on = await scene(t)
+  const on = await setup(t)
   on.write({ '/prod/x/a': 1 })
   const cases: readonly (readonly [string, number, string])[] = [
     ['/config/prod/x/none', 404, 'UNKNOWN_PATH'],
@@ -164,7 +164,7 @@ await t.test('only whom the operator lets in', async (t) => {
     ['off', here, { host: here }, 403],
   ]
   for (const [callers, remoteAddress, headers, status] of cases) {
-    const on = await scene(t, callers)
+    const on = await setup(t, callers)
     on.write({ '/prod/x/a': 1 })
     const answer = await on.server.inject({ url: '/config/prod/x/a', headers, remoteAddress })
     t.equal(answer.statusCode, status, `${callers} ${remoteAddress} ${JSON.stringify(headers)}`)
@@ -175,7 +175,7 @@ await t.test('only whom the operator lets in', async (t) => {
 })
 
 await t.test('a request may wait for a change, also for what is not there yet', async (t) => {
-  const on = await scene(t)
+  const on = await setup(t)
   const revision = on.write({ '/prod/x/a': 1 })
   const known = { 'if-none-match': `"${revision}"` }
   const waiting = on.get('/config/prod/x/a?wait=60s', known)
@@ -212,7 +212,7 @@ async function changes(answer: Response, count: number): Promise<readonly [strin
 
 await t.test('readers that stay are let go when the node must not serve any more', async (t) => {
   let isIsolated = false
-  const on = await scene(t, 'loopback', {}, () => {
+  const on = await setup(t, 'loopback', {}, () => {
     if (isIsolated) throw new CountersignError('NODE_ISOLATED', 'ask another one')
   })
   const tag = `"${on.write({ '/prod/x/a': 1 })}"`
@@ -250,7 +250,7 @@ await t.test('a reader that says its name is known by it', async (t) => {
 
 /** What the node is asked for on behalf of a stream. */
 async function watchAsked(t: Test, name: string): Promise<[WatchRequest, Response['body']]> {
-  const on = await scene(t)
+  const on = await setup(t)
   const { first } = on.cluster
   const watch = first.watch.bind(first)
   const asked = new Promise<WatchRequest>((tell) => {
@@ -265,19 +265,19 @@ async function watchAsked(t: Test, name: string): Promise<[WatchRequest, Respons
 }
 
 await t.test('a stream goes on where it broke off, also within a revision', async (t) => {
-  const on = await scene(t)
+  const on = await setup(t)
   const events = { accept: 'text/event-stream' }
   const first = on.write({ '/prod/x/a': 1 })
   const live = on.get('/config/prod/x/', events)
   while (on.routes.readers() < 1) await new Promise((next) => setImmediate(next))
   on.write({ '/prod/other': 1 })
   // Two changes that a Tick activates at one index.
-  const notBefore = on.cluster.world.now + 60_000
+  const notBefore = on.cluster.harness.now + 60_000
   for (const path of ['/prod/x/b', '/prod/x/c']) {
-    const { changeId } = on.cluster.world.propose({
+    const { changeId } = on.cluster.harness.propose({
       ...{ by: 'alice', set: { [path]: 2 }, schedule: { notBefore } },
     })
-    for (const by of quorum) on.cluster.world.approve(by, changeId)
+    for (const by of quorum) on.cluster.harness.approve(by, changeId)
   }
   on.cluster.tick(120_000)
   const two = await changes(await live, 2)
@@ -295,7 +295,7 @@ await t.test('a stream goes on where it broke off, also within a revision', asyn
 await t.test(
   'a reader that takes nothing is let go, misses nothing, and is cut at last',
   async (t) => {
-    const on = await scene(t, 'loopback', { stuckAfterMs: Infinity })
+    const on = await setup(t, 'loopback', { stuckAfterMs: Infinity })
     // So many of them are more than the sockets of a system hold.
     const content = { kind: 'value', value: 'x'.repeat(1_000_000) } as const
     const node = on.cluster.first
@@ -347,7 +347,7 @@ function hearing(source: EventSource): (name: string) => Promise<unknown> {
 await t.test('an EventSource misses nothing, and comes back until it is served', async (t) => {
   let isIsolated = true
   const bounds = { keepAliveMs: 3_600_000, retryMs: 5, refusedRetryMs: 5 }
-  const on = await scene(t, 'loopback', bounds, () => {
+  const on = await setup(t, 'loopback', bounds, () => {
     if (isIsolated) throw new CountersignError('NODE_ISOLATED', 'ask another one')
   })
   const source = new EventSource(`${on.url}/config/prod/x/`)
@@ -375,7 +375,7 @@ await t.test('an EventSource misses nothing, and comes back until it is served',
 })
 
 await t.test('an EventSource that has to be mended first is not asked to return', async (t) => {
-  const on = await scene(t, 'off')
+  const on = await setup(t, 'off')
   const source = new EventSource(`${on.url}/config/prod/x/`)
   const [error] = (await once(source, 'error')) as [{ readonly code?: number }]
   t.same([error.code, source.readyState], [403, source.CLOSED])

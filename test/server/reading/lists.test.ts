@@ -6,8 +6,13 @@ import type { ChangeFilter, ConfigReads } from '../../../src/node/ports/index.js
 import { changesPage, entriesPage } from '../../../src/server/reading/index.js'
 import { restoreMachine, type EntryView, type Viewer } from '../../../src/state-machine/index.js'
 import { casesOf } from '../../support/property-seed.js'
-import { approvers, plan, stagedWorld, units } from '../../support/state-machine/staged-changes.js'
-import { minute, World } from '../../support/state-machine/harness.js'
+import {
+  approvers,
+  plan,
+  stagedHarness,
+  units,
+} from '../../support/state-machine/staged-changes.js'
+import { minute, StateMachineHarness } from '../../support/state-machine/harness.js'
 
 const paths = [
   '/prod/k',
@@ -26,27 +31,27 @@ type Move = typeof move extends fc.Arbitrary<infer M> ? M : never
 /** What happens in each pause of the read. */
 const pauses = fc.array(fc.option(move), { minLength: 8, maxLength: 30, size: 'max' })
 
-function scene(script: readonly (Move | null)[]) {
-  const world = stagedWorld()
-  world.carry(
+function setup(script: readonly (Move | null)[]) {
+  const harness = stagedHarness()
+  harness.carry(
     { by: 'alice', set: Object.fromEntries(paths.slice(0, 5).map((path) => [path, 0])) },
     approvers,
   )
-  let reads: ConfigReads = world.machine.reads
+  let reads: ConfigReads = harness.machine.reads
   let latest = 'ee'.repeat(16)
   const play = (one: Move | null | undefined): void => {
     if (one === null || one === undefined) return
-    reads = world.machine.reads
-    if (one === 'wait') world.tick(11 * minute)
-    else if (one === 'withdraw') world.withdraw('alice', latest)
+    reads = harness.machine.reads
+    if (one === 'wait') harness.tick(11 * minute)
+    else if (one === 'withdraw') harness.withdraw('alice', latest)
     else if (one === 'replace')
-      reads = restoreMachine(world.genesis, world.clusterId, world.records).reads
+      reads = restoreMachine(harness.genesis, harness.clusterId, harness.records).reads
     else {
-      const isDeleted = one.how.includes('delet') && world.modRevision(one.path) > 0
-      const set = { [one.path]: isDeleted ? null : world.index }
+      const isDeleted = one.how.includes('delet') && harness.modRevision(one.path) > 0
+      const set = { [one.path]: isDeleted ? null : harness.index }
       const stages = one.how.startsWith('stage') && { stages: plan }
-      latest = world.propose({ by: 'alice', set, ...stages }).changeId
-      if (one.how !== 'propose') for (const by of approvers) world.approve(by, latest)
+      latest = harness.propose({ by: 'alice', set, ...stages }).changeId
+      if (one.how !== 'propose') for (const by of approvers) harness.approve(by, latest)
     }
   }
   const run = <T>(steps: Steps<T>): T => {
@@ -69,7 +74,7 @@ await t.test('property: a page of values is that of its last revision', (t) => {
   })
   fc.assert(
     fc.property(pauses, viewers, sizes, (script, viewer, { limit, bytesMax }) => {
-      const { run, now } = scene(script)
+      const { run, now } = setup(script)
       const page = run(entriesPage(now, { prefix: '/prod/k', limit, bytesMax, viewer }, whole))
       const all = now().list('/prod/k', { limit: 100 }, viewer)
       const items = all.slice(0, Math.min(limit, bytesMax / 10))
@@ -90,7 +95,7 @@ await t.test('property: a page of changes is that of its last revision', (t) => 
   )
   fc.assert(
     fc.property(pauses, filters, (script, filter) => {
-      const { run, now } = scene(script)
+      const { run, now } = setup(script)
       const page = run(changesPage(now, filter, (summary) => summary))
       t.strictSame(page, now().changes(filter))
     }),
@@ -100,10 +105,10 @@ await t.test('property: a page of changes is that of its last revision', (t) => 
 })
 
 await t.test('a writer that never rests does not starve a reader', (t) => {
-  const world = new World()
-  const now = (): ConfigReads => world.machine.reads
+  const harness = new StateMachineHarness()
+  const now = (): ConfigReads => harness.machine.reads
   const rewrite = (): void => {
-    world.carry({ by: 'alice', set: { '/prod/a': world.index } }, approvers)
+    harness.carry({ by: 'alice', set: { '/prod/a': harness.index } }, approvers)
   }
   rewrite()
   const wanted = { prefix: '/prod/', limit: 10, bytesMax: 100, viewer: undefined }
@@ -115,10 +120,10 @@ await t.test('a writer that never rests does not starve a reader', (t) => {
 })
 
 await t.test('a step reads one value, and none behind the end of the page', (t) => {
-  const world = new World()
+  const harness = new StateMachineHarness()
   const set = Object.fromEntries(Array.from({ length: 200 }, (_, n) => [`/prod/${n}`, n]))
-  world.carry({ by: 'alice', set }, approvers)
-  const { reads } = world.machine
+  harness.carry({ by: 'alice', set }, approvers)
+  const { reads } = harness.machine
   let read = 0
   const get: ConfigReads['get'] = (path) => {
     read += 1
@@ -134,16 +139,16 @@ await t.test('a step reads one value, and none behind the end of the page', (t) 
 })
 
 await t.test('a filter that matches nothing takes steps, and old changes are found', (t) => {
-  const world = new World()
+  const harness = new StateMachineHarness()
   const ids = Array.from({ length: 300 }, (_, n) => {
     const changeId = `abcd${String(n).padStart(28, '0')}`
-    world.propose({ by: 'alice', changeId, set: { [`/prod/${n}`]: n } })
-    world.withdraw('alice', changeId)
+    harness.propose({ by: 'alice', changeId, set: { [`/prod/${n}`]: n } })
+    harness.withdraw('alice', changeId)
     return changeId
   })
   const page = (filter: ChangeFilter): Steps<readonly string[]> =>
     changesPage(
-      () => world.machine.reads,
+      () => harness.machine.reads,
       filter,
       ({ changeId }) => changeId,
     )

@@ -19,13 +19,24 @@ import {
   verifyStrict,
   type Json,
 } from '../../../src/signing/index.js'
-import { AuditedWorld, factsOf, fieldsOf, quorum, story } from '../../support/state-machine/audit-harness.js'
-import { json, minute, nodeAt, type World } from '../../support/state-machine/harness.js'
+import {
+  AuditHarness,
+  factsOf,
+  fieldsOf,
+  quorum,
+  story,
+} from '../../support/state-machine/audit-harness.js'
+import {
+  json,
+  minute,
+  nodeAt,
+  type StateMachineHarness,
+} from '../../support/state-machine/harness.js'
 
 await t.test('every entry with an effect makes leaves, and no other', (t) => {
-  const world = new AuditedWorld()
-  story(world)
-  const { fields } = world
+  const harness = new AuditHarness()
+  story(harness)
+  const { fields } = harness
   const types = new Set(fields.map(({ type }) => type))
   for (const type of ['log_start', 'proposed', 'decided', 'state', 'activated', 'tick'] as const) {
     t.ok(types.has(type), type)
@@ -34,50 +45,50 @@ await t.test('every entry with an effect makes leaves, and no other', (t) => {
   t.ok(types.has('superseded'))
   t.ok(types.has('checkpoint'))
   const [start] = fields
-  t.match(start, { type: 'log_start', ri: 0, body: { clusterId: world.clusterId, index: 0 } })
-  t.equal(world.skip().leaves.length, 0, 'a no-op')
-  const before = world.leaves.length
-  world.tick(minute)
-  t.equal(world.leaves.length, before, 'time alone')
-  t.equal(world.apply({ kind: 'undecodable', reason: 'x' }).leaves.length, 0, 'noise')
+  t.match(start, { type: 'log_start', ri: 0, body: { clusterId: harness.clusterId, index: 0 } })
+  t.equal(harness.skip().leaves.length, 0, 'a no-op')
+  const before = harness.leaves.length
+  harness.tick(minute)
+  t.equal(harness.leaves.length, before, 'time alone')
+  t.equal(harness.apply({ kind: 'undecodable', reason: 'x' }).leaves.length, 0, 'noise')
   t.end()
 })
 
 await t.test(
   'the tree in the state is the tree of the leaves, and post the root of the map',
   (t) => {
-    const world = new AuditedWorld()
+    const harness = new AuditHarness()
     const check = (): void => {
       let frontier = emptyFrontier
-      for (const { bytes } of world.leaves) frontier = appendLeaf(frontier, leafHash(bytes))
-      const facts = factsOf(world.machine)
-      t.equal(facts.size, world.leaves.length)
+      for (const { bytes } of harness.leaves) frontier = appendLeaf(frontier, leafHash(bytes))
+      const facts = factsOf(harness.machine)
+      t.equal(facts.size, harness.leaves.length)
       t.equal(toHex(facts.root), toHex(rootOf(frontier)))
-      t.equal(toHex(facts.post), world.fields.at(-1)?.post)
+      t.equal(toHex(facts.post), harness.fields.at(-1)?.post)
     }
     check()
-    story(world)
+    story(harness)
     check()
     const seqs = new Map<string, number>()
-    for (const { subj, subjSeq } of world.fields) {
+    for (const { subj, subjSeq } of harness.fields) {
       t.equal(subjSeq, (seqs.get(subj) ?? 0) + 1, subj)
       seqs.set(subj, subjSeq)
     }
     for (const [subj, leaves] of seqs) {
       if (subj === 'checkpoint') continue
-      t.equal(rowIn(world, `subject/${subj}`)['leaves'], leaves, `the state counts ${subj}`)
+      t.equal(rowIn(harness, `subject/${subj}`)['leaves'], leaves, `the state counts ${subj}`)
     }
     t.end()
   },
 )
 
-function rowIn(world: AuditedWorld, key: string): Record<string, Json> {
-  return JSON.parse(new TextDecoder().decode(world.records.get(key))) as Record<string, Json>
+function rowIn(harness: AuditHarness, key: string): Record<string, Json> {
+  return JSON.parse(new TextDecoder().decode(harness.records.get(key))) as Record<string, Json>
 }
 
 await t.test('two machines make the same leaves, also one that was restored in the middle', (t) => {
-  const one = new AuditedWorld()
-  const other = new AuditedWorld()
+  const one = new AuditHarness()
+  const other = new AuditHarness()
   story(one)
   story(other)
   t.same(one.leaves, other.leaves)
@@ -92,48 +103,56 @@ await t.test('two machines make the same leaves, also one that was restored in t
 })
 
 await t.test('what stands in the state has a proof, and what does not has one too', (t) => {
-  const world = new AuditedWorld()
-  story(world)
-  const { post } = factsOf(world.machine)
-  for (const [key, value] of world.records) {
-    const proof = world.machine.proveRecord(key)
+  const harness = new AuditHarness()
+  story(harness)
+  const { post } = factsOf(harness.machine)
+  for (const [key, value] of harness.records) {
+    const proof = harness.machine.proveRecord(key)
     if (proof === null) throw new Error('no audit log')
     const hash = fromHex(recordHash(key, value).toString(16).padStart(64, '0')) ?? new Uint8Array()
     const isProven = !/^(meta|tree|checkpoint|seen)\//.test(key)
     t.equal(verifyPresence(post, key, hash, proof), isProven, key)
   }
-  const absent = world.machine.proveRecord('entry//prod/none')
+  const absent = harness.machine.proveRecord('entry//prod/none')
   t.ok(absent !== null && verifyAbsence(post, 'entry//prod/none', absent))
   t.end()
 })
 
 await t.test('a cluster that is raised begins its log there', (t) => {
-  const world = new AuditedWorld({}, 2)
-  t.equal(world.machine.audit(), null)
-  t.same(world.machine.genesisLeaves(), [])
-  world.tick(minute)
-  world.carry({ by: 'alice', set: { '/prod/old': 1 } }, quorum)
-  t.equal(world.leaves.length, 0)
-  world.carry({ by: 'alice', set: { '/sys/cluster/featureLevel': 3 } }, quorum)
+  const harness = new AuditHarness({}, 2)
+  t.equal(harness.machine.audit(), null)
+  t.same(harness.machine.genesisLeaves(), [])
+  harness.tick(minute)
+  harness.carry({ by: 'alice', set: { '/prod/old': 1 } }, quorum)
+  t.equal(harness.leaves.length, 0)
+  harness.carry({ by: 'alice', set: { '/sys/cluster/featureLevel': 3 } }, quorum)
   t.same(
-    world.fields.map(({ type }) => type),
+    harness.fields.map(({ type }) => type),
     ['log_start', 'stood'],
     'and with what older entries have made',
   )
-  t.match(world.fields[0], { type: 'log_start', ri: world.index, body: { index: world.index } })
-  t.equal(world.fields[0]?.post, toHex(factsOf(world.machine).post))
-  t.equal(factsOf(world.machine).keys.length, 3)
-  story(world)
-  t.ok(world.leaves.length > 20)
+  t.match(harness.fields[0], {
+    type: 'log_start',
+    ri: harness.index,
+    body: { index: harness.index },
+  })
+  t.equal(harness.fields[0]?.post, toHex(factsOf(harness.machine).post))
+  t.equal(factsOf(harness.machine).keys.length, 3)
+  story(harness)
+  t.ok(harness.leaves.length > 20)
   t.end()
 })
 
 await t.test('a checkpoint counts with a log key, enough voters and a size that is next', (t) => {
-  const world = new AuditedWorld()
-  world.tick(minute)
-  world.propose({ by: 'alice', set: { '/prod/a': 1 } })
-  const { size } = factsOf(world.machine)
-  const refused: readonly [string, Parameters<World['checkpointCommand']>[0], RegExp][] = [
+  const harness = new AuditHarness()
+  harness.tick(minute)
+  harness.propose({ by: 'alice', set: { '/prod/a': 1 } })
+  const { size } = factsOf(harness.machine)
+  const refused: readonly [
+    string,
+    Parameters<StateMachineHarness['checkpointCommand']>[0],
+    RegExp,
+  ][] = [
     ['one cosigner', { cosigners: ['node-1'] }, /1 nodes have cosigned it, 2 must/],
     ['one cosigner twice', { cosigners: ['node-1', 'node-1'] }, /1 nodes have cosigned/],
     ['strangers', { cosigners: ['node-8', 'node-9'] }, /no known key has signed/],
@@ -143,55 +162,59 @@ await t.test('a checkpoint counts with a log key, enough voters and a size that 
     ['no size', { size: 0 }, /not above/],
   ]
   for (const [name, fields, why] of refused) {
-    const command = world.checkpointCommand(fields)
-    const check = world.machine.check(command, verifyStrict)
+    const command = harness.checkpointCommand(fields)
+    const check = harness.machine.check(command, verifyStrict)
     t.equal(check.kind, 'noise', name)
-    const applied = world.apply(command)
+    const applied = harness.apply(command)
     t.match(applied.result, { kind: 'refused', refusal: { message: why } }, name)
     t.same(applied.leaves, [], `${name}: no leaf`)
   }
-  t.equal(factsOf(world.machine).certified, null)
-  t.equal(factsOf(world.machine).wantsCheckpoint, true)
-  const accepted = world.apply(world.checkpointCommand())
+  t.equal(factsOf(harness.machine).certified, null)
+  t.equal(factsOf(harness.machine).wantsCheckpoint, true)
+  const accepted = harness.apply(harness.checkpointCommand())
   t.equal(accepted.result?.kind, 'accepted')
-  t.equal(factsOf(world.machine).certified?.size, size)
-  t.equal(factsOf(world.machine).wantsCheckpoint, false, 'a checkpoint asks for no checkpoint')
+  t.equal(factsOf(harness.machine).certified?.size, size)
+  t.equal(factsOf(harness.machine).wantsCheckpoint, false, 'a checkpoint asks for no checkpoint')
   t.match(fieldsOf(accepted.leaves[0]?.bytes ?? new Uint8Array()), { type: 'checkpoint' })
   t.equal(
-    world.fields.at(-1)?.post,
-    world.fields.at(-2)?.post,
+    harness.fields.at(-1)?.post,
+    harness.fields.at(-2)?.post,
     'it moves nothing that it certifies',
   )
-  const again = world.apply(world.checkpointCommand({ size }))
+  const again = harness.apply(harness.checkpointCommand({ size }))
   t.equal(again.result?.kind, 'refused', 'the same size again')
   t.end()
 })
 
 await t.test('the key of a node counts while it is one', (t) => {
-  const world = new AuditedWorld()
-  world.tick(minute)
-  world.carry({ by: 'alice', set: { '/sys/nodes/node-4': json(nodeAt('node-4', 7104)) } }, quorum)
-  const joinedBy = world.fields.findIndex(({ ri }) => ri === world.index)
-  const joined = factsOf(world.machine).size
-  world.carry({ by: 'alice', set: { '/sys/nodes/node-1': null } }, quorum)
-  const left = factsOf(world.machine)
+  const harness = new AuditHarness()
+  harness.tick(minute)
+  harness.carry({ by: 'alice', set: { '/sys/nodes/node-4': json(nodeAt('node-4', 7104)) } }, quorum)
+  const joinedBy = harness.fields.findIndex(({ ri }) => ri === harness.index)
+  const joined = factsOf(harness.machine).size
+  harness.carry({ by: 'alice', set: { '/sys/nodes/node-1': null } }, quorum)
+  const left = factsOf(harness.machine)
   t.equal(left.keys.find(({ node }) => node === 'node-4')?.fromSize, joinedBy)
   const gone = left.keys.find(({ node }) => node === 'node-1')
   t.ok(gone?.toSize !== undefined && gone.toSize >= joined)
-  const stolen = world.checkpointCommand({ log: 'node-1', cosigners: ['node-2', 'node-3'] })
-  t.equal(world.machine.check(stolen, verifyStrict).kind, 'noise', 'its log key after the removal')
-  const cosigned = world.checkpointCommand({ log: 'node-2', cosigners: ['node-1', 'node-2'] })
-  t.equal(world.machine.check(cosigned, verifyStrict).kind, 'noise', 'its cosignature')
-  const good = world.checkpointCommand({ log: 'node-4', cosigners: ['node-2', 'node-4'] })
-  t.equal(world.machine.check(good, verifyStrict).kind, 'append')
+  const stolen = harness.checkpointCommand({ log: 'node-1', cosigners: ['node-2', 'node-3'] })
+  t.equal(
+    harness.machine.check(stolen, verifyStrict).kind,
+    'noise',
+    'its log key after the removal',
+  )
+  const cosigned = harness.checkpointCommand({ log: 'node-2', cosigners: ['node-1', 'node-2'] })
+  t.equal(harness.machine.check(cosigned, verifyStrict).kind, 'noise', 'its cosignature')
+  const good = harness.checkpointCommand({ log: 'node-4', cosigners: ['node-2', 'node-4'] })
+  t.equal(harness.machine.check(good, verifyStrict).kind, 'append')
   t.end()
 })
 
 /** Tells leaves to a new machine; the first that does not fit. */
-function retold(world: AuditedWorld, leaves: readonly Uint8Array[]): Replayed {
-  const machine = createMachine(world.genesis, world.clusterId)
+function retold(harness: AuditHarness, leaves: readonly Uint8Array[]): Replayed {
+  const machine = createMachine(harness.genesis, harness.clusterId)
   const parts = new Map(
-    world.leaves.flatMap((leaf) => leaf.parts).map((part) => [digest(part), part]),
+    harness.leaves.flatMap((leaf) => leaf.parts).map((part) => [digest(part), part]),
   )
   const retell = new EntryReplay({
     ...{ machine, verify: verifyStrict, made: machine.genesisLeaves() },
@@ -213,12 +236,12 @@ function digest(part: Uint8Array): string {
 }
 
 await t.test('the log told again by its leaves gives the same leaves', (t) => {
-  const world = new AuditedWorld()
-  story(world)
+  const harness = new AuditHarness()
+  story(harness)
   t.same(
     retold(
-      world,
-      world.leaves.map(({ bytes }) => bytes),
+      harness,
+      harness.leaves.map(({ bytes }) => bytes),
     ),
     { kind: 'fits' },
   )
@@ -228,9 +251,9 @@ await t.test('the log told again by its leaves gives the same leaves', (t) => {
 await t.test(
   'whatever is changed in the log, the telling stops at that leaf or at its entry',
   (t) => {
-    const world = new AuditedWorld()
-    story(world)
-    const all = world.leaves.map(({ bytes }) => bytes)
+    const harness = new AuditHarness()
+    story(harness)
+    const all = harness.leaves.map(({ bytes }) => bytes)
     const entryOf = (index: number): number => index - fieldsOf(all[index] as Uint8Array).k
     const lastOf = (index: number): number =>
       entryOf(index) + fieldsOf(all[index] as Uint8Array).n - 1
@@ -247,11 +270,11 @@ await t.test(
       ]
       // One in each leaf: every change meets every fourth, and the log is told from its start for each.
       const [what, changed] = changes[index % changes.length]!
-      const told = retold(world, all.with(index, changed))
+      const told = retold(harness, all.with(index, changed))
       const isNamed =
         told.kind === 'differs' && told.index >= entryOf(index) && told.index <= lastOf(index)
       if (!isNamed) t.fail(`${what} in leaf ${index}: ${JSON.stringify(told)}`)
-      const without = retold(world, all.toSpliced(index, 1))
+      const without = retold(harness, all.toSpliced(index, 1))
       if (index < all.length - 1 && without.kind !== 'differs') t.fail(`without leaf ${index}`)
     }
     t.pass(`${all.length} leaves`)
@@ -260,28 +283,30 @@ await t.test(
 )
 
 await t.test('a forged approval is named, also by a whole log that is made to fit it', (t) => {
-  const world = new AuditedWorld()
-  story(world)
-  const index = world.fields.findIndex(({ type, actor }) => type === 'decided' && actor === 'carol')
-  const fields = world.fields[index] as LeafFields
+  const harness = new AuditHarness()
+  story(harness)
+  const index = harness.fields.findIndex(
+    ({ type, actor }) => type === 'decided' && actor === 'carol',
+  )
+  const fields = harness.fields[index] as LeafFields
   const [signature] = fields.sigs
   const forged = encode({
     ...fields,
     sigs: [{ keyId: signature?.keyId ?? '', sig: fields.sigs[0]?.sig.replace(/^../, 'AA') ?? '' }],
   })
-  const told = retold(world, world.leaves.map(({ bytes }) => bytes).with(index, forged))
+  const told = retold(harness, harness.leaves.map(({ bytes }) => bytes).with(index, forged))
   t.match(told, { kind: 'differs', index })
   t.end()
 })
 
 await t.test('without a detached part the telling says so, and calls nothing wrong', (t) => {
-  const world = new AuditedWorld()
-  story(world)
-  const machine = createMachine(world.genesis, world.clusterId)
+  const harness = new AuditHarness()
+  story(harness)
+  const machine = createMachine(harness.genesis, harness.clusterId)
   const retell = new EntryReplay({
     ...{ machine, verify: verifyStrict, made: machine.genesisLeaves(), part: () => undefined },
   })
-  const told = world.leaves
+  const told = harness.leaves
     .map(({ bytes }) => retell.take(bytes))
     .find(({ kind }) => kind !== 'fits')
   t.match(told, { kind: 'unchecked', why: /detached part/ })
@@ -293,17 +318,17 @@ function encode(fields: LeafFields): Uint8Array {
 }
 
 await t.test('a node that was restored tells a refusal in the same words', (t) => {
-  const world = new AuditedWorld()
-  world.tick(minute)
+  const harness = new AuditHarness()
+  harness.tick(minute)
   // Known last, and by name before others.
   const late = json(nodeAt('node-12', 7104))
-  world.carry({ by: 'alice', set: { '/sys/nodes/node-12': late } }, quorum)
-  const restored = restoreMachine(world.genesis, world.clusterId, world.records)
+  harness.carry({ by: 'alice', set: { '/sys/nodes/node-12': late } }, quorum)
+  const restored = restoreMachine(harness.genesis, harness.clusterId, harness.records)
   const ids = ['node-1', 'node-12', 'node-2']
   const set = Object.fromEntries(ids.map((id) => [`/sys/nodes/${id}`, json(nodeAt(id, 7999))]))
-  const { command, result, leaves } = world.propose({ by: 'alice', set })
+  const { command, result, leaves } = harness.propose({ by: 'alice', set })
   t.match(result, { kind: 'refused', refusal: { message: /is the address of node-12/ } })
-  const again = restored.apply({ index: world.index, term: 1, command }, verifyStrict)
+  const again = restored.apply({ index: harness.index, term: 1, command }, verifyStrict)
   t.same(again.leaves, leaves)
   t.end()
 })

@@ -7,7 +7,13 @@ import t from 'tap'
 import { encodeLeaf, type LeafFields } from '../../../src/audit/index.js'
 import { LogReplay, restoreMachine, type Difference } from '../../../src/state-machine/index.js'
 import { detachedDigest, encodeCanonical, toHex, verifyStrict } from '../../../src/signing/index.js'
-import { AuditedWorld, factsOf, fieldsOf, quorum, story } from '../../support/state-machine/audit-harness.js'
+import {
+  AuditHarness,
+  factsOf,
+  fieldsOf,
+  quorum,
+  story,
+} from '../../support/state-machine/audit-harness.js'
 import { people, play, scripts } from '../script.js'
 import { minute } from '../../support/state-machine/harness.js'
 import { casesOf } from '../../support/property-seed.js'
@@ -18,13 +24,13 @@ interface Judged {
 }
 
 function judged(
-  world: AuditedWorld,
-  leaves: readonly Uint8Array[] = bytesOf(world),
+  harness: AuditHarness,
+  leaves: readonly Uint8Array[] = bytesOf(harness),
   isKept: (part: Uint8Array) => boolean = () => true,
 ): Judged {
-  const { genesis, clusterId } = world
+  const { genesis, clusterId } = harness
   const parts = new Map(
-    world.leaves
+    harness.leaves
       .flatMap((leaf) => leaf.parts)
       .filter(isKept)
       .map((part) => [detachedDigest(part), part]),
@@ -38,31 +44,31 @@ function judged(
   return { replay, difference: null }
 }
 
-const bytesOf = (world: AuditedWorld): readonly Uint8Array[] =>
-  world.leaves.map(({ bytes }) => bytes)
+const bytesOf = (harness: AuditHarness): readonly Uint8Array[] =>
+  harness.leaves.map(({ bytes }) => bytes)
 
 /** A record altered on all nodes, past the log. */
-function alter(world: AuditedWorld, key: string, from: string, to: string): void {
-  const text = new TextDecoder().decode(world.records.get(key))
+function alter(harness: AuditHarness, key: string, from: string, to: string): void {
+  const text = new TextDecoder().decode(harness.records.get(key))
   if (!text.includes(from)) throw new Error(`${key} has no ${from}`)
-  world.records.set(key, new TextEncoder().encode(text.replace(from, to)))
-  world.machine = restoreMachine(world.genesis, world.clusterId, world.records)
+  harness.records.set(key, new TextEncoder().encode(text.replace(from, to)))
+  harness.machine = restoreMachine(harness.genesis, harness.clusterId, harness.records)
 }
 
-function begun(featureLevel = 3): AuditedWorld {
-  const world = new AuditedWorld({}, featureLevel)
-  world.tick(minute)
-  world.carry({ by: 'alice', set: { '/prod/a': 17 } }, quorum)
-  return world
+function begun(featureLevel = 3): AuditHarness {
+  const harness = new AuditHarness({}, featureLevel)
+  harness.tick(minute)
+  harness.carry({ by: 'alice', set: { '/prod/a': 17 } }, quorum)
+  return harness
 }
 
 await t.test('a value that was written past the log is named by the next leaf', (t) => {
-  const world = begun()
-  alter(world, 'entry//prod/a', '17', '18')
-  const index = world.leaves.length
-  world.propose({ by: 'alice', set: { '/prod/b': 1 } })
-  world.propose({ by: 'alice', set: { '/prod/c': 1 } })
-  t.match(judged(world).difference, {
+  const harness = begun()
+  alter(harness, 'entry//prod/a', '17', '18')
+  const index = harness.leaves.length
+  harness.propose({ by: 'alice', set: { '/prod/b': 1 } })
+  harness.propose({ by: 'alice', set: { '/prod/c': 1 } })
+  t.match(judged(harness).difference, {
     index,
     why: /^the state after it is [0-9a-f]{64}, but the replay gives/,
   })
@@ -70,12 +76,12 @@ await t.test('a value that was written past the log is named by the next leaf', 
 })
 
 await t.test('an activation without its approvals is named, with what the rules say', (t) => {
-  const world = begun()
-  const { changeId } = world.propose({ by: 'alice', set: { '/prod/b': 1 } })
-  const missing = world.leaves.length
-  for (const by of quorum) world.approve(by, changeId)
-  const leaves = bytesOf(world).toSpliced(missing, 1)
-  const { difference } = judged(world, leaves)
+  const harness = begun()
+  const { changeId } = harness.propose({ by: 'alice', set: { '/prod/b': 1 } })
+  const missing = harness.leaves.length
+  for (const by of quorum) harness.approve(by, changeId)
+  const leaves = bytesOf(harness).toSpliced(missing, 1)
+  const { difference } = judged(harness, leaves)
   const { index = 0, why = '' } = difference ?? {}
   t.equal(index, missing + 1, why)
   t.match(fieldsOf(leaves[index] as Uint8Array), { type: 'state', body: { to: 'APPROVED' } })
@@ -87,12 +93,12 @@ await t.test('an activation without its approvals is named, with what the rules 
 })
 
 await t.test('a decision by another policy than that in force is named', (t) => {
-  const world = begun()
-  const { changeId } = world.propose({ by: 'alice', set: { '/prod/b': 1 } })
-  alter(world, 'entry//sys/policies/prod', '"count":2', '"count":1')
-  const index = world.leaves.length
-  for (const by of quorum) world.approve(by, changeId)
-  const { difference } = judged(world)
+  const harness = begun()
+  const { changeId } = harness.propose({ by: 'alice', set: { '/prod/b': 1 } })
+  alter(harness, 'entry//sys/policies/prod', '"count":2', '"count":1')
+  const index = harness.leaves.length
+  for (const by of quorum) harness.approve(by, changeId)
+  const { difference } = judged(harness)
   t.match(difference, { index, stands: 'decided', judged: 'refused', why: /RULES/ })
   t.end()
 })
@@ -100,26 +106,26 @@ await t.test('a decision by another policy than that in force is named', (t) => 
 await t.test(
   'an event of a change that was taken out is named by what stands in its place',
   (t) => {
-    const world = begun()
-    const { changeId } = world.propose({ by: 'alice', set: { '/prod/b': 1 } })
-    const index = world.leaves.length
-    world.reject('bob', changeId)
-    const next = world.leaves.length
-    world.revise(changeId, { by: 'alice', set: { '/prod/b': 2 } })
-    const { difference } = judged(world, bytesOf(world).toSpliced(index, next - index))
+    const harness = begun()
+    const { changeId } = harness.propose({ by: 'alice', set: { '/prod/b': 1 } })
+    const index = harness.leaves.length
+    harness.reject('bob', changeId)
+    const next = harness.leaves.length
+    harness.revise(changeId, { by: 'alice', set: { '/prod/b': 2 } })
+    const { difference } = judged(harness, bytesOf(harness).toSpliced(index, next - index))
     t.equal(difference?.index, index, difference?.why ?? '')
     t.end()
   },
 )
 
 await t.test('a leaf of another cluster is named', (t) => {
-  const world = begun()
-  const other = new AuditedWorld({ genesis: { name: 'other' } })
+  const harness = begun()
+  const other = new AuditHarness({ genesis: { name: 'other' } })
   story(other)
   const foreign = other.leaves[3]?.bytes ?? new Uint8Array()
-  const { difference } = judged(world, bytesOf(world).with(3, foreign))
+  const { difference } = judged(harness, bytesOf(harness).with(3, foreign))
   t.match(difference, { index: 3 })
-  const beginning = judged(world, bytesOf(other)).difference
+  const beginning = judged(harness, bytesOf(other)).difference
   t.match(beginning, { index: 0, why: /^origin is other\/.*, but the replay gives example\// })
   t.end()
 })
@@ -127,99 +133,99 @@ await t.test('a leaf of another cluster is named', (t) => {
 await t.test(
   'a tree that nodes have certified and that is not that of the leaves is named',
   (t) => {
-    const world = begun()
-    world.apply(world.checkpointCommand())
-    world.propose({ by: 'alice', set: { '/prod/b': 1 } })
-    t.equal(judged(world).difference, null)
-    const index = world.leaves.length
-    world.apply(world.checkpointCommand({ root: new Uint8Array(32) }))
-    t.match(judged(world).difference, { index, why: /certified a different tree/ })
+    const harness = begun()
+    harness.apply(harness.checkpointCommand())
+    harness.propose({ by: 'alice', set: { '/prod/b': 1 } })
+    t.equal(judged(harness).difference, null)
+    const index = harness.leaves.length
+    harness.apply(harness.checkpointCommand({ root: new Uint8Array(32) }))
+    t.match(judged(harness).difference, { index, why: /certified a different tree/ })
     t.end()
   },
 )
 
 await t.test('a long silence is passed over at once', (t) => {
-  const world = begun()
-  for (let i = 0; i < 50; i += 1) world.tick(minute)
-  world.propose({ by: 'alice', set: { '/prod/b': 1 } })
-  const { difference, replay } = judged(world)
+  const harness = begun()
+  for (let i = 0; i < 50; i += 1) harness.tick(minute)
+  harness.propose({ by: 'alice', set: { '/prod/b': 1 } })
+  const { difference, replay } = judged(harness)
   t.equal(difference, null)
-  t.equal(replay.machine?.logTime, world.machine.logTime)
-  t.equal(replay.machine?.status().appliedIndex, world.index)
+  t.equal(replay.machine?.logTime, harness.machine.logTime)
+  t.equal(replay.machine?.status().appliedIndex, harness.index)
   t.end()
 })
 
 /** Founded without a log, and raised to one. */
-function raised(): AuditedWorld {
-  const world = begun(2)
-  world.carry({ by: 'alice', set: { '/sys/cluster/featureLevel': 3 } }, quorum)
-  story(world)
-  return world
+function raised(): AuditHarness {
+  const harness = begun(2)
+  harness.carry({ by: 'alice', set: { '/sys/cluster/featureLevel': 3 } }, quorum)
+  story(harness)
+  return harness
 }
 
 await t.test(
   'of a cluster that was raised everything since is judged, by the state of then',
   (t) => {
-    const world = raised()
-    const { difference, replay } = judged(world)
+    const harness = raised()
+    const { difference, replay } = judged(harness)
     t.equal(difference, null)
     t.equal(replay.unjudged, null)
-    t.same(replay.machine?.audit(), factsOf(world.machine))
-    t.match(replay.older, { index: world.fields[0]?.ri })
+    t.same(replay.machine?.audit(), factsOf(harness.machine))
+    t.match(replay.older, { index: harness.fields[0]?.ri })
     t.ok((replay.older?.records ?? 0) > 10)
-    const at = world.fields.findIndex(({ type }) => type === 'activated')
-    const without = judged(world, bytesOf(world).toSpliced(at, 1)).difference
+    const at = harness.fields.findIndex(({ type }) => type === 'activated')
+    const without = judged(harness, bytesOf(harness).toSpliced(at, 1)).difference
     t.ok(without !== null && without.index >= at - 3 && without.index <= at, without?.why ?? '')
     t.end()
   },
 )
 
 await t.test('a state that is larger than a part stands beside several leaves', (t) => {
-  const world = begun(2)
+  const harness = begun(2)
   for (let i = 0; i < 12; i += 1) {
     const value = String(i % 10).repeat(25_000)
-    world.carry({ by: 'alice', set: { [`/prod/${i}`]: value } }, quorum)
+    harness.carry({ by: 'alice', set: { [`/prod/${i}`]: value } }, quorum)
   }
-  world.carry({ by: 'alice', set: { '/sys/cluster/featureLevel': 3 } }, quorum)
-  const last = world.leaves.length - 1
+  harness.carry({ by: 'alice', set: { '/sys/cluster/featureLevel': 3 } }, quorum)
+  const last = harness.leaves.length - 1
   t.ok(last > 1)
-  t.ok(world.leaves.every(({ parts }) => parts.length <= 1))
-  story(world)
-  const { difference, replay } = judged(world)
+  t.ok(harness.leaves.every(({ parts }) => parts.length <= 1))
+  story(harness)
+  const { difference, replay } = judged(harness)
   t.equal(difference, null)
-  t.same(replay.machine?.audit(), factsOf(world.machine))
-  t.equal(judged(world, bytesOf(world).toSpliced(last, 1)).difference?.index, last)
+  t.same(replay.machine?.audit(), factsOf(harness.machine))
+  t.equal(judged(harness, bytesOf(harness).toSpliced(last, 1)).difference?.index, last)
   t.end()
 })
 
 await t.test(
   'without the state of then nothing counts as judged, and signatures are checked',
   (t) => {
-    const world = raised()
-    const state = new Set(world.leaves[1]?.parts)
+    const harness = raised()
+    const state = new Set(harness.leaves[1]?.parts)
     t.ok(state.size > 0)
     const isKept = (part: Uint8Array) => !state.has(part)
-    const { difference, replay } = judged(world, bytesOf(world), isKept)
+    const { difference, replay } = judged(harness, bytesOf(harness), isKept)
     t.equal(difference, null)
     t.equal(replay.machine, null)
-    const signed = world.fields.filter(({ body }) => body['cmd'] !== undefined)
+    const signed = harness.fields.filter(({ body }) => body['cmd'] !== undefined)
     t.match(replay.unjudged, { from: 0, signatures: signed.length, unknownKeys: 0 })
-    const { root, size, origin } = factsOf(world.machine)
+    const { root, size, origin } = factsOf(harness.machine)
     const checkpoint = { origin, root, size: BigInt(size) }
     t.match(replay.end(checkpoint, new Uint8Array()), { kind: 'undecided', why: /not available/ })
     const other = { ...checkpoint, root: new Uint8Array(32) }
     t.match(replay.end(other, new Uint8Array()), { kind: 'differs' })
 
-    const index = world.fields.findIndex(({ type }) => type === 'decided')
-    const fields = world.fields[index] as LeafFields
+    const index = harness.fields.findIndex(({ type }) => type === 'decided')
+    const fields = harness.fields[index] as LeafFields
     const sigs = fields.sigs.map(({ keyId, sig }) => ({ keyId, sig: sig.replace(/^../, 'AA') }))
     const forged = encodeCanonical({ ...fields, sigs })
-    t.match(judged(world, bytesOf(world).with(index, forged), isKept).difference, {
+    t.match(judged(harness, bytesOf(harness).with(index, forged), isKept).difference, {
       index,
       why: /signature of .* does not match its command/,
     })
-    const gap = world.fields.findIndex(({ subjSeq, type }) => subjSeq > 1 && type === 'decided')
-    const torn = judged(world, bytesOf(world).toSpliced(gap, 1), isKept).difference
+    const gap = harness.fields.findIndex(({ subjSeq, type }) => subjSeq > 1 && type === 'decided')
+    const torn = judged(harness, bytesOf(harness).toSpliced(gap, 1), isKept).difference
     t.match(torn, { why: /is leaf \d+ of .*, and the one before it was/ })
     t.end()
   },
@@ -229,18 +235,18 @@ await t.test('whatever happens in a cluster, its log comes out as it stands', (t
   const options = { humans: [...people], genesis: { featureLevel: 2 } }
   fc.assert(
     fc.property(scripts, scripts, fc.boolean(), (older, script, isFounded) => {
-      const world = new AuditedWorld(isFounded ? { humans: [...people] } : options)
-      world.tick(minute)
+      const harness = new AuditHarness(isFounded ? { humans: [...people] } : options)
+      harness.tick(minute)
       if (!isFounded) {
-        const raise = world.propose({ by: 'alice', set: { '/sys/cluster/featureLevel': 3 } })
-        play(world, older)
-        for (const by of people) world.approve(by, raise.changeId)
-        if (world.machine.audit() === null) return true
+        const raise = harness.propose({ by: 'alice', set: { '/sys/cluster/featureLevel': 3 } })
+        play(harness, older)
+        for (const by of people) harness.approve(by, raise.changeId)
+        if (harness.machine.audit() === null) return true
       }
-      play(world, script)
-      const { difference, replay } = judged(world)
+      play(harness, script)
+      const { difference, replay } = judged(harness)
       if (difference !== null) throw new Error(JSON.stringify(difference))
-      const { root, post } = factsOf(world.machine)
+      const { root, post } = factsOf(harness.machine)
       const same = replay.machine?.audit()
       return toHex(root) === toHex(same?.root ?? post) && toHex(post) === toHex(same?.post ?? root)
     }),
@@ -250,14 +256,14 @@ await t.test('whatever happens in a cluster, its log comes out as it stands', (t
 })
 
 await t.test('a state beside the first leaves that is another one is named', (t) => {
-  const world = raised()
-  const [part = new Uint8Array()] = world.leaves[1]?.parts ?? []
+  const harness = raised()
+  const [part = new Uint8Array()] = harness.leaves[1]?.parts ?? []
   const text = new TextDecoder().decode(part).replace('"value":17', '"value":18')
   const forged = new TextEncoder().encode(text)
   t.notSame(forged, part)
-  const fields = world.fields[1] as LeafFields
+  const fields = harness.fields[1] as LeafFields
   const body = { parts: [detachedDigest(forged)] }
-  world.leaves[1] = { bytes: encodeLeaf({ ...fields, body }, fields), parts: [forged] }
-  t.match(judged(world).difference, { index: 0, why: /^the state after it/ })
+  harness.leaves[1] = { bytes: encodeLeaf({ ...fields, body }, fields), parts: [forged] }
+  t.match(judged(harness).difference, { index: 0, why: /^the state after it/ })
   t.end()
 })

@@ -8,46 +8,59 @@ import {
   verifyStrict,
   type Json,
 } from '../../../src/signing/index.js'
-import { AuditedWorld, factsOf, fieldsOf, quorum, story } from '../../support/state-machine/audit-harness.js'
-import { aheadWorld, jump, year } from '../../support/state-machine/clock-jumps.js'
-import { begun, ended, nodesOf, planned, restored, signed } from '../../support/state-machine/restores.js'
+import {
+  AuditHarness,
+  factsOf,
+  fieldsOf,
+  quorum,
+  story,
+} from '../../support/state-machine/audit-harness.js'
+import { aheadHarness, jump, year } from '../../support/state-machine/clock-jumps.js'
+import {
+  begun,
+  ended,
+  nodesOf,
+  planned,
+  restored,
+  signed,
+} from '../../support/state-machine/restores.js'
 import { minute } from '../../support/state-machine/harness.js'
 
 await t.test('a cluster that was ahead begins its epoch with the time that people sign', (t) => {
-  const world = aheadWorld()
-  const right = world.now
-  jump(world, year)
-  world.carry({ by: 'alice', set: { '/prod/b': 3 } }, quorum)
-  world.now = right + minute
-  const wish = { nodes: nodesOf(1), reason: 'It was ahead', term: 7, at: world.now }
-  const body = planEpoch(ended(world), { ...wish, logTime: world.now })
-  t.equal(body.logTime, world.now)
-  t.same(planEpoch(ended(world), body), body, 'whoever signs it finds the same')
-  restored(world, beginEpoch(ended(world), signed(body, quorum), verifyStrict))
-  t.equal(world.machine.logTime, right + minute)
-  t.equal(world.machine.recomputeDigest(), world.machine.status().stateDigest)
-  world.carry({ by: 'alice', set: { '/prod/c': 4 } }, quorum)
-  t.equal(replayed(world).difference, null)
+  const harness = aheadHarness()
+  const right = harness.now
+  jump(harness, year)
+  harness.carry({ by: 'alice', set: { '/prod/b': 3 } }, quorum)
+  harness.now = right + minute
+  const wish = { nodes: nodesOf(1), reason: 'It was ahead', term: 7, at: harness.now }
+  const body = planEpoch(ended(harness), { ...wish, logTime: harness.now })
+  t.equal(body.logTime, harness.now)
+  t.same(planEpoch(ended(harness), body), body, 'whoever signs it finds the same')
+  restored(harness, beginEpoch(ended(harness), signed(body, quorum), verifyStrict))
+  t.equal(harness.machine.logTime, right + minute)
+  t.equal(harness.machine.recomputeDigest(), harness.machine.status().stateDigest)
+  harness.carry({ by: 'alice', set: { '/prod/c': 4 } }, quorum)
+  t.equal(replayed(harness).difference, null)
   t.end()
 })
 
 await t.test('an epoch goes on with people and values, and with another log', (t) => {
-  const world = new AuditedWorld({}, 8)
-  story(world)
-  const open = world.propose({ by: 'alice', set: { '/prod/open': 1 } })
+  const harness = new AuditHarness({}, 8)
+  story(harness)
+  const open = harness.propose({ by: 'alice', set: { '/prod/open': 1 } })
   const before = {
-    facts: factsOf(world.machine),
-    values: world.machine.reads.list('/prod/', { limit: 99 }),
+    facts: factsOf(harness.machine),
+    values: harness.machine.reads.list('/prod/', { limit: 99 }),
   }
-  const revision = world.index
-  const epoch = begun(world)
+  const revision = harness.index
+  const epoch = begun(harness)
   t.same(epoch.signers, quorum)
   t.ok(
     epoch.body.index > revision + 1000,
     'no revision of the time in between names something else',
   )
-  restored(world, epoch)
-  const { machine } = world
+  restored(harness, epoch)
+  const { machine } = harness
   t.same(machine.reads.list('/prod/', { limit: 99 }), before.values)
   t.same(
     machine.membership().nodes.map(({ id }) => id),
@@ -78,28 +91,28 @@ await t.test('an epoch goes on with people and values, and with another log', (t
 })
 
 await t.test('what is signed now counts, and what was signed in the lost time does not', (t) => {
-  const world = new AuditedWorld({}, 8)
-  world.tick(minute)
-  const epoch = begun(world)
-  const lost = world.propose({ by: 'alice', set: { '/prod/a': 'lost' } })
-  const approvals = quorum.map((by) => world.decisionCommand('approve', by, lost.changeId))
-  restored(world, epoch)
-  world.tick(minute)
-  t.match(world.apply(lost.command).result, { kind: 'refused', refusal: { code: 'EPOCH_ENDED' } })
+  const harness = new AuditHarness({}, 8)
+  harness.tick(minute)
+  const epoch = begun(harness)
+  const lost = harness.propose({ by: 'alice', set: { '/prod/a': 'lost' } })
+  const approvals = quorum.map((by) => harness.decisionCommand('approve', by, lost.changeId))
+  restored(harness, epoch)
+  harness.tick(minute)
+  t.match(harness.apply(lost.command).result, { kind: 'refused', refusal: { code: 'EPOCH_ENDED' } })
   for (const approval of approvals) {
-    t.match(world.apply(approval).result, { refusal: { code: 'UNKNOWN_CHANGE' } })
+    t.match(harness.apply(approval).result, { refusal: { code: 'UNKNOWN_CHANGE' } })
   }
-  world.carry({ by: 'alice', set: { '/prod/a': 'new' } }, quorum)
-  t.match(world.machine.reads.get('/prod/a'), { content: { value: 'new' } })
+  harness.carry({ by: 'alice', set: { '/prod/a': 'new' } }, quorum)
+  t.match(harness.machine.reads.get('/prod/a'), { content: { value: 'new' } })
   t.end()
 })
 
 await t.test('it takes as many people as the floor, who may change the nodes', (t) => {
-  const world = new AuditedWorld({}, 8)
-  world.tick(minute)
-  const refusedTo = (by: readonly string[], body = planned(world)) => {
+  const harness = new AuditHarness({}, 8)
+  harness.tick(minute)
+  const refusedTo = (by: readonly string[], body = planned(harness)) => {
     try {
-      beginEpoch(ended(world), signed(body, by), verifyStrict)
+      beginEpoch(ended(harness), signed(body, by), verifyStrict)
       return null
     } catch (thrown) {
       return (thrown as { readonly code: string }).code
@@ -109,16 +122,16 @@ await t.test('it takes as many people as the floor, who may change the nodes', (
   t.equal(refusedTo(['alice']), 'NOT_APPROVED')
   t.equal(refusedTo(['alice', 'agent']), 'NOT_APPROVED')
   t.equal(refusedTo(['alice', 'mallory']), 'NOT_APPROVED')
-  t.equal(refusedTo(quorum, { ...planned(world), clusterId: '00'.repeat(32) }), 'WRONG_CLUSTER')
-  t.equal(refusedTo(quorum, { ...planned(world), post: '00'.repeat(32) }), 'CONTENT_MISMATCH')
-  const body = planned(world)
-  world.carry({ by: 'alice', set: { '/prod/a': 1 } }, quorum)
+  t.equal(refusedTo(quorum, { ...planned(harness), clusterId: '00'.repeat(32) }), 'WRONG_CLUSTER')
+  t.equal(refusedTo(quorum, { ...planned(harness), post: '00'.repeat(32) }), 'CONTENT_MISMATCH')
+  const body = planned(harness)
+  harness.carry({ by: 'alice', set: { '/prod/a': 1 } }, quorum)
   t.equal(refusedTo(quorum, body), 'CONTENT_MISMATCH', 'the state has gone on since it was signed')
   t.end()
 })
 
-function replayed(world: AuditedWorld) {
-  const { genesis, clusterId, leaves } = world
+function replayed(harness: AuditHarness) {
+  const { genesis, clusterId, leaves } = harness
   const parts = new Map(
     leaves.flatMap((leaf) => leaf.parts.map((part) => [detachedDigest(part), part])),
   )
@@ -129,32 +142,32 @@ function replayed(world: AuditedWorld) {
 }
 
 await t.test('the log of an epoch is judged from its first leaf on, also of a second one', (t) => {
-  const world = new AuditedWorld({}, 8)
-  story(world)
+  const harness = new AuditHarness({}, 8)
+  story(harness)
   for (const epoch of [1, 2]) {
-    restored(world, begun(world))
-    world.tick(minute)
-    world.carry({ by: 'alice', set: { '/prod/epoch': epoch } }, quorum)
-    const { replay, difference } = replayed(world)
+    restored(harness, begun(harness))
+    harness.tick(minute)
+    harness.carry({ by: 'alice', set: { '/prod/epoch': epoch } }, quorum)
+    const { replay, difference } = replayed(harness)
     t.equal(difference, null)
     t.hasStrict(replay.epoch, { epoch, signers: quorum })
-    t.same(factsOf(replay.machine ?? world.machine).post, factsOf(world.machine).post)
+    t.same(factsOf(replay.machine ?? harness.machine).post, factsOf(harness.machine).post)
   }
   t.end()
 })
 
 await t.test('an epoch that nobody known to genesis has begun counts for nothing', (t) => {
-  const world = new AuditedWorld({}, 8)
-  world.tick(minute)
-  const begunAlone = begun(world)
+  const harness = new AuditHarness({}, 8)
+  harness.tick(minute)
+  const begunAlone = begun(harness)
   const [first, ...others] = begunAlone.leaves
   const fields = fieldsOf(first?.bytes ?? new Uint8Array())
   const leaf = { ...fields, sigs: fields.sigs.slice(1) } as unknown as Json
-  restored(world, {
+  restored(harness, {
     ...begunAlone,
     leaves: [{ bytes: encodeCanonical(leaf), parts: [] }, ...others],
   })
-  const { replay, difference } = replayed(world)
+  const { replay, difference } = replayed(harness)
   t.equal(difference, null)
   t.hasStrict(replay.epoch, { epoch: 1, signers: null })
   t.end()

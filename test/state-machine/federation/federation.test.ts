@@ -5,23 +5,33 @@ import { excerptOf, renderExcerpt, type ReceiptExcerpt } from '../../../src/audi
 import type { JsonObject } from '../../../src/signing/index.js'
 import { certifiedLie } from '../../audit/receipt/lying-nodes.js'
 import { mutations } from '../../audit/receipt/mutations.js'
-import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
+import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import {
   bringFields,
   documentOf,
   documentOfEu,
-  euWorld,
+  euHarness,
   follow,
   hourInEu,
   level,
   proofOf,
   usQuorum,
-  usWorld,
+  usHarness,
   withProof,
   type Brought,
 } from '../../support/state-machine/federation.js'
 import { nodesOf } from '../../support/state-machine/restores.js'
-import { group, hour, json, keyOf, minute, monday, outcome, person, second } from '../../support/state-machine/harness.js'
+import {
+  group,
+  hour,
+  json,
+  keyOf,
+  minute,
+  monday,
+  outcome,
+  person,
+  second,
+} from '../../support/state-machine/harness.js'
 
 const courier = person('courier', { kind: 'service' })
 
@@ -32,12 +42,12 @@ const grants: Partial<Rule> = {
 }
 
 interface Pair {
-  readonly eu: ReceiptWorld
-  readonly us: ReceiptWorld
+  readonly eu: ReceiptHarness
+  readonly us: ReceiptHarness
 }
 
 function pair(prod: Partial<Rule> = {}, document: Parameters<typeof documentOf>[1] = {}): Pair {
-  const both = { eu: euWorld(), us: usWorld(prod) }
+  const both = { eu: euHarness(), us: usHarness(prod) }
   follow(both.us, documentOf(both.eu, document))
   return both
 }
@@ -65,7 +75,7 @@ await t.test('what is active there is proposed here with proof, and decided here
 })
 
 await t.test('a restored cluster counts again once its document names the epoch', async (t) => {
-  const eu = euWorld()
+  const eu = euHarness()
   eu.restore()
   const proof = await proofOf(eu, eu.activated({ '/prod/limit': 25 }))
   const nodes = nodesOf(1).map(({ id, logKey, cosignerKey }) => ({ id, logKey, cosignerKey }))
@@ -73,7 +83,7 @@ await t.test('a restored cluster counts again once its document names the epoch'
     [{ nodes }, 'ORIGIN_INVALID'],
     [{ nodes, epoch: 1 }, 'OPEN'],
   ] as const) {
-    const us = usWorld()
+    const us = usHarness()
     follow(us, documentOf(eu, document))
     t.equal(outcome(bring({ eu, us }, proof)), answer)
   }
@@ -122,7 +132,7 @@ await t.test('a proof is worth what the rules here say', async (t) => {
 })
 
 await t.test('a rule may not ask a proven change for less than the floor', (t) => {
-  const us = usWorld()
+  const us = usHarness()
   const weak = { ...hourInEu.origins?.[0], need: [{ count: 1, group: 'operators' }] }
   const rules = [{ id: 'prod', paths: ['/prod/**'], ...hourInEu, origins: [weak] }]
   const set = { '/sys/policies/prod': json({ format: 1, rules }) }
@@ -160,7 +170,7 @@ await t.test('ops that did not take effect there are refused', async (t) => {
 
 await t.test('a cluster of the same name proves nothing', async (t) => {
   const both = pair()
-  const twin = new ReceiptWorld({ genesis: { createdAt: monday + second } }, level)
+  const twin = new ReceiptHarness({ genesis: { createdAt: monday + second } }, level)
   twin.tick(minute)
   const proof = await proofOf(twin, twin.activated({ '/prod/limit': 25 }))
   t.equal(twin.genesis.name, both.eu.genesis.name)
@@ -216,8 +226,8 @@ await t.test(
   'a change that was taken back there does not come, and takes back what came',
   async (t) => {
     const both = {
-      eu: new ReceiptWorld({ groups: [group('leads', ['alice', 'carol'])], prod: grants }, level),
-      us: usWorld(),
+      eu: new ReceiptHarness({ groups: [group('leads', ['alice', 'carol'])], prod: grants }, level),
+      us: usHarness(),
     }
     const { eu, us } = both
     eu.tick(minute)
@@ -281,7 +291,7 @@ await t.test('nothing older comes than what came before', async (t) => {
 })
 
 await t.test('what was there before the document does not come', async (t) => {
-  const both = { eu: euWorld(), us: usWorld() }
+  const both = { eu: euHarness(), us: usHarness() }
   const { eu, us } = both
   const changeId = eu.activated({ '/prod/limit': 25 })
   follow(us, documentOf(eu, { since: eu.index }))
@@ -323,7 +333,7 @@ await t.test('a service proposes what is proven, and nothing else', async (t) =>
 })
 
 await t.test('the author there approves nothing of it here', async (t) => {
-  const us = new ReceiptWorld(
+  const us = new ReceiptHarness(
     {
       people: [...['alice', ...usQuorum].map((id) => person(id)), courier],
       keys: [
@@ -337,16 +347,16 @@ await t.test('the author there approves nothing of it here', async (t) => {
     level,
   )
   us.tick(minute)
-  const both = { eu: euWorld(), us }
+  const both = { eu: euHarness(), us }
   us.carry({ by: 'alice', set: { [documentOfEu]: json(documentOf(both.eu)) } }, usQuorum)
   const { changeId } = bring(both, await proofOf(both.eu, both.eu.activated({ '/prod/limit': 25 })))
   t.equal(outcome(us.approve('alice', changeId)), 'SELF_APPROVAL')
 })
 
 await t.test('below feature level 8 nothing of it is there', (t) => {
-  const old = new ReceiptWorld({}, level - 1)
+  const old = new ReceiptHarness({}, level - 1)
   old.tick(minute)
-  const document = json(documentOf(euWorld()))
+  const document = json(documentOf(euHarness()))
   old.propose({ by: 'alice', set: { [documentOfEu]: document }, kind: 'policy' })
   t.equal(old.machine.status().noise, 1)
   const rules = [{ id: 'prod', paths: ['/prod/**'], ...hourInEu }]

@@ -1,32 +1,42 @@
 /** A watcher that was away costs by its own values or by what happened since, whichever is less. */
 import t from 'tap'
-import { batchesOf, isFor, type Applied, type WrittenBatch } from '../../../src/state-machine/index.js'
-import { approvers, plan, stagedWorld, units } from '../../support/state-machine/staged-changes.js'
+import {
+  batchesOf,
+  isFor,
+  type Applied,
+  type WrittenBatch,
+} from '../../../src/state-machine/index.js'
+import {
+  approvers,
+  plan,
+  stagedHarness,
+  units,
+} from '../../support/state-machine/staged-changes.js'
 import { minute } from '../../support/state-machine/harness.js'
 
-const world = stagedWorld()
+const harness = stagedHarness()
 const live: WrittenBatch[] = []
 const note = (applied: Applied): void => {
   live.push(...batchesOf(applied.events))
 }
 function write(set: Readonly<Record<string, number | null>>, fields = {}): number {
-  const { changeId } = world.propose({ by: 'alice', set, ...fields })
-  for (const by of approvers) note(world.approve(by, changeId))
-  return world.index
+  const { changeId } = harness.propose({ by: 'alice', set, ...fields })
+  for (const by of approvers) note(harness.approve(by, changeId))
+  return harness.index
 }
 function others(count: number): void {
-  for (let n = 0; n < count; n++) write({ '/prod/busy': world.index })
+  for (let n = 0; n < count; n++) write({ '/prod/busy': harness.index })
 }
 
-const start = world.index
+const start = harness.index
 const many = Array.from({ length: 150 }, (_, n) => [`/prod/wide/${n}`, n] as const)
 write({ ...Object.fromEntries(many), '/prod/own/gone': 1, '/prod/own/kept': 1 })
 const staged = write({ '/prod/own/staged': 1 }, { stages: plan })
 others(70)
-for (const minutes of [1, 6]) note(world.tick(minutes * minute))
+for (const minutes of [1, 6]) note(harness.tick(minutes * minute))
 write({ '/prod/own/gone': null, '/prod/wide/99': 0 })
 others(30)
-note(world.tick(11 * minute))
+note(harness.tick(11 * minute))
 others(30)
 
 await t.test('it gets what it would have got live', (t) => {
@@ -42,18 +52,18 @@ await t.test('it gets what it would have got live', (t) => {
             written: batch.written.filter(({ path }) => isBelow(path)),
           }))
           .filter(({ written }) => written.length > 0)
-        const got = [...world.machine.writtenSince(after, prefix, viewer)]
+        const got = [...harness.machine.writtenSince(after, prefix, viewer)]
         t.strictSame(got, expected, `${prefix} after ${after}`)
       }
     }
   }
-  const late = [...world.machine.writtenSince(staged, '/prod/own/staged')]
+  const late = [...harness.machine.writtenSince(staged, '/prod/own/staged')]
   t.match(late, [{ reaches: { stage: 2 } }], 'also a stage of what was written before')
   t.end()
 })
 
 await t.test('old values do not pay for the 130 activations of others', (t) => {
-  const stepsOf = (prefix: string): number => [...world.machine.catchUp(staged, prefix)].length
+  const stepsOf = (prefix: string): number => [...harness.machine.catchUp(staged, prefix)].length
   t.ok(stepsOf('/none/') <= 2)
   t.ok(stepsOf('/prod/own/') < 15)
   t.ok(stepsOf('/prod/wide/') < 15)
@@ -63,11 +73,11 @@ await t.test('old values do not pay for the 130 activations of others', (t) => {
 await t.test('what is applied between two steps is not lost', (t) => {
   const got: WrittenBatch[] = []
   let steps = 0
-  for (const step of world.machine.catchUp(staged, '/prod/own/', 'tree')) {
+  for (const step of harness.machine.catchUp(staged, '/prod/own/', 'tree')) {
     got.push(...step)
-    if (++steps < 8) write({ [steps % 2 === 0 ? '/prod/own/kept' : '/prod/busy']: world.index })
+    if (++steps < 8) write({ [steps % 2 === 0 ? '/prod/own/kept' : '/prod/busy']: harness.index })
   }
   t.ok(got.length > 1, 'the deletion, and what came meanwhile')
-  t.strictSame(got, [...world.machine.writtenSince(staged, '/prod/own/', 'tree')])
+  t.strictSame(got, [...harness.machine.writtenSince(staged, '/prod/own/', 'tree')])
   t.end()
 })

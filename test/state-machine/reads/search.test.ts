@@ -4,7 +4,7 @@ import t from 'tap'
 import { createMachine } from '../../../src/state-machine/index.js'
 import type { ChangeSearch, MachineReads } from '../../../src/state-machine/index.js'
 import { applyTo, recorded } from '../../node/recovery/histories.js'
-import { day, hour, monday, World } from '../../support/state-machine/harness.js'
+import { day, hour, monday, StateMachineHarness } from '../../support/state-machine/harness.js'
 
 /** Of all steps together, and how many there were. */
 function everything(reads: MachineReads, query: ChangeSearch) {
@@ -20,30 +20,30 @@ function everything(reads: MachineReads, query: ChangeSearch) {
 }
 
 await t.test('words find titles, paths, people and ids; days find what happened then', (t) => {
-  const world = new World({
+  const harness = new StateMachineHarness({
     humans: ['alice', 'bob', 'carol', 'dave'],
     prod: { windows: [{ days: ['mon', 'wed'], from: '0h', to: '24h' }] },
   })
   const add = (by: string, title: string, paths: readonly string[], changeId?: string) => {
     const set = Object.fromEntries(paths.map((path) => [`/prod/${path}`, 1]))
-    return world.propose({ by, title, set, ...(changeId && { changeId }) }).changeId
+    return harness.propose({ by, title, set, ...(changeId && { changeId }) }).changeId
   }
   const many = Array.from({ length: 60 }, (_, n) => `regions/region-${n}/weight`)
-  world.tick(hour)
+  harness.tick(hour)
   const pool = add('alice', 'Raise the Pool in Zürich', ['payments/pool'], 'b634'.padEnd(32, 'a'))
-  world.approve('bob', pool)
-  world.approve('carol', pool)
+  harness.approve('bob', pool)
+  harness.approve('carol', pool)
   const wide = add('bob', 'Weights for Friday', many)
   const revised = add('alice', 'First try', ['old'])
-  world.revise(revised, { by: 'carol', title: 'Second try', set: { '/prod/new': 1 } })
-  world.tickTo(monday + day + hour)
+  harness.revise(revised, { by: 'carol', title: 'Second try', set: { '/prod/new': 1 } })
+  harness.tickTo(monday + day + hour)
   const late = add('carol', 'Waits for its window', ['a/one', 'b/two'])
-  world.approve('alice', late)
-  world.approve('bob', late)
-  world.reject('dave', wide)
-  world.tick()
-  world.tickTo(monday + 2 * day + hour)
-  t.equal(world.state(late), 'ACTIVE')
+  harness.approve('alice', late)
+  harness.approve('bob', late)
+  harness.reject('dave', wide)
+  harness.tick()
+  harness.tickTo(monday + 2 * day + hour)
+  t.equal(harness.state(late), 'ACTIVE')
 
   const on = (days: number) => ({ from: monday + days * day, to: monday + (days + 1) * day })
   const rows: readonly [Omit<ChangeSearch, 'limit'>, readonly string[]][] = [
@@ -70,11 +70,11 @@ await t.test('words find titles, paths, people and ids; days find what happened 
   ]
   for (const [query, expected] of rows) {
     for (const limit of [1, 10]) {
-      const { ids } = everything(world.machine.reads, { ...query, limit })
+      const { ids } = everything(harness.machine.reads, { ...query, limit })
       t.strictSame(ids, expected, `${JSON.stringify(query)} by ${limit}`)
     }
   }
-  t.equal(world.machine.reads.search({ limit: 4 }).next, null, 'a full last page says so')
+  t.equal(harness.machine.reads.search({ limit: 4 }).next, null, 'a full last page says so')
   t.end()
 })
 
@@ -110,22 +110,22 @@ for (const name of readdirSync('test/fixtures/logs').filter((file) =>
 
 await t.test('with ten thousand changes', async (t) => {
   const authors = Array.from({ length: 10 }, (_, n) => `author-${n}`)
-  const world = new World({
+  const harness = new StateMachineHarness({
     humans: ['alice', 'bob', ...authors],
     genesis: { limits: { openChanges: 10_000, openChangesPerPerson: 1000, revisionsPerChange: 2 } },
   })
   const [oldest = '', ...others] = Array.from({ length: 10_000 }, (_, n) => {
     const title = n === 0 ? 'The needle' : `Hay ${n}`
     const set = { [`/prod/key-${n}`]: n }
-    return world.propose({ by: authors[n % 10] ?? '', title, set }).changeId
+    return harness.propose({ by: authors[n % 10] ?? '', title, set }).changeId
   })
   const newest = others.at(-1) ?? ''
-  world.approve('bob', newest)
-  world.reject('alice', oldest)
-  world.withdraw('author-9', newest)
-  world.approve('author-1', oldest)
-  world.approve('author-2', oldest)
-  const { reads } = world.machine
+  harness.approve('bob', newest)
+  harness.reject('alice', oldest)
+  harness.withdraw('author-9', newest)
+  harness.approve('author-1', oldest)
+  harness.approve('author-2', oldest)
+  const { reads } = harness.machine
 
   await t.test('the oldest, decided last, is the first of the decided', (t) => {
     t.strictSame(reads.search({ order: 'decided', limit: 12 }).changeIds, [oldest, newest])

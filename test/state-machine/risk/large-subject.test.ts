@@ -4,11 +4,11 @@ import { atOnce } from '../../../src/base/steps.js'
 import { analysesBeside } from '../../../src/node/analysis/analyses.js'
 import { assess } from '../../../src/risk/index.js'
 import { encodeDetached, type Json } from '../../../src/signing/index.js'
-import { AuditedWorld, quorum } from '../../support/state-machine/audit-harness.js'
+import { AuditHarness, quorum } from '../../support/state-machine/audit-harness.js'
 import { storedCopyOf } from '../stored-copy.js'
 import { minute } from '../../support/state-machine/harness.js'
 
-const world = new AuditedWorld(
+const harness = new AuditHarness(
   {
     prod: {
       bake: { for: '1s' },
@@ -17,17 +17,17 @@ const world = new AuditedWorld(
   },
   11,
 )
-world.tick(minute)
+harness.tick(minute)
 
 const hundredsOf = (folder: string, from: number, value: Json): Record<string, Json> =>
   Object.fromEntries(
     Array.from({ length: 200 }, (_, n) => [`${folder}/key-${from + n}-weight`, value]),
   )
 function carry(set: Record<string, Json>) {
-  const carried = world.carry({ by: 'alice', set }, quorum)
+  const carried = harness.carry({ by: 'alice', set }, quorum)
   // Its bake begins with one Tick and ends with the next.
-  world.tick(minute)
-  world.tick(minute)
+  harness.tick(minute)
+  harness.tick(minute)
   return carried
 }
 
@@ -36,26 +36,26 @@ carry(hundredsOf('/prod/old', 0, 1))
 const failed = carry(hundredsOf('/prod/old', 0, 2))
 carry(hundredsOf('/prod/old', 0, 1))
 const small = carry({ '/prod/zone/pool_min': 2, '/prod/zone/pool_max': 8 })
-const rival = world.propose({ by: 'carol', set: { '/prod/zone/pool_min': 3 } })
+const rival = harness.propose({ by: 'carol', set: { '/prod/zone/pool_min': 3 } })
 for (let from = 10_000; from < 18_000; from += 200) carry(hundredsOf('/prod/flat', from, 5))
 for (let n = 0; n < 110; n++) {
-  world.propose({ by: n % 2 === 0 ? 'alice' : 'bob', set: { [`/prod/new/${n}`]: n } })
+  harness.propose({ by: n % 2 === 0 ? 'alice' : 'bob', set: { [`/prod/new/${n}`]: n } })
 }
 const { bytes, ...detached } = encodeDetached('x'.repeat(80_000), '11'.repeat(16))
 const ops = [{ action: 'put', path: '/prod/zone/banner', detached }] as const
-world.carry({ by: 'alice', ops, detached: [bytes] }, quorum)
-world.tick(minute)
-world.tick(minute)
+harness.carry({ by: 'alice', ops, detached: [bytes] }, quorum)
+harness.tick(minute)
+harness.tick(minute)
 
-const proposal = (set: Record<string, Json>) => world.proposeCommand({ by: 'alice', set })
+const proposal = (set: Record<string, Json>) => harness.proposeCommand({ by: 'alice', set })
 const subjectOf = (set: Record<string, Json>) =>
-  atOnce(world.machine.reads.proposedSubject(proposal(set)))!
+  atOnce(harness.machine.reads.proposedSubject(proposal(set)))!
 const findingsOf = (set: Record<string, Json>) =>
   assess(subjectOf(set), analysesBeside([]), 'test').findings
 const rules = (set: Record<string, Json>) => findingsOf(set).map(({ ruleId }) => ruleId)
 
 await t.test('each step reads a few records, and a second subject hardly any', async (t) => {
-  const { machine, take } = await storedCopyOf(world)
+  const { machine, take } = await storedCopyOf(harness)
   const first = take(machine.reads.proposedSubject(proposal({ '/prod/shop/a': 1 })))
   t.ok(first.most <= 3, `${first.most} in one step`)
   t.ok(first.all < 8000, `${first.all} of the 16,000 values and writes`)
@@ -95,16 +95,16 @@ await t.test('of a large neighbour only the name is passed on', (t) => {
 })
 
 await t.test('a snapshot that replaces the state ends the reading', async (t) => {
-  const { machine } = await storedCopyOf(world)
+  const { machine } = await storedCopyOf(harness)
   const steps = machine.reads.proposedSubject(proposal({ '/prod/shop/a': 1 }))
   steps.next()
-  const applied = { index: world.index, digest: world.machine.recomputeDigest() }
-  machine.replaceState(world.machine.records(), applied)
+  const applied = { index: harness.index, digest: harness.machine.recomputeDigest() }
+  machine.replaceState(harness.machine.records(), applied)
   t.same(steps.next(), { done: true, value: undefined })
 })
 
 await t.test('a preview and the record of blames do not read the latest changes', async (t) => {
-  const { machine, readsOf } = await storedCopyOf(world)
+  const { machine, readsOf } = await storedCopyOf(harness)
   t.ok(readsOf(() => machine.reads.preview(proposal({ '/prod/shop/a': 1 }))) < 10)
   t.ok(readsOf(() => machine.reads.blameRecord()) < 10)
 })

@@ -2,20 +2,27 @@
 import t from 'tap'
 import type { Op } from '../../../src/approval/index.js'
 import { encodeDetached, type Json } from '../../../src/signing/index.js'
-import { AuditedWorld, quorum } from '../../support/state-machine/audit-harness.js'
-import { group, json, minute, outcome, person, type ProposeFields } from '../../support/state-machine/harness.js'
+import { AuditHarness, quorum } from '../../support/state-machine/audit-harness.js'
+import {
+  group,
+  json,
+  minute,
+  outcome,
+  person,
+  type ProposeFields,
+} from '../../support/state-machine/harness.js'
 
 const put = (path: string, value: Json): Op => ({ action: 'put', path, value })
 const plan = (...ops: Op[]) => ({ rollback: { plan: 'ops', ops } }) as const
 
-function worldAt(level: number): AuditedWorld {
-  const world = new AuditedWorld({ humans: ['alice', 'bob', 'carol', 'dave', 'erin'] }, level)
-  world.tick(minute)
+function harnessAt(level: number): AuditHarness {
+  const harness = new AuditHarness({ humans: ['alice', 'bob', 'carol', 'dave', 'erin'] }, level)
+  harness.tick(minute)
   const schema = { paths: ['/prod/pool'], schema: { type: 'integer', maximum: 10 } }
-  world.carry({ by: 'alice', set: { '/sys/schemas/pool': schema } }, quorum)
+  harness.carry({ by: 'alice', set: { '/sys/schemas/pool': schema } }, quorum)
   const dave = json(person('dave', { status: 'suspended' }))
-  world.carry({ by: 'alice', set: { '/sys/people/dave': dave } }, quorum)
-  return world
+  harness.carry({ by: 'alice', set: { '/sys/people/dave': dave } }, quorum)
+  return harness
 }
 
 const { bytes, digest, size } = encodeDetached(11, '22'.repeat(16))
@@ -50,9 +57,11 @@ const cases: readonly (readonly [string, Omit<ProposeFields, 'by'>, string])[] =
   ['an agent as sponsor', { sponsor: 'agent' }, 'BODY_INVALID'],
 ]
 
-const [old, current] = [worldAt(10), worldAt(11)]
+const [old, current] = [harnessAt(10), harnessAt(11)]
 for (const [name, fields, wanted] of cases) {
-  const outcomes = [old, current].map((world) => outcome(world.propose({ by: 'alice', ...fields })))
+  const outcomes = [old, current].map((harness) =>
+    outcome(harness.propose({ by: 'alice', ...fields })),
+  )
   t.same(outcomes, ['OPEN', wanted], `${name}: at levels 10 and 11`)
 }
 

@@ -6,21 +6,21 @@ import { createMachine } from '../../../src/state-machine/index.js'
 import { findConflicts, type Subject } from '../../../src/risk/index.js'
 import { encodeDetached, verifyStrict } from '../../../src/signing/index.js'
 import '../../support/property-seed.js'
-import { World, day, minute } from '../../support/state-machine/harness.js'
+import { StateMachineHarness, day, minute } from '../../support/state-machine/harness.js'
 
 const quorum = ['bob', 'carol']
 
 await t.test('the change beside what stands, what is open, and what was', (t) => {
-  const world = new World()
-  world.tick(minute)
-  const first = world.carry({ by: 'alice', set: { '/prod/a': 1, '/prod/b': 1 } }, quorum)
-  world.carry({ by: 'alice', set: { '/prod/a': 2 } }, quorum)
-  world.carry({ by: 'alice', set: { '/prod/a': 1 } }, quorum)
-  world.tick(8 * day)
-  world.propose({ by: 'bob', set: { '/prod/elsewhere': 1 } })
-  const open = world.propose({ by: 'bob', set: { '/prod/a/c': 1, '/prod/d': 1 } })
-  const { changeId } = world.propose({ by: 'alice', set: { '/prod/a': 5, '/prod/b': null } })
-  const subject = atOnce(world.machine.reads.subject(changeId))
+  const harness = new StateMachineHarness()
+  harness.tick(minute)
+  const first = harness.carry({ by: 'alice', set: { '/prod/a': 1, '/prod/b': 1 } }, quorum)
+  harness.carry({ by: 'alice', set: { '/prod/a': 2 } }, quorum)
+  harness.carry({ by: 'alice', set: { '/prod/a': 1 } }, quorum)
+  harness.tick(8 * day)
+  harness.propose({ by: 'bob', set: { '/prod/elsewhere': 1 } })
+  const open = harness.propose({ by: 'bob', set: { '/prod/a/c': 1, '/prod/d': 1 } })
+  const { changeId } = harness.propose({ by: 'alice', set: { '/prod/a': 5, '/prod/b': null } })
+  const subject = atOnce(harness.machine.reads.subject(changeId))
   t.match(subject, {
     author: 'alice',
     edits: [
@@ -43,20 +43,20 @@ await t.test('the change beside what stands, what is open, and what was', (t) =>
       ['/prod/b', 1],
     ],
   )
-  t.equal(atOnce(world.machine.reads.subject('ee'.repeat(16))), undefined)
+  t.equal(atOnce(harness.machine.reads.subject('ee'.repeat(16))), undefined)
   t.end()
 })
 
 await t.test('a change that nobody has proposed yet', (t) => {
-  const world = new World()
+  const harness = new StateMachineHarness()
   const { bytes, digest, size } = encodeDetached('long', '11'.repeat(16))
   const ops = [{ action: 'put', path: '/prod/a', detached: { digest, size } }] as const
-  const command = world.proposeCommand({ by: 'alice', ops, detached: [bytes] })
-  t.match(atOnce(world.machine.reads.proposedSubject(command)), { edits: [{ after: 'long' }] })
-  t.equal(atOnce(world.machine.reads.proposedSubject({ ...command, detached: [] })), undefined)
-  const { changeId } = world.propose({ by: 'alice' })
-  const approval = world.decisionCommand('approve', 'bob', changeId)
-  t.equal(atOnce(world.machine.reads.proposedSubject(approval)), undefined)
+  const command = harness.proposeCommand({ by: 'alice', ops, detached: [bytes] })
+  t.match(atOnce(harness.machine.reads.proposedSubject(command)), { edits: [{ after: 'long' }] })
+  t.equal(atOnce(harness.machine.reads.proposedSubject({ ...command, detached: [] })), undefined)
+  const { changeId } = harness.propose({ by: 'alice' })
+  const approval = harness.decisionCommand('approve', 'bob', changeId)
+  t.equal(atOnce(harness.machine.reads.proposedSubject(approval)), undefined)
   t.end()
 })
 
@@ -69,20 +69,20 @@ await t.test(
     const seen = { waits: 0, free: 0 }
     fc.assert(
       fc.property(fc.array(step, { minLength: 1, maxLength: 3 }), paths, (steps, own) => {
-        const world = new World({ prod: { bake: { for: '15m' } } })
-        world.tick(minute)
+        const harness = new StateMachineHarness({ prod: { bake: { for: '15m' } } })
+        harness.tick(minute)
         const setting = (written: readonly string[]) =>
-          Object.fromEntries(written.map((one) => [one, world.index]))
+          Object.fromEntries(written.map((one) => [one, harness.index]))
         for (const [written, minutes] of steps) {
-          const { changeId } = world.propose({ by: 'alice', set: setting(written) })
-          for (const by of quorum) world.approve(by, changeId)
-          if (minutes > 0) world.tick(minutes * minute)
+          const { changeId } = harness.propose({ by: 'alice', set: setting(written) })
+          for (const by of quorum) harness.approve(by, changeId)
+          if (minutes > 0) harness.tick(minutes * minute)
         }
-        const { changeId } = world.propose({ by: 'alice', set: setting(own) })
-        const subject = atOnce(world.machine.reads.subject(changeId))
+        const { changeId } = harness.propose({ by: 'alice', set: setting(own) })
+        const subject = atOnce(harness.machine.reads.subject(changeId))
         if (subject === undefined) throw new Error('there is no subject')
         const told = findConflicts(subject).some(({ ruleId }) => ruleId === 'conflict.bake')
-        const waits = world
+        const waits = harness
           .change(changeId)
           .explanation.blocked.some(({ code }) => code === 'OVERLAPS_BAKE')
         seen[waits ? 'waits' : 'free']++
@@ -94,34 +94,34 @@ await t.test(
   },
 )
 await t.test('what is remembered of other changes is what a new machine reads', (t) => {
-  const world = new World()
-  world.tick(minute)
+  const harness = new StateMachineHarness()
+  harness.tick(minute)
   const set = (value: number) => ({ by: 'alice', set: { '/prod/a': value, '/prod/b': value } })
   const seen = (): Subject | undefined => {
-    const { changeId } = world.propose({ by: 'bob', set: { '/prod/a/c': 1, '/prod/b/c': 1 } })
-    const replayed = createMachine(world.genesis, world.clusterId)
-    world.log.forEach((command, at) => {
+    const { changeId } = harness.propose({ by: 'bob', set: { '/prod/a/c': 1, '/prod/b/c': 1 } })
+    const replayed = createMachine(harness.genesis, harness.clusterId)
+    harness.log.forEach((command, at) => {
       if (command === null) replayed.skip(at + 1, 1)
       else replayed.apply({ index: at + 1, term: 1, command }, verifyStrict)
     })
-    const subject = atOnce(world.machine.reads.subject(changeId))
+    const subject = atOnce(harness.machine.reads.subject(changeId))
     t.same(JSON.stringify(subject), JSON.stringify(atOnce(replayed.reads.subject(changeId))))
     return subject
   }
-  world.carry(set(1), quorum)
-  world.propose(set(7))
+  harness.carry(set(1), quorum)
+  harness.propose(set(7))
   t.match(seen(), {
     open: [{ edits: [{ before: 1, after: 7 }, { before: 1 }] }],
     history: [{ outcome: 'open' }],
   })
-  world.carry(set(2), quorum)
+  harness.carry(set(2), quorum)
   t.match(seen(), {
     open: [{ edits: [{ path: '/prod/a/c' }, {}] }],
     history: [{}, { outcome: 'open' }],
   })
-  world.carry(set(1), quorum)
+  harness.carry(set(1), quorum)
   t.match(seen(), { history: [{}, { outcome: 'rolled-back' }, { outcome: 'open' }] })
-  world.tick(8 * day)
+  harness.tick(8 * day)
   t.match(seen(), { history: [{ outcome: 'quiet' }, { outcome: 'rolled-back' }, {}] })
   t.end()
 })

@@ -4,7 +4,7 @@ import t from 'tap'
 import { createMachine, restoreMachine } from '../../../src/state-machine/index.js'
 import type { Machine, StateWrite } from '../../../src/state-machine/index.js'
 import { verifyStrict } from '../../../src/signing/index.js'
-import { World, hour } from '../../support/state-machine/harness.js'
+import { StateMachineHarness, hour } from '../../support/state-machine/harness.js'
 import { play, scripts } from '../script.js'
 import { casesOf } from '../../support/property-seed.js'
 
@@ -17,8 +17,8 @@ function keep(records: Records, writes: readonly StateWrite[]): void {
   }
 }
 
-function applyNext(machine: Machine, world: World, index: number) {
-  const command = world.log[index - 1] ?? null
+function applyNext(machine: Machine, harness: StateMachineHarness, index: number) {
+  const command = harness.log[index - 1] ?? null
   return command === null
     ? machine.skip(index, 1)
     : machine.apply({ index, term: 1, command }, verifyStrict)
@@ -27,12 +27,12 @@ function applyNext(machine: Machine, world: World, index: number) {
 await t.test('the same log gives the same digest, restored at any index or not', (t) => {
   fc.assert(
     fc.property(scripts, fc.nat(), fc.infiniteStream(fc.nat()), (script, at, random) => {
-      const world = new World({ humans: ['alice', 'bob', 'carol', 'dave'] })
-      play(world, script)
-      const last = world.log.length
+      const harness = new StateMachineHarness({ humans: ['alice', 'bob', 'carol', 'dave'] })
+      play(harness, script)
+      const last = harness.log.length
       const restoredAt = at % (last + 1)
       const records: Records = new Map()
-      let machine = createMachine(world.genesis, world.clusterId)
+      let machine = createMachine(harness.genesis, harness.clusterId)
       keep(records, machine.genesisWrites())
       for (let index = 1; index <= last; index++) {
         if (index - 1 === restoredAt) {
@@ -40,19 +40,19 @@ await t.test('the same log gives the same digest, restored at any index or not',
             .map((record) => [random.next().value as number, record] as const)
             .sort(([a], [b]) => a - b)
             .map(([, record]) => record)
-          machine = restoreMachine(world.genesis, world.clusterId, shuffled)
+          machine = restoreMachine(harness.genesis, harness.clusterId, shuffled)
         }
-        const { writes, digest } = applyNext(machine, world, index)
+        const { writes, digest } = applyNext(machine, harness, index)
         keep(records, writes)
         if (digest !== machine.recomputeDigest()) return false
       }
-      const end = world.machine.status()
-      const restored = restoreMachine(world.genesis, world.clusterId, records)
+      const end = harness.machine.status()
+      const restored = restoreMachine(harness.genesis, harness.clusterId, records)
       assert.deepEqual(machine.status(), end)
       assert.deepEqual(restored.status(), end)
       const changes = (of: Machine) => of.reads.changes({ limit: 100 })
-      assert.deepEqual(changes(restored), changes(world.machine))
-      assert.deepEqual(restored.timedPending(), world.machine.timedPending())
+      assert.deepEqual(changes(restored), changes(harness.machine))
+      assert.deepEqual(restored.timedPending(), harness.machine.timedPending())
       return true
     }),
     { numRuns: casesOf(25) },
@@ -64,15 +64,16 @@ await t.test('preview and check leave no trace', (t) => {
   let previewed = 0
   fc.assert(
     fc.property(scripts, (script) => {
-      const world = new World({ humans: ['alice', 'bob', 'carol', 'dave'] })
-      play(world, script, (command) => {
-        const before = world.machine.status()
-        const pending = world.machine.timedPending()
-        const check = world.machine.check(command, verifyStrict)
-        const preview = command.kind === 'submit' ? world.machine.reads.preview(command) : undefined
-        assert.deepEqual(world.machine.status(), before)
-        assert.equal(world.machine.recomputeDigest(), before.stateDigest)
-        assert.deepEqual(world.machine.timedPending(), pending)
+      const harness = new StateMachineHarness({ humans: ['alice', 'bob', 'carol', 'dave'] })
+      play(harness, script, (command) => {
+        const before = harness.machine.status()
+        const pending = harness.machine.timedPending()
+        const check = harness.machine.check(command, verifyStrict)
+        const preview =
+          command.kind === 'submit' ? harness.machine.reads.preview(command) : undefined
+        assert.deepEqual(harness.machine.status(), before)
+        assert.equal(harness.machine.recomputeDigest(), before.stateDigest)
+        assert.deepEqual(harness.machine.timedPending(), pending)
         return (applied) => {
           if (check.kind === 'noise') assert.equal(applied.result?.kind, 'refused')
           if (check.kind === 'known') assert.equal(applied.result?.repeated, true)
@@ -92,37 +93,41 @@ await t.test('preview and check leave no trace', (t) => {
 await t.test(
   'a state store without its meta record, or with a strange one, is damaged',
   async (t) => {
-    const world = new World()
-    t.throws(() => restoreMachine(world.genesis, world.clusterId, []), { code: 'STORE_DAMAGED' })
+    const harness = new StateMachineHarness()
+    t.throws(() => restoreMachine(harness.genesis, harness.clusterId, []), {
+      code: 'STORE_DAMAGED',
+    })
     const strange: [string, Uint8Array][] = [['nonsense/x', new Uint8Array([123, 125])]]
-    t.throws(() => restoreMachine(world.genesis, world.clusterId, strange), {
+    t.throws(() => restoreMachine(harness.genesis, harness.clusterId, strange), {
       code: 'STORE_DAMAGED',
     })
     const torn: [string, Uint8Array][] = [['meta/state', new Uint8Array([123])]]
-    t.throws(() => restoreMachine(world.genesis, world.clusterId, torn), { code: 'STORE_DAMAGED' })
+    t.throws(() => restoreMachine(harness.genesis, harness.clusterId, torn), {
+      code: 'STORE_DAMAGED',
+    })
   },
 )
 
 await t.test('replay sets are forgotten with log time, and the digest follows', async (t) => {
-  const world = new World()
+  const harness = new StateMachineHarness()
   const seen = (): number => {
     let count = 0
     const records: Records = new Map()
-    const machine = createMachine(world.genesis, world.clusterId)
+    const machine = createMachine(harness.genesis, harness.clusterId)
     keep(records, machine.genesisWrites())
-    for (let index = 1; index <= world.log.length; index++) {
-      keep(records, applyNext(machine, world, index).writes)
+    for (let index = 1; index <= harness.log.length; index++) {
+      keep(records, applyNext(machine, harness, index).writes)
     }
     for (const key of records.keys()) if (key.startsWith('seen/')) count++
     return count
   }
-  world.propose({ by: 'alice', notAfter: world.now + hour })
-  world.propose({ by: 'alice', set: { '/prod/b': 1 }, notAfter: world.now + 2 * hour })
+  harness.propose({ by: 'alice', notAfter: harness.now + hour })
+  harness.propose({ by: 'alice', set: { '/prod/b': 1 }, notAfter: harness.now + 2 * hour })
   t.equal(seen(), 2)
-  world.tick(hour)
+  harness.tick(hour)
   t.equal(seen(), 2, 'notAfter itself is still fresh')
-  world.tick(1)
+  harness.tick(1)
   t.equal(seen(), 1)
-  world.tick(10 * hour)
+  harness.tick(10 * hour)
   t.equal(seen(), 0)
 })

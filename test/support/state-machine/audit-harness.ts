@@ -2,17 +2,26 @@
 import { decodeLeaf, type LeafFields } from '../../../src/audit/index.js'
 import type { Applied, AuditFacts, Leaf, Machine } from '../../../src/state-machine/index.js'
 import { encodeDetached } from '../../../src/signing/index.js'
-import { World, day, hour, json, minute, nodeAt, second, type WorldOptions } from './harness.js'
+import {
+  StateMachineHarness,
+  day,
+  hour,
+  json,
+  minute,
+  nodeAt,
+  second,
+  type HarnessOptions,
+} from './harness.js'
 
 export const founders = [1, 2, 3].map((n) => nodeAt(`node-${n}`, 7100 + n))
 export const quorum = ['bob', 'carol']
 
 /** A world that keeps what its machine made. */
-export class AuditedWorld extends World {
+export class AuditHarness extends StateMachineHarness {
   readonly leaves: Leaf[]
   readonly records = new Map<string, Uint8Array>()
 
-  constructor(options: WorldOptions = {}, featureLevel = 3) {
+  constructor(options: HarnessOptions = {}, featureLevel = 3) {
     super({ ...options, genesis: { featureLevel, nodes: founders, ...options.genesis } })
     this.leaves = [...this.machine.genesisLeaves()]
     for (const write of this.machine.genesisWrites()) this.keep(write)
@@ -22,7 +31,7 @@ export class AuditedWorld extends World {
     return this.kept(super.skip())
   }
 
-  override apply(command: Parameters<World['apply']>[0]): Applied {
+  override apply(command: Parameters<StateMachineHarness['apply']>[0]): Applied {
     return this.kept(super.apply(command))
   }
 
@@ -57,15 +66,15 @@ export function factsOf(machine: Machine): AuditFacts {
 }
 
 /** One of everything that makes a leaf. */
-export function story(world: World): void {
-  world.tick(minute)
+export function story(harness: StateMachineHarness): void {
+  harness.tick(minute)
   const detached = encodeDetached({ 'a long value': 'x'.repeat(200) }, '11'.repeat(16))
-  const one = world.propose({ by: 'alice', set: { '/prod/a': 1 } })
-  world.approve('bob', one.changeId)
-  world.approve('bob', one.changeId, { rulesDigest: '00'.repeat(32) })
-  world.tick(second)
-  world.approve('carol', one.changeId)
-  const two = world.propose({
+  const one = harness.propose({ by: 'alice', set: { '/prod/a': 1 } })
+  harness.approve('bob', one.changeId)
+  harness.approve('bob', one.changeId, { rulesDigest: '00'.repeat(32) })
+  harness.tick(second)
+  harness.approve('carol', one.changeId)
+  const two = harness.propose({
     by: 'bob',
     ops: [
       {
@@ -76,16 +85,16 @@ export function story(world: World): void {
     ],
     detached: [detached.bytes],
   })
-  world.revise(two.changeId, { by: 'bob', set: { '/prod/b': 2 } })
-  world.reject('alice', two.changeId)
-  if (world.machine.audit() !== null) world.apply(world.checkpointCommand())
-  const three = world.propose({ by: 'carol', set: { '/prod/a': 3 } })
-  world.approve('alice', three.changeId)
-  const four = world.propose({ by: 'carol', set: { '/prod/a': 4 } })
-  for (const by of ['alice', 'bob']) world.approve(by, four.changeId)
-  world.propose({ by: 'alice', set: { '/prod/never': 1 } })
-  world.carry({ by: 'alice', set: { '/sys/nodes/node-4': json(nodeAt('node-4', 7104)) } }, quorum)
-  world.skip()
-  world.tick(hour)
-  world.tick(4 * day)
+  harness.revise(two.changeId, { by: 'bob', set: { '/prod/b': 2 } })
+  harness.reject('alice', two.changeId)
+  if (harness.machine.audit() !== null) harness.apply(harness.checkpointCommand())
+  const three = harness.propose({ by: 'carol', set: { '/prod/a': 3 } })
+  harness.approve('alice', three.changeId)
+  const four = harness.propose({ by: 'carol', set: { '/prod/a': 4 } })
+  for (const by of ['alice', 'bob']) harness.approve(by, four.changeId)
+  harness.propose({ by: 'alice', set: { '/prod/never': 1 } })
+  harness.carry({ by: 'alice', set: { '/sys/nodes/node-4': json(nodeAt('node-4', 7104)) } }, quorum)
+  harness.skip()
+  harness.tick(hour)
+  harness.tick(4 * day)
 }

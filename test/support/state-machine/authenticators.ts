@@ -3,43 +3,63 @@ import { SoftAuthenticator } from '../../../cluster/harness/soft-authenticator.j
 import type { PersonKey } from '../../../src/approval/index.js'
 import type { Signer } from '../../../src/signing/index.js'
 import type { Applied } from '../../../src/state-machine/index.js'
-import { ReceiptWorld } from './receipt-harness.js'
-import { json, minute, policy, rule, type World, type WorldOptions } from './harness.js'
+import { ReceiptHarness } from './receipt-harness.js'
+import {
+  json,
+  minute,
+  policy,
+  rule,
+  type StateMachineHarness,
+  type HarnessOptions,
+} from './harness.js'
 
 export const deviceBound = { keys: 'device-bound' } as const
 
-export function documentOf(world: World, by: string, key: SoftAuthenticator): PersonKey {
-  return { ...world.newKey(by, key), ...key.description }
+export function documentOf(
+  harness: StateMachineHarness,
+  by: string,
+  key: SoftAuthenticator,
+): PersonKey {
+  return { ...harness.newKey(by, key), ...key.description }
 }
 
-export function proposeKey(world: World, document: PersonKey) {
-  return world.propose({ by: 'alice', set: { [`/sys/keys/${document.keyId}`]: json(document) } })
+export function proposeKey(harness: StateMachineHarness, document: PersonKey) {
+  return harness.propose({ by: 'alice', set: { [`/sys/keys/${document.keyId}`]: json(document) } })
 }
 
 /** Registered by an approved change, and acknowledged. */
-export function register(world: World, by: string, key: SoftAuthenticator): SoftAuthenticator {
-  const set = { [`/sys/keys/${key.keyId}`]: json(documentOf(world, by, key)) }
-  world.carry({ by: 'alice', set }, ['bob', 'carol'])
-  world.tick()
-  world.acknowledge(by, key)
+export function register(
+  harness: StateMachineHarness,
+  by: string,
+  key: SoftAuthenticator,
+): SoftAuthenticator {
+  const set = { [`/sys/keys/${key.keyId}`]: json(documentOf(harness, by, key)) }
+  harness.carry({ by: 'alice', set }, ['bob', 'carol'])
+  harness.tick()
+  harness.acknowledge(by, key)
   return key
 }
 
-export function approve(world: World, by: string, changeId: string, signer: Signer): Applied {
-  return world.decide('approve', by, changeId, {}, signer)
+export function approve(
+  harness: StateMachineHarness,
+  by: string,
+  changeId: string,
+  signer: Signer,
+): Applied {
+  return harness.decide('approve', by, changeId, {}, signer)
 }
 
 /** Each of the three has a device-bound key, and carol a synced passkey too. */
-export function keyedWorld(options: WorldOptions = {}) {
-  const world = new ReceiptWorld(options, 10)
-  world.tick(minute)
+export function keyedHarness(options: HarnessOptions = {}) {
+  const harness = new ReceiptHarness(options, 10)
+  harness.tick(minute)
   const synced = new SoftAuthenticator('webauthn-ed25519', 'synced', { deviceBound: 'no' })
   return {
-    world,
-    alice: register(world, 'alice', new SoftAuthenticator('sk-ssh-es256', 'alice')),
-    bob: register(world, 'bob', new SoftAuthenticator('webauthn-es256', 'bob')),
-    carol: register(world, 'carol', new SoftAuthenticator('sk-ssh-ed25519', 'carol')),
-    synced: register(world, 'carol', synced),
+    harness,
+    alice: register(harness, 'alice', new SoftAuthenticator('sk-ssh-es256', 'alice')),
+    bob: register(harness, 'bob', new SoftAuthenticator('webauthn-es256', 'bob')),
+    carol: register(harness, 'carol', new SoftAuthenticator('sk-ssh-ed25519', 'carol')),
+    synced: register(harness, 'carol', synced),
   }
 }
 
@@ -47,6 +67,6 @@ export const vaultPolicy = {
   '/sys/policies/vault': json(policy(rule('vault', ['/vault/**'], deviceBound))),
 }
 
-export function guardVault(world: World): void {
-  world.carry({ by: 'alice', set: vaultPolicy }, ['bob', 'carol'])
+export function guardVault(harness: StateMachineHarness): void {
+  harness.carry({ by: 'alice', set: vaultPolicy }, ['bob', 'carol'])
 }

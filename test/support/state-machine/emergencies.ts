@@ -1,8 +1,8 @@
 /** A world with a rule for emergencies: two on call act, two leads ratify within a day. */
 import { encodeDetached, type Json } from '../../../src/signing/index.js'
-import { AuditedWorld } from './audit-harness.js'
+import { AuditHarness } from './audit-harness.js'
 import { exampleAgent, group, minute, person, policy } from './harness.js'
-import type { ProposeFields, World, WorldOptions } from './harness.js'
+import type { ProposeFields, StateMachineHarness, HarnessOptions } from './harness.js'
 
 const humans = ['alice', 'bob', 'carol', 'dave', 'erin']
 export const operators = ['carol', 'dave']
@@ -23,22 +23,25 @@ export function emergency(set: Readonly<Record<string, Json>>, by = 'alice'): Pr
   return { by, set, kind: 'emergency', rationaleDigest: why.digest, detached: [why.bytes] }
 }
 
-export const withEmergencies: WorldOptions = {
+export const withEmergencies: HarnessOptions = {
   humans,
   people: [exampleAgent, ...humans.map((id) => person(id))],
   groups: [group('oncall', ['alice', 'bob']), group('leads', ['alice', 'carol', 'dave', 'erin'])],
   policies: [{ name: 'break-glass', document: breakGlass }],
 }
 
-export function worldOf(options: WorldOptions = {}, level = 6): AuditedWorld {
-  const world = new AuditedWorld({ ...withEmergencies, ...options }, level)
-  world.tick(minute)
-  world.carry({ by: 'alice', set: { '/prod/a': 1 } }, operators)
-  world.tick(minute)
-  return world
+export function harnessOf(options: HarnessOptions = {}, level = 6): AuditHarness {
+  const harness = new AuditHarness({ ...withEmergencies, ...options }, level)
+  harness.tick(minute)
+  harness.carry({ by: 'alice', set: { '/prod/a': 1 } }, operators)
+  harness.tick(minute)
+  return harness
 }
 
 /** One that is active: alice proposed it, bob approved. */
-export function broken(world: World, set: Readonly<Record<string, Json>> = { '/prod/a': 2 }) {
-  return world.carry(emergency(set), ['bob']).changeId
+export function broken(
+  harness: StateMachineHarness,
+  set: Readonly<Record<string, Json>> = { '/prod/a': 2 },
+) {
+  return harness.carry(emergency(set), ['bob']).changeId
 }

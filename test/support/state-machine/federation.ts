@@ -3,7 +3,7 @@ import type { FederatedCluster, Origin, ProposeBody, Rule } from '../../../src/a
 import { carriedOps } from '../../../src/state-machine/federation/index.js'
 import { excerptOf, renderExcerpt, type ReceiptExcerpt } from '../../../src/audit/receipt/index.js'
 import { encodeDetached, toBase64, type Json } from '../../../src/signing/index.js'
-import { ReceiptWorld } from './receipt-harness.js'
+import { ReceiptHarness } from './receipt-harness.js'
 import {
   group,
   json,
@@ -12,7 +12,7 @@ import {
   person,
   signerOf,
   type ProposeFields,
-  type World,
+  type StateMachineHarness,
 } from './harness.js'
 
 export const level = 8
@@ -27,18 +27,18 @@ export const hourInEu: Partial<Rule> = {
   origins: [{ from: 'eu', stood: '1h', need: [{ count: 2, group: 'operators' }] }],
 }
 
-export function euWorld(): ReceiptWorld {
-  const eu = new ReceiptWorld({}, level)
+export function euHarness(): ReceiptHarness {
+  const eu = new ReceiptHarness({}, level)
   eu.tick(minute)
   return eu
 }
 
 /** People of its own, and a service that may bring what is proven. */
-export function usWorld(prod: Partial<Rule> = {}): ReceiptWorld {
+export function usHarness(prod: Partial<Rule> = {}): ReceiptHarness {
   const extra = ['xan', 'yve']
   const people = [...humans, ...extra].map((id) => person(id))
   const courier = person('courier', { kind: 'service' })
-  const us = new ReceiptWorld(
+  const us = new ReceiptHarness(
     {
       humans,
       people: [...people, courier],
@@ -53,7 +53,10 @@ export function usWorld(prod: Partial<Rule> = {}): ReceiptWorld {
   return us
 }
 
-export function documentOf(eu: World, fields: Partial<FederatedCluster> = {}): FederatedCluster {
+export function documentOf(
+  eu: StateMachineHarness,
+  fields: Partial<FederatedCluster> = {},
+): FederatedCluster {
   return {
     name: eu.genesis.name,
     clusterId: eu.clusterId,
@@ -70,12 +73,12 @@ export function documentOf(eu: World, fields: Partial<FederatedCluster> = {}): F
   }
 }
 
-export function follow(us: World, document: FederatedCluster): void {
+export function follow(us: StateMachineHarness, document: FederatedCluster): void {
   us.carry({ by: 'uma', set: { [documentOfEu]: json(document) } }, usQuorum)
 }
 
 /** As a courier makes it: out of the receipt that a node of `eu` gives. */
-export async function proofOf(eu: ReceiptWorld, changeId: string): Promise<ReceiptExcerpt> {
+export async function proofOf(eu: ReceiptHarness, changeId: string): Promise<ReceiptExcerpt> {
   return excerptOf(await eu.receipt(changeId), () => true)
 }
 
@@ -85,7 +88,7 @@ export interface Brought extends Omit<Partial<ProposeFields>, 'origin'> {
 
 /** The proposal of the courier, right in everything that `fields` do not alter. */
 export function bringFields(
-  { eu, us }: { readonly eu: World; readonly us: World },
+  { eu, us }: { readonly eu: StateMachineHarness; readonly us: StateMachineHarness },
   proof: ReceiptExcerpt,
   { origin, ...fields }: Brought = {},
 ): ProposeFields {

@@ -99,7 +99,7 @@ export function rule(id: string, paths: readonly string[], fields: Partial<Rule>
   }
 }
 
-export interface WorldOptions {
+export interface HarnessOptions {
   readonly humans?: readonly string[]
   readonly people?: readonly Person[]
   readonly keys?: readonly PersonKey[]
@@ -118,7 +118,7 @@ export const exampleAgent = person('agent', {
   quota: { open: 5, perDay: 20 },
 })
 
-export function genesisOf(options: WorldOptions = {}): Genesis {
+export function genesisOf(options: HarnessOptions = {}): Genesis {
   const humans = options.humans ?? ['alice', 'bob', 'carol']
   const people = options.people ?? [exampleAgent, ...humans.map((name) => person(name))]
   const keys =
@@ -213,7 +213,7 @@ export interface Proposed extends Applied {
   readonly command: Extract<Command, { kind: 'submit' }>
 }
 
-export class World {
+export class StateMachineHarness {
   readonly genesis: Genesis
   readonly clusterId: string
   machine: Machine
@@ -225,7 +225,7 @@ export class World {
   private nextChange = 1
   private readonly sequences = new Map<string, number>()
 
-  constructor(options: WorldOptions = {}) {
+  constructor(options: HarnessOptions = {}) {
     const bytes = encodeCanonical(genesisOf(options) as unknown as Json)
     const decoded = decodeGenesis(bytes)
     if (decoded.kind === 'refused') throw new Error(decoded.refusal.message)

@@ -1,8 +1,13 @@
 /** A world with a detector beside each node, a learner that stands by, and an autopilot that people have set. */
 import type { Autopilot } from '../../../src/approval/index.js'
 import type { Applied } from '../../../src/state-machine/index.js'
-import { encodeDetached, payloadType, signBody, type JsonObject } from '../../../src/signing/index.js'
-import { AuditedWorld } from './audit-harness.js'
+import {
+  encodeDetached,
+  payloadType,
+  signBody,
+  type JsonObject,
+} from '../../../src/signing/index.js'
+import { AuditHarness } from './audit-harness.js'
 import { day, exampleAgent, group, json, minute, nodeAt, person, signerOf } from './harness.js'
 
 const humans = ['alice', 'bob', 'carol']
@@ -21,7 +26,7 @@ export interface HealingOptions {
   readonly autopilot?: Autopilot | null
 }
 
-export class HealingWorld extends AuditedWorld {
+export class HealingHarness extends AuditHarness {
   constructor({ voters = 3, level = 7, autopilot: document = autopilot }: HealingOptions = {}) {
     const ids = Array.from({ length: voters }, (_, at) => `node-${at + 1}`)
     const nodes = ids.map((id, at) => nodeAt(id, 7101 + at))

@@ -7,8 +7,13 @@ import fc from 'fast-check'
 import { genesisDocuments } from '../../../src/approval/index.js'
 import type { Genesis, Op, ProposeBody } from '../../../src/approval/index.js'
 import { type Applied, type Machine } from '../../../src/state-machine/index.js'
-import { canonicalText, detachedDigest, verifyStrict, type Json } from '../../../src/signing/index.js'
-import { AuditedWorld } from './audit-harness.js'
+import {
+  canonicalText,
+  detachedDigest,
+  verifyStrict,
+  type Json,
+} from '../../../src/signing/index.js'
+import { AuditHarness } from './audit-harness.js'
 import { detectors, signalOf, watched } from './watched-changes.js'
 import { exampleAgent, group, json, keyOf, minute, person, policy, rule } from './harness.js'
 
@@ -120,7 +125,7 @@ const textOf = (op: Op | undefined): string =>
   op !== undefined && 'value' in op ? canonicalText(op.value) : nothing
 
 export class Story {
-  readonly world: AuditedWorld
+  readonly harness: AuditHarness
   readonly changes: string[] = []
   readonly evidence = new Map<string, Uint8Array>()
   readonly book: Book
@@ -136,22 +141,25 @@ export class Story {
       ),
     ]
     const groups = [group('oncall', ['dave', 'erin']), group('detectors', detectors)]
-    this.world = new AuditedWorld({ humans, people, groups, prod: watched, governance: watched }, 6)
-    this.world.tick(minute)
-    this.book = new Book(this.world.genesis)
+    this.harness = new AuditHarness(
+      { humans, people, groups, prod: watched, governance: watched },
+      6,
+    )
+    this.harness.tick(minute)
+    this.book = new Book(this.harness.genesis)
   }
 
-  run(command: Parameters<AuditedWorld['apply']>[0]): Applied {
+  run(command: Parameters<AuditHarness['apply']>[0]): Applied {
     if (command.kind === 'submit')
       for (const part of command.detached) this.evidence.set(detachedDigest(part), part)
-    const applied = this.world.apply(command)
+    const applied = this.harness.apply(command)
     if (this.twin !== null) {
-      const other = this.twin.apply({ index: this.world.index, term: 1, command }, verifyStrict)
+      const other = this.twin.apply({ index: this.harness.index, term: 1, command }, verifyStrict)
       assert.deepEqual(other.result, applied.result)
       assert.equal(other.digest, applied.digest)
     }
     const wrong = this.book.take(applied, (changeId) => {
-      const envelope = this.world.change(changeId).revisions.at(-1)?.envelope
+      const envelope = this.harness.change(changeId).revisions.at(-1)?.envelope
       return JSON.parse(new TextDecoder().decode(envelope?.body)) as Signed
     })
     assert.equal(wrong, undefined)
@@ -159,16 +167,16 @@ export class Story {
   }
 
   play([what, a, b, c]: Move): void {
-    const { world, changes } = this
+    const { harness, changes } = this
     const latest = (n: number) => changes.at(-1 - (n % 4)) ?? 'ee'.repeat(16)
     const propose = (
-      fields: Parameters<AuditedWorld['proposeCommand']>[0],
+      fields: Parameters<AuditHarness['proposeCommand']>[0],
       approvers: readonly string[],
     ) => {
-      const changeId = world.newChangeId()
+      const changeId = harness.newChangeId()
       changes.push(changeId)
-      this.run(world.proposeCommand({ ...fields, changeId }))
-      for (const by of approvers) this.run(world.decisionCommand('approve', by, changeId))
+      this.run(harness.proposeCommand({ ...fields, changeId }))
+      for (const by of approvers) this.run(harness.decisionCommand('approve', by, changeId))
     }
     const some = humans.slice(1, 1 + (c % 4))
     switch (what) {
@@ -178,7 +186,7 @@ export class Story {
         const set = Object.fromEntries(
           (chosen.length === 0 ? ['/prod/a'] : chosen).map((path, i) => {
             const value = ((b >> i) % 5) as Json
-            return [path, value === 4 && world.modRevision(path) > 0 ? null : value]
+            return [path, value === 4 && harness.modRevision(path) > 0 ? null : value]
           }),
         )
         const path = Object.keys(set)[0] ?? ''
@@ -201,11 +209,11 @@ export class Story {
       }
       case 'inverse': {
         const changeId = latest(a)
-        const view = world.machine.reads.change(changeId)
+        const view = harness.machine.reads.change(changeId)
         if (view?.activation === undefined) break
         const ops = view.activation.written.flatMap(
           ({ path, previousModRevision }): readonly Op[] => {
-            const row = world.machine.reads
+            const row = harness.machine.reads
               .history(path, { limit: 100 })
               .find(({ modRevision }) => modRevision === previousModRevision)
             const content = row?.content
@@ -228,17 +236,17 @@ export class Story {
         break
       }
       case 'approve':
-        this.run(world.decisionCommand('approve', humans[b % 5] ?? '', latest(a)))
+        this.run(harness.decisionCommand('approve', humans[b % 5] ?? '', latest(a)))
         break
       case 'ask':
-        this.run(world.actionCommand('rollback', ['dave', 'erin', 'bob'][b % 3] ?? '', latest(a)))
+        this.run(harness.actionCommand('rollback', ['dave', 'erin', 'bob'][b % 3] ?? '', latest(a)))
         break
       case 'detect':
       case 'freeze':
         for (const by of detectors.slice(0, 1 + (b % 3))) {
           const sources = c % 2 === 0 ? ['east'] : ['east', 'west']
           this.run(
-            world.detectCommand(by, latest(a), {
+            harness.detectCommand(by, latest(a), {
               sources,
               action: what === 'detect' ? 'rollback' : 'freeze',
             }),
@@ -246,17 +254,17 @@ export class Story {
         }
         break
       case 'tick':
-        world.now += minute
-        this.run(world.tickCommand())
+        harness.now += minute
+        this.run(harness.tickCommand())
         break
       case 'pass':
-        world.now += 20 * minute
-        this.run(world.tickCommand())
-        world.now += 20 * minute
-        this.run(world.tickCommand())
+        harness.now += 20 * minute
+        this.run(harness.tickCommand())
+        harness.now += 20 * minute
+        this.run(harness.tickCommand())
         break
       case 'again': {
-        const command = world.log[a % world.log.length]
+        const command = harness.log[a % harness.log.length]
         if (command) this.run(command)
       }
     }

@@ -9,13 +9,13 @@ import { decodeReceiptFile, type Receipt, type Trust } from '../../../src/audit/
 import { CountersignError } from '../../../src/base/errors.js'
 import type { AuditLogStore } from '../../../src/storage/index.js'
 import { MemoryAuditLogDisk } from '../memory-stores.js'
-import { AuditedWorld, quorum } from './audit-harness.js'
+import { AuditHarness, quorum } from './audit-harness.js'
 import { begun, restored, signed } from './restores.js'
 import { monday, signerOf, type ProposeFields } from './harness.js'
 
 export { founders, quorum } from './audit-harness.js'
 
-export class ReceiptWorld extends AuditedWorld {
+export class ReceiptHarness extends AuditHarness {
   #store: AuditLogStore | null = null
   #stored = 0
   #witness: Cosigner | null = null
@@ -40,7 +40,7 @@ export class ReceiptWorld extends AuditedWorld {
   }
 
   /** By the nodes that lead and cosign; the tree as it stands. */
-  certify(fields: Parameters<AuditedWorld['checkpointCommand']>[0] = {}): void {
+  certify(fields: Parameters<AuditHarness['checkpointCommand']>[0] = {}): void {
     const { result } = this.apply(this.checkpointCommand(fields))
     if (result?.kind !== 'accepted') throw new Error(JSON.stringify(result))
   }

@@ -14,21 +14,21 @@ import {
   type Json,
   type JointEnvelope,
 } from '../../../src/signing/index.js'
-import { quorum, type AuditedWorld } from './audit-harness.js'
+import { quorum, type AuditHarness } from './audit-harness.js'
 import { nodeAt, signerOf } from './harness.js'
 
 export const nodesOf = (epoch: number) =>
   [1, 2, 3].map((n) => nodeAt(`restored-${epoch}-${n}`, 7100 + 100 * epoch + n))
 
-export function ended(world: AuditedWorld) {
-  const { genesis, clusterId, machine } = world
+export function ended(harness: AuditHarness) {
+  const { genesis, clusterId, machine } = harness
   return { genesis, clusterId, records: [...machine.records()] }
 }
 
-export function planned(world: AuditedWorld, reason = 'The building burned'): RecoverBody {
-  const again = world.machine.reads.get(epochPath) === undefined ? 1 : 2
-  return planEpoch(ended(world), {
-    ...{ nodes: nodesOf(again), reason, term: 7, at: world.now },
+export function planned(harness: AuditHarness, reason = 'The building burned'): RecoverBody {
+  const again = harness.machine.reads.get(epochPath) === undefined ? 1 : 2
+  return planEpoch(ended(harness), {
+    ...{ nodes: nodesOf(again), reason, term: 7, at: harness.now },
   })
 }
 
@@ -39,18 +39,18 @@ export function signed(body: RecoverBody, by: readonly string[]): JointEnvelope 
 }
 
 /** The same people in a cluster that goes on from the state of this one. */
-export function restored<W extends AuditedWorld>(world: W, begun: BegunEpoch): W {
-  world.machine = restoreMachine(world.genesis, world.clusterId, begun.records)
-  world.index = begun.body.index
-  world.leaves.splice(0, Infinity, ...begun.leaves)
-  world.majority = begun.body.nodes.slice(0, 2).map(({ id }) => id)
-  return world
+export function restored<W extends AuditHarness>(harness: W, begun: BegunEpoch): W {
+  harness.machine = restoreMachine(harness.genesis, harness.clusterId, begun.records)
+  harness.index = begun.body.index
+  harness.leaves.splice(0, Infinity, ...begun.leaves)
+  harness.majority = begun.body.nodes.slice(0, 2).map(({ id }) => id)
+  return harness
 }
 
 export function begun(
-  world: AuditedWorld,
+  harness: AuditHarness,
   by: readonly string[] = quorum,
   reason?: string,
 ): BegunEpoch {
-  return beginEpoch(ended(world), signed(planned(world, reason), by), verifyStrict)
+  return beginEpoch(ended(harness), signed(planned(harness, reason), by), verifyStrict)
 }

@@ -1,6 +1,6 @@
 /** A world in which changes below `/prod/` may go out in stages, be blamed for harm, and be written over. */
 import type { Reader, Stage } from '../../../src/approval/index.js'
-import { AuditedWorld } from './audit-harness.js'
+import { AuditHarness } from './audit-harness.js'
 import { breakGlass } from './emergencies.js'
 import { detectors, watched } from './watched-changes.js'
 import { exampleAgent, group, minute, person, policy, rule } from './harness.js'
@@ -14,11 +14,11 @@ export const plan: readonly Stage[] = [
   { share: 100, bake: '20m' },
 ]
 
-export function stagedWorld(level = 7): AuditedWorld {
+export function stagedHarness(level = 7): AuditHarness {
   const beside = detectors.map((id) =>
     person(id, { kind: 'service', node: id.replace('detector', 'node') }),
   )
-  const world = new AuditedWorld(
+  const harness = new AuditHarness(
     {
       humans,
       people: [exampleAgent, ...humans.map((id) => person(id)), ...beside],
@@ -35,20 +35,20 @@ export function stagedWorld(level = 7): AuditedWorld {
     },
     level,
   )
-  world.tick(minute)
-  world.carry({ by: 'alice', set: { '/prod/a': 1, '/prod/b': 1 } }, approvers)
-  world.tick(minute)
-  world.tick(20 * minute)
-  return world
+  harness.tick(minute)
+  harness.carry({ by: 'alice', set: { '/prod/a': 1, '/prod/b': 1 } }, approvers)
+  harness.tick(minute)
+  harness.tick(20 * minute)
+  return harness
 }
 
 /** One that is active, and has reached its first stage. */
 export function goingOut(
-  world: AuditedWorld,
+  harness: AuditHarness,
   set: Readonly<Record<string, number | null>> = { '/prod/a': 2 },
   stages = plan,
 ): string {
-  return world.carry({ by: 'alice', set, stages }, approvers).changeId
+  return harness.carry({ by: 'alice', set, stages }, approvers).changeId
 }
 
 /** Whoever is among the first tenth of this change, and whoever is not. */

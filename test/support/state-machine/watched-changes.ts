@@ -1,6 +1,6 @@
 /** A world in which a detector beside each node may blame what bakes below `/prod/`. */
 import type { Rule } from '../../../src/approval/index.js'
-import { AuditedWorld } from './audit-harness.js'
+import { AuditHarness } from './audit-harness.js'
 import { exampleAgent, group, json, minute, person, second } from './harness.js'
 
 const humans = ['alice', 'bob', 'carol', 'dave']
@@ -31,23 +31,23 @@ export const signalOf = (sources: readonly string[]) =>
     sources: sources.map((id) => ({ id, kind: 'prometheus', query: 'errors' })),
   })
 
-export function watchedWorld(): AuditedWorld {
+export function watchedHarness(): AuditHarness {
   const beside = detectors.map((id) =>
     person(id, { kind: 'service', node: id.replace('detector', 'node') }),
   )
   const people = [exampleAgent, ...humans.map((id) => person(id)), ...beside]
   const groups = [group('oncall', ['dave']), group('detectors', detectors)]
-  const world = new AuditedWorld({ humans, people, prod: watched, groups }, 6)
-  world.tick(minute)
-  world.carry({ by: 'alice', set: { '/prod/a': 1 } }, quorum)
-  world.tick(minute)
-  world.tick(20 * minute)
-  return world
+  const harness = new AuditHarness({ humans, people, prod: watched, groups }, 6)
+  harness.tick(minute)
+  harness.carry({ by: 'alice', set: { '/prod/a': 1 } }, quorum)
+  harness.tick(minute)
+  harness.tick(20 * minute)
+  return harness
 }
 
 /** It has begun to bake. */
-export function badChange(world: AuditedWorld, value = 2): string {
-  const { changeId } = world.carry({ by: 'alice', set: { '/prod/a': value } }, quorum)
-  world.tick(second)
+export function badChange(harness: AuditHarness, value = 2): string {
+  const { changeId } = harness.carry({ by: 'alice', set: { '/prod/a': value } }, quorum)
+  harness.tick(second)
   return changeId
 }

@@ -12,9 +12,9 @@ import {
   type JsonObject,
 } from '../../../src/signing/index.js'
 import { mutations } from '../../audit/receipt/mutations.js'
-import { quorum, ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
+import { quorum, ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import '../../support/property-seed.js'
-import { approve, deviceBound, keyedWorld } from '../../support/state-machine/authenticators.js'
+import { approve, deviceBound, keyedHarness } from '../../support/state-machine/authenticators.js'
 import { broken, withEmergencies } from '../../support/state-machine/emergencies.js'
 import {
   day,
@@ -98,15 +98,17 @@ const withRollback = {
   rollback: { plan: 'inverse', by: byOperators(1) },
 } as const satisfies Partial<Rule>
 
-function begun(...options: ConstructorParameters<typeof ReceiptWorld>): ReceiptWorld {
-  const world = new ReceiptWorld(...options)
-  world.tick(minute)
-  return world
+function begun(...options: ConstructorParameters<typeof ReceiptHarness>): ReceiptHarness {
+  const harness = new ReceiptHarness(...options)
+  harness.tick(minute)
+  return harness
 }
 
 async function honestReceipts() {
-  const world = begun()
-  const plain = await world.receipt(world.activated({ '/prod/limit': 25 }, { title: 'Größer 😀' }))
+  const harness = begun()
+  const plain = await harness.receipt(
+    harness.activated({ '/prod/limit': 25 }, { title: 'Größer 😀' }),
+  )
   const { bytes, digest, size } = encodeDetached({ text: 'x'.repeat(100) }, '11'.repeat(16))
   const ops = [
     { action: 'delete', path: '/prod/limit' },
@@ -114,7 +116,7 @@ async function honestReceipts() {
     { action: 'put', path: '/prod/null', value: null },
     { action: 'put', path: '/prod/secret', sealed: { ciphertext: 'AAAA', keyReference: 'vault' } },
   ] as const
-  const allOps = await world.receipt(world.activated(undefined, { ops, detached: [bytes] }))
+  const allOps = await harness.receipt(harness.activated(undefined, { ops, detached: [bytes] }))
   return {
     ...{ plain, allOps, risky: await risky('high'), lowRisk: await risky('low') },
     ...{ rolledBack: await rolledBack(false), planned: await rolledBack(true) },
@@ -126,22 +128,22 @@ async function honestReceipts() {
 }
 
 async function ofAgent(): Promise<Receipt> {
-  const world = begun({}, 11)
+  const harness = begun({}, 11)
   const provenance = { model: 'm', promptDigest: 'p', tool: 't' }
   const fields = { by: 'agent', sponsor: 'alice', provenance, requestedBy: ['github:zoe'] }
-  return world.receipt(world.activated({ '/prod/limit': 1 }, fields))
+  return harness.receipt(harness.activated({ '/prod/limit': 1 }, fields))
 }
 
 /** Below feature level 11 a change could take the id that stands for a restore. */
 async function withZeroId(): Promise<Receipt> {
-  const world = begun({}, 10)
-  return world.receipt(world.activated({ '/prod/limit': 1 }, { changeId: '0'.repeat(32) }))
+  const harness = begun({}, 10)
+  return harness.receipt(harness.activated({ '/prod/limit': 1 }, { changeId: '0'.repeat(32) }))
 }
 
 async function risky(tier: Tier): Promise<Receipt> {
   const humans = ['alice', 'bob', 'carol', 'dave']
   const people = [exampleAgent, person('analyser', { kind: 'service' })]
-  const world = begun(
+  const harness = begun(
     {
       ...{ humans, people: [...people, ...humans.map((name) => person(name))] },
       prod: { risk: { high: { need: byOperators(3) } } },
@@ -150,33 +152,33 @@ async function risky(tier: Tier): Promise<Receipt> {
     },
     4,
   )
-  const { changeId } = world.propose({ by: 'alice', set: { '/prod/limit': 1 } })
-  world.report('analyser', changeId, tier)
-  for (const by of tier === 'high' ? [...quorum, 'dave'] : quorum) world.approve(by, changeId)
-  world.certify()
-  return world.receipt(changeId)
+  const { changeId } = harness.propose({ by: 'alice', set: { '/prod/limit': 1 } })
+  harness.report('analyser', changeId, tier)
+  for (const by of tier === 'high' ? [...quorum, 'dave'] : quorum) harness.approve(by, changeId)
+  harness.certify()
+  return harness.receipt(changeId)
 }
 
 async function rolledBack(isPlanned: boolean): Promise<Receipt> {
-  const world = begun({ prod: withRollback }, 5)
-  world.activated({ '/prod/a': 1, '/prod/b': [true] })
-  world.tick(minute)
-  world.tick(20 * minute)
+  const harness = begun({ prod: withRollback }, 5)
+  harness.activated({ '/prod/a': 1, '/prod/b': [true] })
+  harness.tick(minute)
+  harness.tick(20 * minute)
   const ops = [
     { action: 'put', path: '/prod/a', value: 1 },
     { action: 'delete', path: '/prod/c' },
   ] as const
   const fields = isPlanned ? ({ rollback: { plan: 'ops', ops } } as const) : {}
-  const changeId = world.activated({ '/prod/a': 2, '/prod/b': null, '/prod/c': 3 }, fields)
-  world.askBack('alice', changeId)
-  world.certify()
-  return world.receipt(changeId)
+  const changeId = harness.activated({ '/prod/a': 2, '/prod/b': null, '/prod/c': 3 }, fields)
+  harness.askBack('alice', changeId)
+  harness.certify()
+  return harness.receipt(changeId)
 }
 
 /** Rolled back by a change of its own. */
 async function undone(): Promise<Receipt> {
-  const world = begun({}, 5)
-  return world.receipt(world.undone({ '/prod/a': 1 }))
+  const harness = begun({}, 5)
+  return harness.receipt(harness.undone({ '/prod/a': 1 }))
 }
 
 /** The record of each still says ROLLED_BACK. */
@@ -194,69 +196,69 @@ function withoutRollback(rolledBack: Receipt, undone: Receipt): readonly Receipt
 
 /** An approver is suspended and his key revoked later. */
 async function afterLeave(): Promise<Receipt> {
-  const world = begun({ humans: ['alice', 'bob', 'carol', 'dave', 'erin'] })
-  const changeId = world.activated({ '/prod/limit': 1 })
+  const harness = begun({ humans: ['alice', 'bob', 'carol', 'dave', 'erin'] })
+  const changeId = harness.activated({ '/prod/limit': 1 })
   const ended = (path: string, status: string) => ({
-    [path]: { ...(world.value(path) as JsonObject), status },
+    [path]: { ...(harness.value(path) as JsonObject), status },
   })
-  world.activated({
+  harness.activated({
     ...ended('/sys/people/bob', 'suspended'),
     ...ended(`/sys/keys/${signerOf('bob').keyId}`, 'revoked'),
   })
-  return world.receipt(changeId)
+  return harness.receipt(changeId)
 }
 
 async function moved(): Promise<Receipt> {
-  const world = begun()
+  const harness = begun()
   const cosigners = ['node-2', 'node-3', 'node-4']
-  world.carry({ by: 'alice', set: { '/sys/nodes/node-4': json(nodeAt('node-4', 7104)) } }, quorum)
-  world.certify({ log: 'node-4', cosigners })
-  world.carry({ by: 'alice', set: { '/sys/nodes/node-1': null } }, quorum)
-  world.certify({ log: 'node-2', cosigners })
-  const { changeId } = world.carry({ by: 'alice', set: { '/prod/limit': 1 } }, quorum)
-  world.certify({ log: 'node-4', cosigners: ['node-3', 'node-4'] })
-  return world.receipt(changeId)
+  harness.carry({ by: 'alice', set: { '/sys/nodes/node-4': json(nodeAt('node-4', 7104)) } }, quorum)
+  harness.certify({ log: 'node-4', cosigners })
+  harness.carry({ by: 'alice', set: { '/sys/nodes/node-1': null } }, quorum)
+  harness.certify({ log: 'node-2', cosigners })
+  const { changeId } = harness.carry({ by: 'alice', set: { '/prod/limit': 1 } }, quorum)
+  harness.certify({ log: 'node-4', cosigners: ['node-3', 'node-4'] })
+  return harness.receipt(changeId)
 }
 
 /** Two changes of the nodes in one entry. */
 async function movedAtOnce(): Promise<Receipt> {
-  const world = begun()
-  const schedule = { notBefore: world.now + 60 * minute }
+  const harness = begun()
+  const schedule = { notBefore: harness.now + 60 * minute }
   for (const n of [4, 5]) {
     const set = { [`/sys/nodes/node-${n}`]: json(nodeAt(`node-${n}`, 7100 + n)) }
-    const { changeId } = world.propose({ by: 'alice', set, schedule })
-    for (const by of quorum) world.approve(by, changeId)
+    const { changeId } = harness.propose({ by: 'alice', set, schedule })
+    for (const by of quorum) harness.approve(by, changeId)
   }
-  world.tick(60 * minute)
-  const { changeId } = world.carry({ by: 'alice', set: { '/prod/limit': 1 } }, quorum)
-  world.certify({ cosigners: ['node-1', 'node-2', 'node-4'] })
-  return world.receipt(changeId)
+  harness.tick(60 * minute)
+  const { changeId } = harness.carry({ by: 'alice', set: { '/prod/limit': 1 } }, quorum)
+  harness.certify({ cosigners: ['node-1', 'node-2', 'node-4'] })
+  return harness.receipt(changeId)
 }
 
 async function emergencies() {
-  const world = begun(withEmergencies, 6)
-  const [kept, undone] = [broken(world, { '/prod/a': 1 }), broken(world, { '/prod/b': 1 })]
-  for (const by of ['carol', 'dave']) world.decide('ratify', by, kept)
-  world.tick(minute)
-  world.tick(day)
-  world.certify()
-  return { ratified: await world.receipt(kept), unratified: await world.receipt(undone) }
+  const harness = begun(withEmergencies, 6)
+  const [kept, undone] = [broken(harness, { '/prod/a': 1 }), broken(harness, { '/prod/b': 1 })]
+  for (const by of ['carol', 'dave']) harness.decide('ratify', by, kept)
+  harness.tick(minute)
+  harness.tick(day)
+  harness.certify()
+  return { ratified: await harness.receipt(kept), unratified: await harness.receipt(undone) }
 }
 
 async function withAuthenticators(): Promise<readonly ReceiptCase[]> {
-  const { world, alice, bob, carol, synced } = keyedWorld()
+  const { harness, alice, bob, carol, synced } = keyedHarness()
   const cases: ReceiptCase[] = []
   const rule = { id: 'vault', paths: ['/**'], need: byOperators(2), ...deviceBound }
   for (const [name, third] of Object.entries({ bound: carol, synced, plain: signerOf('carol') })) {
-    const { changeId } = world.propose({
+    const { changeId } = harness.propose({
       by: 'alice',
       set: { [`/prod/${name}`]: 1 },
       signer: alice,
     })
-    approve(world, 'bob', changeId, bob)
-    approve(world, 'carol', changeId, third)
-    world.certify()
-    const receipt = await world.receipt(changeId)
+    approve(harness, 'bob', changeId, bob)
+    approve(harness, 'carol', changeId, third)
+    harness.certify()
+    const receipt = await harness.receipt(changeId)
     const forgery = { rules: [{ policy: 'vault', rule }], signers: [alice, bob, third] }
     const approvals = receipt.approvals.map((each) => ({ ...each, signature: bob.sign(each.body) }))
     cases.push(
@@ -282,15 +284,15 @@ function tampered(receipt: Receipt): readonly ReceiptCase[] {
 }
 
 async function beyondTheClients(): Promise<readonly ReceiptCase[]> {
-  const world = begun({}, 8)
-  const before = world.activated({ '/prod/limit': 1 })
-  const ofBefore = await world.receipt(before)
+  const harness = begun({}, 8)
+  const before = harness.activated({ '/prod/limit': 1 })
+  const ofBefore = await harness.receipt(before)
   const asFile = (bytes: Uint8Array) => ({ receipt: Buffer.from(bytes).toString(), code })
   const code = 'PROOF_UNDECIDED'
-  const promise = asFile(await world.receiptBytes(before, 'promised'))
-  world.restore()
-  const stood = asFile(await world.receiptBytes(before))
-  const restored = await world.receipt(world.activated({ '/prod/limit': 2 }))
+  const promise = asFile(await harness.receiptBytes(before, 'promised'))
+  harness.restore()
+  const stood = asFile(await harness.receiptBytes(before))
+  const restored = await harness.receipt(harness.activated({ '/prod/limit': 2 }))
   const drill = begun({}, 11)
   drill.restore('lives')
   const drilled = await drill.receipt(drill.activated({ '/prod/limit': 2 }))

@@ -13,7 +13,7 @@ import {
 import type { Receipt } from '../../../src/audit/receipt/index.js'
 import type { JsonObject } from '../../../src/signing/index.js'
 import { signedStep, withSteps } from '../../audit/receipt/lineage-cases.js'
-import { ReceiptWorld } from '../../support/state-machine/receipt-harness.js'
+import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import { breakGlass } from '../../support/state-machine/emergencies.js'
 import {
   exampleAgent,
@@ -25,7 +25,7 @@ import {
   person,
   policy,
   rule,
-  type WorldOptions,
+  type HarnessOptions,
 } from '../../support/state-machine/harness.js'
 import { wrongForms } from './wrong-forms.js'
 
@@ -46,7 +46,7 @@ const rules = policy(
   rule('a-undo', ['/shop/*', '/sys/groups/*'], { kind: 'rollback', need: need(2, 'leads') }),
   rule('flags', ['/flags/**'], { need: need(1, 'operators') }),
 )
-const options: WorldOptions = {
+const options: HarnessOptions = {
   humans,
   people: [
     ...humans.map((id) => person(id)),
@@ -66,14 +66,14 @@ const options: WorldOptions = {
 }
 
 export async function withOneMoreStep(): Promise<readonly NamedReceipt[]> {
-  const world = new ReceiptWorld(options, 11)
-  world.tick(minute)
-  const receipt = await world.receipt(world.activated({ '/prod/limit': 1 }))
+  const harness = new ReceiptHarness(options, 11)
+  harness.tick(minute)
+  const receipt = await harness.receipt(harness.activated({ '/prod/limit': 1 }))
   const named = (name: string, fields: Parameters<typeof signedStep>[1]): NamedReceipt => [
     `one more step: ${name}`,
-    () => withSteps(receipt, signedStep(world, fields)),
+    () => withSteps(receipt, signedStep(harness, fields)),
   ]
-  const governed = governedBy(world.genesis)
+  const governed = governedBy(harness.genesis)
   return [
     ...situations.map((given) => {
       const { by, approvers, paths, kind, sponsor, stood } = given

@@ -15,17 +15,17 @@ const says = { code: 'BAD_SIGNATURE', says: 'no', evidence: 'line of a log' }
 /** None of these looks at the cluster. */
 const attack = (
   name: string,
-  stage: (scene: Parameters<Attack['stage']>[0]) => unknown,
+  stage: (setup: Parameters<Attack['stage']>[0]) => unknown,
 ): Attack => ({
   ...{ name, what: 'for the test' },
-  stage: async (scene) => {
-    await stage(scene)
+  stage: async (setup) => {
+    await stage(setup)
   },
 })
 
-const noticed = attack('noticed', (scene) => {
-  scene.deed('forges')
-  scene.noticed('node-1', says.code, says)
+const noticed = attack('noticed', (setup) => {
+  setup.deed('forges')
+  setup.noticed('node-1', says.code, says)
 })
 
 async function run(t: Test, ...attacks: readonly Attack[]) {
@@ -76,9 +76,9 @@ await t.test(
 )
 
 await t.test('a limit is shown and counted, and does not fail the run', async (t) => {
-  const limited = attack('limited', (scene) => {
-    scene.deed('steals two keys')
-    scene.limit(true, 'two keys approve')
+  const limited = attack('limited', (setup) => {
+    setup.deed('steals two keys')
+    setup.limit(true, 'two keys approve')
   })
   const { results, code, lines, summary } = await run(t, { ...limited, showsLimit: true }, noticed)
   t.equal(code, 0)
@@ -89,49 +89,49 @@ await t.test('a limit is shown and counted, and does not fail the run', async (t
 
 await t.test('it fails the run when', async (t) => {
   const silent: Readonly<Record<string, Attack>> = {
-    'nobody was asked': attack('a', (scene) => {
-      scene.deed('forges')
+    'nobody was asked': attack('a', (setup) => {
+      setup.deed('forges')
     }),
-    'one of its deeds was not noticed': attack('a', (scene) => {
-      scene.deed('forges')
-      scene.deed('forges again')
-      scene.noticed('node-1', says.code, says)
+    'one of its deeds was not noticed': attack('a', (setup) => {
+      setup.deed('forges')
+      setup.deed('forges again')
+      setup.noticed('node-1', says.code, says)
     }),
-    'one observer saw nothing': attack('a', (scene) => {
-      scene.deed('forges')
-      scene.noticed('node-1', says.code, says)
-      scene.noticed('node-2', says.code, undefined)
+    'one observer saw nothing': attack('a', (setup) => {
+      setup.deed('forges')
+      setup.noticed('node-1', says.code, says)
+      setup.noticed('node-2', says.code, undefined)
     }),
-    'the only one to speak complains of something else': attack('a', (scene) => {
-      scene.deed('forges')
-      scene.noticed('node-1', 'BAD_SIGNATURE', { ...says, code: 'UNREACHABLE' })
+    'the only one to speak complains of something else': attack('a', (setup) => {
+      setup.deed('forges')
+      setup.noticed('node-1', 'BAD_SIGNATURE', { ...says, code: 'UNREACHABLE' })
     }),
-    'an observer is waited for in vain': attack('a', async (scene) => {
-      scene.deed('forges')
-      await scene.notices('node-1', says.code, () => undefined)
+    'an observer is waited for in vain': attack('a', async (setup) => {
+      setup.deed('forges')
+      await setup.notices('node-1', says.code, () => undefined)
     }),
-    'it was noticed, and took effect all the same': attack('a', (scene) => {
-      scene.deed('forges')
-      scene.noticed('node-1', says.code, says)
-      scene.withstood(false, 'the change is open')
+    'it was noticed, and took effect all the same': attack('a', (setup) => {
+      setup.deed('forges')
+      setup.noticed('node-1', says.code, says)
+      setup.withstood(false, 'the change is open')
     }),
-    'what should have been futile took effect': attack('a', (scene) => {
-      scene.deed('approves twice')
-      scene.futile(false, 'it counts once')
+    'what should have been futile took effect': attack('a', (setup) => {
+      setup.deed('approves twice')
+      setup.futile(false, 'it counts once')
     }),
-    'what should have been refused was accepted': attack('a', (scene) =>
-      scene.refused('forges', says.code, () => undefined),
+    'what should have been refused was accepted': attack('a', (setup) =>
+      setup.refused('forges', says.code, () => undefined),
     ),
     'a limit of the manual is not there': {
-      ...attack('a', (scene) => {
-        scene.deed('steals two keys')
-        scene.limit(false, 'two keys approve')
+      ...attack('a', (setup) => {
+        setup.deed('steals two keys')
+        setup.limit(false, 'two keys approve')
       }),
       showsLimit: true,
     },
-    'it shows a limit that it does not declare': attack('a', (scene) => {
-      scene.deed('steals two keys')
-      scene.limit(true, 'two keys approve')
+    'it shows a limit that it does not declare': attack('a', (setup) => {
+      setup.deed('steals two keys')
+      setup.limit(true, 'two keys approve')
     }),
     'nothing was done': attack('a', () => undefined),
     'it breaks': attack('a', () => {

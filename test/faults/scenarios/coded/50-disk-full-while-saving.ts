@@ -5,7 +5,12 @@ import { CountersignError } from '../../../../src/base/errors.js'
 import { MultisetDigest, recordHash } from '../../../../src/state-machine/index.js'
 import { SnapshotMaker } from '../../../../src/node/snapshots/snapshot-maker.js'
 import { configurationOf, logIndex, term, type SnapshotMeta } from '../../../../src/raft/index.js'
-import { MemoryAuditLogDisk, MemoryLogDisk, MemorySnapshotDisk, MemoryStateDisk } from '../../../support/memory-stores.js'
+import {
+  MemoryAuditLogDisk,
+  MemoryLogDisk,
+  MemorySnapshotDisk,
+  MemoryStateDisk,
+} from '../../../support/memory-stores.js'
 import type { SnapshotStore } from '../../../../src/storage/index.js'
 import type { CodedScenario } from './scenario.js'
 

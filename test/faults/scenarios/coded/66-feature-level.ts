@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { featureLevelMax, type Command } from '../../../../src/state-machine/index.js'
 import { verifyStrict } from '../../../../src/signing/index.js'
-import { World, json, nodeAt } from '../../../support/state-machine/harness.js'
+import { StateMachineHarness, json, nodeAt } from '../../../support/state-machine/harness.js'
 import type { CodedScenario } from './scenario.js'
 
 export const featureLevel: CodedScenario = {
@@ -14,33 +14,33 @@ export const featureLevel: CodedScenario = {
     'the leader lets neither the level nor an approval of it into the log until every member is known to know it; before, its commands are refused',
   run: () =>
     new Promise((resolve) => {
-      const world = new World()
-      world.tick()
+      const harness = new StateMachineHarness()
+      harness.tick()
       const answerTo = (command: Command, ...builds: readonly (number | null)[]): string => {
         const members = builds.map((level, at) => ({
           id: `node-${at + 1}`,
           featureLevelMax: level,
         }))
-        const answer = world.machine.check(command, verifyStrict, members)
+        const answer = harness.machine.check(command, verifyStrict, members)
         return answer.kind === 'noise' ? answer.refusal.code : answer.kind
       }
       const raise = { by: 'alice', set: { '/sys/cluster/featureLevel': featureLevelMax } }
-      const proposal = world.proposeCommand(raise)
+      const proposal = harness.proposeCommand(raise)
       assert.equal(answerTo(proposal, featureLevelMax, featureLevelMax - 1), 'LEVEL_UNSUPPORTED')
       // Node 2 is down, and this leader has never heard it: its program may be an old one.
       assert.equal(answerTo(proposal, featureLevelMax, null), 'LEVEL_UNSUPPORTED')
       assert.equal(answerTo(proposal, featureLevelMax, featureLevelMax), 'append')
       // Proposed while all were there; when it is approved, node 2 is down.
-      const { changeId } = world.propose(raise)
-      const approval = world.decisionCommand('approve', 'bob', changeId)
+      const { changeId } = harness.propose(raise)
+      const approval = harness.decisionCommand('approve', 'bob', changeId)
       assert.equal(answerTo(approval, featureLevelMax, null), 'LEVEL_UNSUPPORTED')
       assert.equal(answerTo(approval, featureLevelMax, featureLevelMax), 'append')
 
       // A command of that level, while the committed one is lower: a node that joins.
       const join = { '/sys/nodes/node-4': json(nodeAt('node-4', 7104)) }
-      const early = world.propose({ by: 'alice', set: join }).result
+      const early = harness.propose({ by: 'alice', set: join }).result
       assert.equal(early?.kind === 'refused' ? early.refusal.code : '', 'FEATURE_LEVEL')
-      const late = new World({ genesis: { featureLevel: featureLevelMax } })
+      const late = new StateMachineHarness({ genesis: { featureLevel: featureLevelMax } })
       late.tick()
       assert.equal(late.propose({ by: 'alice', set: join }).result?.kind, 'accepted')
       resolve()

@@ -1,6 +1,6 @@
 /** Approvals are counted live, at the log position where the change would act. */
 import assert from 'node:assert/strict'
-import { World } from '../../../support/state-machine/harness.js'
+import { StateMachineHarness } from '../../../support/state-machine/harness.js'
 import type { CodedScenario } from './scenario.js'
 
 export const approvalAtItsPosition: CodedScenario = {
@@ -11,16 +11,16 @@ export const approvalAtItsPosition: CodedScenario = {
   proves: 'what counts is what stands in the log at that index, not what counted a moment ago',
   run: () =>
     new Promise((resolve) => {
-      const world = new World({ humans: ['alice', 'bob', 'carol', 'dave'] })
-      world.tick()
-      const { changeId } = world.propose({ by: 'alice' })
-      const stateOf = (): string => world.machine.reads.change(changeId)?.state ?? 'none'
-      world.approve('bob', changeId)
+      const harness = new StateMachineHarness({ humans: ['alice', 'bob', 'carol', 'dave'] })
+      harness.tick()
+      const { changeId } = harness.propose({ by: 'alice' })
+      const stateOf = (): string => harness.machine.reads.change(changeId)?.state ?? 'none'
+      harness.approve('bob', changeId)
       assert.equal(stateOf(), 'OPEN')
-      world.revoke('bob', changeId)
-      world.approve('carol', changeId)
+      harness.revoke('bob', changeId)
+      harness.approve('carol', changeId)
       assert.equal(stateOf(), 'OPEN', 'one approval of two counts')
-      world.approve('dave', changeId)
+      harness.approve('dave', changeId)
       assert.notEqual(stateOf(), 'OPEN', 'two count')
       resolve()
     }),

@@ -1,11 +1,11 @@
 /** A state machine that knows what a snapshot holds and nothing else. */
 import { createMachine, type Machine } from '../../../../src/state-machine/index.js'
 import { verifyStrict } from '../../../../src/signing/index.js'
-import type { World } from '../../../support/state-machine/harness.js'
+import type { StateMachineHarness } from '../../../support/state-machine/harness.js'
 
 /** Replays the world's log into records, as the state store keeps them, and restores from these. */
-export function machineBySnapshot(world: World): Machine {
-  const replay = createMachine(world.genesis, world.clusterId)
+export function machineBySnapshot(harness: StateMachineHarness): Machine {
+  const replay = createMachine(harness.genesis, harness.clusterId)
   const records = new Map<string, Uint8Array>()
   const keep = (writes: ReturnType<Machine['genesisWrites']>): void => {
     for (const { key, value } of writes) {
@@ -14,7 +14,7 @@ export function machineBySnapshot(world: World): Machine {
     }
   }
   keep(replay.genesisWrites())
-  world.log.forEach((command, position) => {
+  harness.log.forEach((command, position) => {
     const index = position + 1
     const applied =
       command === null
@@ -22,8 +22,8 @@ export function machineBySnapshot(world: World): Machine {
         : replay.apply({ index, term: 1, command }, verifyStrict)
     keep(applied.writes)
   })
-  const { appliedIndex: index, stateDigest: digest } = world.machine.status()
-  const machine = createMachine(world.genesis, world.clusterId)
+  const { appliedIndex: index, stateDigest: digest } = harness.machine.status()
+  const machine = createMachine(harness.genesis, harness.clusterId)
   machine.replaceState(records, { index, digest })
   return machine
 }

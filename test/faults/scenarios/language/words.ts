@@ -1,5 +1,11 @@
 /** One line of a scenario as words, read from left to right, with errors that name file and line. */
-import { logIndex, term, type LogIndex, type NodeId, type Term } from '../../../../src/raft/index.js'
+import {
+  logIndex,
+  term,
+  type LogIndex,
+  type NodeId,
+  type Term,
+} from '../../../../src/raft/index.js'
 
 export interface Place {
   readonly file: string

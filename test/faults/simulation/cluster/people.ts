@@ -7,7 +7,11 @@
 import { createHash, createPrivateKey, createPublicKey, sign } from 'node:crypto'
 import type { Genesis, GenesisNode } from '../../../../src/approval/index.js'
 import { decodeGenesis } from '../../../../src/approval/index.js'
-import { exampleFounding, examplePeople, makeGenesis } from '../../../../src/provisioning/genesis.js'
+import {
+  exampleFounding,
+  examplePeople,
+  makeGenesis,
+} from '../../../../src/provisioning/genesis.js'
 import {
   encodeCanonical,
   keyIdOf,

@@ -13,8 +13,24 @@ import {
   type LogIndex,
   type Term,
 } from '../../../../src/raft/index.js'
-import type { AppliedPoint, AuditLogStore, LogBatch, LogStore, RecoveredLog, SignedTreeStore, SnapshotStore, StateStore, StateWrite } from '../../../../src/storage/index.js'
-import { MemoryAuditLogDisk, MemoryLogDisk, MemorySignedTreeDisk, MemorySnapshotDisk, MemoryStateDisk } from '../../../support/memory-stores.js'
+import type {
+  AppliedPoint,
+  AuditLogStore,
+  LogBatch,
+  LogStore,
+  RecoveredLog,
+  SignedTreeStore,
+  SnapshotStore,
+  StateStore,
+  StateWrite,
+} from '../../../../src/storage/index.js'
+import {
+  MemoryAuditLogDisk,
+  MemoryLogDisk,
+  MemorySignedTreeDisk,
+  MemorySnapshotDisk,
+  MemoryStateDisk,
+} from '../../../support/memory-stores.js'
 import type { ClosedLog } from '../../../../src/storage/repair.js'
 import { LogView } from '../log-view.js'
 import type { SeededRandom } from '../../../support/random.js'

@@ -13,7 +13,10 @@ import {
   encodeIdentity,
   type GuardRecord,
 } from '../../../../src/storage/record.js'
-import type { SnapshotInfo, SnapshotStore } from '../../../../src/storage/snapshots/snapshot-store.js'
+import type {
+  SnapshotInfo,
+  SnapshotStore,
+} from '../../../../src/storage/snapshots/snapshot-store.js'
 import type { SeededRandom } from '../../../support/random.js'
 
 /** Any number does: the guard is as new as the store, until the store falls back. */
